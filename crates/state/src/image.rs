@@ -154,7 +154,7 @@ impl<'a> ImageWriter<'a> {
     fn new(state: &'a State, alone: MutexGuard<'a, ()>, parts: Vec<ImagePart>) -> Self {
         let ids = &state.store.ids;
         let holds =
-            [&ids.erased_users, &ids.idle_users, &ids.idle_posts].map(|it| it.hold()).into();
+            [&ids.erased_users, &ids.idle_users, &ids.idle_posts].map(|holds| holds.hold()).into();
         note_changes(state, true);
         let (parts, posts, bytes) = (parts.into_iter(), Posts::default(), Vec::new());
         Self { state, holds, parts, used: 0, posts, bytes, _alone: alone }
@@ -207,7 +207,12 @@ impl<'a> ImageWriter<'a> {
                 bytes.extend_from_slice(if delta.is_empty() { &[] } else { delta.as_bytes() });
             }
             ImagePart::CleanSnapshots => {
-                user_floors.read().clean.of_floors.iter().for_each(|&it| put_varint(bytes, it));
+                user_floors
+                    .read()
+                    .clean
+                    .of_floors
+                    .iter()
+                    .for_each(|&number| put_varint(bytes, number));
             }
             ImagePart::OlderPosts(_) | ImagePart::OlderLinks(_) | ImagePart::OlderUsers(_) => {}
         }

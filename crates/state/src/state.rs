@@ -274,9 +274,10 @@ impl State {
     fn count_of(&self, kinds: Kinds<'_>, found: Found<'_>, posts: &Posts) -> u64 {
         match kinds.one() {
             Some(_) => found.likers.count(),
-            None => {
-                posts.select(&self.store.ids, found.post, kinds).map(|it| it.likers.count()).sum()
-            }
+            None => posts
+                .select(&self.store.ids, found.post, kinds)
+                .map(|kind| kind.likers.count())
+                .sum(),
         }
     }
 
@@ -297,8 +298,8 @@ impl State {
         let mut digests = Digests::default();
         match kinds.one() {
             Some(kind) => digests += store.digests(&store.hasher(post, kind), found.likers),
-            None => posts.select(&store.ids, found.post, kinds).for_each(|it| {
-                digests += store.digests(&store.hasher(post, it.kind), it.likers);
+            None => posts.select(&store.ids, found.post, kinds).for_each(|one| {
+                digests += store.digests(&store.hasher(post, one.kind), one.likers);
             }),
         }
         if self.has_floors() && !mistake!("voters compare a post without its floors") {

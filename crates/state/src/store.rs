@@ -142,7 +142,9 @@ impl Store {
         kinds: Kinds<'_>,
         read: impl FnOnce(&mut dyn Iterator<Item = Selected<'_>>) -> T,
     ) -> T {
-        self.read(post, Kind::LIKE, |it, posts| read(&mut posts.select(&self.ids, it.post, kinds)))
+        self.read(post, Kind::LIKE, |found, posts| {
+            read(&mut posts.select(&self.ids, found.post, kinds))
+        })
     }
 
     #[inline]

@@ -84,7 +84,8 @@ impl Older {
             let mut is_complete = true;
             let merged = self.merge_posts(state, prefixes, format, &part, &mut is_complete);
             if is_whole {
-                entries += merged.and_then(|it| is_complete.then_some(it).ok_or(invalid("id")))?;
+                entries +=
+                    merged.and_then(|len| is_complete.then_some(len).ok_or(invalid("id")))?;
             }
         }
         Ok(entries)

@@ -62,7 +62,7 @@ fn write_likes(likers: Likers<'_>, bytes: &mut Vec<u8>) {
     let (floors, digests) = (likers.floors(), likers.digests());
     mistake!("a floor is forgotten by a snapshot" => let floors = Floors::default());
     let [post, kind] =
-        [floors.post, floors.kind].map(|floor| Some(floor.value()).filter(|&it| it > 0));
+        [floors.post, floors.kind].map(|floor| Some(floor.value()).filter(|&n| n > 0));
     let has = [digests.is_some(), kind.is_some(), post.is_some()];
     let head = has.into_iter().fold(likers.entries_len(), |head, has| head << 1 | u64::from(has));
     put_varint(bytes, head);
@@ -94,7 +94,7 @@ pub(super) fn read(
             Name::Post(_, id) => (check(id), Some(Kind::LIKE)),
             other @ Name::Kind(post, _) => {
                 let is_valid =
-                    |it: &Kind<'_>| !it.is_like() && Kind::new_or_group(it.as_str()).is_ok();
+                    |kind: &Kind<'_>| !kind.is_like() && Kind::new_or_group(kind.as_str()).is_ok();
                 (posts.is_post(post).then_some(0), other.kind().filter(is_valid))
             }
         };

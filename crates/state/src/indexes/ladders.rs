@@ -187,7 +187,7 @@ impl<'a> Walk<'a> {
                 Below::Nodes(ref nodes) => self.add(nodes, best),
                 Below::Posts(first, bits) => {
                     let offsets = (0..LEAF_POSTS).filter(|offset| bits >> offset & 1 == 1);
-                    return Some((first.slot(), offsets.map(|it| first.number + it).collect()));
+                    return Some((first.slot(), offsets.map(|bit| first.number + bit).collect()));
                 }
             }
         }
@@ -229,7 +229,7 @@ mod tests {
     fn top(posts: &Posts, since: u32) -> (Vec<(String, u64)>, usize) {
         let mut ladders = Ladders::new(time(1), 1);
         for (&at, (id, times)) in posts {
-            ladders.raise(at, id, &mut times.iter().map(|&it| (time(it), 1)).collect());
+            ladders.raise(at, id, &mut times.iter().map(|&seconds| (time(seconds), 1)).collect());
         }
         let (mut best, mut read) = (Best::new(3, &Board::default()), 0);
         let mut walk = ladders.walk(time(since), &best);

@@ -188,7 +188,7 @@ impl<N: Copy + Ord> Orders<N> {
             return;
         }
         let (mut dropped, mut kept) = (Vec::new(), self.kept.write());
-        if let Some((_, counted)) = kept.orders.get_mut(&key).filter(|it| is_off(it)) {
+        if let Some((_, counted)) = kept.orders.get_mut(&key).filter(|kept| is_off(kept)) {
             let before = std::mem::replace(counted, bytes);
             kept.bytes = kept.bytes - before + bytes;
         }

@@ -34,7 +34,7 @@ impl<N: Copy + Ord> List<N> {
         likes.sort_unstable();
         likes.dedup();
         let (mut ids, mut ranges) = (Vec::new(), Vec::new());
-        for tied in likes.chunk_by_mut(|one, other| one.0 == other.0).filter(|it| it.len() > 1) {
+        for tied in likes.chunk_by_mut(|one, other| one.0 == other.0).filter(|run| run.len() > 1) {
             ids.clear();
             ranges.extend(tied.iter().map(|&(_, number)| {
                 let start = ids.len();
@@ -145,7 +145,7 @@ impl<N: Copy + Ord> Sorted<'_, N> {
         if self.is_lost.take() {
             let removed: Vec<_> = likes(false).collect();
             let [first, last] =
-                [removed.first(), removed.last()].map(|it| it.and_then(|&(time, _)| time));
+                [removed.first(), removed.last()].map(|like| like.and_then(|&(time, _)| time));
             let ranks = self.between(first, last);
             let ranked = ranks.clone().zip(self.range(ranks));
             let ranks =

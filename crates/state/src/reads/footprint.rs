@@ -93,7 +93,7 @@ impl State {
                     let user = (self.store.digest_key.of_id(id), number, name.len() as u64);
                     if lowest.len() < SAMPLE_USERS_MAX {
                         lowest.push(user);
-                    } else if let Some(mut highest) = lowest.peek_mut().filter(|it| user < **it) {
+                    } else if let Some(mut highest) = lowest.peek_mut().filter(|top| user < **top) {
                         *highest = user;
                     }
                 });

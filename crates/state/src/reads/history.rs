@@ -50,7 +50,7 @@ impl State {
         end: Time,
     ) -> Vec<u64> {
         let mut counts = Counts::new(starts, end);
-        self.store.select(post, kinds, |kinds| kinds.for_each(|it| counts.add(it.likers)));
+        self.store.select(post, kinds, |kinds| kinds.for_each(|kind| counts.add(kind.likers)));
         counts.likes
     }
 
@@ -64,7 +64,7 @@ impl State {
             let (posts, ids) = (&self.store.slots[slot].read().posts, &self.store.ids);
             for &number in numbers {
                 let post = scope.has(posts, ids, number, &mut id).then_some(number);
-                posts.select(ids, post, scope.kinds).for_each(|it| counts.add(it.likers));
+                posts.select(ids, post, scope.kinds).for_each(|kind| counts.add(kind.likers));
             }
         };
         let mut least = least(scope, starts);

@@ -63,32 +63,32 @@ impl State {
             return PostKinds { likes, length: value.length(), kinds };
         }
         let (ids, floor) =
-            (&self.store.ids, user.map(|it| self.user_floor(it)).unwrap_or_default());
+            (&self.store.ids, user.map(|user| self.user_floor(user)).unwrap_or_default());
         let shows_cleared = user.is_some() && kinds.named().is_none() && self.has_floors();
         let user = user.and_then(|user| ids.find_user(user));
         self.store.read(post, kinds.named().unwrap_or(Kind::LIKE), |found, posts| {
-            let entry = |it: Selected<'_>| user.and_then(|user| it.likers.get(user.number));
+            let entry = |kind: Selected<'_>| user.and_then(|user| kind.likers.get(user.number));
             found.post.into_iter().for_each(|post| posts.prefetch_kinds(post));
             let mut all = Vec::with_capacity(8);
-            all.extend(posts.select(ids, found.post, kinds).map(|it| (it, entry(it))));
-            let likes = all.iter().map(|(it, _)| it.likers.count()).sum();
-            all.retain(|(it, entry)| it.likers.count() > 0 || entry.is_some());
+            all.extend(posts.select(ids, found.post, kinds).map(|kind| (kind, entry(kind))));
+            let likes = all.iter().map(|(kind, _)| kind.likers.count()).sum();
+            all.retain(|(kind, entry)| kind.likers.count() > 0 || entry.is_some());
             if all.len() > SHOWN_KINDS_MAX {
-                all.sort_unstable_by_key(|(it, _)| (Reverse(it.likers.count()), it.kind));
+                all.sort_unstable_by_key(|(one, _)| (Reverse(one.likers.count()), one.kind));
                 let others = all.split_off(SHOWN_KINDS_MAX).into_iter();
                 all.extend(others.filter(|(_, entry)| entry.is_some()));
             }
             if let Some(post) = found.post.filter(|_| shows_cleared) {
-                all.extend(posts.cleared(post).map(|it| (it, entry(it))));
+                all.extend(posts.cleared(post).map(|kind| (kind, entry(kind))));
             }
-            all.sort_unstable_by_key(|(it, _)| it.kind);
-            all.dedup_by_key(|(it, _)| it.number);
-            let chosen = all.iter().filter_map(|&(it, entry)| Some((it.kind, entry?)));
+            all.sort_unstable_by_key(|(one, _)| one.kind);
+            all.dedup_by_key(|(kind, _)| kind.number);
+            let chosen = all.iter().filter_map(|&(one, entry)| Some((one.kind, entry?)));
             let chosen = Vec::from_iter(chosen.filter(|(kind, _)| kind.is_choice()));
             let value = |kind: Kind<'_>, entry: Option<Value>, floors| {
                 let rival = chosen.iter().find(|(other, _)| other.group() == kind.group());
                 let held =
-                    entry.or_else(|| rival.map(|&(other, it)| exclusive::value(kind, other, it)));
+                    entry.or_else(|| rival.map(|&(other, won)| exclusive::value(kind, other, won)));
                 held.unwrap_or_default().max(Floors { user: floor, ..floors }.length().into())
             };
             let length = match kinds.named() {
@@ -173,8 +173,8 @@ impl State {
         kinds: Kinds<'_>,
     ) {
         let liked: Vec<(String, _)> = self.store.select(post, kinds, |all| {
-            let liked = all.filter(|it| it.likers.count() > 0);
-            liked.map(|it| (it.kind.as_str().to_owned(), it.likers.times())).collect()
+            let liked = all.filter(|one| one.likers.count() > 0);
+            liked.map(|one| (one.kind.as_str().to_owned(), one.likers.times())).collect()
         });
         for (kind, times) in &liked {
             if !merger.wants(name, times) {

@@ -92,6 +92,7 @@ impl State {
         kinds: Kinds<'_>,
         map: impl Fn(Kind<'_>, Likers<'_>) -> Option<T>,
     ) -> Vec<T> {
-        self.store.select(post, kinds, |all| all.filter_map(|it| map(it.kind, it.likers)).collect())
+        self.store
+            .select(post, kinds, |all| all.filter_map(|one| map(one.kind, one.likers)).collect())
     }
 }

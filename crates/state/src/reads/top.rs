@@ -173,7 +173,7 @@ impl<'a> Search<'a> {
         scope: &[PostRef],
         mut visit: impl FnMut(&mut Self, &Posts, PostRef),
     ) {
-        for &post in scope.iter().filter(|it| self.ranking.scope.reaches(it.slot())) {
+        for &post in scope.iter().filter(|post| self.ranking.scope.reaches(post.slot())) {
             let posts = &self.store.slots[post.slot()].read().posts;
             let number = match self.kind {
                 Some(kind) => posts.find_kind(&self.store.ids, post.number, kind).number,
@@ -203,7 +203,7 @@ impl<'a> Search<'a> {
             }
             (None, Some((Name::Post(..), _))) => {
                 let selected = posts.select(&self.store.ids, Some(post.number), kinds);
-                selected.for_each(|it| visit(it.likers));
+                selected.for_each(|kind| visit(kind.likers));
             }
             _ => {}
         }
@@ -215,7 +215,8 @@ impl<'a> Search<'a> {
         let Ranking { ref times, after, .. } = *self.ranking;
         let mut likes = 0;
         self.for_each_kind(posts, post, self.best.likes_min(), |likers| {
-            likes += times.as_ref().map_or_else(|| likers.count(), |it| likers.count_within(it));
+            likes +=
+                times.as_ref().map_or_else(|| likers.count(), |times| likers.count_within(times));
         });
         if likes >= self.best.likes_min()
             && after.is_none_or(|(_, most)| likes <= most)

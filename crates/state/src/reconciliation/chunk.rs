@@ -121,7 +121,7 @@ impl ChunkWriter {
     pub fn begin(&mut self, state: &State, slot: usize) {
         // Floors first, because they cover likes in all slots.
         for (pseudonym, floor) in state.copy_user_floors(slot) {
-            pseudonym.with_floor(None, |it| self.floor(state, it, floor));
+            pseudonym.with_floor(None, |name| self.floor(state, name, floor));
         }
         self.slot = Some((state.store.copy(slot), 0));
     }

@@ -18,7 +18,8 @@ impl State {
     /// Clears, deletes or opens what a floor covers. `now` is in microseconds since 1970. O(likes that it covers).
     pub fn change_floor(&self, floor: Floor<'_>, change: FloorChange, now: u64) -> Raised {
         let raised = self.change_floor_with(floor, change, now, Rule::Generations, |_, _, _| {});
-        let erased = self.sweep(usize::MAX).into_iter().find(|it| Some(it.floor) == raised.entry);
+        let erased =
+            self.sweep(usize::MAX).into_iter().find(|erased| Some(erased.floor) == raised.entry);
         Raised { likes: erased.map_or(raised.likes, |erased| erased.likes), ..raised }
     }
 
@@ -112,7 +113,7 @@ impl State {
             _ => Vec::new(),
         };
         let known = || {
-            let covered = number.iter().chain(&others).map(|&it| writer.posts().likers(it));
+            let covered = number.iter().chain(&others).map(|&number| writer.posts().likers(number));
             let of_floors = own.max(floors.post).parts().position;
             let position = covered.map(highest_position).fold(of_floors, u64::max);
             Known { owner: floors.post, position }

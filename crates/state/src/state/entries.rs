@@ -206,8 +206,9 @@ impl State {
             Entry::Floor(Floor::User(user)) => (None, Some(user)),
             Entry::Floor(Floor::Pseudonym(_, user)) => (None, user),
         };
-        let of_post =
-            |(post, kind)| self.store.read(post, kind, |it, _| floor_refs(self.slot(post), it));
+        let of_post = |(post, kind)| {
+            self.store.read(post, kind, |found, _| floor_refs(self.slot(post), found))
+        };
         let mut floors = post.map(of_post).unwrap_or_default();
         if let Some(user) = user {
             let of_users = self.user_floors.read();
@@ -284,8 +285,9 @@ impl State {
         let mut entries = self.store.read(post, kind, |found, posts| {
             let mut entries = floor_refs(slot, found);
             let kinds = Vec::from_iter(posts.select(&self.store.ids, found.post, kind.into()));
-            let at = |it: &Selected<'_>| PostRef::new(slot, it.number);
-            if kinds.iter().map(|it| it.likers.entries_len()).sum::<u64>() <= entries_max as u64 {
+            let at = |kind: &Selected<'_>| PostRef::new(slot, kind.number);
+            if kinds.iter().map(|kind| kind.likers.entries_len()).sum::<u64>() <= entries_max as u64
+            {
                 for kind in &kinds {
                     kind.likers.for_each(|user, _| entries.push(EntryRef::new(at(kind), user)));
                 }

@@ -120,10 +120,10 @@ impl State {
         let held = entry.or_else(|| rival.map(|rival| rival.implied));
         let before = held.unwrap_or_default().max(floors.length().into());
         let after = if deleted.is_some() { None } else { target(before) };
-        let is_new = |&it: &Value| it > before || mistake!("the later write wins") && it != before;
-        let Some(after) =
-            after.map(Into::into).filter(|it| is_new(it) && floors.counts(it.length()))
-        else {
+        let is_new =
+            |&new: &Value| new > before || mistake!("the later write wins") && new != before;
+        let counts = |new: &Value| is_new(new) && floors.counts(new.length());
+        let Some(after) = after.map(Into::into).filter(counts) else {
             return Raised { deleted, ..Raised::unchanged(before, likers.count()) };
         };
         let target = writer.target(like.post, like.kind, [post, number]);
@@ -155,12 +155,11 @@ impl State {
         // These entries concern more than their own record.
         let is_special = is_floor || kind.group().is_some();
         for (user, value) in
-            entries.extract_if(.., |it| is_special || it.1.length().needs_generations())
+            entries.extract_if(.., |entry| is_special || entry.1.length().needs_generations())
         {
             if let Some(user) = ids.user(user, &mut buffer).filter(|_| !is_floor) {
-                self.merge_entry(Entry::decode(post, kind, user), value, |it, at, _| {
-                    on_new(it, at)
-                });
+                let entry = Entry::decode(post, kind, user);
+                self.merge_entry(entry, value, |entry, value, _| on_new(entry, value));
             }
         }
         let mut writer = self.store.write(self.slot(post));
@@ -169,15 +168,16 @@ impl State {
         let mut first = (likers.entries_len() == 0 && are_distinct(entries))
             .then(|| (Vec::new(), Digests::default()));
         let mut target: Option<writer::OpenPost<'_>> = None;
-        let groups =
-            entries.chunks(GROUP_LEN).inspect(|it| ids.users.prefetch(it.iter().map(|it| it.0)));
+        let groups = entries
+            .chunks(GROUP_LEN)
+            .inspect(|group| ids.users.prefetch(group.iter().map(|entry| entry.0)));
         for &(user, after) in groups.flatten() {
             let Some(id) = ids.user(user, &mut buffer) else { continue };
             let user_floor = self.user_floor(id);
             mistake!("a chunk brings an erased user back" => let user_floor = floors.user);
             // An earlier entry may have added the post, and be of the same user.
             let held =
-                target.as_ref().map(|it| it.at.number).or(number).filter(|_| first.is_none());
+                target.as_ref().map(|open| open.at.number).or(number).filter(|_| first.is_none());
             let before = held.and_then(|number| writer.posts().likers(number).get(user));
             if Some(after) <= before
                 || !(Floors { user: user_floor, ..floors }).counts(after.length())

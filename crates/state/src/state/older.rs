@@ -83,11 +83,11 @@ impl State {
             return;
         }
         let floors = self.user_floors.read();
-        for (pseudonym, _) in floors.never_reopened().filter(|&(_, it)| is_old_deletion(it)) {
+        for (pseudonym, _) in floors.never_reopened().filter(|&(_, floor)| is_old_deletion(floor)) {
             pseudonym.with_floor(None, &mut add);
         }
         // A user who has likes left is known by id, whatever the pseudonyms say.
-        for (user, _) in floors.closed().filter(|&(_, it)| is_old_deletion(it)) {
+        for (user, _) in floors.closed().filter(|&(_, floor)| is_old_deletion(floor)) {
             if let Some(id) = self.store.ids.user(user, &mut Vec::new()) {
                 add(Floor::User(id));
             }

@@ -213,8 +213,9 @@ impl State {
             return;
         }
         let entries = self.store.select(post, kind.or_group().into(), |kinds| {
-            let all = Vec::from_iter(kinds.map(|it| it.likers));
-            let are_few = all.iter().map(|it| it.entries_len()).sum::<u64>() <= SEARCHED_AHEAD_MAX;
+            let all = Vec::from_iter(kinds.map(|kind| kind.likers));
+            let are_few =
+                all.iter().map(|likers| likers.entries_len()).sum::<u64>() <= SEARCHED_AHEAD_MAX;
             are_few.then(|| Vec::from_iter(all.into_iter().flat_map(Likers::entries)))
         });
         let Some(entries) = entries else {
@@ -328,7 +329,7 @@ impl State {
         }
         let numbers: Vec<u32> = self
             .store
-            .select(post, kind.or_group().into(), |kinds| kinds.map(|it| it.number).collect());
+            .select(post, kind.or_group().into(), |kinds| kinds.map(|kind| kind.number).collect());
         for number in numbers {
             let at = PostRef::new(self.slot(post), number);
             erasures.iter().for_each(|erasure| self.drop_like(erasure, at));
@@ -355,7 +356,7 @@ impl State {
         let Some((post, kind)) = writer.posts().ids(ids, at.number, &mut post) else { return };
         let user = ids.user(erasure.user, &mut user);
         let target = writer.target(post, kind, [None, Some(at.number)]);
-        writer.remove(&target, erasure.user, user.map_or("", |it| it.as_str()).as_bytes(), value);
+        writer.remove(&target, erasure.user, user.map_or("", |id| id.as_str()).as_bytes(), value);
         mistake!("the floor of a user leaves no removals" => let user = None);
         if let Some(user) = user {
             self.note_removed(Like { post, kind, user }, value);

@@ -154,7 +154,7 @@ mod tests {
                     model.push(number);
                 } else {
                     bag.remove(number);
-                    model.iter().position(|&it| it == number).map(|at| model.swap_remove(at));
+                    model.iter().position(|&other| other == number).map(|at| model.swap_remove(at));
                 }
             }
             let mut all = Vec::from_iter(bag.iter());

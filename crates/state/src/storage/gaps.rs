@@ -109,7 +109,7 @@ pub(crate) fn read<'a>(
 ) -> Result<(&'a [u8], Summary), DecodeError> {
     let invalid = || reader.error(DecodeCause::Image("list of likes"));
     let position = |length: CausalLength| {
-        let above = CausalLength::new(base.value() + length.value()).filter(|&it| it > base);
+        let above = CausalLength::new(base.value() + length.value()).filter(|&sum| sum > base);
         above.map(|length| length.parts().position).ok_or_else(invalid)
     };
     let position_max = if len > 0 { position(CausalLength::LIKED_ONCE)? } else { 0 };
@@ -269,7 +269,7 @@ mod tests {
                 prop_assert!(entries(&list).eq(model.clone()));
                 let checked = read(&mut Reader::new(&list), model.len() as u64, CausalLength::UNTOUCHED);
                 let likes = model.values().filter(|value| value.liked()).count() as u64;
-                prop_assert_eq!(checked.map(|(list, it)| (list, it.likes)), Ok((&list[..], likes)));
+                prop_assert_eq!(checked.map(|(list, summary)| (list, summary.likes)), Ok((&list[..], likes)));
             }
         }
     }

@@ -128,8 +128,9 @@ impl Ids {
     /// Appends the text of a folder to `text`, unless it was removed.
     pub(crate) fn append_folder(&self, folder: u32, text: &mut Vec<u8>) -> Option<()> {
         let mut buffer = TextBuffer::default();
-        let append =
-            |name: &[u8]| self.prefixes.decode(name, &mut buffer).map(|it| text.extend(it));
+        let append = |name: &[u8]| {
+            self.prefixes.decode(name, &mut buffer).map(|decoded| text.extend(decoded))
+        };
         self.folders.with_name(folder, append)?
     }
 }

@@ -212,7 +212,7 @@ mod tests {
             index.insert(hash_of(number), number, hash_of);
             if number.is_power_of_two() || number % 4_999 == 0 {
                 for wanted in 0..number + 50 {
-                    let found = index.find(hash_of(wanted), |it| (it == wanted).then_some(it));
+                    let found = index.find(hash_of(wanted), |n| (n == wanted).then_some(n));
                     assert_eq!(found, (wanted <= number).then_some(wanted), "of {number}");
                 }
             }
@@ -223,11 +223,9 @@ mod tests {
         assert!(most < 3 * PAGE_NUMBERS, "a page of {most} numbers");
 
         let is_kept = |number: u32| number.is_multiple_of(10);
-        (0..20_000)
-            .filter(|&it| !is_kept(it))
-            .for_each(|it| index.remove(hash_of(it), it, hash_of));
+        (0..20_000).filter(|&n| !is_kept(n)).for_each(|n| index.remove(hash_of(n), n, hash_of));
         for wanted in 0..20_000 {
-            let found = index.find(hash_of(wanted), |it| (it == wanted).then_some(()));
+            let found = index.find(hash_of(wanted), |n| (n == wanted).then_some(()));
             assert_eq!(found.is_some(), is_kept(wanted));
         }
         assert!(index.pages.iter().map(|page| page.cells.len()).sum::<usize>() < cells / 4);
@@ -240,7 +238,7 @@ mod tests {
             index.insert(7, number, |_| 7);
         }
         for number in 0..100 {
-            assert_eq!(index.find(7, |it| (it == number).then_some(it)), Some(number));
+            assert_eq!(index.find(7, |n| (n == number).then_some(n)), Some(number));
         }
         assert_eq!(index.find(7, |_| None::<u32>), None);
     }

@@ -44,15 +44,17 @@ impl Posts {
             None => (post, post.map(|post| self.other_kinds(post))),
         };
         let numbers = first.into_iter().chain(others.into_iter().flatten());
-        numbers.filter_map(|number| self.selected(number)).filter(move |it| kinds.contains(it.kind))
+        numbers
+            .filter_map(|number| self.selected(number))
+            .filter(move |one| kinds.contains(one.kind))
     }
 
     /// The kinds and groups of a post that were cleared after the post as a whole. O(kinds of the post).
     pub(crate) fn cleared(&self, post: u32) -> impl Iterator<Item = Selected<'_>> {
         let numbers = std::iter::once(post).chain(self.other_kinds(post));
-        numbers.filter_map(|number| self.selected(number)).filter(|it| {
-            let floors = it.likers.floors();
-            floors.kind > floors.post && !it.kind.is_choice()
+        numbers.filter_map(|number| self.selected(number)).filter(|one| {
+            let floors = one.likers.floors();
+            floors.kind > floors.post && !one.kind.is_choice()
         })
     }
 
@@ -93,7 +95,9 @@ impl Posts {
             && kinds.clone().nth(ids.users.links_len(user)).is_some()
         {
             let links = ids.users.links(user).into_iter().map(PostRef::from_link);
-            return links.filter(|link| link.slot() == post.slot()).find_map(|it| entry(it.number));
+            return links
+                .filter(|link| link.slot() == post.slot())
+                .find_map(|link| entry(link.number));
         }
         kinds.find_map(entry)
     }

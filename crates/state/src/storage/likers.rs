@@ -100,7 +100,9 @@ impl<'a> Likers<'a> {
     pub(crate) fn floors(self) -> Floors {
         let floor = |flag: u8, at: usize| {
             let bytes = (self.flags() & flag != 0).then(|| self.body[at..].first_chunk()).flatten();
-            bytes.and_then(|&it| CausalLength::new(u64::from_le_bytes(it))).unwrap_or_default()
+            bytes
+                .and_then(|&bytes| CausalLength::new(u64::from_le_bytes(bytes)))
+                .unwrap_or_default()
         };
         let kind = floor(HAS_KIND_FLOOR, digests_at(self.flags() & HAS_POST_FLOOR));
         Floors { post: floor(HAS_POST_FLOOR, EMPTY.len()), kind, ..Floors::default() }
@@ -124,7 +126,8 @@ impl<'a> Likers<'a> {
     /// The value of a user's entry. O(1), at most a few hundred nanoseconds.
     #[inline]
     pub(crate) fn get(self, user: u32) -> Option<Value> {
-        let stored = self.large.map_or_else(|| gaps::get(self.list(), user), |it| it.get(user));
+        let stored =
+            self.large.map_or_else(|| gaps::get(self.list(), user), |large| large.get(user));
         stored.map(|value| above(value, self.base()))
     }
 
@@ -243,7 +246,9 @@ impl<'a> Likers<'a> {
             Some(large) => large.times.visit_since(*times.start(), |block| {
                 likes += block.iter().map(|&time| is_within(time)).sum::<u32>();
             }),
-            None => gaps::entries(self.list()).for_each(|(_, it)| likes += is_within(it.at())),
+            None => {
+                gaps::entries(self.list()).for_each(|(_, value)| likes += is_within(value.at()))
+            }
         }
         likes.into()
     }
@@ -261,7 +266,8 @@ impl<'a> Likers<'a> {
     /// Calls `visit` with the time of each like within these times. It reads little more than the likes since the first.
     #[inline]
     pub(crate) fn for_each_time(self, times: &RangeInclusive<Time>, mut visit: impl FnMut(Time)) {
-        let mut visit = |time: Option<Time>| time.filter(|it| times.contains(it)).map(&mut visit);
+        let mut visit =
+            |time: Option<Time>| time.filter(|time| times.contains(time)).map(&mut visit);
         match self.large {
             Some(large) => large.times.visit_since(*times.start(), |block| {
                 // The first test takes few instructions for many times.

@@ -109,7 +109,8 @@ mod tests {
     #[test]
     fn a_removed_id_lasts_as_long_as_the_lists_from_before() {
         let lists = OpenLists::default();
-        let ids = || String::from_utf8((0..3).filter_map(|it| lists.id(it)).flatten().collect());
+        let ids =
+            || String::from_utf8((0..3).filter_map(|user| lists.id(user)).flatten().collect());
         let ids = || ids().unwrap();
         lists.keep(0, b"a");
         let first = lists.open();

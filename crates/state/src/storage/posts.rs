@@ -210,7 +210,10 @@ impl Posts {
     /// The entries of a record, or none if it was removed. O(1).
     #[inline]
     pub(crate) fn likers(&self, number: u32) -> Likers<'_> {
-        self.table.records.get(number).map_or_else(Likers::default, |it| self.likers_in(number, it))
+        self.table
+            .records
+            .get(number)
+            .map_or_else(Likers::default, |record| self.likers_in(number, record))
     }
 
     #[inline]
@@ -294,7 +297,7 @@ impl Posts {
             likers.entries_len() == 0
                 && name
                     .kind()
-                    .is_some_and(|it| own_floors(likers.floors(), it) == Floors::default())
+                    .is_some_and(|kind| own_floors(likers.floors(), kind) == Floors::default())
                 && self.other_kinds(number).next().is_none()
         })
     }
@@ -323,7 +326,8 @@ impl Posts {
             let (edit, at) = (gaps::edit(likers.list(), user, stored), entries_at(flags));
             let records = &mut self.table.records;
             records.splice(number, at + edit.range.start..at + edit.range.end, edit.new_bytes());
-            let counts = |it: Option<Value>| it.map_or([0, 0], |it| [u8::from(it.liked()), 1]);
+            let counts =
+                |entry: Option<Value>| entry.map_or([0, 0], |value| [u8::from(value.liked()), 1]);
             let (body, before, after) =
                 (records.body_mut(number), counts(edit.before), counts(stored));
             body[1] = body[1] - before[0] + after[0];
@@ -381,7 +385,7 @@ impl Posts {
         let mut body = start(likers.floors(), digests);
         let stored = entries
             .iter()
-            .map(|&(user, it)| (user, Value::new(it.length().without(base), it.at())));
+            .map(|&(user, value)| (user, Value::new(value.length().without(base), value.at())));
         if entries.len() as u64 > LIST_ENTRIES_MAX {
             body[0] |= IS_LARGE;
             self.large.insert(number, Large::of(stored));

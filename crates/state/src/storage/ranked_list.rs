@@ -51,7 +51,8 @@ impl<T: Copy> RankedList<T> {
     /// The rank of the first item that is not `is_before`. All that are must come first. O(log n).
     pub(crate) fn partition_point(&self, mut is_before: impl FnMut(T) -> bool) -> usize {
         let block = self.blocks.partition_point(|block| is_before(block[block.len() - 1]));
-        let within = self.blocks.get(block).map(|it| it.partition_point(|&item| is_before(item)));
+        let within =
+            self.blocks.get(block).map(|items| items.partition_point(|&item| is_before(item)));
         self.start(block) + within.unwrap_or(0)
     }
 

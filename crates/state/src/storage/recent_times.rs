@@ -94,7 +94,7 @@ mod tests {
             sorted.outline(time(since), |newest, likes| {
                 outlined += if newest >= time(since + later) { likes as usize } else { 0 };
             });
-            let exact = seconds.iter().filter(|&&it| it >= since + later).count();
+            let exact = seconds.iter().filter(|&&at| at >= since + later).count();
             prop_assert!((exact..=exact + exact / OUTLINE_PARTS).contains(&outlined));
         }
     }

@@ -129,7 +129,8 @@ impl Records {
         let page = self.next_page();
         let offset = page.make_room(head.space());
         page.heap.extend(&head.to_bytes()[..head.len()]);
-        for part in [name[0], name[1], body[0], body[1]].into_iter().filter(|it| !it.is_empty()) {
+        for part in [name[0], name[1], body[0], body[1]].into_iter().filter(|part| !part.is_empty())
+        {
             page.heap.extend_from_slice(part);
         }
         page.heap.resize(offset + head.space(), 0);
@@ -376,7 +377,7 @@ mod tests {
                     }
                 }
                 for (number, expected) in (0..).zip(&model) {
-                    let found = records.get(number).map(|it| (it.name.to_vec(), it.body.to_vec()));
+                    let found = records.get(number).map(|record| (record.name.to_vec(), record.body.to_vec()));
                     prop_assert_eq!(&found, expected);
                 }
             }

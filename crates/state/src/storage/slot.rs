@@ -141,7 +141,8 @@ impl fmt::Debug for Slots {
 /// A set is encoded as a bit for each word that is not 0, and these words. So one slot takes a few bytes.
 impl Serialize for Slots {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let present = self.0.iter().rev().fold(0_u16, |bits, &it| bits << 1 | u16::from(it != 0));
+        let present =
+            self.0.iter().rev().fold(0_u16, |bits, &word| bits << 1 | u16::from(word != 0));
         let words = Vec::from_iter(self.0.into_iter().filter(|&word| word != 0));
         (present, words).serialize(serializer)
     }

@@ -30,8 +30,8 @@ pub(crate) struct Table {
 impl Table {
     /// The table of these records. O(records).
     pub(crate) fn of(records: Records, key: &TableKey) -> Self {
-        let hashed =
-            (0..records.end()).filter_map(|it| Some((key.hash(records.get(it)?.name), it)));
+        let hashed = (0..records.end())
+            .filter_map(|number| Some((key.hash(records.get(number)?.name), number)));
         let mut all = Vec::with_capacity(records.end() as usize);
         all.extend(hashed);
         Self { index: Index::of(&all), records }

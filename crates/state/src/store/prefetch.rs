@@ -129,7 +129,8 @@ impl Store {
         let mut folders = [None; GROUP_LEN];
         for (folder, post) in folders.iter_mut().zip(posts) {
             let slot = self.slots[post.slot()].read();
-            let name = slot.posts.table.records.get(post.number).map(|it| Name::read(it.name));
+            let name =
+                slot.posts.table.records.get(post.number).map(|record| Name::read(record.name));
             if let Some(Name::Post(number, _)) = name {
                 *folder = number;
             }

@@ -134,8 +134,9 @@ impl Writer<'_> {
     #[inline]
     pub(crate) fn set(&mut self, target: &OpenPost<'_>, change: EntryChange<'_>) -> u64 {
         let EntryChange { user, id, before, after } = change;
-        let digests =
-            |it: Option<Value>| it.map(|it| target.hasher.digests(id, it)).unwrap_or_default();
+        let digests = |entry: Option<Value>| {
+            entry.map(|value| target.hasher.digests(id, value)).unwrap_or_default()
+        };
         let (digests, number) = (digests(after) - digests(before), target.at.number);
         self.slot.digests += digests;
         let newest = after.and_then(Value::at);

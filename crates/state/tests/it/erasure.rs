@@ -120,7 +120,7 @@ pub(crate) fn any_step() -> impl Strategy<Value = Step> {
         let changes = vec![FloorChange::Clear, FloorChange::Close, FloorChange::Open];
         prop::sample::select(changes)
     };
-    let action = any::<bool>().prop_map(|it| if it { Action::Like } else { Action::Unlike });
+    let action = any::<bool>().prop_map(|likes| if likes { Action::Like } else { Action::Unlike });
     // Clocks that differ more than the operations are apart.
     let clock = || 1_000..1_000_000_000u64;
     prop_oneof![

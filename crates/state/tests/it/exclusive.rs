@@ -67,7 +67,7 @@ fn version(kind: u8, winner: Option<(u64, u8, u64)>, floor: u64) -> u64 {
 }
 
 fn check(state: &State, entries: &[Entry]) {
-    let floors = entries.iter().map(|it| if let Entry::Floor(to) = it { *to } else { 0 });
+    let floors = entries.iter().map(|entry| if let Entry::Floor(to) = entry { *to } else { 0 });
     let (floor, mut counts) = (floors.max().unwrap_or(0), BTreeMap::new());
     for (number, user) in USERS.into_iter().enumerate() {
         let own = entries.iter().filter_map(|&entry| match entry {
@@ -82,8 +82,11 @@ fn check(state: &State, entries: &[Entry]) {
         for kind in 0..CHOICES {
             let (name, expected) = (choice(kind), version(kind, winner, floor));
             assert_eq!(state.length(Like::new("poll", &name, user).unwrap()).value(), expected);
-            let shown = shown.kinds.iter().find(|it| it.kind == name);
-            assert_eq!(shown.map_or(expected / 2 * 2, |it| it.value.length().value()), expected);
+            let shown = shown.kinds.iter().find(|one| one.kind == name);
+            assert_eq!(
+                shown.map_or(expected / 2 * 2, |kind| kind.value.length().value()),
+                expected
+            );
             if expected % 2 == 1 {
                 *counts.entry(name).or_insert(0) += 1;
             }
@@ -107,7 +110,7 @@ proptest! {
 
     #[test]
     fn the_greatest_entry_stays_in_any_order_and_in_every_copy(
-        (entries, shuffled) in any_entries().prop_flat_map(|it| (Just(it.clone()), Just(it).prop_shuffle())),
+        (entries, shuffled) in any_entries().prop_flat_map(|entries| (Just(entries.clone()), Just(entries).prop_shuffle())),
     ) {
         let [state, other, replayed, transferred] = [(); 4].map(|()| State::new(Keys::for_tests()));
         let journal = merge(&state, &entries);

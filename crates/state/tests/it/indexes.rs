@@ -81,7 +81,7 @@ fn apply(state: &mut State, step: &Step) {
                     let (post, user) = (post(post_number), user(user_number));
                     let at = Time::new(at + (post_number + user_number) % 3);
                     let target =
-                        |held: Value| held.length().target(action).map(|it| Value::new(it, at));
+                        |held: Value| held.length().target(action).map(|to| Value::new(to, at));
                     let _ = state.write(Like::new(&post, KINDS[kind], &user).unwrap(), target);
                 }
             }
@@ -89,8 +89,11 @@ fn apply(state: &mut State, step: &Step) {
         Step::Post(number, change) => {
             _ = floor(Floor::Post(PostId::new(&post(number)).unwrap()), change)
         }
-        Step::ClearKind(number, it) => {
-            floor(Floor::Kind(PostId::new(&post(number)).unwrap(), kind(it)), FloorChange::Clear);
+        Step::ClearKind(number, cleared) => {
+            floor(
+                Floor::Kind(PostId::new(&post(number)).unwrap(), kind(cleared)),
+                FloorChange::Clear,
+            );
         }
         Step::User(number, change) => {
             _ = floor(Floor::User(UserId::new(&user(number)).unwrap()), change)
@@ -118,7 +121,7 @@ fn check_newest(
     likes.sort_by(|one, other| (Reverse(one.1), &one.0).cmp(&(Reverse(other.1), &other.0)));
     assert_eq!(read(None, usize::MAX), likes);
     for start in (0..likes.len()).step_by(47) {
-        let after = start.checked_sub(1).map(|it| (likes[it].1, likes[it].0.as_str()));
+        let after = start.checked_sub(1).map(|last| (likes[last].1, likes[last].0.as_str()));
         assert_eq!(read(after, 30), likes[start..likes.len().min(start + 30)]);
     }
 }
@@ -158,7 +161,7 @@ fn check_top(state: &State, scan: &Scan<'_>, kind: Kind<'_>) {
     for since in [None, Time::new(15)] {
         let times = since.zip(Time::new(20)).map(|(since, until)| since..=until);
         let is_within = |at: Option<Time>| {
-            times.as_ref().is_none_or(|it| at.is_some_and(|at| it.contains(&at)))
+            times.as_ref().is_none_or(|times| at.is_some_and(|at| times.contains(&at)))
         };
         let mut counts = BTreeMap::<&str, u64>::new();
         scan.iter()
@@ -201,7 +204,8 @@ fn check_reads(state: &State) {
 fn check_trending(state: &State, periods: impl Iterator<Item = RangeInclusive<u32>>) {
     let entries = Vec::from_iter((0..SLOTS).flat_map(|slot| state.entries(slot)));
     let all_kinds = ["like", "vote:up", "vote:", "*"].map(|kinds| Kinds::new(kinds).unwrap());
-    for (period, kinds) in periods.flat_map(|it| all_kinds.map(|kinds| (it.clone(), kinds))) {
+    for (period, kinds) in periods.flat_map(|period| all_kinds.map(|kinds| (period.clone(), kinds)))
+    {
         let is_within = |value: Value| value.at().is_some_and(|at| period.contains(&at.seconds()));
         let mut counts = BTreeMap::<&str, u64>::new();
         for (post, kind, _, value) in &entries {
@@ -213,7 +217,7 @@ fn check_trending(state: &State, periods: impl Iterator<Item = RangeInclusive<u3
         all.sort_by_key(|&(_, likes)| Reverse(likes));
         let times = Some(Time::new(*period.start()).unwrap()..=Time::new(*period.end()).unwrap());
         for (prefix, limit) in [("", 1), ("a", 3), ("a/", 16)] {
-            let in_scope = Vec::from_iter(all.iter().filter(|it| it.0.starts_with(prefix)));
+            let in_scope = Vec::from_iter(all.iter().filter(|like| like.0.starts_with(prefix)));
             let (scope, mut after) = (Scope::new(prefix, kinds), None);
             for page in 0..2 {
                 let expected = in_scope.iter().skip(page * limit).take(limit);
@@ -286,7 +290,7 @@ proptest! {
             apply(&mut state, &step);
             state.settle();
             now = now.saturating_add_signed(tick);
-            check_trending(&state, [PERIOD, period].map(|it| now - it..=now).into_iter());
+            check_trending(&state, [PERIOD, period].map(|ago| now - ago..=now).into_iter());
         }
     }
 }

@@ -29,10 +29,10 @@ pub(crate) fn check(state: &State, likes: &[Listed], posts: [&str; 2], users: [&
         for id in users {
             let (user, own) =
                 (UserId::new(id).unwrap(), in_scope.iter().filter(|like| like.user == id));
-            let own = Vec::from_iter(own.map(|&it| Listed {
+            let own = Vec::from_iter(own.map(|&like| Listed {
                 user: String::new(),
-                kind: kind(it),
-                ..it.clone()
+                kind: kind(like),
+                ..like.clone()
             }));
             assert_eq!(state.count_of_user(user, scope), own.len() as u64);
             check_pages(own, &ORDERS[..2], |page| state.likes_of_user(user, scope, page).to_vec());
@@ -40,10 +40,10 @@ pub(crate) fn check(state: &State, likes: &[Listed], posts: [&str; 2], users: [&
         for id in posts {
             let (post, own) =
                 (PostId::new(id).unwrap(), of_kinds.clone().filter(|like| like.post == id));
-            let own = Vec::from_iter(own.map(|it| Listed {
+            let own = Vec::from_iter(own.map(|like| Listed {
                 post: String::new(),
-                kind: kind(it),
-                ..it.clone()
+                kind: kind(like),
+                ..like.clone()
             }));
             assert_eq!(state.kinds_of(post, scope.kinds, None).likes, own.len() as u64);
             let read = |page: &PageRequest| state.likes_of_post(post, scope.kinds, page).to_vec();
@@ -91,7 +91,7 @@ fn check_total_and_top(state: &State, scope: Scope<'_>, likes: &[&Listed]) {
     for times in [None, Time::new(15).zip(Time::new(20)).map(|(since, until)| since..=until)] {
         let mut counts = BTreeMap::<String, u64>::new();
         let is_within = |at: Option<Time>| {
-            times.as_ref().is_none_or(|it| at.is_some_and(|at| it.contains(&at)))
+            times.as_ref().is_none_or(|times| at.is_some_and(|at| times.contains(&at)))
         };
         let within = likes.iter().filter(|like| is_within(like.at));
         within.for_each(|like| *counts.entry(like.post.clone()).or_default() += 1);
