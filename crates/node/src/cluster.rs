@@ -349,7 +349,9 @@ impl Cluster {
                 sync: sync.filter(|_| are_all_linked || link.is_some()),
                 is_stalled: link.as_ref().is_some_and(|link| link.is_stalled),
                 health: link.as_ref().and_then(verdict::told_health),
-                cause: link.as_ref().and_then(|it| verdict::told_health(it)?.cause(it.is_stalled)),
+                cause: link
+                    .as_ref()
+                    .and_then(|link| verdict::told_health(link)?.cause(link.is_stalled)),
                 catch_up: link.as_ref().and_then(|link| link.catch_up),
                 link,
                 missing: missing.get(&member.identity.node).copied(),
@@ -357,7 +359,9 @@ impl Cluster {
         });
         let mut others: Vec<MemberView> = others.collect();
         let me = self.local_member();
-        let shard = |it: &MemberView| (it.shard.is_none(), it.shard != me.shard, it.shard.clone());
+        let shard = |other: &MemberView| {
+            (other.shard.is_none(), other.shard != me.shard, other.shard.clone())
+        };
         others.sort_by_cached_key(|member| (shard(member), member.name.clone(), member.node));
         [me].into_iter().chain(others).collect()
     }

@@ -26,8 +26,8 @@ fn delta(first: u64, changes: u64) -> Delta {
 
 /// The numbers of the unread changes.
 fn numbers(unread: &[Unread]) -> Vec<u64> {
-    let of_batch = |it: &Unread| {
-        let entries = it.batch.delta.likes().skip(it.skipped);
+    let of_batch = |part: &Unread| {
+        let entries = part.batch.delta.likes().skip(part.skipped);
         entries.map(|(like, _)| like.user.as_str()[1..].parse().unwrap()).collect::<Vec<u64>>()
     };
     unread.iter().flat_map(of_batch).collect()

@@ -49,7 +49,7 @@ impl Cluster {
     #[must_use]
     pub fn syncs_all_writes(&self) -> bool {
         let (me, peers) = (&self.0.me, self.0.node.cluster().peers);
-        let others = peers.iter().map(|it| &it.peer).filter(|peer| peer.shard != me.shard);
+        let others = peers.iter().map(|link| &link.peer).filter(|peer| peer.shard != me.shard);
         others.chain([me]).all(|node| node.copies.storage == Storage::SyncedDisk)
     }
 }

@@ -130,8 +130,10 @@ impl PeerFaults {
 
     async fn until(&mut self, is_cut: bool) {
         let Self { cut, shared, peer } = self;
-        wait(cut, |cut| shared.address_of(*peer).is_some_and(|it| cut.contains(&it)) == is_cut)
-            .await;
+        wait(cut, |cut| {
+            shared.address_of(*peer).is_some_and(|address| cut.contains(&address)) == is_cut
+        })
+        .await;
     }
 }
 

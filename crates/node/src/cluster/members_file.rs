@@ -82,7 +82,7 @@ pub(super) fn keep_saved(folder: PathBuf) -> watch::Sender<Vec<Remembered>> {
 
 fn save(folder: &Path, members: Vec<Remembered>) -> io::Result<()> {
     let active = members.iter().filter(|member| member.gone_for.is_none());
-    let addresses: String = active.map(|it| format!("{}\n", it.identity.address)).collect();
+    let addresses: String = active.map(|member| format!("{}\n", member.identity.address)).collect();
     // A node that is now alone keeps the last addresses: it may still find those members after a restart.
     if !addresses.is_empty() {
         replace(&folder.join(PEERS_NAME), addresses.as_bytes())?;
@@ -101,15 +101,15 @@ fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
 }
 
 fn encode(members: Vec<Remembered>, now: u64) -> Vec<u8> {
-    let saved = |it: Remembered| Saved {
-        id: it.identity.node.0,
-        incarnation: it.identity.incarnation,
-        address: it.identity.address,
-        name: it.name,
-        http: it.http,
-        shard: it.shard,
-        has_left: it.has_left,
-        gone_since: it.gone_for.map(|time| now.saturating_sub(time.as_secs())),
+    let saved = |member: Remembered| Saved {
+        id: member.identity.node.0,
+        incarnation: member.identity.incarnation,
+        address: member.identity.address,
+        name: member.name,
+        http: member.http,
+        shard: member.shard,
+        has_left: member.has_left,
+        gone_since: member.gone_for.map(|time| now.saturating_sub(time.as_secs())),
     };
     let content = Content { version: VERSION, members: members.into_iter().map(saved).collect() };
     serde_json::to_vec_pretty(&content).expect("the members serialize to JSON")
@@ -120,18 +120,18 @@ fn decode(bytes: &[u8], now: u64) -> io::Result<Vec<Remembered>> {
     if version != VERSION {
         return Err(io::Error::other(format!("the file has version {version}, not {VERSION}")));
     }
-    let remembered = |it: Saved| Remembered {
+    let remembered = |saved: Saved| Remembered {
         identity: Identity {
-            node: NodeId(it.id),
-            incarnation: it.incarnation,
-            address: it.address,
+            node: NodeId(saved.id),
+            incarnation: saved.incarnation,
+            address: saved.address,
         },
-        name: it.name,
-        http: it.http,
-        shard: it.shard,
-        has_left: it.has_left,
+        name: saved.name,
+        http: saved.http,
+        shard: saved.shard,
+        has_left: saved.has_left,
         // If the clock has stepped back, the member is remembered for longer.
-        gone_for: it.gone_since.map(|since| Duration::from_secs(now.saturating_sub(since))),
+        gone_for: saved.gone_since.map(|since| Duration::from_secs(now.saturating_sub(since))),
     };
     Ok(members.into_iter().map(remembered).collect())
 }

@@ -170,10 +170,10 @@ impl Cluster {
         let members = self.members();
         // A node that has lost its disk is back under its name.
         let is_back =
-            |old: &MemberView| members.iter().any(|it| it.link.is_some() && it.name == old.name);
-        let others = members[1..]
-            .iter()
-            .filter(|it| it.link.is_some() || it.state != MemberState::Left && !is_back(it));
+            |old: &MemberView| members.iter().any(|new| new.link.is_some() && new.name == old.name);
+        let others = members[1..].iter().filter(|member| {
+            member.link.is_some() || member.state != MemberState::Left && !is_back(member)
+        });
         for member in others {
             let name = member.name.clone().unwrap_or_else(|| member.node.to_string());
             let (node, id, shard) =
@@ -201,12 +201,12 @@ impl Cluster {
     ) -> Result<Survey, ChangeError> {
         let mut before = self.survey().await?;
         let peers = self.peers_in(&before).await;
-        if let Some(peer) = peers.iter().find(|it| !it.can_move) {
+        if let Some(peer) = peers.iter().find(|peer| !peer.can_move) {
             return Err(ChangeError::CannotMove(peer.name.clone()));
         }
         for node in &mut before.nodes {
-            let peer = peers.iter().chain([&self.0.me]).find(|it| it.node == node.id);
-            node.copies = peer.map(|it| it.copies.clone()).unwrap_or_default();
+            let peer = peers.iter().chain([&self.0.me]).find(|peer| peer.node == node.id);
+            node.copies = peer.map(|peer| peer.copies.clone()).unwrap_or_default();
         }
         self.add_inventories(&mut before).await;
         let after = before.after(change, options)?;
@@ -220,10 +220,14 @@ impl Cluster {
 
     /// The linked peers. Their list lags behind the links, so this waits briefly until it has all that answered a survey.
     async fn peers_in(&self, survey: &Survey) -> Vec<Peer> {
-        let peers = || Vec::from_iter(self.node().cluster().peers.into_iter().map(|it| it.peer));
+        let peers =
+            || Vec::from_iter(self.node().cluster().peers.into_iter().map(|link| link.peer));
         for _ in 0..PEER_POLLS_MAX {
-            let listed = BTreeSet::from_iter(peers().iter().map(|it| it.node));
-            if survey.nodes[1..].iter().all(|it| it.report.is_none() || listed.contains(&it.id)) {
+            let listed = BTreeSet::from_iter(peers().iter().map(|peer| peer.node));
+            if survey.nodes[1..]
+                .iter()
+                .all(|node| node.report.is_none() || listed.contains(&node.id))
+            {
                 break;
             }
             sleep(PEER_POLL_INTERVAL).await;
@@ -251,7 +255,7 @@ impl Survey {
     /// The same nodes under the map after a change, if it is allowed.
     fn after(&self, change: &MapChange, options: Options) -> Result<Self, ChangeError> {
         let copies = |shard: &Shard| {
-            let nodes = self.nodes.iter().filter(|it| it.shard.as_ref() == Some(shard));
+            let nodes = self.nodes.iter().filter(|node| node.shard.as_ref() == Some(shard));
             nodes.count().clamp(1, COPIES_DEFAULT) as u8
         };
         let map = self.map.clone().completed(copies);
@@ -292,7 +296,7 @@ impl Survey {
     }
 
     fn reports(&self) -> impl Iterator<Item = (&Shard, &CensusReport)> {
-        self.nodes.iter().filter_map(|it| it.shard.as_ref().zip(it.report.as_ref()))
+        self.nodes.iter().filter_map(|node| node.shard.as_ref().zip(node.report.as_ref()))
     }
 
     fn reports_of(&self, shard: &Shard) -> impl Iterator<Item = &CensusReport> {
@@ -345,8 +349,10 @@ impl Survey {
         let (mut to_copy, mut to_drop) = (0, 0);
         for (shard, report) in self.reports() {
             let owned = self.owners.slots(shard);
-            let lacking =
-                |slot| self.fullest(slot).map_or(0, |it| entries(it, slot) - entries(report, slot));
+            let lacking = |slot| {
+                self.fullest(slot)
+                    .map_or(0, |fullest| entries(fullest, slot) - entries(report, slot))
+            };
             to_copy += (owned - served(report)).iter().map(lacking).sum::<u64>();
             to_drop += (Slots::ALL - owned).iter().map(|slot| entries(report, slot)).sum::<u64>();
         }
@@ -356,7 +362,9 @@ impl Survey {
     /// Whether each node that answers has the map, and holds exactly the slots of its shard.
     #[must_use]
     pub fn is_settled(&self) -> bool {
-        let is_done = |it: &CensusReport| it.status.owners == self.owners && !it.status.is_moving();
+        let is_done = |report: &CensusReport| {
+            report.status.owners == self.owners && !report.status.is_moving()
+        };
         self.reports().all(|(_, report)| is_done(report))
     }
 }

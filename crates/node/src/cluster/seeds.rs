@@ -42,7 +42,7 @@ impl Seeds {
     pub(crate) fn new(names: Vec<String>, folder: Option<&std::path::Path>) -> Self {
         let file = folder.map(|folder| folder.join(PEERS_NAME));
         let text = file.as_ref().and_then(|file| {
-            let is_small = std::fs::metadata(file).is_ok_and(|it| it.len() <= PEERS_BYTES_MAX);
+            let is_small = std::fs::metadata(file).is_ok_and(|file| file.len() <= PEERS_BYTES_MAX);
             is_small.then(|| std::fs::read_to_string(file).ok()).flatten()
         });
         let saved = parse_saved(text.as_deref().unwrap_or_default());

@@ -172,8 +172,9 @@ struct Groups<'a> {
 
 impl<'a> Groups<'a> {
     fn of(others: impl Iterator<Item = &'a MemberView> + Clone) -> Self {
-        let is_sick =
-            |it: &&MemberView| it.health.is_some() && it.sync != Some(SyncState::Unreachable);
+        let is_sick = |member: &&MemberView| {
+            member.health.is_some() && member.sync != Some(SyncState::Unreachable)
+        };
         let sick = others.clone().filter(is_sick).collect();
         let others = others.filter(|member| !is_sick(member));
         let in_state = |state| others.clone().filter(|member| member.sync == Some(state)).collect();

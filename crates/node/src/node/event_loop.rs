@@ -423,10 +423,10 @@ impl EventLoop {
                     return self.persisted(batch);
                 }
                 let id = writer::BatchId(batch.0);
-                let placement = placement.map(|it| PlacementFile {
-                    bytes: it.bytes,
-                    has_shrunk: it.has_shrunk,
-                    is_filling: it.is_filling,
+                let placement = placement.map(|saved| PlacementFile {
+                    bytes: saved.bytes,
+                    has_shrunk: saved.has_shrunk,
+                    is_filling: saved.is_filling,
                 });
                 let voter_state = identities;
                 writer.submit_batch(writer::Batch { id, delta, removals, voter_state, placement });

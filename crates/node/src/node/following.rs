@@ -137,7 +137,7 @@ impl Node {
 
     fn is_replaced(&self, followed: Followed) -> bool {
         let peers = &self.0.cluster.lock().peers;
-        let peers = peers.iter().map(|it| Followed::new(it.peer.node.0, &it.peer.name));
+        let peers = peers.iter().map(|link| Followed::new(link.peer.node.0, &link.peer.name));
         peers.chain([self.0.me]).any(|other| followed.is_replaced_by(other))
     }
 

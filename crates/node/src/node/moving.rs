@@ -38,13 +38,13 @@ impl Node {
     /// The owners of the slots.
     #[must_use]
     pub fn owners(&self) -> Shards {
-        self.0.cluster.lock().moves.as_ref().map(|it| it.owners.clone()).unwrap_or_default()
+        self.0.cluster.lock().moves.as_ref().map(|moves| moves.owners.clone()).unwrap_or_default()
     }
 
     /// Whether the cluster has shards, or has had any, or this node is of one that is to come.
     #[must_use]
     pub fn has_shards(&self) -> bool {
-        let has_map = |it: &MoveStatus| it.map.all().len() > 0;
+        let has_map = |moves: &MoveStatus| moves.map.all().len() > 0;
         *self.own_shard() != Default::default()
             || self.0.cluster.lock().moves.as_ref().is_some_and(has_map)
     }

@@ -23,7 +23,7 @@ pub(super) fn use_batch_scheduling() {
         // nice value, or a node that was started with `nice` would lose it.
         let nice = rustix::process::getpriority_process(None).unwrap_or(0);
         let is_nice = |priority: &ThreadPriority| priority.to_posix(policy) == Ok(nice);
-        let priorities = (0..=u8::MAX).filter_map(|it| ThreadPriorityValue::try_from(it).ok());
+        let priorities = (0..=u8::MAX).filter_map(|n| ThreadPriorityValue::try_from(n).ok());
         let Some(same) = priorities.map(ThreadPriority::Crossplatform).find(is_nice) else {
             return;
         };

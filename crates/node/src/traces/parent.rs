@@ -31,7 +31,7 @@ pub(super) fn parent(headers: &HeaderMap) -> Option<SpanContext> {
 /// Parses `VERSION-TRACE-SPAN-FLAGS`. The parser of the SDK is not used, because it accepts ids of any length.
 fn traceparent(value: &str) -> Option<(TraceId, SpanId, TraceFlags)> {
     let (fields, more) = value.split_at_checked(TRACEPARENT_BYTES)?;
-    let is_lower_hex = |it| matches!(it, b'0'..=b'9' | b'a'..=b'f' | b'-');
+    let is_lower_hex = |byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f' | b'-');
     let lengths = fields.split('-').map(str::len);
     if !fields.bytes().all(is_lower_hex) || !lengths.eq([2, 32, 16, 2]) {
         return None;
@@ -99,7 +99,7 @@ mod tests {
     fn a_later_version_is_read_up_to_the_fields_of_version_00() {
         for version in ["01", "cc", "fe"] {
             let short = format!("{version}-{TRACE}-{SPAN}-01");
-            assert!(of(&short).is_some_and(|it| it.is_sampled()), "{short}");
+            assert!(of(&short).is_some_and(|span| span.is_sampled()), "{short}");
             assert!(of(&format!("{short}-what-the-future-will-be-like")).is_some());
             assert!(of(&format!("{short}.what-the-future-will-be-like")).is_none());
             assert!(of(&format!("{short}0")).is_none());

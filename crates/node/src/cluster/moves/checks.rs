@@ -14,7 +14,7 @@ impl Survey {
         for (shard, slots) in self.owners.iter() {
             let gained = slots - before.slots(shard);
             // A shard that still serves the slots gets nothing, so a change can be undone with few nodes.
-            let has_them = self.reports_of(shard).any(|it| served(it).includes(&gained));
+            let has_them = self.reports_of(shard).any(|report| served(report).includes(&gained));
             if !gained.is_empty() && !has_them {
                 self.check_destinations(shard, &gained)?;
             }
@@ -30,22 +30,22 @@ impl Survey {
     /// Checks that a shard has the nodes that the sources of the `gained` slots will wait for.
     fn check_destinations(&self, shard: &Shard, gained: &Slots) -> Result<(), ChangeError> {
         let (members, others): (Vec<&Surveyed>, Vec<&Surveyed>) =
-            self.nodes.iter().partition(|it| it.shard.as_ref() == Some(shard));
-        let destinations = Vec::from_iter(members.into_iter().filter(|it| it.is_ready()));
-        let sources = Vec::from_iter(others.into_iter().filter(|it| it.serves_any(gained)));
+            self.nodes.iter().partition(|node| node.shard.as_ref() == Some(shard));
+        let destinations = Vec::from_iter(members.into_iter().filter(|node| node.is_ready()));
+        let sources = Vec::from_iter(others.into_iter().filter(|node| node.serves_any(gained)));
         let (ready, copies, shard) = (destinations.len(), self.map.copies(shard), shard.clone());
         if ready < copies {
             return Err(ChangeError::TooFewNodes { shard, ready, copies });
         }
         let has_disk = |node: &Surveyed| node.copies.storage != Storage::Memory;
-        let disks = destinations.iter().filter(|it| has_disk(it)).count();
-        if disks < copies && sources.iter().any(|it| has_disk(it)) {
+        let disks = destinations.iter().filter(|node| has_disk(node)).count();
+        if disks < copies && sources.iter().any(|node| has_disk(node)) {
             return Err(ChangeError::TooFewDisks { shard, disks, copies });
         }
         // The first node of a survey is this one.
         let deciding = self.nodes.first().into_iter().chain(sources);
-        let min_copies = deciding.map(|it| it.copies.min_copies).max().unwrap_or(1);
-        let zones = count_zones(destinations.iter().map(|it| &it.copies));
+        let min_copies = deciding.map(|node| node.copies.min_copies).max().unwrap_or(1);
+        let zones = count_zones(destinations.iter().map(|node| &node.copies));
         if min_copies > 1 && zones < min_copies {
             return Err(ChangeError::TooFewZones { shard, zones, min_copies });
         }
@@ -74,7 +74,7 @@ impl Survey {
 impl Surveyed {
     /// Whether the surveyed node can take slots. A node that has sent its report counts as ready if its inventory is late.
     fn is_ready(&self) -> bool {
-        self.report.is_some() && self.inventory.as_ref().is_none_or(|it| it.is_ready)
+        self.report.is_some() && self.inventory.as_ref().is_none_or(|inventory| inventory.is_ready)
     }
 
     fn serves_any(&self, slots: &Slots) -> bool {

@@ -46,10 +46,10 @@ impl<'a> Estimate<'a> {
     /// Adds up the nodes of a survey. O(nodes * slots).
     #[must_use]
     pub fn of(survey: &'a Survey) -> Self {
-        let answering = || survey.nodes.iter().filter(|it| it.report.is_some());
+        let answering = || survey.nodes.iter().filter(|node| node.report.is_some());
         let mut estimate = Self {
             survey,
-            has_footprints: answering().all(|it| it.inventory.is_some()),
+            has_footprints: answering().all(|node| node.inventory.is_some()),
             slots: Vec::new(),
             hash_max: u64::MAX,
             users: BTreeMap::new(),
@@ -57,13 +57,15 @@ impl<'a> Estimate<'a> {
         };
         let fullest = |slot| {
             let sizes = answering().map(|node| estimate.slot_at(node, slot));
-            sizes.max_by_key(|it| it.bytes).unwrap_or_default()
+            sizes.max_by_key(|size| size.bytes).unwrap_or_default()
         };
         estimate.slots = (0..SLOTS).map(fullest).collect();
         let footprints = Vec::from_iter(answering().filter_map(|node| estimate.footprint(node)));
-        let hash_max = footprints.iter().map(|it| it.hash_max).min().unwrap_or(u64::MAX);
+        let hash_max = footprints.iter().map(|one| one.hash_max).min().unwrap_or(u64::MAX);
         estimate.hash_max = hash_max;
-        for user in footprints.iter().flat_map(|it| &it.users).filter(|it| it.hash <= hash_max) {
+        for user in
+            footprints.iter().flat_map(|one| &one.users).filter(|user| user.hash <= hash_max)
+        {
             estimate.users.entry(user.hash).or_insert(*user).slots |= user.slots;
         }
         // In the node that holds the most, buffers distort the scale the least.
@@ -80,7 +82,7 @@ impl<'a> Estimate<'a> {
         let ((used, capacity), owned) = (report.memory?, self.survey.owners.slots(shard));
         let (gained, lost) = self.gained_and_lost(node, report, owned);
         let after = (used as f64 + gained * self.scale - lost * self.scale_at(node)) as u64;
-        let max = node.inventory.as_ref().and_then(|it| it.memory_max).unwrap_or_else(|| {
+        let max = node.inventory.as_ref().and_then(|told| told.memory_max).unwrap_or_else(|| {
             Load::of(used, (0..SLOTS).map(|slot| self.slot_at(node, slot).likes)).limit(capacity)
         });
         let load = Load::of(after, owned.iter().map(|slot| self.slots[slot].likes));
@@ -97,16 +99,16 @@ impl<'a> Estimate<'a> {
         let gained: u64 = incoming.iter().map(lacking).sum();
         let lost: u64 = (Slots::ALL - owned).iter().map(held).sum();
         let known = self.users_at(node);
-        let new =
-            self.bytes_of_users(|it| !known.contains(&it.hash) && it.slots.intersects(&incoming));
-        let gone = self.bytes_of_users(|it| {
-            known.contains(&it.hash) && !it.slots.is_empty() && !it.slots.intersects(&owned)
+        let new = self
+            .bytes_of_users(|user| !known.contains(&user.hash) && user.slots.intersects(&incoming));
+        let gone = self.bytes_of_users(|user| {
+            known.contains(&user.hash) && !user.slots.is_empty() && !user.slots.intersects(&owned)
         });
         (gained as f64 + new, lost as f64 + gone)
     }
 
     fn footprint<'n>(&self, node: &'n Surveyed) -> Option<&'n Footprint> {
-        node.inventory.as_ref().filter(|_| self.has_footprints).map(|it| &it.footprint)
+        node.inventory.as_ref().filter(|_| self.has_footprints).map(|told| &told.footprint)
     }
 
     /// What a node has of a slot.
@@ -120,12 +122,13 @@ impl<'a> Estimate<'a> {
 
     /// The hashes of the users in the sample of a node.
     fn users_at(&self, node: &Surveyed) -> BTreeSet<u64> {
-        self.footprint(node).into_iter().flat_map(|it| &it.users).map(|it| it.hash).collect()
+        self.footprint(node).into_iter().flat_map(|one| &one.users).map(|user| user.hash).collect()
     }
 
     /// The bytes of all users of a sort, as estimated from those in the sample.
     fn bytes_of_users(&self, is_counted: impl Fn(&SampledUser) -> bool) -> f64 {
-        let sampled = self.users.values().filter(|it| is_counted(it)).map(|it| it.bytes as f64);
+        let sampled =
+            self.users.values().filter(|user| is_counted(user)).map(|user| user.bytes as f64);
         sampled.sum::<f64>() * (u64::MAX as f64 / self.hash_max.max(1) as f64)
     }
 
@@ -133,12 +136,13 @@ impl<'a> Estimate<'a> {
     fn bytes_at(&self, node: &Surveyed) -> f64 {
         let known = self.users_at(node);
         let slots: f64 = (0..SLOTS).map(|slot| self.slot_at(node, slot).bytes as f64).sum();
-        slots + self.bytes_of_users(|it| known.contains(&it.hash))
+        slots + self.bytes_of_users(|user| known.contains(&user.hash))
     }
 
     /// The bytes that a node measures for each byte of its footprint.
     fn scale_at(&self, node: &Surveyed) -> f64 {
-        let used = node.report.as_ref().and_then(|it| it.memory).map_or(0, |(used, _)| used);
+        let used =
+            node.report.as_ref().and_then(|report| report.memory).map_or(0, |(used, _)| used);
         used.saturating_sub(EMPTY_NODE_BYTES) as f64 / self.bytes_at(node).max(1.0)
     }
 }

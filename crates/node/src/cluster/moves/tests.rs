@@ -61,7 +61,7 @@ fn two_shards(used: u64, likes: &[(String, String)]) -> Survey {
 
 /// Users with long ids, who like so many posts each.
 fn likes_of_users(users: usize, posts: usize) -> Vec<(String, String)> {
-    (0..users * posts).map(|it| (format!("p{it}"), format!("{:x<500}", it / posts))).collect()
+    (0..users * posts).map(|n| (format!("p{it}"), format!("{:x<500}", n / posts))).collect()
 }
 
 fn close_b(survey: &Survey) -> Result<Survey, ChangeError> {
@@ -106,7 +106,7 @@ fn a_new_shard_needs_most_users_and_the_old_one_keeps_most() {
     let nodes = vec![node(&map, "0", 50, &likes), node(&map, "b", 2, &likes)];
     let after = survey(map, nodes).after(&MapChange::Open(b(), None), Options::default()).unwrap();
     let used = [0, 1].map(|index| used_after(&after, index));
-    assert!(used.iter().all(|it| (35..48).contains(it)), "{used:?} MiB");
+    assert!(used.iter().all(|mib| (35..48).contains(mib)), "{used:?} MiB");
 }
 
 #[test]
@@ -115,14 +115,14 @@ fn the_reserve_of_a_popular_post_moves_with_it_also_from_a_node_that_tells_no_fo
     let slots = both_open(1).owners().slots(&b());
     let is_in_b =
         |post: &String| slots.contains(state.slot(Like::new(post, "like", "ann").unwrap().post));
-    let post = (0..).map(|it| format!("viral-{it}")).find(is_in_b).unwrap();
+    let post = (0..).map(|n| format!("viral-{it}")).find(is_in_b).unwrap();
     let likes = Vec::from_iter((0..100_000).map(|user| (post.clone(), user.to_string())));
     // Together the nodes use 38 of 64 MiB, but unpacking the post needs more than 100.
     let mut survey = two_shards(20, &likes);
     for _ in 0..2 {
         let refusal = close_b(&survey).unwrap_err();
         assert!(matches!(refusal, ChangeError::NoRoom { has_popular_post: true, .. }), "{refusal}");
-        survey.nodes.iter_mut().for_each(|it| it.inventory = None);
+        survey.nodes.iter_mut().for_each(|node| node.inventory = None);
     }
 }
 
@@ -144,7 +144,8 @@ fn a_node_that_is_not_ready_does_not_count() {
 fn a_node_in_memory_counts_only_if_the_sources_are_in_memory_too() {
     let refused = open_b(|nodes| nodes[2].copies.storage = Storage::Memory);
     assert!(matches!(refused, Err(ChangeError::TooFewDisks { disks: 1, .. })), "{refused:?}");
-    open_b(|nodes| nodes.iter_mut().for_each(|it| it.copies.storage = Storage::Memory)).unwrap();
+    open_b(|nodes| nodes.iter_mut().for_each(|node| node.copies.storage = Storage::Memory))
+        .unwrap();
 }
 
 #[test]

@@ -10,8 +10,11 @@ use crate::cluster::shards::ShardView;
 pub(super) fn verdict(members: &[MemberView], shards: &[ShardView]) -> Verdict {
     let (me, others) = members.split_first().expect("a node is a member of its cluster");
     let own = me.shard.as_deref().expect("each node is of a shard");
-    let lost: Vec<&str> =
-        shards.iter().filter(|it| !it.is_reachable).map(|it| it.name.as_str()).collect();
+    let lost: Vec<&str> = shards
+        .iter()
+        .filter(|shard| !shard.is_reachable)
+        .map(|shard| shard.name.as_str())
+        .collect();
     let states = members.iter().filter_map(|member| member.sync);
     let sync = states.chain((!lost.is_empty()).then_some(SyncState::Unreachable)).max();
     let sync = sync.unwrap_or(SyncState::InSync);
@@ -30,9 +33,11 @@ pub(super) fn verdict(members: &[MemberView], shards: &[ShardView]) -> Verdict {
     } else {
         // That a shard is lost says more than the names of its nodes.
         let is_told = |shard: &String| lost.contains(&shard.as_str());
-        let groups = Groups::of(others.iter().filter(|it| !it.shard.as_ref().is_some_and(is_told)));
+        let groups =
+            Groups::of(others.iter().filter(|node| !node.shard.as_ref().is_some_and(is_told)));
         sentences.extend(groups.problems());
-        let of_own = others.iter().filter(|it| it.sync.is_some() && it.shard == me.shard).count();
+        let of_own =
+            others.iter().filter(|node| node.sync.is_some() && node.shard == me.shard).count();
         match (groups.in_sync.len(), of_own) {
             (0, 0) if sentences.is_empty() => {
                 sentences.push(format!("Shard {own} has one node. Add another to replicate."));

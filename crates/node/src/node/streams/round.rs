@@ -193,7 +193,8 @@ impl<'a> RoundBuilder<'a> {
             }
             let entries = (batch.offset + 1..).zip(batch.delta.entries()).skip(*skipped);
             for (offset, (entry, value)) in entries {
-                if entry.like().is_some_and(|it| !selection.includes(state, it.post, it.kind)) {
+                if entry.like().is_some_and(|like| !selection.includes(state, like.post, like.kind))
+                {
                     continue;
                 }
                 match redact(entry, value, state) {
