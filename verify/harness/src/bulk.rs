@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use serde_json::Value;
 
-use crate::client::agent;
+use crate::client::{agent, send};
 use crate::node::Node;
 use crate::record::{Ids, Record};
 use crate::wait::TIMEOUT;
@@ -57,10 +57,9 @@ fn raise(
         lines.push('\n');
         record.attempted(like, seen + 1);
     }
-    let mut response = agent.post(format!("{url}/v1/likes")).send(lines).unwrap();
-    let body = response.body_mut().read_to_string().unwrap();
-    if response.status() != 200 {
-        return Err(Refusal::parse(response.status().as_u16(), &body));
+    let (status, body) = send(agent, "POST", &format!("{url}/v1/likes"), &lines).unwrap();
+    if status != 200 {
+        return Err(Refusal::parse(status, &body));
     }
     let answer: Value = serde_json::from_str(&body).unwrap();
     assert_eq!(answer["accepted"], likes.len(), "{answer}");

@@ -29,6 +29,22 @@ pub fn fetch(url: &str) -> Result<(u16, String), String> {
     Ok((response.status().as_u16(), body))
 }
 
+/// Sends a request, and returns the status and the body of the response.
+///
+/// # Errors
+/// If there is no complete response.
+pub fn send(
+    agent: &ureq::Agent,
+    method: &str,
+    url: &str,
+    body: &str,
+) -> Result<(u16, String), String> {
+    let request = ureq::http::Request::builder().method(method).uri(url).body(body).unwrap();
+    let mut response = agent.run(request).map_err(|error| error.to_string())?;
+    let text = response.body_mut().read_to_string().map_err(|error| error.to_string())?;
+    Ok((response.status().as_u16(), text))
+}
+
 /// Sends a GET, and returns the JSON of the response.
 ///
 /// # Errors

@@ -8,7 +8,7 @@ use tempfile::TempDir;
 
 use crate::binary;
 use crate::node::{Node, Setup};
-use crate::wait::{TIMEOUT, check, wait_until};
+use crate::wait::TIMEOUT;
 
 /// A cluster. The names of the nodes are "a", "b" and so on.
 #[derive(Debug)]
@@ -31,16 +31,12 @@ impl Cluster {
 
     /// Starts a cluster with another binary and additional arguments.
     pub fn start_binary(binary: &Path, size: u8, more: &[&str]) -> Self {
-        let mut cluster = Self { nodes: Vec::new(), folder: tempfile::tempdir().unwrap() };
-        for number in 0..size {
+        let folder = tempfile::tempdir().unwrap();
+        let setup = |number: u8| {
             let name = char::from(b'a' + number).to_string();
-            let mut setup = Setup::new(&name, cluster.folder()).with(more);
-            binary.clone_into(&mut setup.binary);
-            setup.joins.extend(cluster.nodes.first().map(|first| first.address.clone()));
-            cluster.nodes.push(setup.start());
-        }
-        cluster.wait_until_formed();
-        cluster
+            Setup { binary: binary.to_owned(), ..Setup::new(&name, folder.path()).with(more) }
+        };
+        Self { nodes: form((0..size).map(setup)), folder }
     }
 
     /// The folder with the data folders of all nodes, which have their names.
@@ -50,7 +46,7 @@ impl Cluster {
 
     /// The URLs of the running nodes.
     pub fn urls(&self) -> Vec<String> {
-        self.running().map(|node| node.url.clone()).collect()
+        urls(&self.nodes)
     }
 
     /// The running nodes.
@@ -65,15 +61,35 @@ impl Cluster {
     }
 }
 
+/// Starts nodes that all join the first one, and waits until they form a cluster.
+pub fn form(setups: impl IntoIterator<Item = Setup>) -> Vec<Node> {
+    let mut nodes: Vec<Node> = Vec::new();
+    for mut setup in setups {
+        setup.joins.extend(nodes.first().map(|first| first.address.clone()));
+        nodes.push(setup.start());
+    }
+    wait_until_formed(&Vec::from_iter(&nodes));
+    nodes
+}
+
+/// Forms a cluster with a list of shards, such as `a,b`. The shard of each node is the first letter of its name.
+pub fn form_with_shards(folder: &Path, shards: &str, names: &[&str]) -> Vec<Node> {
+    let setup =
+        |name: &&str| Setup::new(name, folder).with(&["--shards", shards, "--shard", &name[..1]]);
+    form(names.iter().map(setup))
+}
+
+/// The URLs of those nodes that are running.
+pub fn urls<'a>(nodes: impl IntoIterator<Item = &'a Node>) -> Vec<String> {
+    nodes.into_iter().filter(|node| node.is_running()).map(|node| node.url.clone()).collect()
+}
+
 /// Waits until each node is ready, and lists exactly `nodes` as alive.
 pub fn wait_until_formed(nodes: &[&Node]) {
     let start = Instant::now();
     let names: BTreeSet<&str> = nodes.iter().map(|node| node.setup.name.as_str()).collect();
     for node in nodes {
-        wait_until(&format!("{} lists {names:?} as alive", node.setup.name), TIMEOUT, || {
-            let view = node.view()?;
-            check(view.alive() == names, || format!("{view:?}"))
-        });
+        node.wait_for_view(&format!("{names:?} are alive"), TIMEOUT, |view| view.alive() == names);
         node.wait_until_ready();
     }
     eprintln!("{names:?} form a cluster after {:?}", start.elapsed());

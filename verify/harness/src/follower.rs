@@ -3,8 +3,6 @@
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use rustix::process::Signal;
-
 use crate::client::{agent, metric};
 use crate::log::Log;
 use crate::node::ANY_PORT;
@@ -76,8 +74,7 @@ impl Follower {
 
     /// Sends SIGTERM, and waits for the end of the process.
     pub fn stop(mut self) -> ExitStatus {
-        self.process.signal(Signal::TERM);
-        self.process.wait()
+        self.process.stop()
     }
 }
 

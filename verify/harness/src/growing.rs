@@ -6,6 +6,7 @@ use std::process::Output;
 use std::time::Duration;
 
 use serde::Deserialize;
+use tempfile::TempDir;
 
 use crate::cluster::wait_until_formed;
 use crate::node::{Node, Setup};
@@ -20,6 +21,8 @@ pub struct Growing {
     /// The timeout for a move.
     pub timeout: Duration,
     folder: PathBuf,
+    /// Removes the folder after the nodes have ended, if the cluster has created it.
+    _temporary: Option<TempDir>,
 }
 
 /// The response of `GET /v1/cluster/shards`, with the fields that tests use.
@@ -78,7 +81,14 @@ impl Survey {
 impl Growing {
     /// A cluster without nodes. Their data folders will be in `folder`.
     pub fn new(folder: &Path) -> Self {
-        Self { nodes: Vec::new(), timeout: TIMEOUT, folder: folder.to_owned() }
+        Self { nodes: Vec::new(), timeout: TIMEOUT, folder: folder.to_owned(), _temporary: None }
+    }
+
+    /// A cluster without nodes, in a temporary folder of its own.
+    pub fn temporary() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let cluster = Self::new(folder.path());
+        Self { _temporary: Some(folder), ..cluster }
     }
 
     /// Starts nodes of a shard, and waits until the cluster is complete. Those of shard `0` get no `--shard`.

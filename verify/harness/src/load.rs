@@ -172,6 +172,12 @@ impl Load {
         *self.shared.targets.write().unwrap() = targets;
     }
 
+    /// Changes the target nodes, and waits until they have acknowledged `count` writes.
+    pub fn continue_at(&self, targets: Vec<String>, count: usize) {
+        self.set_targets(targets);
+        self.wait_for_writes(count);
+    }
+
     /// Waits until nodes have acknowledged `count` more writes.
     pub fn wait_for_writes(&self, count: usize) {
         let before = self.acknowledgements();

@@ -170,6 +170,12 @@ impl Node {
         Setup::single(data).with(more).start()
     }
 
+    /// Starts an empty node without a data folder and without a cluster port.
+    #[must_use]
+    pub fn in_memory() -> Self {
+        Self::start("unused".as_ref(), &["--in-memory"])
+    }
+
     fn start_again(&mut self) {
         self.try_start().unwrap_or_else(|log| panic!("{} did not start: {log}", self.setup.name));
     }
@@ -318,6 +324,12 @@ impl Node {
         self.view().unwrap().id
     }
 
+    /// The digest of the node's likes.
+    #[must_use]
+    pub fn digest(&self) -> String {
+        self.view().unwrap().digest
+    }
+
     /// The status of `/readyz`.
     ///
     /// # Errors
@@ -326,43 +338,54 @@ impl Node {
         Ok(client::fetch(&format!("{}/readyz", self.url))?.0)
     }
 
-    /// Waits until `/readyz` returns 200.
+    /// Succeeds if `/readyz` returns 200.
+    ///
+    /// # Errors
+    /// The other status, or why the request has failed.
+    pub fn check_ready(&self) -> Result<(), String> {
+        let status = self.readiness()?;
+        check(status == 200, || format!("/readyz: {status}"))
+    }
+
+    /// Waits until `/readyz` returns 200, for as long as a start may take.
     pub fn wait_until_ready(&self) {
-        wait_until(&format!("{} is ready", self.setup.name), TIMEOUT, || {
-            let status = self.readiness()?;
-            check(status == 200, || format!("/readyz: {status}"))
+        let what = format!("{} is ready", self.setup.name);
+        wait_until(&what, self.setup.start_timeout, || self.check_ready());
+    }
+
+    /// Waits until the node's view of the cluster meets a condition.
+    pub fn wait_for_view(&self, what: &str, timeout: Duration, holds: impl Fn(&View) -> bool) {
+        wait_until(&format!("at {}: {what}", self.setup.name), timeout, || {
+            let view = self.view()?;
+            check(holds(&view), || format!("{view:?}"))
+        });
+    }
+
+    /// Waits until the [sum of a metric](client::metric) meets a condition.
+    pub fn wait_for_metric(&self, name: &str, timeout: Duration, holds: impl Fn(f64) -> bool) {
+        wait_until(&format!("{name} at {} is as expected", self.setup.name), timeout, || {
+            let value = client::metric(&self.url, name)?;
+            check(holds(value), || format!("it is {value}"))
         });
     }
 
     /// Waits until the node is an active voter.
     pub fn wait_until_voting(&self) {
-        wait_until(&format!("{} is an active voter", self.setup.name), TIMEOUT, || {
-            let view = self.view()?;
-            check(view.is_voting(), || format!("{view:?}"))
-        });
+        self.wait_for_view("it is an active voter", TIMEOUT, View::is_voting);
     }
 
     /// Waits until the node reports this state of a member.
     pub fn wait_until_member(&self, id: &str, state: &str) {
-        let what = format!("{} reports {id} as {state}", self.setup.name);
-        wait_until(&what, DETECTION_TIMEOUT, || {
-            let view = self.view()?;
-            check(view.state(id) == state, || format!("{view:?}"))
+        self.wait_for_view(&format!("{id} is {state}"), DETECTION_TIMEOUT, |view| {
+            view.state(id) == state
         });
     }
 
     /// Waits until the peers have acknowledged all entries.
     pub fn wait_until_replicated(&self) {
-        wait_until(
-            &format!("peers have acknowledged all entries of {}", self.setup.name),
-            TIMEOUT,
-            || {
-                let view = self.view()?;
-                let is_pending =
-                    view.members.iter().any(|member| member.outbox + member.lag_entries > 0);
-                check(!is_pending, || format!("{view:?}"))
-            },
-        );
+        self.wait_for_view("peers have acknowledged all entries", TIMEOUT, |view| {
+            view.members.iter().all(|member| member.outbox + member.lag_entries == 0)
+        });
     }
 
     /// Waits until the log has a new line with this text, and returns the line.

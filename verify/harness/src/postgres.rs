@@ -9,6 +9,7 @@ use std::process::{Command, Stdio};
 
 use rustix::process::{Signal, geteuid};
 use socket2::Socket;
+use tempfile::TempDir;
 
 use crate::log::Log;
 use crate::port;
@@ -54,6 +55,13 @@ pub fn can_access(folder: &Path) -> bool {
         folder.metadata().is_ok_and(|metadata| metadata.permissions().mode() & 0o001 != 0)
     };
     !geteuid().is_root() || folder.ancestors().all(open_to_all)
+}
+
+/// A temporary folder that the account of the server can enter.
+pub fn open_folder() -> TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::set_permissions(&folder, Permissions::from_mode(0o755)).unwrap();
+    folder
 }
 
 /// Removes the variables of PostgreSQL's clients, so that those of the test can't lead a command to another server.

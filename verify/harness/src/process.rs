@@ -65,6 +65,17 @@ impl Process {
         })
     }
 
+    /// Sends SIGTERM, and waits for the end of the process.
+    pub fn stop(&mut self) -> ExitStatus {
+        self.signal(Signal::TERM);
+        self.wait()
+    }
+
+    /// The ids of the running child processes.
+    pub fn children(&self) -> Vec<u32> {
+        Stat::of_children(self.id()).map(|(id, _)| id).collect()
+    }
+
     /// The CPU time in seconds of the process and its child processes.
     pub fn cpu_seconds(&self) -> f64 {
         let (own, of_children) = cpu_seconds_of(self.id());
@@ -118,6 +129,14 @@ impl Stat {
             ended_children_seconds: seconds(13)? + seconds(14)?,
         })
     }
+
+    /// The ids and the fields of the child processes. A child that ends during the listing is left out.
+    fn of_children(parent: u32) -> impl Iterator<Item = (u32, Self)> {
+        let processes = std::fs::read_dir("/proc").expect("this is Linux");
+        let names = processes.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
+        let stats = names.filter_map(|name| Some((name.parse().ok()?, Self::of(&name)?)));
+        stats.filter(move |(_, stat): &(u32, Self)| stat.parent == parent)
+    }
 }
 
 /// The CPU time in seconds of a process, and that of its children, whether they run or have ended.
@@ -125,11 +144,9 @@ fn cpu_seconds_of(process: u32) -> (f64, f64) {
     let own = || Stat::of(&process.to_string()).expect("the process runs, on Linux");
     loop {
         let before = own();
-        let processes = std::fs::read_dir("/proc").expect("this is Linux");
-        let names = processes.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
-        let children =
-            names.filter_map(|name| Stat::of(&name)).filter(|child| child.parent == process);
-        let running: f64 = children.map(|child| child.seconds + child.ended_children_seconds).sum();
+        let children = Stat::of_children(process);
+        let running: f64 =
+            children.map(|(_, child)| child.seconds + child.ended_children_seconds).sum();
         let now = own();
         // If a child ended in the meantime, its time may be missing or counted twice.
         if now.ended_children_seconds == before.ended_children_seconds {

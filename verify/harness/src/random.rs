@@ -33,3 +33,9 @@ impl Random {
         items.shuffle(&mut self.0);
     }
 }
+
+impl Default for Random {
+    fn default() -> Self {
+        Self::new(0)
+    }
+}

@@ -45,8 +45,7 @@ pub fn restart(cluster: &mut Cluster, number: usize, clients: &Load) -> Step {
     let mut just_before = Record::default();
     wait_until(&format!("{} is ready", node.setup.name), TIMEOUT, || {
         just_before = clients.record();
-        let status = node.readiness()?;
-        check(status == 200, || format!("/readyz: {status}"))
+        node.check_ready()
     });
     let ready = start.elapsed();
     let versions = export(&node.url).0;

@@ -1,5 +1,6 @@
 //! Waits until a condition holds, instead of sleeping for a fixed time.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 /// The default timeout.
@@ -41,4 +42,19 @@ pub fn wait_until<T>(
 /// The reason, if `holds` is false.
 pub fn check(holds: bool, why: impl FnOnce() -> String) -> Result<(), String> {
     if holds { Ok(()) } else { Err(why()) }
+}
+
+/// Waits until `time` has passed since `start`. This is only for tests in which that time is itself the condition.
+pub fn wait_until_elapsed(start: Instant, time: Duration) {
+    std::thread::sleep(time.saturating_sub(start.elapsed()));
+}
+
+/// Sets a flag when it is dropped. Threads that run until the flag is set then end even if the test panics.
+#[derive(Debug)]
+pub struct SetOnDrop<'a>(pub &'a AtomicBool);
+
+impl Drop for SetOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
 }

@@ -61,10 +61,8 @@ pub(crate) fn start_each(
     }
     for node in &nodes {
         node.child.wait_until_ready();
-        wait_until("all nodes are connected", TIMEOUT, || {
-            let view = node.child.view()?;
-            let linked = view.peers().filter(|peer| peer.state == "alive" && peer.linked).count();
-            check(linked == size - 1, || format!("{view:?}"))
+        node.child.wait_for_view("all nodes are connected", TIMEOUT, |view| {
+            view.peers().filter(|peer| peer.state == "alive" && peer.linked).count() == size - 1
         });
     }
     nodes

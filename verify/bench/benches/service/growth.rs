@@ -15,13 +15,12 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use likewise_harness::node::Setup;
-use likewise_harness::wait::{check, wait_until};
 
 use crate::Scale;
 use crate::figures::{grouped, megabytes};
 use crate::node::Node;
 use crate::restore;
-use crate::service::{Durability, START_TIMEOUT, Service};
+use crate::service::{Durability, Service};
 
 use data::{Data, QUARTERS, Series};
 use table::{Table, seconds};
@@ -100,7 +99,7 @@ fn baseline(binary: PathBuf, stopped: &Setup, data: Data, scale: Scale, table: &
     files::copy_folder(&stopped.data, &copy);
     let setup = Setup { binary, name: stopped.name.clone(), ..Setup::single(&copy) };
     let mut node = Node::start(setup, Durability::Never);
-    wait_until_ready(&node);
+    node.child.wait_until_ready();
     requests::measure_baseline(&node, data, scale, table);
     node.child.wipe();
 }
@@ -109,15 +108,8 @@ fn baseline(binary: PathBuf, stopped: &Setup, data: Data, scale: Scale, table: &
 fn start(node: &mut Node) -> Duration {
     let started = Instant::now();
     node.child.restart();
-    wait_until_ready(node);
+    node.child.wait_until_ready();
     started.elapsed()
-}
-
-fn wait_until_ready(node: &Node) {
-    wait_until("the node is ready", START_TIMEOUT, || {
-        let status = node.child.readiness()?;
-        check(status == 200, || format!("/readyz: {status}"))
-    });
 }
 
 /// The resident memory for each like and in total, and the peak since the last start.

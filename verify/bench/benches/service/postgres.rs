@@ -51,19 +51,12 @@ impl Service for Postgres {
     /// Bytes of the tables and their indexes on disk. They also take as much of the cache if it holds all of them, while the
     /// memory of the processes depends on the settings.
     fn memory_bytes(&self) -> f64 {
-        let size = sql::open(self.0.address).and_then(|mut stream| {
-            sql::number(
-                &mut stream,
-                "SELECT pg_total_relation_size('likes') + pg_total_relation_size('posts')",
-            )
-        });
-        size.expect("PostgreSQL reports the size of a table")
+        let query = "SELECT pg_total_relation_size('likes') + pg_total_relation_size('posts')";
+        self.0.query(query)[0].parse().expect("PostgreSQL reports the size of a table")
     }
 
     /// Runs the vacuum that autovacuum would run soon. Afterwards a scan of an index need not read the table.
     fn maintain(&self) {
-        let result = sql::open(self.0.address)
-            .and_then(|mut stream| sql::execute(&mut stream, "VACUUM ANALYZE likes, posts"));
-        result.expect("the vacuum succeeds");
+        self.0.query("VACUUM ANALYZE likes, posts");
     }
 }

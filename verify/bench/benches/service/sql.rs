@@ -130,7 +130,7 @@ pub(crate) fn open(address: SocketAddr) -> io::Result<TcpStream> {
 }
 
 /// Executes SQL commands, and returns the messages of the response.
-pub(crate) fn execute(stream: &mut TcpStream, text: &str) -> io::Result<Vec<u8>> {
+fn execute(stream: &mut TcpStream, text: &str) -> io::Result<Vec<u8>> {
     let mut query = Vec::new();
     message(&mut query, b'Q', |to| string(to, text));
     exchange(stream, &query)

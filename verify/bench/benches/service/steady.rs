@@ -5,6 +5,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use likewise_harness::growing::Growing;
+use likewise_harness::wait::SetOnDrop;
 
 use crate::cpu::CpuClock;
 use crate::ids::Ids;
@@ -48,7 +49,7 @@ pub(crate) fn during(
         let clients = Vec::from_iter(connections.into_iter().map(spawn));
         let over = SetOnDrop(&is_over);
         work();
-        over.set();
+        drop(over);
         Vec::from_iter(clients.into_iter().flat_map(|it| it.join().expect("all likes succeed")))
     });
     latencies.sort_unstable();
@@ -58,19 +59,4 @@ pub(crate) fn during(
 /// Waits until all nodes have finished their background work.
 pub(crate) fn wait_until_idle(cluster: &Growing) {
     cluster.running().for_each(|node| CpuClock::of(node.process()).wait_until_idle());
-}
-
-/// Ends the clients also if the work panics.
-struct SetOnDrop<'a>(&'a AtomicBool);
-
-impl SetOnDrop<'_> {
-    fn set(&self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
-}
-
-impl Drop for SetOnDrop<'_> {
-    fn drop(&mut self) {
-        self.set();
-    }
 }

@@ -9,10 +9,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use likewise_backup::reader::{Content, Reader};
 use likewise_harness::binary;
-use likewise_harness::client::{agent, get};
+use likewise_harness::client::{agent, get, send};
 use likewise_harness::command::output;
 use likewise_harness::node::Node;
-use likewise_harness::wait::TIMEOUT;
+use likewise_harness::wait::{SetOnDrop, TIMEOUT};
 use likewise_state::state::{Keys, State};
 use serde_json::{Value, json};
 
@@ -41,12 +41,7 @@ fn import(node: &Node, folder: &Path, lines: impl Iterator<Item = String>) -> St
     std::fs::write(&file, lines.collect::<String>()).unwrap();
     let imported = run(&node.url, &["import", file.to_str().unwrap()]);
     assert!(imported.status.success(), "{imported:?}");
-    digest(node)
-}
-
-fn digest(node: &Node) -> String {
-    let cluster = get(&format!("{}/v1/cluster", node.url)).unwrap();
-    cluster["digest"].as_str().unwrap().to_owned()
+    node.digest()
 }
 
 fn exported(node: &Node) -> Vec<String> {
@@ -94,13 +89,13 @@ fn a_restored_node_has_the_same_likes_and_versions() {
     let said = json_of(&output(&empty.url, &["restore", file, "--json"]));
     let totals = (&said["entries"], &said["restored"], &said["changed"], &said["likes"]);
     assert_eq!(totals, (&json!(20_052), &json!(20_052), &json!(20_052), &json!(20_001)));
-    assert_eq!(digest(&empty), before);
+    assert_eq!(empty.digest(), before);
     // A second restore changes nothing, and the first one is durable.
     let said = output(&empty.url, &["restore", file]);
     assert!(said.contains("; 0 of 20052 entries changed"), "{said}");
     empty.kill();
     let empty = Node::start(&path("b"), &[]);
-    assert_eq!(digest(&empty), before);
+    assert_eq!(empty.digest(), before);
 
     // Another cluster has another digest key, and distributes posts over slots differently.
     let key = path("key");
@@ -108,7 +103,7 @@ fn a_restored_node_has_the_same_likes_and_versions() {
     let other_cluster = ["--cluster", "127.0.0.1:0", "--cluster-key-file", key.to_str().unwrap()];
     let other = Node::start(&path("c"), &other_cluster);
     output(&other.url, &["restore", file]);
-    assert_ne!(digest(&other), before);
+    assert_ne!(other.digest(), before);
     assert_eq!(exported(&other), exported(&node));
 }
 
@@ -129,10 +124,10 @@ fn a_restore_does_not_undo_newer_changes() {
     output(&node.url, &["like", "p", "redone"]);
     output(&node.url, &["like", "p", "back"]);
     output(&node.url, &["like", "p", "new"]);
-    let before = digest(&node);
+    let before = node.digest();
     let said = output(&node.url, &["restore", file]);
     assert!(said.contains("; 0 of 4 entries changed"), "{said}");
-    assert_eq!(digest(&node), before);
+    assert_eq!(node.digest(), before);
     assert_eq!(output(&node.url, &["users", "p"]), "back\nnew\nredone\nstays\n");
     // A node that has lost some likes gets them back, and keeps its own.
     let other = Node::start(&folder.path().join("b"), &[]);
@@ -278,16 +273,7 @@ fn an_interrupted_restore_can_be_repeated() {
     assert_eq!(report["restored"], 99_999);
     let changed = report["changed"].as_u64().unwrap();
     assert!(changed > 0 && changed <= 99_999 - restored, "{report} after {restored}");
-    assert_eq!(digest(&empty), all);
-}
-
-/// Stops the writers when it is dropped, so that a failed test ends too.
-struct StopGuard<'a>(&'a AtomicBool);
-
-impl Drop for StopGuard<'_> {
-    fn drop(&mut self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
+    assert_eq!(empty.digest(), all);
 }
 
 #[test]
@@ -304,9 +290,8 @@ fn a_backup_contains_everything_acknowledged_before_it() {
         for n in 0.. {
             let (post, user) = (format!("w{}", n / 2 % 97), format!("{writer}-{}", n / 2));
             let url = format!("{}/v1/posts/{post}/likes/{user}", node.url);
-            let written =
-                if n % 2 == 0 { client.put(&url).send_empty() } else { client.delete(&url).call() };
-            let written = json_of(&written.unwrap().body_mut().read_to_string().unwrap());
+            let method = if n % 2 == 0 { "PUT" } else { "DELETE" };
+            let written = json_of(&send(&client, method, &url, "").unwrap().1);
             let version = written["version"].as_u64().unwrap();
             acknowledged.lock().unwrap().push((post, user, version as u32));
             if is_stopped.load(Ordering::Relaxed) {
@@ -322,7 +307,7 @@ fn a_backup_contains_everything_acknowledged_before_it() {
         }
     };
     std::thread::scope(|scope| {
-        let (write, _guard) = (&write, StopGuard(&is_stopped));
+        let (write, _guard) = (&write, SetOnDrop(&is_stopped));
         (0..4).for_each(|writer| drop(scope.spawn(move || write(writer))));
         for round in 1..4 {
             wait_for(100 * round);

@@ -3,6 +3,7 @@
 use likewise_harness::cluster::Cluster;
 use likewise_harness::command::output;
 use likewise_harness::node::Node;
+use likewise_harness::record::wait_until_equal;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::json;
 
@@ -14,11 +15,7 @@ fn restore(file: &str, node: &Node) -> serde_json::Value {
 }
 
 fn until_equal(cluster: &Cluster) {
-    wait_until("all nodes have the same likes", TIMEOUT, || {
-        let views: Vec<_> = cluster.running().map(Node::view).collect::<Result<_, _>>()?;
-        let are_equal = views.iter().all(|view| view.equal && view.digest == views[0].digest);
-        check(are_equal, || format!("{views:?}"))
-    });
+    wait_until_equal(&Vec::from_iter(cluster.running()));
 }
 
 fn write(method: &str, node: &Node, user: &str) {
@@ -42,7 +39,7 @@ fn a_backup_can_be_restored_into_the_same_cluster_and_into_a_new_one() {
     std::fs::write(&lines, many.collect::<String>()).unwrap();
     output(&old.nodes[1].url, &["import", lines.to_str().unwrap()]);
     until_equal(&old);
-    let digest = old.nodes[2].view().unwrap().digest;
+    let digest = old.nodes[2].digest();
     output(&old.nodes[2].url, &["backup", file]);
 
     // Restoring an older backup does not undo newer changes.
@@ -69,7 +66,7 @@ fn a_backup_can_be_restored_into_the_same_cluster_and_into_a_new_one() {
         assert_eq!(linearizable(node, "p"), (2, json!(["ann", "bob"])));
         let (_, dora) = request("GET", node, "/v1/posts/p/likes/dora");
         assert_eq!(dora["version"], 2);
-        assert_ne!(node.view().unwrap().digest, digest, "the like of eve is missing");
+        assert_ne!(node.digest(), digest, "the like of eve is missing");
     }
 }
 
@@ -85,11 +82,11 @@ fn a_backup_restored_into_an_empty_cluster_gives_every_node_the_same_digest() {
     std::fs::write(&lines, many.collect::<String>()).unwrap();
     output(&old.nodes[1].url, &["import", lines.to_str().unwrap()]);
     until_equal(&old);
-    let digest = old.nodes[0].view().unwrap().digest;
+    let digest = old.nodes[0].digest();
     output(&old.nodes[0].url, &["backup", file]);
     drop(old);
     let new = Cluster::start(3);
     restore(file, &new.nodes[2]);
     until_equal(&new);
-    assert!(new.running().all(|node| node.view().unwrap().digest == digest));
+    assert!(new.running().all(|node| node.digest() == digest));
 }

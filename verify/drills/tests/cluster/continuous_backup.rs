@@ -51,7 +51,7 @@ impl Site {
 
     /// A new node, into which the target was restored.
     fn restored(&self, more: &[&str]) -> Node {
-        let node = empty_node();
+        let node = Node::in_memory();
         let restored = run(&node.url, &[&["restore", &self.target], more].concat());
         assert_eq!(restored.code, Some(0), "{restored:?}");
         node
@@ -60,10 +60,6 @@ impl Site {
     fn series(&self) -> Vec<PathBuf> {
         files(self.target.as_ref())
     }
-}
-
-fn empty_node() -> Node {
-    Node::start("unused".as_ref(), &["--in-memory"])
 }
 
 fn files(folder: &Path) -> Vec<PathBuf> {

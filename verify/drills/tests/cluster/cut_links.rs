@@ -24,10 +24,7 @@ fn wait_until_all_count(cluster: &Cluster, count: u64) {
             check(likes == count, || format!("{}: {likes} of {count}", node.setup.name))
         });
     }
-    wait_until("all are equal", TIMEOUT, || {
-        let view = cluster.nodes[0].view()?;
-        check(view.equal, || format!("{view:?}"))
-    });
+    cluster.nodes[0].wait_for_view("all are equal", TIMEOUT, |view| view.equal);
 }
 
 /// Only one side cuts the links. The partition lasts until both sides have marked each other as down.
@@ -69,10 +66,8 @@ fn a_link_survives_a_short_interruption() {
     like(&cluster.nodes[0], "here");
     like(&cluster.nodes[1], "there");
     for node in &cluster.nodes {
-        wait_until("a like waits for its acknowledgement", TIMEOUT, || {
-            let view = node.view()?;
-            let is_waiting = view.members.iter().any(|member| member.lag_entries > 0);
-            check(is_waiting, || format!("{view:?}"))
+        node.wait_for_view("a like waits for its acknowledgement", TIMEOUT, |view| {
+            view.members.iter().any(|member| member.lag_entries > 0)
         });
         assert_eq!(likes(node), Ok(2));
     }

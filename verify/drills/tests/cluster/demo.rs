@@ -57,22 +57,6 @@ impl Drop for RunningDemo {
     }
 }
 
-/// The running child processes of `parent`.
-fn children_of(parent: u32) -> Vec<u32> {
-    let mut children = Vec::new();
-    for entry in std::fs::read_dir("/proc").unwrap() {
-        let name = entry.unwrap().file_name();
-        let Some(process) = name.to_str().and_then(|name| name.parse().ok()) else { continue };
-        // A process may end during the listing.
-        let Ok(status) = std::fs::read_to_string(format!("/proc/{process}/stat")) else { continue };
-        let Some((_, fields)) = status.rsplit_once(") ") else { continue };
-        if fields.split(' ').nth(1) == Some(parent.to_string().as_str()) {
-            children.push(process);
-        }
-    }
-    children
-}
-
 /// Whether this process runs the binary under test. Another process may have got the same number.
 fn is_our_binary(process: u32) -> bool {
     let path = std::fs::read_link(format!("/proc/{process}/exe"));
@@ -85,7 +69,7 @@ fn a_demo_starts_a_cluster_and_cleans_up() {
     running.lines();
     let urls = running.urls();
     assert_eq!(urls.len(), 3, "{urls:?}");
-    running.children = children_of(running.demo.process.id());
+    running.children = running.demo.process.children();
     for url in &urls {
         wait_until("all three are alive", TIMEOUT, || {
             let members = get(&format!("{url}/v1/cluster"))?["members"].clone();
@@ -132,7 +116,7 @@ fn a_demo_with_shards_shows_which_part_each_node_holds() {
 fn a_demo_cleans_up_after_an_early_ctrl_c() {
     let mut running = RunningDemo::start();
     running.children = wait_until("the first node is started", TIMEOUT, || {
-        let children = children_of(running.demo.process.id());
+        let children = running.demo.process.children();
         check(!children.is_empty(), || "no children".to_owned()).map(|()| children)
     });
     running.interrupt();

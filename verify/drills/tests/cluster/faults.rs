@@ -2,12 +2,11 @@
 
 use std::time::Instant;
 
-use likewise_harness::client::metric;
 use likewise_harness::cluster::Cluster;
 use likewise_harness::load::Load;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::record::Record;
-use likewise_harness::wait::{DETECTION_TIMEOUT, check, wait_until};
+use likewise_harness::wait::DETECTION_TIMEOUT;
 
 /// The number of acknowledged writes before, during and after each fault.
 const WRITES: usize = 300;
@@ -21,6 +20,13 @@ fn assert_exactly(cluster: &Cluster, record: &Record) {
             .find_log(|line| line.contains(" error likewise") || line.contains("copy of its data"));
         assert_eq!(error, None, "the log of {}", node.setup.name);
     }
+}
+
+/// Starts clients at all nodes, and waits for their first writes.
+fn start_load(cluster: &Cluster) -> Load {
+    let load = Load::start(cluster.urls(), 0);
+    load.wait_for_writes(WRITES);
+    load
 }
 
 /// The URLs of all nodes except one.
@@ -45,8 +51,7 @@ fn a_node_that_is_killed_under_load_is_the_same_member_after_a_restart() {
         view.member(&id).unwrap().incarnation
     };
     let before = incarnation(&cluster);
-    let load = Load::start(cluster.urls(), 0);
-    load.wait_for_writes(WRITES);
+    let load = start_load(&cluster);
     cluster.nodes[1].kill();
     load.wait_for_writes(WRITES);
     wait_until_others_show(&cluster, &id, "down");
@@ -79,8 +84,7 @@ fn a_restart_that_no_peer_detects_loses_nothing() {
 fn a_wiped_node_is_not_ready_until_it_has_everything() {
     let mut cluster = Cluster::start(3);
     let old = cluster.nodes[1].id();
-    let load = Load::start(cluster.urls(), 0);
-    load.wait_for_writes(WRITES);
+    let load = start_load(&cluster);
     // Likes that no other node has would be lost with the disk.
     load.set_targets(urls_except(&cluster, 1));
     cluster.nodes[1].wait_until_replicated();
@@ -102,10 +106,8 @@ fn a_wiped_node_is_not_ready_until_it_has_everything() {
     assert_ne!(new, old, "a node without its data folder must get a new id");
     assert_exactly(&cluster, &record);
     for node in cluster.running() {
-        wait_until("the old member is not alive", DETECTION_TIMEOUT, || {
-            let view = node.view()?;
-            let is_replaced = view.state(&new) == "alive" && view.state(&old) != "alive";
-            check(is_replaced, || format!("{view:?}"))
+        node.wait_for_view("the old member is not alive", DETECTION_TIMEOUT, |view| {
+            view.state(&new) == "alive" && view.state(&old) != "alive"
         });
     }
 }
@@ -113,8 +115,7 @@ fn a_wiped_node_is_not_ready_until_it_has_everything() {
 #[test]
 fn two_wiped_nodes_do_not_become_ready_without_the_third() {
     let mut cluster = Cluster::start(3);
-    let load = Load::start(cluster.urls(), 0);
-    load.wait_for_writes(WRITES);
+    let load = start_load(&cluster);
     load.set_targets(urls_except(&cluster, 1));
     cluster.nodes[1].wait_until_replicated();
     load.set_targets(vec![cluster.nodes[0].url.clone()]);
@@ -128,10 +129,9 @@ fn two_wiped_nodes_do_not_become_ready_without_the_third() {
     (1..3).for_each(|number| cluster.nodes[number].restart());
     let id = cluster.nodes[2].id();
     cluster.nodes[1].wait_until_member(&id, "alive");
-    wait_until("they have compared their likes", DETECTION_TIMEOUT, || {
-        let rounds = metric(&cluster.nodes[1].url, "likewise_repair_rounds_total")?;
-        check(rounds >= 2.0, || format!("{rounds} rounds"))
-    });
+    // They have compared their likes.
+    cluster.nodes[1]
+        .wait_for_metric("likewise_repair_rounds_total", DETECTION_TIMEOUT, |rounds| rounds >= 2.0);
     (1..3).for_each(|number| assert_eq!(cluster.nodes[number].readiness().unwrap(), 503));
     cluster.nodes[0].resume();
     for number in 1..3 {
@@ -145,8 +145,7 @@ fn two_wiped_nodes_do_not_become_ready_without_the_third() {
 fn a_paused_node_that_was_marked_down_catches_up() {
     let cluster = Cluster::start(3);
     let id = cluster.nodes[2].id();
-    let load = Load::start(cluster.urls(), 0);
-    load.wait_for_writes(WRITES);
+    let load = start_load(&cluster);
     cluster.nodes[2].pause();
     let others: Vec<&Node> = cluster.nodes[..2].iter().collect();
     others.iter().for_each(|node| node.wait_until_member(&id, "down"));
@@ -156,14 +155,12 @@ fn a_paused_node_that_was_marked_down_catches_up() {
     load.wait_for_writes(WRITES);
     eprintln!("{WRITES} acknowledgements in {:?} next to a paused node", began.elapsed());
     for node in &others {
-        wait_until("its outbox is empty", DETECTION_TIMEOUT, || {
-            let view = node.view()?;
-            check(view.member(&id).is_some_and(|it| it.outbox == 0), || format!("{view:?}"))
+        node.wait_for_view("its outbox is empty", DETECTION_TIMEOUT, |view| {
+            view.member(&id).is_some_and(|member| member.outbox == 0)
         });
     }
     cluster.nodes[2].resume();
-    load.set_targets(cluster.urls());
-    load.wait_for_writes(WRITES);
+    load.continue_at(cluster.urls(), WRITES);
     let record = load.stop();
     assert_exactly(&cluster, &record);
     assert_eq!(cluster.nodes[2].id(), id);
@@ -173,15 +170,12 @@ fn a_paused_node_that_was_marked_down_catches_up() {
 fn a_node_may_restart_at_another_address() {
     let mut cluster = Cluster::start(3);
     let id = cluster.nodes[2].id();
-    let load = Load::start(cluster.urls(), 0);
-    load.wait_for_writes(WRITES);
+    let load = start_load(&cluster);
     cluster.nodes[2].kill();
-    load.set_targets(cluster.urls());
-    load.wait_for_writes(WRITES);
+    load.continue_at(cluster.urls(), WRITES);
     cluster.nodes[2].restart_elsewhere();
     cluster.nodes[2].wait_until_ready();
-    load.set_targets(cluster.urls());
-    load.wait_for_writes(WRITES);
+    load.continue_at(cluster.urls(), WRITES);
     assert_exactly(&cluster, &load.stop());
 
     let address = &cluster.nodes[2].address;
@@ -196,8 +190,7 @@ fn a_node_may_restart_at_another_address() {
 fn another_node_may_take_the_address_of_a_dead_one() {
     let mut cluster = Cluster::start(3);
     let dead = cluster.nodes[2].id();
-    let load = Load::start(cluster.urls(), 0);
-    load.wait_for_writes(WRITES);
+    let load = start_load(&cluster);
     // The node is not restarted, so it must not have likes that the others lack.
     load.set_targets(urls_except(&cluster, 2));
     cluster.nodes[2].wait_until_replicated();
@@ -206,8 +199,7 @@ fn another_node_may_take_the_address_of_a_dead_one() {
     setup.cluster = Some(cluster.nodes[2].address.clone());
     cluster.nodes.push(setup.start());
     cluster.nodes[3].wait_until_ready();
-    load.set_targets(cluster.urls());
-    load.wait_for_writes(WRITES);
+    load.continue_at(cluster.urls(), WRITES);
     let record = load.stop();
 
     assert_exactly(&cluster, &record);
@@ -221,19 +213,16 @@ fn another_node_may_take_the_address_of_a_dead_one() {
 #[test]
 fn a_node_joins_through_any_seed_that_is_alive() {
     let mut cluster = Cluster::start(2);
-    let load = Load::start(cluster.urls(), 0);
-    load.wait_for_writes(WRITES);
+    let load = start_load(&cluster);
     cluster.nodes[0].kill();
     let setup = Setup::new("c", cluster.folder());
     let setup = setup.join(&cluster.nodes[0].address).join(&cluster.nodes[1].address);
     cluster.nodes.push(setup.start());
     cluster.nodes[2].wait_until_ready();
-    load.set_targets(cluster.urls());
-    load.wait_for_writes(WRITES);
+    load.continue_at(cluster.urls(), WRITES);
     cluster.nodes[0].restart();
     cluster.nodes[0].wait_until_ready();
-    load.set_targets(cluster.urls());
-    load.wait_for_writes(WRITES);
+    load.continue_at(cluster.urls(), WRITES);
     assert_exactly(&cluster, &load.stop());
 }
 
@@ -241,8 +230,7 @@ fn a_node_joins_through_any_seed_that_is_alive() {
 fn five_nodes_tolerate_a_kill_a_wipe_and_a_pause_at_once() {
     let mut cluster = Cluster::start(5);
     let ids: Vec<String> = cluster.nodes.iter().map(Node::id).collect();
-    let load = Load::start(cluster.urls(), 0);
-    load.wait_for_writes(WRITES);
+    let load = start_load(&cluster);
     load.set_targets(urls_except(&cluster, 3));
     cluster.nodes[3].wait_until_replicated();
     cluster.nodes[4].pause();
@@ -252,8 +240,7 @@ fn five_nodes_tolerate_a_kill_a_wipe_and_a_pause_at_once() {
     for node in &others {
         [0, 3, 4].iter().for_each(|&number: &usize| node.wait_until_member(&ids[number], "down"));
     }
-    load.set_targets(others.iter().map(|node| node.url.clone()).collect());
-    load.wait_for_writes(WRITES);
+    load.continue_at(others.iter().map(|node| node.url.clone()).collect(), WRITES);
     // The wiped node joins the first node and one that was never stopped.
     let living = cluster.nodes[1].address.clone();
     cluster.nodes[3].setup.joins.push(living);
@@ -261,8 +248,7 @@ fn five_nodes_tolerate_a_kill_a_wipe_and_a_pause_at_once() {
     cluster.nodes[0].restart();
     cluster.nodes[4].resume();
     cluster.nodes[3].wait_until_ready();
-    load.set_targets(cluster.urls());
-    load.wait_for_writes(WRITES);
+    load.continue_at(cluster.urls(), WRITES);
     let record = load.stop();
     assert_exactly(&cluster, &record);
     assert_ne!(cluster.nodes[3].id(), ids[3]);

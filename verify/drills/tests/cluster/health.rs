@@ -14,7 +14,6 @@ use likewise_harness::node::{FAULTS, Node, Setup};
 use likewise_harness::process::{Process, free_address};
 use likewise_harness::record::wait_until_equal;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
-use rustix::process::Signal;
 
 use crate::hanging_disk::HangingDisk;
 use crate::voters::request;
@@ -216,6 +215,5 @@ fn a_node_serves_and_stops_although_no_one_reads_its_log() {
     // These lines are several times as long as a pipe.
     let agent = agent(Duration::from_secs(10));
     (0..1_000).for_each(|_| drop(agent.get(&url).call().unwrap().body_mut().read_to_string()));
-    node.signal(Signal::TERM);
-    assert!(node.wait().success());
+    assert!(node.stop().success());
 }

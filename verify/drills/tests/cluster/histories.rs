@@ -3,10 +3,10 @@
 
 use std::time::{Duration, Instant};
 
-use likewise_harness::cluster::Cluster;
+use likewise_harness::cluster::{Cluster, urls};
 use likewise_harness::load::Load;
 use likewise_harness::node::Node;
-use likewise_harness::wait::{check, wait_until};
+use likewise_harness::wait::wait_until_elapsed;
 
 use super::network::Network;
 use super::partition;
@@ -20,10 +20,6 @@ const FEW: usize = 60;
 
 /// The minimum duration of a partition, enough for each side to mark the other as down.
 const APART: Duration = Duration::from_secs(8);
-
-fn urls(nodes: &[Node]) -> Vec<String> {
-    nodes.iter().map(|node| node.url.clone()).collect()
-}
 
 /// Four nodes, three of them voters. Clients use both levels concurrently during all faults.
 #[test]
@@ -89,10 +85,7 @@ fn histories_are_linearizable_during_a_partition() {
             let before = clients.replies();
             eprintln!("{before} replies when the majority was lost");
         }
-        wait_until("the partition lasted long enough", APART * 2, || {
-            let apart = began.elapsed();
-            check(apart >= APART, || format!("{apart:?}"))
-        });
+        wait_until_elapsed(began, APART);
         network.heal();
         nodes[dies].restart();
         nodes[dies].wait_until_voting();

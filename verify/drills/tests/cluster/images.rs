@@ -65,7 +65,7 @@ fn a_new_node_gets_an_image_without_erased_ids_and_keeps_it_through_a_crash() {
     let mut new = Setup::new("new", folder.path()).join(&donor.address).start();
     new.wait_for_log(COPIED);
     new.wait_until_ready();
-    assert_eq!(new.view().unwrap().digest, donor.view().unwrap().digest);
+    assert_eq!(new.digest(), donor.digest());
     assert_eq!(metric(&donor.url, "likewise_repair_whole_slots_total").unwrap(), 0.0);
     assert!(!has_erased_id(&new.setup.data));
 
@@ -108,7 +108,7 @@ fn an_image_comes_from_the_shard_of_the_new_node_whichever_seed_it_has() {
     let mut new = setup("new", "b").join(&of_a.address).start();
     assert!(new.wait_for_log(COPIED).contains("of-b"));
     new.wait_until_ready();
-    assert_eq!(new.view().unwrap().digest, of_b.view().unwrap().digest);
+    assert_eq!(new.digest(), of_b.digest());
 }
 
 /// The two cases share a donor, because it takes long to fill.

@@ -101,8 +101,7 @@ fn join(
         check(view(&url)?.digest == donor.view()?.digest, String::new)
     });
     assert_eq!(export_hash(&url), export_hash(&donor.url), "{name}, killed {moment}");
-    process.signal(rustix::process::Signal::TERM);
-    assert!(process.wait().success());
+    assert!(process.stop().success());
     std::fs::remove_dir_all(&setup.data).unwrap();
     wait_until("the donor forgets the node", TIMEOUT, || {
         let response =

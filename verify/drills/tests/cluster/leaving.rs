@@ -41,9 +41,8 @@ fn check_leave(leave: impl FnOnce(&mut Node)) {
     record.merge(&load.stop());
 
     for node in cluster.running() {
-        wait_until("the member is shown as left", PROMPTLY, || {
-            let view = node.view()?;
-            check(view.state(&id) == "left", || format!("{view:?}"))
+        node.wait_for_view("the member is shown as left", PROMPTLY, |view| {
+            view.state(&id) == "left"
         });
     }
     cluster.wait_until_formed();
@@ -110,8 +109,7 @@ fn a_node_that_left_can_join_again() {
     let mut cluster = Cluster::start(2);
     let id = cluster.nodes[1].id();
     let mut record = Record::default();
-    cluster.nodes[1].terminate();
-    assert!(cluster.nodes[1].wait().success());
+    assert!(cluster.nodes[1].stop().success());
     write_all(&cluster.nodes[0], 0, 100, &mut record);
     cluster.nodes[1].restart();
     cluster.wait_until_formed();
@@ -133,10 +131,7 @@ fn only_a_dead_member_can_be_forgotten() {
     let forgotten = run(&["forget", "c", "--url", &url]);
     assert!(forgotten.status.success(), "{forgotten:?}");
     for node in cluster.running() {
-        wait_until("the member is removed", DETECTION_TIMEOUT, || {
-            let view = node.view()?;
-            check(view.member(&id).is_none(), || format!("{view:?}"))
-        });
+        node.wait_for_view("it is removed", DETECTION_TIMEOUT, |view| view.member(&id).is_none());
     }
     cluster.wait_until_formed();
 

@@ -85,9 +85,7 @@ fn a_node_that_is_full_of_one_post_can_export_sort_and_transfer_it() {
     assert_eq!(exported.lines().count() as f64, likes(&node));
     get(&format!("{}/v1/posts/popular/likes", node.url)).unwrap();
     let peer = Setup::new("peer", folder.path()).join(&node.address).under(&LIMITED).start();
-    wait_until("the peer has all likes", TIMEOUT, || {
-        check(likes(&peer) == likes(&node), String::new)
-    });
+    peer.wait_for_metric("likewise_likes", TIMEOUT, |at_peer| at_peer == likes(&node));
 }
 
 #[test]
@@ -125,13 +123,11 @@ fn a_full_node_takes_likes_again_after_a_deletion() {
     let folder = tempfile::tempdir().unwrap();
     let settings = ["--redis", ANY_PORT, "--memory-max", "192MiB"];
     let node = Setup::single(folder.path()).with(&settings).start();
-    let used = || metric(&node.url, "likewise_memory_used_bytes").unwrap();
+
     fill(&node, Some("popular"));
-    let full = used();
+    let full = metric(&node.url, "likewise_memory_used_bytes").unwrap();
     assert_eq!(redis(&node, "DEL popular"), ":1");
-    wait_until("the memory is back", TIMEOUT, || {
-        check(used() < full / 2.0, || format!("{} of {full} bytes are used", used()))
-    });
+    node.wait_for_metric("likewise_memory_used_bytes", TIMEOUT, |used| used < full / 2.0);
     wait_until("likes resume", TIMEOUT, || {
         check(redis(&node, "SADD first ann") == ":1", String::new)
     });

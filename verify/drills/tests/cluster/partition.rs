@@ -4,12 +4,11 @@ use std::io::Write;
 use std::time::{Duration, Instant};
 
 use likewise_harness::binary::keygen;
-use likewise_harness::client::metric;
-use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::cluster::{urls, wait_until_formed};
 use likewise_harness::load::Load;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::record::{Record, wait_until_equal};
-use likewise_harness::wait::{DETECTION_TIMEOUT, check, wait_until};
+use likewise_harness::wait::{DETECTION_TIMEOUT, check, wait_until, wait_until_elapsed};
 
 use super::network::{self, Network};
 
@@ -33,10 +32,6 @@ pub(crate) fn is_possible() -> bool {
     let skipped = format!("SKIPPED the partition test: can't create network namespaces: {why}\n");
     std::io::stderr().write_all(skipped.as_bytes()).unwrap();
     false
-}
-
-fn urls(nodes: &[Node]) -> Vec<String> {
-    nodes.iter().map(|node| node.url.clone()).collect()
 }
 
 /// Checks that each of `nodes` has marked each of `others` as down.
@@ -95,13 +90,10 @@ fn both_partitions_accept_likes_and_merge_when_the_network_heals() {
     });
     eprintln!("both partitions have marked each other as down after {:?}", began.elapsed());
     loads.iter().for_each(|load| load.wait_for_writes(WRITES));
-    wait_until("the partition lasted long enough", APART * 2, || {
-        let apart = began.elapsed();
-        check(apart >= APART, || format!("{apart:?}"))
-    });
+    wait_until_elapsed(began, APART);
     check_down(majority, minority).unwrap();
     check_down(minority, majority).unwrap();
-    let apart = [view_digest(&majority[0]), view_digest(&minority[0])];
+    let apart = [majority[0].digest(), minority[0].digest()];
     assert_ne!(apart[0], apart[1], "the partitions have the same likes");
 
     let began = Instant::now();
@@ -131,17 +123,12 @@ fn a_node_whose_udp_packets_are_lost_still_replicates() {
     wait_until("the others have marked it as down", DETECTION_TIMEOUT, || {
         check_down(others, blocked)
     });
-    wait_until("the metrics show the fault", DETECTION_TIMEOUT, || {
-        let members = metric(&others[0].url, "likewise_cluster_linked_but_down")?;
-        check(members >= 1.0, || format!("{members}"))
+    others[0].wait_for_metric("likewise_cluster_linked_but_down", DETECTION_TIMEOUT, |members| {
+        members >= 1.0
     });
     load.wait_for_writes(WRITES);
     let record = load.stop();
     let all: Vec<&Node> = nodes.iter().collect();
     wait_until_equal(&all);
     record.assert_exactly(&all);
-}
-
-fn view_digest(node: &Node) -> String {
-    node.view().unwrap().digest
 }

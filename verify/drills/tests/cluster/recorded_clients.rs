@@ -11,6 +11,7 @@ use std::time::Duration;
 use likewise_harness::client::agent;
 use likewise_harness::random::Random;
 use likewise_harness::wait::{self, check, wait_until};
+use likewise_history::samples::record::{Record, history};
 use likewise_history::{Call, History, Reply, Verdict};
 use serde_json::Value;
 
@@ -38,14 +39,6 @@ const RETRY_DELAY: Duration = Duration::from_millis(5);
 /// The maximum number of steps of the checker. A history that is still undecided fails the test.
 const STEPS_MAX: u64 = 5_000_000;
 
-/// A request, and its reply with the time of arrival.
-struct Recorded {
-    client: usize,
-    call: Call,
-    began: u64,
-    reply: Option<(Reply, u64)>,
-}
-
 #[derive(Default)]
 struct Shared {
     targets: Vec<String>,
@@ -55,7 +48,7 @@ struct Shared {
     requests: AtomicUsize,
     replies: AtomicUsize,
     stopped: AtomicBool,
-    posts: Mutex<BTreeMap<usize, Vec<Recorded>>>,
+    posts: Mutex<BTreeMap<usize, Vec<Record>>>,
 }
 
 /// Running clients.
@@ -100,9 +93,10 @@ impl RecordedClients {
         }
         let mut posts = self.shared.posts.lock().unwrap();
         let mut checked = 0;
-        for (post, seen) in std::mem::take(&mut *posts) {
-            checked += seen.iter().filter(|seen| seen.reply.is_some()).count();
-            let history = history(seen);
+        for (post, mut records) in std::mem::take(&mut *posts) {
+            checked += records.iter().filter(|record| record.end.is_some()).count();
+            records.sort_by_key(|record| record.begin);
+            let history = history(&records);
             let parts: Vec<History> = match self.shared.level {
                 "linearizable" => vec![history],
                 _ => (0..USERS).map(|user| history.of_user(user)).collect(),
@@ -125,18 +119,6 @@ impl Drop for RecordedClients {
     }
 }
 
-fn history(mut seen: Vec<Recorded>) -> History {
-    seen.sort_by_key(|seen| seen.began);
-    let mut history = History::default();
-    for Recorded { client, call, began, reply } in seen {
-        let number = history.begin(client, call, began);
-        if let Some((reply, at)) = reply {
-            history.end(number, reply, at);
-        }
-    }
-    history
-}
-
 fn client(shared: &Shared, number: usize) {
     let agent = agent(CLIENT_TIMEOUT);
     let mut random = Random::new(1_000 + number as u64);
@@ -148,7 +130,7 @@ fn client(shared: &Shared, number: usize) {
         let outcome = send(&agent, target, post, &call, shared.level);
         let ended = shared.clock.fetch_add(1, Ordering::SeqCst);
         let reply = match outcome {
-            Outcome::Replied(reply) => Some((reply, ended)),
+            Outcome::Replied(reply) => Some((ended, reply)),
             Outcome::Unknown => {
                 shared.requests.fetch_add(UNKNOWN_OUTCOME_WEIGHT - 1, Ordering::Relaxed);
                 None
@@ -160,7 +142,12 @@ fn client(shared: &Shared, number: usize) {
         };
         shared.replies.fetch_add(usize::from(reply.is_some()), Ordering::Relaxed);
         let mut posts = shared.posts.lock().unwrap();
-        posts.entry(post).or_default().push(Recorded { client: number, call, began, reply });
+        posts.entry(post).or_default().push(Record {
+            client: number,
+            call,
+            begin: began,
+            end: reply,
+        });
     }
 }
 

@@ -6,11 +6,10 @@ use std::path::Path;
 
 use likewise_harness::binary::keygen;
 use likewise_harness::bulk::write_all;
-use likewise_harness::client::metric;
 use likewise_harness::cluster::{Cluster, wait_until_formed};
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::record::Record;
-use likewise_harness::wait::{TIMEOUT, check, wait_until};
+use likewise_harness::wait::{TIMEOUT, wait_until};
 use tokio::net::TcpSocket;
 
 /// The number of idle connections from one machine.
@@ -116,10 +115,8 @@ fn idle_connections_of_one_machine_do_not_block_peers() {
         .collect();
     let late = Setup::new("c", cluster.folder()).join(&a.address).start();
     wait_until_formed(&[a, b, &late]);
-    wait_until("rejected connections are counted", TIMEOUT, || {
-        let refused = metric(&a.url, "likewise_link_refused_total{reason=\"too-many\"}")?;
-        check(refused >= 1.0, || format!("{refused} refused"))
-    });
+    let refusals = "likewise_link_refused_total{reason=\"too-many\"}";
+    a.wait_for_metric(refusals, TIMEOUT, |refused| refused >= 1.0);
     drop(connections);
 }
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use likewise_harness::binary::{keygen, run};
 use likewise_harness::bulk::write_all;
 use likewise_harness::client::{agent, fetch};
-use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::cluster::{form, urls, wait_until_formed};
 use likewise_harness::load::Load;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::record::{POSTS, Record};
@@ -28,20 +28,11 @@ fn setup(folder: &Path, shards: &[&str], shard: &str, number: usize) -> Setup {
 
 /// Starts a cluster with so many nodes in each shard.
 fn start(folder: &Path, shards: &[&str], size: usize) -> Vec<Node> {
-    let mut nodes: Vec<Node> = Vec::new();
-    for number in 1..=size {
-        for shard in shards {
-            let mut setup = setup(folder, shards, shard, number);
-            setup.joins.extend(nodes.first().map(|first| first.address.clone()));
-            nodes.push(setup.start());
-        }
-    }
-    wait_until_formed(&nodes.iter().collect::<Vec<_>>());
-    nodes
-}
-
-fn urls<'a>(nodes: impl IntoIterator<Item = &'a Node>) -> Vec<String> {
-    nodes.into_iter().filter(|node| node.is_running()).map(|node| node.url.clone()).collect()
+    form(
+        (1..=size).flat_map(|number| {
+            shards.iter().map(move |shard| setup(folder, shards, shard, number))
+        }),
+    )
 }
 
 /// The node with this name.
@@ -81,13 +72,11 @@ fn each_shard_loses_a_node_and_one_is_wiped() {
     let load = Load::start(urls(&nodes), 0);
     load.wait_for_writes(WRITES);
     ["a1", "b2", "c3"].iter().for_each(|name| named(&mut nodes, name).kill());
-    load.set_targets(urls(&nodes));
-    load.wait_for_writes(WRITES);
+    load.continue_at(urls(&nodes), WRITES);
     // Likes that no other node has would be lost with the disk, so it leaves first.
     assert!(named(&mut nodes, "b1").stop().success());
     named(&mut nodes, "b1").wipe();
-    load.set_targets(urls(&nodes));
-    load.wait_for_writes(WRITES);
+    load.continue_at(urls(&nodes), WRITES);
     let seed = named(&mut nodes, "c1").address.clone();
     for name in ["a1", "b2", "c3", "b1"] {
         let node = named(&mut nodes, name);
@@ -95,8 +84,7 @@ fn each_shard_loses_a_node_and_one_is_wiped() {
         node.restart();
     }
     wait_until_formed(&nodes.iter().collect::<Vec<_>>());
-    load.set_targets(urls(&nodes));
-    load.wait_for_writes(WRITES);
+    load.continue_at(urls(&nodes), WRITES);
     assert_exactly(&nodes, &load.stop());
 }
 
@@ -107,8 +95,7 @@ fn the_posts_of_other_shards_go_on_without_a_shard() {
     let load = Load::start(urls(&nodes), 0);
     load.wait_for_writes(WRITES);
     named(&mut nodes, "b1").kill();
-    load.set_targets(urls(&nodes));
-    load.wait_for_writes(WRITES);
+    load.continue_at(urls(&nodes), WRITES);
     let a1 = named(&mut nodes, "a1");
     wait_until("all posts can be read", TIMEOUT, || {
         let statuses = statuses(a1);
@@ -130,8 +117,7 @@ fn the_posts_of_other_shards_go_on_without_a_shard() {
         named(&mut nodes, name).restart();
     }
     wait_until_formed(&nodes.iter().collect::<Vec<_>>());
-    load.set_targets(urls(&nodes));
-    load.wait_for_writes(WRITES);
+    load.continue_at(urls(&nodes), WRITES);
     assert_exactly(&nodes, &load.stop());
 }
 
@@ -227,8 +213,7 @@ fn backups_of_two_shards_are_restored_into_four_under_load() {
     };
     copy("first");
     load.wait_for_writes(WRITES);
-    load.set_targets(urls(&new));
-    load.wait_for_writes(WRITES);
+    load.continue_at(urls(&new), WRITES);
     copy("second");
     load.wait_for_writes(WRITES);
     assert_exactly(&new, &load.stop());

@@ -4,7 +4,7 @@ use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
 use likewise_harness::client::{agent, fetch, metric};
-use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::cluster::form;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use opentelemetry_proto::tonic::trace::v1::span::SpanKind;
@@ -24,25 +24,14 @@ const WRITE_TIME: Duration = Duration::from_secs(3);
 
 /// A node that exports its spans to `endpoint` every 50 ms.
 fn setup(name: &str, folder: &TempDir, endpoint: &str, more: &[&str]) -> Setup {
-    let mut setup =
-        Setup::new(name, folder.path()).with(&["--trace-endpoint", endpoint]).with(more);
-    setup.under = ["env", "OTEL_BSP_SCHEDULE_DELAY=50"].map(str::to_owned).to_vec();
-    setup
+    let setup = Setup::new(name, folder.path()).with(&["--trace-endpoint", endpoint]).with(more);
+    setup.under(&["env", "OTEL_BSP_SCHEDULE_DELAY=50"])
 }
 
 /// Nodes that export spans to `collector`, and the node `untraced`, which exports none.
 fn cluster(names: &[&str], folder: &TempDir, collector: &Collector, more: &[&str]) -> Vec<Node> {
-    let mut nodes: Vec<Node> = Vec::new();
-    for name in names {
-        let joins = nodes.first().map(|node| node.address.clone());
-        let mut setup = setup(name, folder, &collector.url, more);
-        setup.joins.extend(joins);
-        nodes.push(setup.start());
-    }
-    let untraced = Setup::new("untraced", folder.path()).with(more).join(&nodes[0].address);
-    nodes.push(untraced.start());
-    wait_until_formed(&nodes.iter().collect::<Vec<_>>());
-    nodes
+    let traced = names.iter().map(|name| setup(name, folder, &collector.url, more));
+    form(traced.chain([Setup::new("untraced", folder.path()).with(more)]))
 }
 
 fn put(node: &Node, path: &str, headers: &[(&str, &str)]) -> u16 {
@@ -124,10 +113,7 @@ fn one_trace_shows_a_like_on_every_node() {
 fn the_trace_of_a_linearizable_request_shows_its_rounds() {
     let (folder, collector) = (tempfile::tempdir().unwrap(), Collector::start());
     let mut nodes = cluster(&["a", "b"], &folder, &collector, &["--voters", "a,b,untraced"]);
-    wait_until("all voters are online", TIMEOUT, || {
-        let online = metric(&nodes[0].url, "likewise_votes_voters_askable")?;
-        check(online == 3.0, || format!("{online} voters"))
-    });
+    nodes[0].wait_for_metric("likewise_votes_voters_askable", TIMEOUT, |online| online == 3.0);
     let headers = [("traceparent", &*traceparent(TRACE, "01"))];
     let path = "/v1/posts/p/likes/u?consistency=linearizable&timeout=30s";
     assert_eq!(put(&nodes[0], path, &headers), 200);
@@ -177,10 +163,7 @@ fn an_unreachable_collector_only_loses_spans() {
             assert_eq!(put(&node, &format!("/v1/posts/p/likes/{user}"), &[]), 200);
             assert!(began.elapsed() < WRITE_TIME, "{:?}", began.elapsed());
         }
-        wait_until("lost spans are counted", TIMEOUT, || {
-            let lost = metric(&node.url, "likewise_trace_spans_lost_total")?;
-            check(lost > 0.0, || format!("{lost} spans are lost"))
-        });
+        node.wait_for_metric("likewise_trace_spans_lost_total", TIMEOUT, |lost| lost > 0.0);
         assert_eq!(metric(&node.url, "likewise_trace_spans_sent_total"), Ok(0.0));
         let is_warning = |line: &str| line.contains("can't send spans to the trace collector");
         assert!(node.find_log(is_warning).is_some(), "no warning in the log");

@@ -3,10 +3,10 @@
 use std::time::{Duration, Instant};
 
 use likewise_harness::binary::run;
-use likewise_harness::client::{agent, metric};
+use likewise_harness::client::{agent, send};
 use likewise_harness::cluster::Cluster;
 use likewise_harness::node::Node;
-use likewise_harness::wait::{TIMEOUT, check, wait_until};
+use likewise_harness::wait::TIMEOUT;
 use serde_json::{Value, json};
 
 const VOTERS: [&str; 2] = ["--voters", "a,b,c"];
@@ -16,15 +16,10 @@ pub(crate) const LINEARIZABLE: &str = "consistency=linearizable&timeout=30s";
 
 /// Sends a request, and returns status and JSON of the response.
 pub(crate) fn request(method: &str, node: &Node, path: &str) -> (u16, Value) {
-    let (url, agent) = (format!("{}{path}", node.url), agent(TIMEOUT));
-    let answer = match method {
-        "PUT" => agent.put(&url).send_empty(),
-        "DELETE" => agent.delete(&url).call(),
-        _ => agent.get(&url).call(),
-    };
-    let mut answer = answer.unwrap_or_else(|error| panic!("{method} {url}: {error}"));
-    let body = answer.body_mut().read_to_string().unwrap();
-    (answer.status().as_u16(), serde_json::from_str(&body).unwrap())
+    let url = format!("{}{path}", node.url);
+    let answer = send(&agent(TIMEOUT), method, &url, "");
+    let (status, body) = answer.unwrap_or_else(|error| panic!("{method} {url}: {error}"));
+    (status, serde_json::from_str(&body).unwrap())
 }
 
 /// The count of a post and the users who like it, read linearizably.
@@ -42,9 +37,8 @@ fn like(node: &Node, user: &str) -> (u16, Value) {
 
 /// Waits until a node reports this number of voters as online.
 fn wait_until_voters_online(node: &Node, voters: u64) {
-    wait_until(&format!("{voters} voters online at {}", node.setup.name), TIMEOUT, || {
-        let online = metric(&node.url, "likewise_votes_voters_askable")?;
-        check(online as u64 == voters, || format!("{online} voters"))
+    node.wait_for_metric("likewise_votes_voters_askable", TIMEOUT, |online| {
+        online as u64 == voters
     });
 }
 
@@ -75,10 +69,7 @@ fn a_linearizable_write_is_visible_at_every_node_at_once() {
     assert_eq!(request("GET", &cluster.nodes[0], &quorum).1["liked"], true);
     for node in cluster.running() {
         // The quorum metrics may be up to 250 ms old.
-        wait_until("agreements are counted", TIMEOUT, || {
-            let agreements = metric(&node.url, "likewise_votes_agreements_total")?;
-            check(agreements > 0.0, || format!("{agreements} agreements"))
-        });
+        node.wait_for_metric("likewise_votes_agreements_total", TIMEOUT, |count| count > 0.0);
     }
     let shown = run(&["members", "--url", &cluster.nodes[0].url]);
     let shown = String::from_utf8(shown.stdout).unwrap();

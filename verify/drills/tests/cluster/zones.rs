@@ -70,8 +70,7 @@ fn destroy_zones(
     while_cut_off: impl Fn(&[&Node], &Load),
 ) -> Vec<String> {
     let rounds = std::env::var("LIKEWISE_DRILL_ROUNDS").map_or(ROUNDS, |it| it.parse().unwrap());
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Growing::new(folder.path());
+    let mut cluster = Growing::temporary();
     shards.iter().for_each(|shard| cluster.add_in_zones(shard, ZONES, flags));
     let (mut record, mut acknowledged) = (Record::default(), 0);
     for round in 0..rounds {

@@ -4,7 +4,6 @@
 //! remedy. One case is ambiguous: a damaged last record of the journal looks like one that was not written completely.
 //! The node drops only that record, and logs the file and the offset.
 
-use std::cell::Cell;
 use std::fs;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
@@ -128,13 +127,7 @@ fn try_start(node: &mut Node, tally: &mut Tally, record: &Record, damage: &Damag
 
 /// The number of warnings in the log that the last record of the file was dropped.
 fn torn_warnings(node: &Node, damage: &Damage) -> usize {
-    let count = Cell::new(0);
-    node.find_log(|line| {
-        let is_warning = line.contains("was incomplete") && line.contains(damage.name());
-        count.set(count.get() + usize::from(is_warning));
-        false
-    });
-    count.get()
+    node.count_log(|line| line.contains("was incomplete") && line.contains(damage.name()))
 }
 
 /// The highest number of likes in the last record of a journal: one per client.
@@ -195,8 +188,7 @@ fn snapshots(tally: &mut Tally) -> Result<(), String> {
             check(snapshots >= wanted, || format!("{snapshots} snapshots"))
         });
     }
-    node.terminate();
-    assert!(node.wait().success(), "the node did not exit cleanly");
+    assert!(node.stop().success(), "the node did not exit cleanly");
     node.setup.more.clear();
     node.restart();
     load.wait_for_writes(WRITES);
@@ -251,8 +243,7 @@ fn rejoin(tally: &mut Tally) -> Result<(), String> {
         load.wait_for_writes(WRITES);
         cluster.nodes[1].restart();
         cluster.wait_until_formed();
-        load.set_targets(cluster.urls());
-        load.wait_for_writes(WRITES);
+        load.continue_at(cluster.urls(), WRITES);
         record.merge(&tally.stop(load));
         tally.audit_all(&cluster.running().collect::<Vec<&Node>>(), &record);
         tally.rounds += 1;

@@ -53,10 +53,7 @@ fn exhausted(tally: &mut Tally) -> Result<(), String> {
         exhaust(&node, &mut peer, &mut ballast, tally);
         tally.worst("p99 of reads during the fault", reader.stop().p99);
         wait_until_formed(&[&node, &peer]);
-        wait_until("a new connection is served", DETECTION_TIMEOUT, || {
-            let status = node.readiness()?;
-            check(status == 200, || format!("/readyz: {status}"))
-        });
+        wait_until("a new connection is served", DETECTION_TIMEOUT, || node.check_ready());
         load.wait_for_writes(WRITES);
         node.kill();
         node.restart();

@@ -4,7 +4,6 @@ use std::io::{ErrorKind, Read};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
-use likewise_harness::client::metric;
 use likewise_harness::load::Load;
 use likewise_harness::node::Setup;
 use likewise_harness::wait::{DETECTION_TIMEOUT, check, wait_until};
@@ -80,9 +79,8 @@ fn idle(tally: &mut Tally) -> Result<(), String> {
         while (connections.len() as u64) < count {
             let burst = BURST.min(count as usize - connections.len());
             connections.extend((0..burst).map(|_| TcpStream::connect(address).unwrap()));
-            wait_until("connections are accepted", DETECTION_TIMEOUT, || {
-                let open = metric(&node.url, "likewise_http_connections")?;
-                check(open >= connections.len() as f64, || format!("{open} connections"))
+            node.wait_for_metric("likewise_http_connections", DETECTION_TIMEOUT, |open| {
+                open >= connections.len() as f64
             });
         }
         for connection in &connections {

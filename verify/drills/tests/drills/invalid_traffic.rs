@@ -12,11 +12,12 @@ use likewise_harness::node::Setup;
 use likewise_harness::random::Random;
 use likewise_harness::record::Record;
 use likewise_harness::record::post_of;
-use likewise_harness::wait::{DETECTION_TIMEOUT, check, wait_until};
+use likewise_harness::wait::DETECTION_TIMEOUT;
 
 use super::Drill;
 use super::keyed_cluster::{KeyedCluster, Outsider, refused};
 use super::reader::Reader;
+use super::relay::Recorded;
 use super::tally::Tally;
 
 pub(crate) const MALFORMED: Drill = Drill {
@@ -62,10 +63,8 @@ fn bad_packet(random: &mut Random, real: &[Vec<u8>]) -> Vec<u8> {
     let mut packet = real[random.below(real.len())].clone();
     match random.below(4) {
         0 => {
-            return {
-                let length = random.below(1_500);
-                random_bytes(random, length)
-            };
+            let length = random.below(1_500);
+            return random_bytes(random, length);
         }
         1 => packet.truncate(random.below(packet.len())),
         2 => {
@@ -103,12 +102,9 @@ fn malformed(tally: &mut Tally) -> Result<(), String> {
     for round in 0..tally.rounds_wanted {
         let load = Load::start(vec![a.url.clone(), b.url.clone()], round * 100_000);
         load.wait_for_writes(WRITES);
-        let (packets, stream) = {
-            let recorded = cluster.relay.recorded();
-            (recorded.packets.clone(), recorded.streams[0].clone())
-        };
-        let before =
-            ["gossip", "link"].map(|it| refused(&[b], &format!("likewise_{it}_refused_total")));
+        let Recorded { packets, streams } = cluster.relay.recorded();
+        let refusals = |of| refused(b, &format!("likewise_{of}_refused_total"));
+        let before = ["gossip", "link"].map(refusals);
         let reader = Reader::start(&b.url);
         let began = Instant::now();
         for number in 0..PACKETS {
@@ -120,14 +116,13 @@ fn malformed(tally: &mut Tally) -> Result<(), String> {
                 std::thread::sleep(PAUSE);
             }
             if number % (PACKETS / STREAMS) == 0 {
-                outsider.send(target, &bad_stream(&mut tally.random, &stream));
+                outsider.send(target, &bad_stream(&mut tally.random, &streams[0]));
             }
         }
         flood += began.elapsed();
         tally.worst("p99 of reads during the fault", reader.stop().p99);
-        let after =
-            ["gossip", "link"].map(|it| refused(&[b], &format!("likewise_{it}_refused_total")));
-        let [more_packets, more_links] = [0, 1].map(|it: usize| after[it] - before[it]);
+        let (more_packets, more_links) =
+            (refusals("gossip") - before[0], refusals("link") - before[1]);
         // Datagrams that the node does not read fast enough are lost.
         assert!(more_packets > PACKETS / 10, "{more_packets} packets were counted as refused");
         assert!(more_links > STREAMS / 2, "{more_links} links were counted as refused");
@@ -182,10 +177,7 @@ fn wrong_key(tally: &mut Tally) -> Result<(), String> {
             let answer = agent(DETECTION_TIMEOUT).put(&url).send_empty().unwrap();
             assert_eq!(answer.status(), 200);
         }
-        wait_until("the attempts to join are refused and counted", DETECTION_TIMEOUT, || {
-            let refused = metric(&a.url, secret)? - before;
-            check(refused >= 4.0, || format!("{refused} refused"))
-        });
+        a.wait_for_metric(secret, DETECTION_TIMEOUT, |refused| refused - before >= 4.0);
         tally.count(
             "packets refused and counted",
             (metric(&a.url, secret).unwrap() - before) as usize,

@@ -74,10 +74,9 @@ impl KeyedCluster {
     }
 }
 
-/// The sum of a counter of refused packets or links over `nodes`.
-pub(crate) fn refused(nodes: &[&Node], name: &str) -> usize {
-    let sum: f64 = nodes.iter().map(|node| metric(&node.url, name).unwrap_or(0.0)).sum();
-    sum as usize
+/// A node's counter of refused packets or links. The counter does not exist before the first refusal.
+pub(crate) fn refused(node: &Node, name: &str) -> usize {
+    metric(&node.url, name).unwrap_or(0.0) as usize
 }
 
 /// A client without the cluster key.

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use likewise_harness::bulk::Refusal;
-use likewise_harness::client::{agent, fetch};
+use likewise_harness::client::{agent, fetch, send};
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::load::Load;
 use likewise_harness::node::{Node, Setup};
@@ -44,9 +44,7 @@ impl Pair {
     pub(crate) fn refused(&self) -> Refusal {
         let url = format!("{}/v1/posts/probe/likes/ann?seen=0", self.faulty.url);
         wait_until("writes are refused", TIMEOUT, || {
-            let mut answer = agent(TIMEOUT).put(&url).send_empty().map_err(|it| it.to_string())?;
-            let status = answer.status().as_u16();
-            let body = answer.body_mut().read_to_string().map_err(|it| it.to_string())?;
+            let (status, body) = send(&agent(TIMEOUT), "PUT", &url, "")?;
             check(status != 200, || body.clone())?;
             Ok(Refusal::parse(status, &body))
         })

@@ -17,7 +17,7 @@ const STREAM_BYTES_MAX: usize = 256 << 10;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The recorded traffic to one node.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Recorded {
     pub(crate) packets: Vec<Vec<u8>>,
     /// The bytes that each initiator has sent, from the start of its connection.
@@ -77,8 +77,8 @@ impl Relay {
     }
 
     /// The traffic recorded so far.
-    pub(crate) fn recorded(&self) -> std::sync::MutexGuard<'_, Recorded> {
-        self.recorded.lock().unwrap()
+    pub(crate) fn recorded(&self) -> Recorded {
+        self.recorded.lock().unwrap().clone()
     }
 }
 

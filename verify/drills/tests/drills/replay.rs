@@ -2,15 +2,14 @@
 
 use std::time::{Duration, Instant};
 
-use likewise_harness::client::metric;
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::load::Load;
-use likewise_harness::node::Node;
 use likewise_harness::record::Record;
-use likewise_harness::wait::{TIMEOUT, check, wait_until};
+use likewise_harness::wait::{TIMEOUT, check, wait_until, wait_until_elapsed};
 
 use super::Drill;
-use super::keyed_cluster::{KeyedCluster, Outsider};
+use super::keyed_cluster::{KeyedCluster, Outsider, refused};
+use super::relay::Recorded;
 use super::tally::Tally;
 
 pub(crate) const REPLAYED: Drill = Drill {
@@ -41,10 +40,7 @@ struct Recording {
 
 impl Recording {
     fn take(cluster: &KeyedCluster) -> Self {
-        let (packets, streams) = {
-            let recorded = cluster.relay.recorded();
-            (recorded.packets.clone(), recorded.streams.clone())
-        };
+        let Recorded { packets, streams } = cluster.relay.recorded();
         assert!(packets.len() > 5 && !streams.is_empty(), "too little traffic was recorded");
         Self { packets, streams, ended: Instant::now() }
     }
@@ -66,10 +62,6 @@ impl Recording {
     }
 }
 
-fn count(node: &Node, name: &str) -> usize {
-    metric(&node.url, name).unwrap_or(0.0) as usize
-}
-
 fn replay(tally: &mut Tally) -> Result<(), String> {
     let mut cluster = KeyedCluster::start();
     let outsider = Outsider::new();
@@ -85,12 +77,11 @@ fn replay(tally: &mut Tally) -> Result<(), String> {
         });
         let recording = Recording::take(&cluster);
         let members = cluster.members(&cluster.a).unwrap();
-        let links = [&cluster.a, &cluster.b].map(|node| count(node, FORGED));
+        let links = [&cluster.a, &cluster.b].map(|node| refused(node, FORGED));
         recording.replay(&cluster, &outsider);
         for (node, before) in [&cluster.a, &cluster.b].into_iter().zip(links) {
-            wait_until("replayed streams are refused", TIMEOUT, || {
-                let refused = count(node, FORGED) - before;
-                check(refused >= recording.streams.len(), || format!("{refused} streams refused"))
+            node.wait_for_metric(FORGED, TIMEOUT, |refused| {
+                refused as usize >= before + recording.streams.len()
             });
         }
         load.wait_for_writes(WRITES);
@@ -109,16 +100,12 @@ fn replay(tally: &mut Tally) -> Result<(), String> {
         let now = cluster.members(&cluster.a).unwrap();
         assert_eq!(now, members, "packets from before the restart changed the members");
 
-        wait_until("the recorded packets have expired", WINDOW * 2, || {
-            let age = recording.ended.elapsed();
-            check(age > WINDOW, || format!("{age:?}"))
-        });
-        let stale = [&cluster.a, &cluster.b].map(|node| count(node, STALE));
+        wait_until_elapsed(recording.ended, WINDOW);
+        let stale = [&cluster.a, &cluster.b].map(|node| refused(node, STALE));
         recording.replay(&cluster, &outsider);
         for (node, before) in [&cluster.a, &cluster.b].into_iter().zip(stale) {
-            wait_until("expired packets are refused and counted", TIMEOUT, || {
-                let refused = count(node, STALE) - before;
-                check(refused >= recording.packets.len(), || format!("{refused} packets refused"))
+            node.wait_for_metric(STALE, TIMEOUT, |refused| {
+                refused as usize >= before + recording.packets.len()
             });
         }
         tally.count("expired packets refused and counted", 2 * recording.packets.len());

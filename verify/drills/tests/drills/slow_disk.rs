@@ -54,9 +54,7 @@ fn slow(tally: &mut Tally) -> Result<(), String> {
     check_tracer()?;
     let folder = tempfile::tempdir().unwrap();
     let other = Setup::new("other", folder.path()).start();
-    let mut setup = Setup::new("slow", folder.path()).join(&other.address);
-    setup.under = TRACER.map(str::to_owned).to_vec();
-    let mut node = setup.start();
+    let mut node = Setup::new("slow", folder.path()).join(&other.address).under(&TRACER).start();
     wait_until_formed(&[&node, &other]);
     let mut all = Record::default();
     for round in 0..tally.rounds_wanted.div_ceil(2) {

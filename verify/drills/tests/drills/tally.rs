@@ -9,7 +9,7 @@ use likewise_harness::random::Random;
 use likewise_harness::record::Record;
 
 /// The options and the results of a drill.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Tally {
     /// The requested number of rounds.
     pub(crate) rounds_wanted: usize,
@@ -32,19 +32,7 @@ pub(crate) struct Tally {
 
 impl Tally {
     pub(crate) fn new(rounds_wanted: usize, seed: u64) -> Self {
-        Self {
-            rounds_wanted,
-            old: None,
-            random: Random::new(seed),
-            rounds: 0,
-            likes: 0,
-            requests: 0,
-            lost: Vec::new(),
-            doubled: Vec::new(),
-            notes: Vec::new(),
-            worst: Vec::new(),
-            counts: Vec::new(),
-        }
+        Self { rounds_wanted, random: Random::new(seed), ..Self::default() }
     }
 
     /// Stops the clients, counts their acknowledged likes, and returns their record.

@@ -51,7 +51,7 @@ fn the_tables_of_frameworks_keep_their_meaning() {
         ("blog_like", ["comment/1 7 like", "post/1 7 like"]),
         ("post_like", ["1 7 vote:up", "1 8 vote:down"]),
     ] {
-        let (node, command) = (site.node(), commands(table).trim_end());
+        let (node, command) = (Node::in_memory(), commands(table).trim_end());
         site.run(Some(&node), command);
         assert_eq!(listed(&node), expected);
         site.run(Some(&node), &format!("{command} --verify"));
@@ -61,7 +61,7 @@ fn the_tables_of_frameworks_keep_their_meaning() {
 #[test]
 fn each_difference_has_a_remedy_that_works() {
     let site = Site::start();
-    let node = site.node();
+    let node = Node::in_memory();
     let run = |script: &str| site.run(Some(&node), script);
     site.postgres.query(
         "CREATE TABLE likes (id serial, post_id int, user_id text, created_at timestamptz DEFAULT '2024-03-01 08:15Z');

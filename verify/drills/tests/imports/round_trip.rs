@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use likewise_harness::node::Node;
 use likewise_harness::random::Random;
 use serde_json::{Value, json};
 
@@ -122,7 +123,7 @@ fn is_complete(
     flags: &str,
     expected: &BTreeSet<Like>,
 ) -> Result<bool, String> {
-    let node = site.node();
+    let node = Node::in_memory();
     let output =
         site.shell(Some(&node), &format!("{command} > table && likewise import table {flags}"));
     let (found, errors) = (likes(&node), String::from_utf8_lossy(&output.stderr));

@@ -21,25 +21,14 @@ pub(crate) struct Site {
 
 impl Site {
     pub(crate) fn start() -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        // PostgreSQL has an account of its own.
-        std::fs::set_permissions(&folder, std::os::unix::fs::PermissionsExt::from_mode(0o755))
-            .unwrap();
-        std::os::unix::fs::symlink(
-            binary::path().canonicalize().unwrap(),
-            folder.path().join("likewise"),
-        )
-        .unwrap();
+        let folder = postgres::open_folder();
+        let program = binary::path().canonicalize().unwrap();
+        std::os::unix::fs::symlink(program, folder.path().join("likewise")).unwrap();
         Self { postgres: Postgres::start(folder.path(), &["fsync=off"]), folder }
     }
 
     pub(crate) fn path(&self) -> &Path {
         self.folder.path()
-    }
-
-    /// An empty node.
-    pub(crate) fn node(&self) -> Node {
-        Node::start(&self.path().join("data"), &["--in-memory"])
     }
 
     /// Runs a script in the folder. `psql` reaches the database, and `likewise` the node.

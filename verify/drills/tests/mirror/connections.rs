@@ -4,11 +4,11 @@ use std::fs::Permissions;
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
 
-use likewise_harness::postgres::{Postgres, USER};
+use likewise_harness::postgres::{Postgres, USER, open_folder};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use rustix::process::Signal;
 
-use crate::site::{Site, open_folder, run_once};
+use crate::site::{Site, run_once};
 
 /// A password that needs escapes in an address, in a password file, and for the driver.
 const PASSWORD: &str = "secret:@/'\\ secret";
@@ -63,16 +63,14 @@ fn signed(name: &str, authority: &CertifiedIssuer<'_, KeyPair>) -> [String; 2] {
 #[test]
 fn a_second_mirror_waits_and_takes_over() {
     let site = Site::start();
-    let mut first = site.follow(&["--rows"]);
-    first.wait_for_log("caught up");
+    let mut first = site.follow_until_caught_up(&["--rows"]);
     let mut second = site.follow(&["--rows"]);
     second.wait_for_log("waiting to take over");
     site.catch_up(&["--prefix", "other_"]);
     site.put("posts/p/likes/ann");
     site.wait_until_equal();
     assert!(!second.log().contains("mirroring"));
-    first.process.signal(Signal::TERM);
-    assert!(first.process.wait().success());
+    assert!(first.process.stop().success());
     site.put("posts/p/likes/bob");
     second.wait_for_log("caught up");
     site.wait_until_equal();
@@ -82,8 +80,7 @@ fn a_second_mirror_waits_and_takes_over() {
 #[test]
 fn a_frozen_mirror_loses_its_lease_and_a_killed_one_loses_it_at_once() {
     let site = Site::start();
-    let mut first = site.follow(&["--rows"]);
-    first.wait_for_log("caught up");
+    let mut first = site.follow_until_caught_up(&["--rows"]);
     let mut second = site.follow(&["--rows"]);
     second.wait_for_log("waiting to take over");
     first.process.signal(Signal::STOP);

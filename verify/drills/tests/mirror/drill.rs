@@ -4,19 +4,17 @@
 
 use std::time::Duration;
 
-use likewise_harness::client::agent;
-use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::client::{agent, send};
+use likewise_harness::cluster::{form_with_shards, wait_until_formed};
 use likewise_harness::mirror::{self, Mirror};
-use likewise_harness::node::{Node, Setup};
-use likewise_harness::postgres::Postgres;
+use likewise_harness::node::Node;
+use likewise_harness::postgres::{Postgres, open_folder};
 use likewise_harness::random::Random;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::Value;
 use tempfile::TempDir;
-use ureq::http::Request;
 
 use crate::contents::Contents;
-use crate::site::open_folder;
 
 /// How often the drill calls [`Drill::write`].
 const ROUNDS: u64 = 20;
@@ -82,14 +80,7 @@ fn both_tables_equal_the_export_after_kills_and_the_loss_of_a_disk() {
 impl Drill {
     fn start(changes: u64) -> Self {
         let folder = open_folder();
-        let mut nodes: Vec<Node> = Vec::new();
-        for name in NAMES {
-            let shards = ["--shards", "a,b", "--shard", &name[..1]];
-            let mut setup = Setup::new(name, folder.path()).with(&shards);
-            setup.joins.extend(nodes.first().map(|first| first.address.clone()));
-            nodes.push(setup.start());
-        }
-        wait_until_formed(&Vec::from_iter(&nodes));
+        let nodes = form_with_shards(folder.path(), "a,b", &NAMES);
         let postgres = Postgres::start(folder.path(), &[]);
         Self {
             mirror: None,
@@ -203,10 +194,8 @@ impl Drill {
         wait_until(&format!("{method} {path} succeeds"), TIMEOUT, || {
             let which = self.below(self.running().count() as u64);
             let url = format!("{}/v1/{path}", self.running().nth(which as usize).unwrap().url);
-            let request = Request::builder().method(method).uri(url).body(body).unwrap();
-            let mut response = agent(TIMEOUT).run(request).map_err(|error| error.to_string())?;
-            let answer = response.body_mut().read_to_string().map_err(|it| it.to_string())?;
-            check(response.status() == 200, || answer.clone()).map(|()| answer)
+            let (status, answer) = send(&agent(TIMEOUT), method, &url, body)?;
+            check(status == 200, || answer.clone()).map(|()| answer)
         })
     }
 

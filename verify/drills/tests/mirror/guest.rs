@@ -7,13 +7,13 @@ use std::time::{Duration, Instant};
 use likewise_harness::log::Log;
 use likewise_harness::mirror::Mirror;
 use likewise_harness::pgbouncer::PgBouncer;
-use likewise_harness::postgres::Postgres;
+use likewise_harness::postgres::{Postgres, open_folder};
 use likewise_harness::process::Process;
 use rustix::process::Signal;
 use serde_json::json;
 
 use crate::manual;
-use crate::site::{Site, open_folder, run_once};
+use crate::site::{Site, run_once};
 
 /// A session of the application. It ends at its first error.
 struct Application {
@@ -77,12 +77,10 @@ fn the_mirror_works_through_a_transaction_pooler_and_leaves_nothing_on_the_conne
     site.wait_until_equal();
     assert_eq!(connection(), before);
     assert!(!second.log().contains("mirroring"));
-    first.process.signal(Signal::TERM);
-    assert!(first.process.wait().success());
+    assert!(first.process.stop().success());
     site.delete("users/ann");
     site.wait_until_equal();
-    second.process.signal(Signal::TERM);
-    assert!(second.process.wait().success());
+    assert!(second.process.stop().success());
     assert_eq!(site.postgres.query("SELECT files LIKE '%;%' FROM likewise_cursor"), ["f"]);
 
     let mut misled = Mirror::start(site.command().arg(pooler.url("other")));
@@ -92,8 +90,7 @@ fn the_mirror_works_through_a_transaction_pooler_and_leaves_nothing_on_the_conne
 #[test]
 fn the_mirror_gives_way_to_a_transaction_that_locks_posts_in_another_order() {
     let site = Site::start();
-    let mut mirror = site.follow(&[]);
-    mirror.wait_for_log("caught up");
+    let mut mirror = site.follow_until_caught_up(&[]);
     add_counter_column(&site);
     let application = Application::begin(&site, "UPDATE posts SET title = 'new' WHERE id = 9");
     site.write((1..=20).map(|post| json!({ "post": post.to_string(), "user": "ann" })));
@@ -124,8 +121,7 @@ fn a_single_run_outlasts_a_lock_that_is_held_for_more_than_half_a_minute() {
 #[test]
 fn the_mirror_waits_less_than_the_deadlock_timeout_of_any_role() {
     let site = Site::start();
-    let mut mirror = site.follow(&[]);
-    mirror.wait_for_log("caught up");
+    let _mirror = site.follow_until_caught_up(&[]);
     // The first attempt meets a conflict, and the second one records how long it may wait.
     site.postgres.query(
         "CREATE ROLE app; ALTER ROLE app SET deadlock_timeout = '0.4s';
@@ -145,8 +141,7 @@ fn the_mirror_waits_less_than_the_deadlock_timeout_of_any_role() {
 #[test]
 fn a_mirror_that_freezes_in_a_transaction_soon_releases_the_posts() {
     let site = Site::start();
-    let mut mirror = site.follow(&[]);
-    mirror.wait_for_log("caught up");
+    let mut mirror = site.follow_until_caught_up(&[]);
     add_counter_column(&site);
     site.postgres.query(
         "CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
@@ -178,8 +173,7 @@ fn a_dropped_table_gets_a_warning_about_its_triggers() {
 #[test]
 fn a_timeout_is_retried_and_a_table_that_a_trigger_lacks_ends_the_mirror() {
     let site = Site::start();
-    let mut mirror = site.follow(&[]);
-    mirror.wait_for_log("caught up");
+    let mut mirror = site.follow_until_caught_up(&[]);
     // 25P04 is the SQLSTATE of `transaction_timeout`, which PostgreSQL has since version 17.
     site.postgres.query(
         "CREATE SEQUENCE calls;

@@ -20,8 +20,7 @@ fn the_statements_of_the_manual_do_what_it_says() {
     site.postgres.query("INSERT INTO posts VALUES (1, 'one'), (2, 'two'), (3, 'three')");
     let likes = [("2", "ann"), ("2", "bob"), ("3", "ann"), ("not a number", "ann")];
     site.write(likes.map(|(post, user)| json!({ "post": post, "user": user })));
-    let mut mirror = site.follow(&["--rows"]);
-    mirror.wait_for_log("caught up");
+    let mirror = site.follow_until_caught_up(&["--rows"]);
     assert_eq!(site.postgres.query(sort), ["two|2", "three|1", "one|0"]);
     let mut liked = site.postgres.query(of_user);
     liked.sort();

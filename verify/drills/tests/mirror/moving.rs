@@ -8,12 +8,10 @@ use std::time::{Duration, Instant};
 use likewise_harness::growing::{Growing, Survey};
 use likewise_harness::load::{Load, Outcomes};
 use likewise_harness::mirror::{self, Mirror};
-use likewise_harness::postgres::Postgres;
+use likewise_harness::postgres::{Postgres, open_folder};
 use likewise_harness::stock::{Row, Rows, Stock};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use tempfile::TempDir;
-
-use crate::site::open_folder;
 
 /// The number of acknowledged clicks between two steps.
 const CLICKS: usize = 300;
@@ -144,10 +142,11 @@ impl Drill {
 
     /// Waits until the outboxes of a node tell what its peers lack.
     fn wait_for_repairs(&self, name: &str) {
-        wait_until(&format!("{name} has no pending repair"), self.cluster.timeout, || {
-            let view = self.cluster.node(name).view()?;
-            check(view.peers().all(|it| it.linked && !it.owed), || format!("{view:?}"))
-        });
+        self.cluster.node(name).wait_for_view(
+            "no repair is pending",
+            self.cluster.timeout,
+            |view| view.peers().all(|peer| peer.linked && !peer.owed),
+        );
     }
 
     /// Destroys a node, and starts it empty after some clicks. Returns the time in which it may have had the only copy of a click.

@@ -1,13 +1,11 @@
 //! A node and a database on loopback, for one test.
 
-use std::fs::Permissions;
-use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 
 use likewise_harness::client::agent;
 use likewise_harness::mirror::{self, Mirror};
 use likewise_harness::node::Node;
-use likewise_harness::postgres::Postgres;
+use likewise_harness::postgres::{Postgres, open_folder};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::Value;
 use tempfile::TempDir;
@@ -18,11 +16,6 @@ pub(crate) struct Site {
     pub(crate) node: Node,
     pub(crate) postgres: Postgres,
     pub(crate) folder: TempDir,
-}
-
-/// A temporary folder that the account of PostgreSQL can enter.
-pub(crate) fn open_folder() -> TempDir {
-    tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir().unwrap()
 }
 
 /// Runs a mirror with `--once`, and returns its exit code and its log.
@@ -50,6 +43,13 @@ impl Site {
     /// Starts a mirror that follows the node.
     pub(crate) fn follow(&self, flags: &[&str]) -> Mirror {
         Mirror::start(self.command().arg(self.postgres.url("postgres")).args(flags))
+    }
+
+    /// Starts a mirror that follows the node, and waits until it has caught up.
+    pub(crate) fn follow_until_caught_up(&self, flags: &[&str]) -> Mirror {
+        let mut mirror = self.follow(flags);
+        mirror.wait_for_log("caught up");
+        mirror
     }
 
     /// Runs a mirror until it has caught up, and returns its log.

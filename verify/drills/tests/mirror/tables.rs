@@ -132,8 +132,7 @@ fn a_truncated_or_dropped_table_is_filled_again() {
         site.catch_up(&["--rows"]);
         site.compare().unwrap();
     }
-    let mut mirror = site.follow(&["--rows"]);
-    mirror.wait_for_log("caught up");
+    let _mirror = site.follow_until_caught_up(&["--rows"]);
     for (number, statement) in statements.into_iter().enumerate() {
         // In the order of the mirror, which avoids a deadlock.
         site.postgres.query(&format!("LOCK TABLE likewise_cursor; {statement}"));

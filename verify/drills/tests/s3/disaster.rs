@@ -3,13 +3,13 @@
 use std::path::Path;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::cluster::{form_with_shards, urls};
 use likewise_harness::export::{export, missing};
 use likewise_harness::follower::Follower;
 use likewise_harness::load::Load;
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::node::Node;
 use likewise_harness::record::{POSTS, Record};
-use likewise_harness::wait::{TIMEOUT, check, wait_until};
+use likewise_harness::wait::{TIMEOUT, check, wait_until, wait_until_elapsed};
 
 use super::seaweed::Seaweed;
 
@@ -28,18 +28,7 @@ const NOTE_INTERVAL: Duration = Duration::from_millis(100);
 const MINUTE: Duration = Duration::from_secs(60);
 
 fn cluster(folder: &Path) -> Vec<Node> {
-    let mut nodes: Vec<Node> = Vec::new();
-    for name in ["a1", "b1", "a2", "b2"] {
-        let mut setup = Setup::new(name, folder).with(&["--shards", "a,b", "--shard", &name[..1]]);
-        setup.joins.extend(nodes.first().map(|first| first.address.clone()));
-        nodes.push(setup.start());
-    }
-    wait_until_formed(&Vec::from_iter(&nodes));
-    nodes
-}
-
-fn urls(nodes: &[Node]) -> Vec<String> {
-    nodes.iter().map(|node| node.url.clone()).collect()
+    form_with_shards(folder, "a,b", &["a1", "b1", "a2", "b2"])
 }
 
 /// Notes what the nodes have acknowledged, until the worst moment after two or more restore points.
@@ -111,9 +100,7 @@ fn a_post_deleted_by_mistake_comes_back_as_it_was_a_minute_before() {
     let load = Load::start(urls(&nodes), 1_000_000);
     load.wait_for_writes(3_000);
     let later = load.stop().likes.len();
-    wait_until("a minute has passed", MINUTE + TIMEOUT, || {
-        check(since.elapsed() >= MINUTE, String::new)
-    });
+    wait_until_elapsed(since, MINUTE);
     let posts = Vec::from_iter((0..POSTS).map(|post| format!("post-{post}")));
     let mut restore = vec!["restore", TARGET, "--until", &before, "--anew", "--url", url];
     for post in &posts {

@@ -2,17 +2,12 @@
 
 use std::fmt::Write;
 
-use likewise_harness::client::get;
 use likewise_harness::follower::Follower;
 use likewise_harness::node::Node;
 use likewise_harness::random::Random;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use super::seaweed::{READER, SECRET, Seaweed};
-
-fn empty_node() -> Node {
-    Node::start("unused".as_ref(), &["--in-memory"])
-}
 
 /// Imports likes that take more than one part of an upload, and several pieces, because their ids hardly compress.
 fn fill(s3: &Seaweed, node: &Node) {
@@ -26,24 +21,20 @@ fn fill(s3: &Seaweed, node: &Node) {
     s3.output(&["import", file.path().to_str().unwrap(), "--url", &node.url]);
 }
 
-fn digest(node: &Node) -> String {
-    get(&format!("{}/v1/cluster", node.url)).unwrap()["digest"].as_str().unwrap().to_owned()
-}
-
 fn restored_digest(s3: &Seaweed, address: &str) -> String {
-    let node = empty_node();
+    let node = Node::in_memory();
     s3.output(&["restore", address, "--url", &node.url]);
-    digest(&node)
+    node.digest()
 }
 
 #[test]
 fn small_and_large_backups_go_to_s3_and_back() {
-    let (s3, node) = (Seaweed::start(), empty_node());
+    let (s3, node) = (Seaweed::start(), Node::in_memory());
     let object = "s3://likes/daily backups/likes.backup";
     let backup = ["backup", object, "--url", &node.url, "--force"];
     s3.output(&["like", "p", "ann", "--url", &node.url]);
     s3.output(&backup[..4]);
-    assert_eq!(restored_digest(&s3, object), digest(&node));
+    assert_eq!(restored_digest(&s3, object), node.digest());
 
     fill(&s3, &node);
     let refused = s3.run(&backup[..4]);
@@ -51,7 +42,7 @@ fn small_and_large_backups_go_to_s3_and_back() {
     assert!(s3.output(&["restore", "--check", object]).contains("is complete: 1 likes"));
     s3.output(&backup);
     assert!(s3.run(&["backup", "-", "--url", &node.url]).stdout.len() > 16 << 20);
-    assert_eq!(restored_digest(&s3, object), digest(&node));
+    assert_eq!(restored_digest(&s3, object), node.digest());
 
     // A follower that is killed during its full backup goes on with it.
     let follow =
@@ -65,12 +56,12 @@ fn small_and_large_backups_go_to_s3_and_back() {
     follower.wait_until_saved(&node.url);
     assert_eq!([follower.count_logs("continuing"), follower.count_logs("beginning")], [1, 0]);
     assert!(follower.stop().success());
-    assert_eq!(restored_digest(&s3, "s3://likes/large"), digest(&node));
+    assert_eq!(restored_digest(&s3, "s3://likes/large"), node.digest());
 }
 
 #[test]
 fn old_series_are_deleted_from_s3() {
-    let (s3, node) = (Seaweed::start(), empty_node());
+    let (s3, node) = (Seaweed::start(), Node::in_memory());
     let settings = ["--interval", "50ms", "--full-every", "500ms", "--keep", "500ms"];
     let follower = Follower::start(s3.command(), "s3://likes", &node.url, &settings);
     let early = follower.wait_until_saved(&node.url);
@@ -78,12 +69,12 @@ fn old_series_are_deleted_from_s3() {
     assert!(follower.stop().success());
     let refused = s3.run(&["restore", "--check", "s3://likes", "--until", &early]);
     assert!(String::from_utf8_lossy(&refused.stderr).contains("has no state of"), "{refused:?}");
-    assert_eq!(restored_digest(&s3, "s3://likes/"), digest(&node));
+    assert_eq!(restored_digest(&s3, "s3://likes/"), node.digest());
 }
 
 #[test]
 fn a_restore_needs_only_the_rights_to_list_and_read_its_prefix() {
-    let (s3, node, restored) = (Seaweed::start(), empty_node(), empty_node());
+    let (s3, node, restored) = (Seaweed::start(), Node::in_memory(), Node::in_memory());
     for target in ["s3://likes/other", "s3://likes/production"] {
         let follower = Follower::start(s3.command(), target, &node.url, &["--interval", "50ms"]);
         follower.wait_until_saved(&node.url);
@@ -104,12 +95,12 @@ fn a_restore_needs_only_the_rights_to_list_and_read_its_prefix() {
     }
     let ended = as_reader(&["restore", "s3://likes/production"]);
     assert!(ended.status.success(), "{ended:?}");
-    assert_eq!(digest(&restored), digest(&node));
+    assert_eq!(restored.digest(), node.digest());
 }
 
 #[test]
 fn errors_name_the_address_and_no_secret() {
-    let (s3, node) = (Seaweed::start(), empty_node());
+    let (s3, node) = (Seaweed::start(), Node::in_memory());
     for (arguments, secret, code, text) in [
         (&["backup", "--follow", "s3://likes/a"][..], "hunter2", 1, "SignatureDoesNotMatch"),
         (&["backup", "s3://likes/a"], "hunter2", 1, "can't look up s3://likes/a"),

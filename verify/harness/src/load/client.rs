@@ -10,7 +10,7 @@ use super::likes::{RISING_POSTS, last_version};
 use super::outcomes::Click;
 use super::{Pattern, Shared};
 use crate::bulk::Refusal;
-use crate::client::agent;
+use crate::client::{agent, send};
 use crate::random::Random;
 use crate::record::Ids;
 use crate::stock::Stock;
@@ -178,11 +178,9 @@ impl Client {
     }
 
     fn request(&self, method: &str, url: &str) -> Result<Answer, String> {
-        let request = ureq::http::Request::builder().method(method).uri(url).body("").unwrap();
         // Only a response that was read to its end is an acknowledgement.
-        let mut response = self.agent.run(request).map_err(|error| error.to_string())?;
-        let body = response.body_mut().read_to_string().map_err(|error| error.to_string())?;
-        match response.status().as_u16() {
+        let (status, body) = send(&self.agent, method, url, "")?;
+        match status {
             200 => Ok(serde_json::from_str(&body).unwrap()),
             503 => {
                 let Refusal { problem, detail, .. } = Refusal::parse(503, &body);

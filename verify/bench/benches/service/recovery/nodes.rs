@@ -58,8 +58,7 @@ pub(super) fn restart(node: &mut Node) {
 fn wait_until_ready(node: &Node) {
     wait_until("the node is ready", START_TIMEOUT, || {
         sleep(CHECK_INTERVAL);
-        let status = node.child.readiness()?;
-        check(status == 200, || format!("/readyz: {status}"))
+        node.child.check_ready()
     });
 }
 

@@ -3,8 +3,9 @@
 use likewise_harness::binary;
 use likewise_harness::command::{output, run};
 use likewise_harness::follower::Follower;
+use likewise_harness::node::Node;
 
-use super::{Site, empty_node, users};
+use super::{Site, users};
 
 #[test]
 fn a_staging_copy_gets_series_of_its_own_and_a_restore_asks_which_cluster() {
@@ -30,7 +31,7 @@ fn a_staging_copy_gets_series_of_its_own_and_a_restore_asks_which_cluster() {
     copy.wait_for_log("deleted", copy.count_logs("beginning") + 3);
     drop(copy);
 
-    let refused = run(&empty_node().url, &["restore", &site.target, "--if-exists"]);
+    let refused = run(&Node::in_memory().url, &["restore", &site.target, "--if-exists"]);
     let choices = Vec::from_iter(refused.stderr.lines().filter(|it| it.contains("--cluster-id")));
     assert!(refused.code == Some(1) && choices.len() == 2, "{refused:?}");
     for choice in choices {

@@ -3,8 +3,9 @@
 use std::path::PathBuf;
 
 use likewise_harness::command::{output, run};
+use likewise_harness::node::Node;
 
-use super::{Site, empty_node, export, files, users};
+use super::{Site, export, files, users};
 
 /// A target with likes of three users, and the piece that follows the restore point with the first.
 fn site() -> (Site, PathBuf) {
@@ -22,7 +23,7 @@ fn site() -> (Site, PathBuf) {
 
 /// Checks that all sorts of restore fail with this text before they send anything, and that the remedy works.
 fn assert_named(site: &Site, text: &str) {
-    let node = empty_node();
+    let node = Node::in_memory();
     let mut error = String::new();
     for more in [&["--check"][..], &["--anew", "--post", "p"], &["--until", "0s"], &[]] {
         let ended = run(&node.url, &[&["restore", &site.target], more].concat());

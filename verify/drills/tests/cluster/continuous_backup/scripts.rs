@@ -1,12 +1,13 @@
 //! What a start script and its author learn from a restore.
 
 use likewise_harness::command::{output, run};
+use likewise_harness::node::Node;
 
-use super::{Site, empty_node, files, users};
+use super::{Site, files, users};
 
 #[test]
 fn if_exists_accepts_a_missing_backup_but_not_a_damaged_one() {
-    let (site, node) = (Site::new(), empty_node());
+    let (site, node) = (Site::new(), Node::in_memory());
     let restore = ["restore", &site.target, "--if-exists", "--json"];
     assert_eq!(output(&node.url, &restore), "{\"exists\":false}\n");
     std::fs::create_dir_all(&site.target).unwrap();

@@ -1,30 +1,16 @@
 //! Continuous backups of a cluster with shards.
 
-use std::path::Path;
-
 use likewise_harness::binary;
-use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::cluster::{form_with_shards, wait_until_formed};
 use likewise_harness::command::{run, run_with_input};
 use likewise_harness::follower::Follower;
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::node::Node;
 use likewise_harness::record::wait_until_equal;
 
 use super::{Site, export, users};
 
 /// Enough posts for both shards.
 const POSTS: usize = 12;
-
-/// Starts nodes whose shards are the first letters of their names.
-fn cluster(folder: &Path, shards: &str, names: &[&str]) -> Vec<Node> {
-    let mut nodes: Vec<Node> = Vec::new();
-    for name in names {
-        let mut setup = Setup::new(name, folder).with(&["--shards", shards, "--shard", &name[..1]]);
-        setup.joins.extend(nodes.first().map(|first| first.address.clone()));
-        nodes.push(setup.start());
-    }
-    wait_until_formed(&Vec::from_iter(&nodes));
-    nodes
-}
 
 /// Likes each post with these users and kinds.
 fn like_all(node: &Node, likes: &[(&str, &str)]) {
@@ -44,7 +30,7 @@ fn follow(site: &Site, patience: &str) -> Follower {
 fn a_series_spans_a_lost_node_and_restores_into_other_shards() {
     let (mut site, folder) = (Site::new(), tempfile::tempdir().unwrap());
     // Only b1 can be followed in its shard, because b2 is down at first.
-    let mut nodes = cluster(folder.path(), "a,b", &["a1", "b1", "b2"]);
+    let mut nodes = form_with_shards(folder.path(), "a,b", &["a1", "b1", "b2"]);
     site.node = nodes.remove(0);
     nodes[1].stop();
     like_all(&site.node, &[("ann", "like"), ("bob", "like"), ("carl", "vote:up")]);
@@ -74,7 +60,7 @@ fn a_series_spans_a_lost_node_and_restores_into_other_shards() {
     assert_eq!(site.series().len(), 1);
     assert_eq!(export(&site.restored(&[])), export(&site.node));
 
-    let other = cluster(folder.path(), "x,y,z", &["x1", "y1", "z1"]);
+    let other = form_with_shards(folder.path(), "x,y,z", &["x1", "y1", "z1"]);
     let restored = run(&other[0].url, &["restore", &site.target, "--until", &before]);
     assert!(restored.code == Some(0) && restored.stderr.contains("12 likes away"), "{restored:?}");
     let expected = Vec::from_iter(state.into_iter().filter(|line| !line.contains("bob")));

@@ -8,9 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use likewise_harness::binary;
 use likewise_harness::follower::Follower;
-use likewise_harness::node::ANY_PORT;
-
-use super::empty_node;
+use likewise_harness::node::{ANY_PORT, Node};
 
 /// The status and the code of an error, or `None` to serve the request.
 type Refusal = Option<(u16, &'static str)>;
@@ -127,7 +125,7 @@ fn a_store_may_allow_only_the_prefix_require_checksums_and_lack_bulk_deletion() 
     bucket.assert_prints(&["restore", "--check", "--if-exists", "s3://b/likes"], 0, "no backup");
     bucket.assert_prints(&["restore", "--check", "--if-exists", "s3://b/other"], 1, "AccessDenied");
     let (node, hasty) =
-        (empty_node(), ["--interval", "20ms", "--full-every", "100ms", "--keep", "100ms"]);
+        (Node::in_memory(), ["--interval", "20ms", "--full-every", "100ms", "--keep", "100ms"]);
     let follower = Follower::start(bucket.command(), "s3://b/likes", &node.url, &hasty);
     follower.wait_for_log("deleted s3://b/likes/", 1);
     drop(follower);
@@ -140,7 +138,7 @@ fn a_store_may_allow_only_the_prefix_require_checksums_and_lack_bulk_deletion() 
 fn an_object_that_may_not_be_read_does_not_pass_for_a_missing_one() {
     let bucket =
         Bucket::start(|it| (it.method != "PUT" && !it.is_list).then_some((403, "AccessDenied")));
-    let node = empty_node();
+    let node = Node::in_memory();
     bucket.assert_prints(&["backup", "--force", "s3://b/one", "--url", &node.url], 0, "0 likes");
     bucket.assert_prints(&["restore", "--check", "--if-exists", "s3://b/one"], 1, "can't look up");
 }
@@ -153,7 +151,7 @@ fn throttling_and_a_stalled_upload_only_delay_a_command() {
         7 => Some((400, "RequestTimeout")),
         _ => None,
     });
-    let node = empty_node();
+    let node = Node::in_memory();
     bucket.assert_prints(&["backup", "s3://b/one", "--url", &node.url], 0, "repeated: 503");
 }
 

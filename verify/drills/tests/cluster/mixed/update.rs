@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use likewise_harness::binary;
 use likewise_harness::client::metric;
 use likewise_harness::node::{Node, Setup};
-use likewise_harness::wait::{TIMEOUT, check, wait_until};
+use likewise_harness::wait::TIMEOUT;
 use serde_json::{Value, json};
 
 use super::client::{Client, encoded, like_path, now, rfc3339};
@@ -245,10 +245,7 @@ fn a_node_of_either_release_joins_and_is_repaired_by_one_of_the_other_release() 
         second.kill();
         [&mut first, &mut second].into_iter().for_each(Node::restart);
         for node in [&first, &second] {
-            wait_until("repair has found the likes", TIMEOUT, || {
-                let likes = metric(&node.url, "likewise_likes")?;
-                check(likes == 111_200.0, || format!("{likes} likes"))
-            });
+            node.wait_for_metric("likewise_likes", TIMEOUT, |likes| likes == 111_200.0);
             assert_eq!(
                 metric(&node.url, "likewise_repair_whole_slots_total"),
                 Ok(0.0),

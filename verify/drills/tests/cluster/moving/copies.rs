@@ -9,8 +9,7 @@ const TWO_COPIES: [&str; 2] = ["--min-copies", "2"];
 
 #[test]
 fn a_shard_opens_with_two_copies_and_no_request_fails_twice() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Growing::new(folder.path());
+    let mut cluster = Growing::temporary();
     cluster.add_in_zones("0", 3, &TWO_COPIES);
     fill(&cluster);
     cluster.add_in_zones("b", 3, &TWO_COPIES);
@@ -29,8 +28,7 @@ fn a_shard_opens_with_two_copies_and_no_request_fails_twice() {
 
 #[test]
 fn a_shard_in_one_zone_gets_no_slots_that_need_two_copies() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Growing::new(folder.path());
+    let mut cluster = Growing::temporary();
     cluster.add_in_zones("0", 2, &TWO_COPIES);
     // These nodes ask for one copy, so they are ready. The setting of the nodes that give the slots must decide.
     cluster.add("b", 2, &["--zone", "zone-1"]);

@@ -22,8 +22,7 @@ fn restart_all(cluster: &mut Growing, owners: &[&str]) {
 
 #[test]
 fn a_cluster_without_shards_grows_and_shrinks_and_no_client_notices() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Growing::new(folder.path());
+    let mut cluster = Growing::temporary();
     cluster.add("0", 2, &[]);
     let mut users = fill_and_toggle(&cluster);
     for (shard, count) in [("b", 2), ("front", 1)] {
@@ -54,8 +53,7 @@ fn a_cluster_without_shards_grows_and_shrinks_and_no_client_notices() {
 
 #[test]
 fn a_cluster_with_shards_grows_and_its_nodes_restart_with_the_flags_they_had() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Growing::new(folder.path());
+    let mut cluster = Growing::temporary();
     for shard in ["a", "b"] {
         cluster.add(shard, 2, &["--shards", "a,b"]);
     }
@@ -73,8 +71,7 @@ fn a_cluster_with_shards_grows_and_its_nodes_restart_with_the_flags_they_had() {
 
 #[test]
 fn nodes_without_shard_flags_restart_after_a_move() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Growing::new(folder.path());
+    let mut cluster = Growing::temporary();
     cluster.add("0", 2, &[]);
     fill(&cluster);
     cluster.add("b", 2, &[]);
@@ -86,8 +83,7 @@ fn nodes_without_shard_flags_restart_after_a_move() {
 
 #[test]
 fn the_nodes_of_a_closed_shard_can_be_destroyed_when_the_command_ends() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Growing::new(folder.path());
+    let mut cluster = Growing::temporary();
     for shard in ["a", "b"] {
         cluster.add(shard, 2, &["--shards", "a,b"]);
     }

@@ -16,8 +16,7 @@ fn used(node: &Node) -> f64 {
 
 #[test]
 fn full_nodes_get_their_memory_back_and_take_likes_again() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Growing::new(folder.path());
+    let mut cluster = Growing::temporary();
     // It moves 60 MB.
     cluster.timeout *= 3;
     cluster.add("0", 2, &LIMITED);
@@ -31,9 +30,7 @@ fn full_nodes_get_their_memory_back_and_take_likes_again() {
     assert_eq!(cluster.entries(), entries);
     for (node, full) in cluster.of("0").zip(full) {
         // Half of the likes are gone. An empty node needs memory too.
-        wait_until("the memory is back", TIMEOUT, || {
-            check(used(node) < 0.75 * full, || format!("{} of {full} bytes are used", used(node)))
-        });
+        node.wait_for_metric("likewise_memory_used_bytes", TIMEOUT, |used| used < 0.75 * full);
     }
     for node in cluster.running() {
         wait_until("likes resume", TIMEOUT, || {
@@ -48,8 +45,7 @@ fn full_nodes_get_their_memory_back_and_take_likes_again() {
 
 #[test]
 fn a_shard_is_not_closed_if_the_others_have_no_room() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Growing::new(folder.path());
+    let mut cluster = Growing::temporary();
     for shard in ["a", "b"] {
         cluster.add(shard, 1, &[&LIMITED[..], &["--shards", "a,b"]].concat());
     }

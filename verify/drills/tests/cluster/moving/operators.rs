@@ -26,8 +26,7 @@ fn what_moves(output: &str) -> &str {
 
 #[test]
 fn a_dry_run_tells_what_would_move_and_changes_nothing() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Growing::new(folder.path());
+    let mut cluster = Growing::temporary();
     cluster.add("0", 1, &[]);
     fill(&cluster);
     cluster.add("b", 1, &[]);
@@ -52,8 +51,7 @@ fn a_dry_run_tells_what_would_move_and_changes_nothing() {
 
 #[test]
 fn nodes_can_be_removed_only_when_their_shard_is_empty_and_all_members_answer() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Growing::new(folder.path());
+    let mut cluster = Growing::temporary();
     cluster.add("0", 1, &[]);
     fill(&cluster);
     let refusal = cluster.refusal(&["open", "b"]);
@@ -72,8 +70,7 @@ fn nodes_can_be_removed_only_when_their_shard_is_empty_and_all_members_answer() 
 
 #[test]
 fn likes_on_disk_do_not_move_to_nodes_in_memory() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Growing::new(folder.path());
+    let mut cluster = Growing::temporary();
     cluster.add("0", 1, &[]);
     cluster.add("b", 1, &["--in-memory"]);
     let refusal = cluster.refusal(&["open", "b"]);
@@ -113,8 +110,7 @@ fn a_stuck_move_shows_its_reason_and_goes_on_when_that_is_gone() {
 
 #[test]
 fn a_cluster_with_voters_is_refused_and_grows_after_restarts_without_them() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut cluster = Growing::new(folder.path());
+    let mut cluster = Growing::temporary();
     cluster.add("0", 3, &["--voters", "0-1,0-2,0-3"]);
     cluster.running().for_each(Node::wait_until_voting);
     // These clients use the consistency `local`.
