@@ -16,6 +16,7 @@
 //!
 //! Other threads can write while an image is written. Each slot is consistent in itself, and the parts that slots refer
 //! to are written after them. What is missing in a slot is in the journal, and merging it twice does no harm.
+//! So the users are near the end of an image. If a file has lost its end, most of its likes can't be salvaged.
 //!
 //! The group of a user depends on the table key, so a node keeps the key of its image. If the key of digests has changed, or
 //! the state has another table key, the likes are merged one by one.

@@ -160,8 +160,8 @@ impl State {
         }
     }
 
-    /// Limits the memory of sorted lists, of ladders and of the totals of scopes. Beyond the limit, those that were not read for
-    /// the longest are dropped.
+    /// Limits the memory of sorted lists, of ladders and of the totals of scopes. Beyond the limit, those that were not read
+    /// recently are dropped. Leaderboards are small, and need no share of this limit.
     pub fn limit_sorted_lists(&self, bytes: usize) {
         self.store.likers.set_bytes_max(bytes / 4);
         self.store.liked_posts.set_bytes_max(bytes / 4);

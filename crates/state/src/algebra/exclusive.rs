@@ -11,6 +11,9 @@
 //! An entry wins exactly if it is above the length of its own kind, so choices are written and merged like any other like.
 //! Floors are even too, and so they cover whole rounds: a loser can't outlive the entry that beat it.
 //!
+//! The name decides within a round even if the user has removed that choice: `up 2` beats `down 1`. So a user who votes
+//! down on one side of a partition, and votes up and takes that back on the other side, ends without a vote.
+//!
 //! Groups follow from names and not from settings, because nodes that disagreed on a group would drop different entries.
 
 use std::cmp::Ordering;

@@ -1,7 +1,8 @@
-//! Floors: how a deletion of a post or a user wins over everything that came before it.
+//! Floors: how a deletion of a post or a user wins over every like that did not know of the deletion.
 //!
-//! A floor is one more causal length, and covers many likes at once. Likes under a floor are void: their entries are
-//! dropped, and if a lagging node, a delayed request or an old backup brings one of them again, nothing happens.
+//! A floor is one more causal length, and covers many likes at once. A like counts only if its length is above all floors that
+//! cover it. Otherwise the like is *void*: its entry is dropped, and is ignored when a lagging node, a delayed request or an
+//! old backup brings the entry again.
 //!
 //! | change | the floor moves | modulo 4 |
 //! |---|---|---|
@@ -9,8 +10,29 @@
 //! | delete | to the end of the generation | 2, *closed* |
 //! | reopen | to the start of the next generation | 0 |
 //!
-//! So a clock only decides whether a clear covers likes that its node has not seen. A closed post or user has no entries,
-//! whatever the clocks and the order of delivery.
+//! A floor is even, and so reads as "not liked". The next like after a clear or a reopening gets the floor plus 1.
+//!
+//! # A deletion and a late like
+//!
+//! Node A deletes a post, and node B takes a like of that post before B hears of the deletion. The like has a length in the
+//! same generation, and no like can reach the end of a generation. So the like is void, in either order of arrival:
+//!
+//! - A has the floor first. When the like arrives, [`Floors::counts`] rejects the like (`state/merging.rs`).
+//! - B has the like first. When the floor arrives, B drops all entries under the floor (`state/deletion.rs`, or
+//!   `state/erasure.rs` for the floor of a user). From then on, B refuses the writes of its clients as [`Deleted`].
+//!
+//! No clock takes part in this. A reopening does not bring the like back, because a reopening raises the floor further.
+//!
+//! # Clears and clocks
+//!
+//! A clock only decides whether a clear covers likes that the clearing node has not seen. A first clear covers all older
+//! likes, because their lengths are small. A like after that clear has a length just above the first clock. So the clocks
+//! matter for a second clear, in two ways:
+//!
+//! - The first clock was a minute fast, and another node clears half a minute later. The second floor is then lower than a
+//!   like from between the two clears. That like survives if the second node had not received it.
+//! - Two sides of a partition clear, at 12:00 and at 12:05. New likes on the first side stay just above 12:00. When the
+//!   partition ends, the floor of 12:05 covers all of them, even those that were given after 12:05.
 
 use crate::algebra::generation::{CLOCK_MAX, END, LAST_GENERATION, LIMIT, LengthParts, STEP};
 use crate::algebra::id::{Kind, PostId, UserId};
@@ -28,7 +50,7 @@ pub const CLICKS_AHEAD_MAX: u64 = 100;
 /// because many clears in a row then move the floor ahead of the clock.
 const CLEAR_STEP_MIN: u64 = CLICKS_AHEAD_MAX + 4;
 
-/// That step in positions, in a later generation.
+/// The same minimum as a difference of positions after a reopening, where one unit of a length is [`STEP`] positions.
 pub(crate) const CLEAR_POSITIONS_MAX: u64 = CLEAR_STEP_MIN * STEP;
 
 /// Names a floor by the likes that it covers.
@@ -70,7 +92,7 @@ pub struct Floors {
     pub user: CausalLength,
 }
 
-/// What takes no likes any more.
+/// Which of the two is deleted, and so takes no likes any more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Deleted {
     /// The post.
@@ -82,21 +104,26 @@ pub enum Deleted {
 impl Floors {
     /// Whether an entry of the like with this length counts. Every other entry is void, and is not kept.
     ///
-    /// An entry proves that its generations have begun. So it counts under several floors exactly if it counts under each
-    /// alone.
+    /// An entry of a later generation shows that its post or its user was reopened, even if these floors don't show that yet.
+    /// So the entry counts under several floors exactly if it counts under each alone, and floors can arrive in any order.
     #[must_use]
     #[inline]
     pub fn counts(self, length: CausalLength) -> bool {
+        // The usual case: neither the post nor the user of this entry was ever reopened, so the numbers can be compared as they are.
         if !length.needs_generations() {
             return length > self.highest();
         }
         let parts = length.parts();
         let post = self.post.max(parts.start_of_post());
         let user = self.user.max(parts.start_of_user());
+        // Only a deletion may be beyond `LIMIT`. An entry there could beat a deletion, so it never counts.
         parts.position <= LIMIT && length > Self { post, user, ..self }.length()
     }
 
     /// The length of the like while it has no entry: the generations of the post and the user, at the higher position.
+    ///
+    /// The highest floor alone would be wrong after a reopening. The floor of a reopened post is a larger number than any floor of
+    /// a user, and would hide that the user is deleted.
     #[must_use]
     #[inline]
     pub fn length(self) -> CausalLength {
@@ -147,18 +174,18 @@ pub enum FloorChange {
 /// How deletions and reopenings move a floor.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Rule {
-    /// They end a generation, and begin the next one.
+    /// A deletion ends a generation, and a reopening begins the next one.
     #[default]
     Generations,
-    /// A deletion is a clear plus 2, and a reopening adds 2. A later clear on a node that has not heard of the deletion
-    /// beats it. This is the rule of release 0.2.0, and of the [last generation](LAST_GENERATION).
+    /// A deletion is a clear plus 2, and a reopening adds 2. A later clear on a node that has not heard of the deletion beats
+    /// the deletion. This is the rule of release 0.2.0, and of the [last generation](LAST_GENERATION).
     Clock,
 }
 
 /// What a node knows when it changes a floor.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Known {
-    /// The floor of the post or the user.
+    /// The present floor of the post or the user. For the floor of one kind, this is the floor of the post.
     pub(crate) owner: CausalLength,
     /// The highest position of the likes and floors that are to be covered.
     pub(crate) position: u64,
@@ -167,7 +194,7 @@ pub(crate) struct Known {
 /// How far to raise a floor.
 #[derive(Clone, Copy)]
 pub(crate) enum FloorTarget {
-    /// To the length of an entry.
+    /// To this length, which a peer or a file has brought as an entry.
     Length(CausalLength),
     /// As a client asks for, at this time in microseconds since 1970.
     Change(FloorChange, u64, Rule),

@@ -1,20 +1,23 @@
 //! Generations: how one causal length orders the likes, clears, deletions and reopenings of a post and a user.
 //!
-//! A post or a user starts in generation 0, and each reopening begins the next generation. A length stands for both
-//! generations and a *position* in them:
+//! A post or a user starts in generation 0, and each reopening begins the next generation. The length of a like holds three
+//! numbers: the generation of the post, the generation of the user, and a *position*, which likes, unlikes and clears raise.
 //!
 //! | length | meaning |
 //! |---|---|
 //! | below 2^52 | both generations are 0, and the length is the position |
 //! | otherwise | `2^52 + (generation of the post << 46) + (generation of the user << 40) + steps`; the position is `steps << 12` |
 //!
+//! Later generations have only 40 bits for the position, and so count it in *steps* of 4,096. These are the positions of
+//! one generation:
+//!
 //! ```text
 //! 0              a clear: the clock in microseconds         CLOCK_MAX            LIMIT       END
 //! ├─ likes ──────────────┼─ likes ──────────────────────────────┼──── reserve ─────┼──────────┤ a deletion
 //! ```
 //!
-//! Only a deletion reaches the end of a generation, so no like, clear or clock can beat it. The floor of a post has 0 as the
-//! generation of the user, and the other way around.
+//! Only a deletion reaches the end of a generation, so no like, clear or clock can beat a deletion. The floor of a post has 0
+//! as the generation of the user, and the floor of a user has 0 as the generation of the post.
 
 use crate::algebra::length::CausalLength;
 
@@ -51,8 +54,10 @@ pub(crate) struct LengthParts {
 }
 
 impl LengthParts {
-    /// The floor at this position. After the first generations it is rounded up to four steps, because a floor modulo 4 tells
-    /// whether it is closed.
+    /// The floor at this position. A position beyond [`LIMIT`] gives the end of the generation.
+    ///
+    /// After a reopening, the floor is rounded up to four steps, because a floor modulo 4 tells whether it is closed. Four steps
+    /// are about 16 ms of the clock, so two nodes that clear within that time can make the same floor.
     pub(crate) fn floor(self) -> CausalLength {
         let generations = self.post_generation << POST_SHIFT | self.user_generation << USER_SHIFT;
         let length = match (generations, self.position) {
@@ -88,7 +93,7 @@ impl CausalLength {
         }
     }
 
-    /// Whether it is the end of a generation or in a later one. Releases before 0.3.0 would misread it.
+    /// Whether this length is a deletion, or comes after a reopening. Releases before 0.3.0 would misread such a length.
     #[must_use]
     pub const fn needs_generations(self) -> bool {
         self.value() > LIMIT
@@ -110,6 +115,7 @@ impl CausalLength {
         if target.value() < CLOCK_MAX || target <= self {
             return true;
         }
+        // One like or unlike may enter the reserve. A jump may not, or a client could use up the generation with one request.
         let bound = if target.value() - self.value() <= 2 { LIMIT } else { CLOCK_MAX };
         target < LengthParts { position: bound, ..self.parts() }.floor()
     }

@@ -2,6 +2,9 @@
 //!
 //! A list is sorted when it is first read, so lists that are never read cost nothing. From then on, a writer only appends its
 //! change to the list's log, and the next reader sorts the log in. So a writer never compares ids, and never waits for a sort.
+//!
+//! Unlike the indexes in a [cache](super::cache), the orders are looked up by writers. So they are behind a lock that writers
+//! share, and a read only sets a flag to keep its order from being dropped (the clock algorithm).
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -30,10 +33,10 @@ const BYTES_MAX: usize = 1 << 30;
 /// A post or a user, and which of its lists.
 pub(crate) type OrderKey = (u64, u64);
 
-/// Orders by key. When they take too much memory, those go that were not read for the longest.
+/// Orders by key. When they take too much memory, orders that were not read recently are dropped.
 pub(crate) struct Orders<N> {
     kept: RwLock<Kept<N>>,
-    /// Whether there ever was one. It saves writers the lock.
+    /// Whether there ever was an order. Until then, writers need not take the lock.
     is_used: AtomicBool,
     bytes_max: AtomicUsize,
 }
@@ -155,6 +158,7 @@ impl<N: Copy + Ord> Orders<N> {
             // The old one goes first, to make room.
             *list = None;
             *list = Some(List::new(load(), id_of));
+            // Writers have gone on during the sort. A change that is both in the list and in the log does no harm.
             changes = order.take_changes_or_stay_invalid();
         }
         let mut sorted = list.as_mut().expect("it has just been sorted").with_ids(id_of);
@@ -192,6 +196,7 @@ impl<N: Copy + Ord> Orders<N> {
             let before = std::mem::replace(counted, bytes);
             kept.bytes = kept.bytes - before + bytes;
         }
+        // The hand goes round all orders. It clears the flag of an order that was read, and drops an order whose flag is clear.
         while kept.bytes > self.bytes_max.load(Ordering::Relaxed) && kept.orders.len() > 1 {
             let after = (kept.hand.0, kept.hand.1.wrapping_add(1));
             let next = kept.orders.range(after..).next().or_else(|| kept.orders.first_key_value());

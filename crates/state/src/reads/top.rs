@@ -95,6 +95,7 @@ impl State {
         let Some(key) = ranking.board_key() else { return first(limit).finish(limit, 0).0 };
         let epoch = self.store.epoch.begin_next();
         let updated = leaderboards.get(&key).map(|board| search(key.1, &board).in_slots(&board));
+        // If posts on the board have lost likes, a post below its cut may belong to the answer. Then the search starts again.
         let best = updated.filter(|best| best.has(limit)).unwrap_or_else(|| first(key.1));
         let (top, board) = best.finish(limit, epoch);
         let bytes = size_of_val(board.posts.as_slice());

@@ -70,15 +70,16 @@ impl State {
 /// Writes the chunks of one stream, slot by slot.
 #[derive(Default)]
 pub struct ChunkWriter {
-    /// By how many bytes its chunks are shorter than usual.
+    /// By how many bytes the chunks of this stream are shorter than [`CHUNK_BYTES`].
     shorter_by: usize,
     /// The number in this stream of each user, by the user's number on this node, and that of the user of floors.
     numbers: Vec<u32>,
     floor_number: Option<u32>,
     users: u32,
     chunk: Chunk,
-    /// The copy of the slot that it has begun, the number of its next post, and the chunks that are full.
+    /// The copy of the slot that is being written, and the number of the next post in that copy.
     slot: Option<(Posts, u32)>,
+    /// The chunks that are full, and that the caller has not taken yet.
     full: VecDeque<Vec<u8>>,
 }
 
@@ -111,7 +112,8 @@ impl ChunkWriter {
         Self { shorter_by: CHUNK_BYTES.saturating_sub(bytes), ..Self::default() }
     }
 
-    /// The chunks that are full after a slot. Its last entries are in the first chunk of the next slot.
+    /// Writes a slot, and returns the chunks that have become full. The last entries of the slot stay in the open chunk, which
+    /// the next slot or [`Self::finish`] completes.
     pub fn slot(&mut self, state: &State, slot: usize) -> Vec<Vec<u8>> {
         self.begin(state, slot);
         std::iter::from_fn(|| self.next_of_slot(state)).collect()
@@ -214,12 +216,15 @@ impl ChunkWriter {
     }
 }
 
-/// Merges the chunks of one stream into a state. As long as it exists, users without entries stay in memory.
+/// Merges the chunks of one stream into a state.
+///
+/// A later chunk can refer to any earlier user by number. So users without entries stay in memory while a loader exists.
 #[derive(Default)]
 pub struct ChunkLoader {
     /// The number on this node of each user in the stream, or [`NO_NUMBER`].
     users: Vec<u32>,
-    /// The ids without one, by number in the stream: erased users, and the empty id of floors.
+    /// The ids that get no number on this node, by their number in the stream: the empty id of floors, and erased users.
+    /// A number would bring the id of an erased user back into the state.
     unnumbered: BTreeMap<usize, Box<str>>,
     hold: Option<Hold>,
 }

@@ -1,10 +1,18 @@
 //! A sketch of some entries, from which two nodes compute the entries that only one of them has.
 //!
-//! Each node turns its entries into [elements](element), and adds these to a short list of *symbols* by exclusive or.
-//! One node then combines both lists in the same way. Elements that both nodes have cancel out, so the number of symbols
-//! depends only on the size of the difference. If the symbols were too few, the nodes try again with more.
+//! 1. Each node hashes each of its entries, with its value, into a number called an [element](fn@element). A like with two
+//!    different values at the two nodes gives two different elements.
+//! 2. Each node adds its elements to a short list of numbers, the *symbols*, by exclusive or. Each element goes into a few
+//!    symbols, and both nodes choose the same ones for it.
+//! 3. One node sends its symbols, and the other node combines both lists by exclusive or. An element that both nodes have
+//!    is added twice, and cancels out. So the number of symbols that are needed depends only on the size of the difference.
+//! 4. That node [decodes](Sketch::decode) the rest into single elements. If the symbols were too few, the nodes try again
+//!    with more.
+//! 5. An element is only a hash. So each node [looks up](Sketch::find) which of the decoded elements are its own, and sends
+//!    their entries.
 //!
-//! Two entries with the same element hide each other. Each round of repair uses a new salt, so the next round finds them.
+//! Two entries with the same element hide each other. The digests then still differ, and the next round of repair finds
+//! the entries, because each round hashes with a new random *salt*.
 //!
 //! | module | subject |
 //! |---|---|
@@ -29,7 +37,7 @@ mod version3;
 pub use element::{element, salted};
 pub use hashes::UserHashes;
 
-/// What the versions of the protocol do differently.
+/// How entries become symbols, and symbols become elements again. Each version of the protocol has its own code.
 trait Code: Send {
     /// Appends the hash of each entry of a block. An entry whose post or user was removed may get any hash.
     fn hash(&self, block: Block<'_>, users: &mut UserHashes, hashes: &mut Vec<u64>);
@@ -37,13 +45,14 @@ trait Code: Send {
     /// How many symbols are likely to reveal so many differences.
     fn size_for(&self, differences: f64) -> usize;
 
-    /// The number of the first symbol in the message that follows one of this size.
+    /// The number of the first symbol to send after a sketch of this size has failed. A code either starts again at 0, or
+    /// appends symbols.
     fn first_after(&self, size: usize) -> usize;
 
     /// Adds the elements with these indexes to `symbols`, which are those from the number `first` on.
     fn add(&mut self, elements: &[u64], indexes: Range<usize>, first: usize, symbols: &mut [u64]);
 
-    /// The sorted elements of a difference, from its latest symbols. The error is the size to try next.
+    /// The sorted elements that only one node has, from the combined symbols of both nodes. The error is the size to try next.
     fn decode(&mut self, symbols: Vec<u64>) -> Result<Vec<u64>, usize>;
 }
 
@@ -87,9 +96,9 @@ pub struct Sketch {
     entries: Vec<EntryRef>,
     elements: Vec<u64>,
     block: Vec<Numbered>,
-    /// The size for which the last symbols were taken.
+    /// The size of the last attempt, in symbols.
     size: usize,
-    /// The next symbols, and how many elements they have by now.
+    /// The symbols of the next attempt, and how many elements have been added to them so far.
     symbols: Vec<u64>,
     added: usize,
 }
@@ -128,6 +137,7 @@ impl Sketch {
             self.entries.push(EntryRef::of_user_floor(number));
         }
         let SlotReader { slot, posts, scan, .. } = reader;
+        // The floors of users come first, and the entries of posts only when no such floor is left.
         if self.elements.len() == before
             && scan.read(posts, max.min(BLOCK_ENTRIES), &mut self.block)
         {
@@ -137,6 +147,7 @@ impl Sketch {
                 |entry: &Numbered| EntryRef::new(PostRef::new(*slot, entry.post), entry.user);
             self.entries.extend(self.block.iter().map(reference));
         }
+        // So far the new numbers are plain hashes. The salt and the checksum make elements of them.
         for hash in &mut self.elements[before..] {
             *hash = element(*hash, self.salt);
         }
@@ -155,13 +166,13 @@ impl Sketch {
         self.code.size_for(differences)
     }
 
-    /// The size for which the last symbols were taken, or 0.
+    /// The size of the last attempt, in symbols, or 0 before the first one.
     #[must_use]
     pub const fn size(&self) -> usize {
         self.size
     }
 
-    /// The number of the first of the next symbols.
+    /// The number of the first symbol that the next attempt sends.
     #[must_use]
     pub fn first(&self) -> usize {
         self.code.first_after(self.size)
@@ -196,7 +207,11 @@ impl Sketch {
         self.code.decode(symbols)
     }
 
-    /// The entries, each after its element, whose elements have one of these lower halves. O(entries).
+    /// Finds the entries of this node whose elements have one of these values as their lower 32 bits. Returns each element
+    /// with its entry. O(entries).
+    ///
+    /// A node asks its peer for entries by these halves, to save traffic. A false match only sends an entry that the peer
+    /// already has.
     #[must_use]
     pub fn find(&self, mut halves: Vec<u32>) -> Vec<(u64, EntryRef)> {
         halves.sort_unstable();

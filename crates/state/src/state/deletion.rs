@@ -1,4 +1,7 @@
-//! Raising the floors of posts: see [`crate::algebra::floor`].
+//! Raises the floors of posts, and drops the likes under them. [`crate::algebra::floor`] has the rules.
+//!
+//! The request of a client and the floor of a peer take the same way. They differ only in their [`FloorTarget`]: the request
+//! computes the new length, and the floor of the peer brings that length along.
 
 use crate::algebra::entry::Entry;
 use crate::algebra::floor::{Floor, FloorChange, FloorTarget, Floors, Known, Rule};
@@ -45,7 +48,10 @@ impl State {
         Floors { user: self.user_floor(like.user), ..floors }
     }
 
-    /// Raises the floors of an entry's post and user to the start of its generations. So a like can't overtake a reopening.
+    /// Raises the floors of an entry's post and user to the start of the entry's generations.
+    ///
+    /// A like can arrive before the reopening that it followed. The like shows that the reopening has happened, so this node
+    /// reopens too. Otherwise a post that this node still knows as deleted would have a like.
     #[cold]
     pub(crate) fn begin_generations(
         &self,
@@ -64,7 +70,7 @@ impl State {
         if let Entry::Like(Like { user, .. }) = entry
             && self.user_floor(user) < parts.start_of_user()
         {
-            // Each key slows down all likes. So new nodes that know no key yet all use the same one.
+            // Each like is looked up under every key of pseudonyms. So nodes that know no key yet all derive the same one.
             let new_key = PseudonymKey(!u128::from(self.keys.digest.of_id(b"\xffpseudonyms")));
             let pseudonym = self.user_floors.read().pseudonym(user.as_str(), new_key);
             pseudonym.with_floor(Some(user), |floor| {
@@ -93,7 +99,9 @@ impl State {
         raised
     }
 
-    /// Raises the floor of a post, a kind or a group, which the record of this kind holds.
+    /// Raises the floor of a post, a kind or a group. The record of `kind` holds the floor.
+    ///
+    /// The floor rises and the likes under it go under one lock of the slot, so no reader sees one without the other.
     fn raise_post_floor(
         &self,
         floor: Floor<'_>,
@@ -104,6 +112,7 @@ impl State {
         let mut writer = self.store.write(self.slot(post));
         let Found { post: default, number, floors, .. } = writer.find(post, kind);
         let own = if is_of_post { floors.post } else { floors.kind };
+        // The other records that the floor covers: all kinds of the post, or the choices of the group. Each has a copy of the floor.
         let others: Vec<u32> = match default {
             Some(default) if is_of_post => writer.posts().other_kinds(default).collect(),
             _ if kind.is_group() => {
@@ -118,6 +127,7 @@ impl State {
             let position = covered.map(highest_position).fold(of_floors, u64::max);
             Known { owner: floors.post, position }
         };
+        // Floors merge by the maximum, like all lengths. So an old floor that arrives late changes nothing.
         let to = target.length(floor, known).filter(|&to| to > own);
         mistake!("a deletion that has not heard of another one does nothing" =>
             let to = to.filter(|_| own == CausalLength::UNTOUCHED));
@@ -140,6 +150,7 @@ impl State {
         let emptied = others.iter().map(|&other| PostRef::new(holder.at.slot(), other));
         self.sweep_tasks.add_deletion(cuts, emptied);
         drop(writer);
+        // The likes are gone, but their users are still linked to the post. The sweep unlinks those beyond this first step.
         self.unlink_cuts(AT_ONCE_MAX);
         let entry = EntryRef::new(holder.at, if is_of_post { POST_FLOOR } else { KIND_FLOOR });
         Raised { after: to.into(), entry: Some(entry), ..Raised::unchanged(own.into(), 0) }

@@ -1,8 +1,11 @@
 //! Clearing and erasing users: see [`crate::algebra::floor`] and `storage::user_floors`.
 //!
-//! To raise a user's floor, a thread lists the user's posts, and then drops the likes in them one by one. A like that another
-//! thread adds at that moment would be overlooked. So a thread that writes at the same time as the one that raises floors must
-//! first call [`State::keep_user_floors`]. A recovery doesn't: it merges on all threads, and calls [`State::settle`] afterwards.
+//! A user's likes are in many slots, so no single lock covers them. The floor rises first, and from then on every like under
+//! the floor is rejected. Then the thread lists the user's posts, and drops the likes in them one by one.
+//!
+//! Another thread could check a like against the old floor, and add the like after that list was made. To prevent that, a
+//! thread that writes while another one may raise floors must first call [`State::keep_user_floors`]. A recovery doesn't:
+//! it merges on all threads, and calls [`State::settle`] afterwards.
 //!
 //! Each floor of a user has a *clean snapshot*: the first snapshot that has nothing from under the floor, nor has the
 //! journal since that snapshot began. The id is off the disk once no older file is left. An [image](crate::image) stores
@@ -28,7 +31,7 @@ use crate::storage::user_floors::{Pseudonym, PseudonymKey};
 /// The slot whose digest and entries include the floors of users.
 pub const USER_FLOORS_SLOT: usize = 0;
 
-/// As long as it exists, no floor of a user is raised.
+/// As long as this guard exists, no floor of a user is raised.
 #[must_use]
 pub struct KeptUserFloors<'a> {
     _guard: RwLockReadGuard<'a, ()>,
@@ -44,6 +47,7 @@ impl State {
     /// Waits until the threads that [keep the floors](Self::keep_user_floors) now have written their likes. The handover
     /// of a slot relies on this too: afterwards, no thread writes to a slot that the node has just stopped answering for.
     pub fn wait_for_writers(&self) {
+        // The write lock is granted only after all those threads have released their read locks.
         drop(self.user_floors_change.write());
     }
 
@@ -80,7 +84,8 @@ impl State {
             return Raised::unchanged(Value::default(), 0);
         };
         let number_of_user = user.and_then(|user| Some(self.store.ids.find_user(user)?.number));
-        // A request is about all floors of the user. The entry of a pseudonym is merged even if another one is higher.
+        // A user can have several pseudonyms, each with a floor. A request starts from the highest of them. The entry of one
+        // pseudonym is merged even if another pseudonym is higher, because all nodes must end with the same entries.
         let before = match floor {
             Floor::User(user) => self.user_floor(user),
             _ => CausalLength::UNTOUCHED,
@@ -184,7 +189,8 @@ impl State {
         lengths.map(|length| length.parts().position).max().unwrap_or_default()
     }
 
-    /// A user with this floor has got an entry.
+    /// A user with this floor has got an entry. If the floor is closed, the entry has beaten a deletion by
+    /// [`Rule::Clock`](crate::algebra::floor::Rule::Clock). The user is noted, so that the deletion can be repeated by id.
     #[inline]
     pub(crate) fn note_closed(&self, user: u32, floor: CausalLength) {
         if is_closed(floor) {
@@ -249,7 +255,8 @@ impl State {
         }
     }
 
-    /// Likes from before may still wait for the journal, and get behind the beginning of the next snapshot.
+    /// The snapshot after the next one. The next one is too early: a like of the user may still wait for the journal, and be
+    /// written after that snapshot has begun.
     fn next_clean_snapshot(&self) -> u64 {
         // A recovery learns the number of its snapshot only at its end.
         let is_recovering = self.pending.is_recovering.load(Ordering::Relaxed)

@@ -1,4 +1,7 @@
 //! Raising likes. Under one lock of the slot, each function reads the current value, decides, and writes the new one.
+//!
+//! Every like of a client, a peer or a journal enters the state here, and is compared with its
+//! [floors](crate::algebra::floor) first. That is why a like that arrives after a deletion changes nothing.
 
 use crate::algebra::entry::Entry;
 use crate::algebra::floor::{FloorTarget, Floors};
@@ -92,6 +95,8 @@ impl State {
         entries.filter(changes).count()
     }
 
+    /// Raises one like. The floors of its post are read under the lock that [`Self::raise_floor`] takes too. So a like is either
+    /// written before a floor rises and then dropped by that floor, or it finds the new floor here.
     fn raise_like<T: Into<Value>>(
         &self,
         like: Like<'_>,
@@ -114,10 +119,12 @@ impl State {
             _ => None,
         };
         let floors = Floors { user: user_floor, ..floors };
+        // A client is told that its write was refused. A peer needs no answer: its void entry fails `Floors::counts` below.
         let deleted = if is_from_client { floors.deleted() } else { None };
         mistake!("an entry under a floor is merged" => let floors = Floors::default());
-        // An entry is under its floors until an erasure has reached it.
         let held = entry.or_else(|| rival.map(|rival| rival.implied));
+        // The floors are the least value of the like, so a new like lands above them. This also hides a void entry that the
+        // erasure of its user has not dropped yet.
         let before = held.unwrap_or_default().max(floors.length().into());
         let after = if deleted.is_some() { None } else { target(before) };
         let is_new =
@@ -141,8 +148,9 @@ impl State {
         Raised { before, after, likes, entry: Some(entry), deleted }
     }
 
-    /// Merges entries of one post whose users have numbers, and calls `on_new` for each that has changed the state. Those of
-    /// users who were erased since they got them are left out: if such a user is reopened, repair brings the new likes.
+    /// Merges entries of one post whose users have numbers, and calls `on_new` for each entry that has changed the state.
+    ///
+    /// A user who was erased since getting the number is left out. If that user is reopened, repair brings the new likes.
     pub(crate) fn merge_post(
         &self,
         post: PostId<'_>,
@@ -152,7 +160,7 @@ impl State {
     ) {
         let (ids, mut buffer) = (&self.store.ids, Vec::new());
         let is_floor = kind == Kind::USER_FLOOR || kind == Kind::LIKE_FLOOR;
-        // These entries concern more than their own record.
+        // A floor, a choice and a like of a later generation can change other records too, so each takes the way of a single entry.
         let is_special = is_floor || kind.group().is_some();
         for (user, value) in
             entries.extract_if(.., |entry| is_special || entry.1.length().needs_generations())
@@ -164,7 +172,8 @@ impl State {
         }
         let mut writer = self.store.write(self.slot(post));
         let Found { post: default, number, likers, floors } = writer.find(post, kind);
-        // When a node joins, nearly all posts are new, and get all their entries at once.
+        // When a node joins, nearly all posts are new. `first` collects the entries of such a post and their digests, because
+        // writing them together is much faster.
         let mut first = (likers.entries_len() == 0 && are_distinct(entries))
             .then(|| (Vec::new(), Digests::default()));
         let mut target: Option<writer::OpenPost<'_>> = None;

@@ -52,6 +52,8 @@ impl State {
     }
 
     /// Whether a floor was made by a clock that showed the year 2103 or later.
+    ///
+    /// Only lengths from the year 2112 on are renumbered. The warning begins earlier, to leave a margin.
     #[must_use]
     pub fn has_far_future_floors(&self) -> bool {
         self.seen_floors.far_future.load(Ordering::Relaxed)
@@ -83,6 +85,8 @@ impl State {
             return;
         }
         let floors = self.user_floors.read();
+        // With several keys for pseudonyms, an erased user may have been reopened under another key. Such an erasure is not
+        // repeated, because the repeat would override the reopening.
         for (pseudonym, _) in floors.never_reopened().filter(|&(_, floor)| is_old_deletion(floor)) {
             pseudonym.with_floor(None, &mut add);
         }

@@ -291,6 +291,7 @@ impl State {
     /// Unlinks all users from the posts that are deleted by now, in steps between which other threads get their turn.
     pub(crate) fn finish_cuts(&self) {
         let last = self.sweep_tasks.queues.lock().cuts.back().map(Arc::downgrade);
+        // The cuts are done in order, and each is freed when it is done. So all are done when the last one has no owner.
         while last.as_ref().is_some_and(|last| last.strong_count() > 0)
             && self.unlink_cuts(AT_ONCE_MAX) == 0
         {}
@@ -309,6 +310,7 @@ impl State {
         self.user_floors.write().note(user, Some(floor));
         let posts = Mutex::new(self.store.ids.users.links(user));
         let erasure = Erasure { user, floor, entry, posts, likes: AtomicU64::new(0) };
+        // Most users have few likes, which go at once. Only a larger erasure leaves a task.
         let is_done = self.drop_likes(&erasure, &mut { AT_ONCE_MAX });
         let likes = erasure.likes.load(Ordering::Relaxed);
         if !is_done {
@@ -351,6 +353,7 @@ impl State {
         let mut writer = self.store.write(at.slot());
         let floors = Floors { user: erasure.floor, ..Floors::default() };
         let value = writer.posts().likers(at.number).get(erasure.user);
+        // After a clear or a reopening, the user may have liked the post again. That like is above the floor, and stays.
         let Some(value) = value.filter(|value| !floors.counts(value.length())) else { return };
         let (ids, mut post, mut user) = (&self.store.ids, Vec::new(), Vec::new());
         let Some((post, kind)) = writer.posts().ids(ids, at.number, &mut post) else { return };

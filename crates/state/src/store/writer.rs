@@ -137,6 +137,7 @@ impl Writer<'_> {
         let digests = |entry: Option<Value>| {
             entry.map(|value| target.hasher.digests(id, value)).unwrap_or_default()
         };
+        // A digest is a sum over entries, so it follows a change without reading any other entry.
         let (digests, number) = (digests(after) - digests(before), target.at.number);
         self.slot.digests += digests;
         let newest = after.and_then(Value::at);
@@ -194,10 +195,13 @@ impl Writer<'_> {
     pub(crate) fn cut(&mut self, target: &OpenPost<'_>, floors: Floors) -> Option<Cut> {
         let (number, floor) = (target.at.number, floors.post.max(floors.kind));
         let likers = self.slot.posts.likers(number);
+        // The record already has a floor that is as high, so all its entries are above the new one.
         if floor <= likers.base() {
             self.change(target, None, |posts| posts.set_floors(number, floors));
             return None;
         }
+        // Few entries survive a floor. So all entries are taken out at once, and the survivors are put back. An entry that has
+        // changed only once is 1 above the old floor, and can't survive.
         let kept = likers.changed(|length| Cut::keeps(floor, length));
         let digests = self.store.digests_of_all(&target.hasher, &kept);
         let void = self.store.digests(&target.hasher, likers) - digests;

@@ -11,7 +11,7 @@ use crate::state::State;
 use crate::storage::names::GROUPS;
 use crate::store::scan::{Numbered, with_prefetched_users};
 
-/// The table of hashes is made once a sketch has hashed this part of all users one by one. Until then, the page faults
+/// The table of hashes is made once sketches have hashed one in so many of all users. Until then, the page faults
 /// of a new table would cost more than the table saves.
 const TABLE_AFTER_PART: usize = 4;
 
@@ -50,6 +50,7 @@ impl UserHashes {
             };
             for (Numbered { value, .. }, hash) in of_post.iter().zip(&mut hashes) {
                 let seconds = value.at().map_or(0, Time::seconds);
+                // The hash has the user so far. It must also cover the length and the time, or repair would miss an unlike.
                 *hash ^= salted(salted(post_hash, value.length().value()), seconds.into());
             }
         }

@@ -1,8 +1,18 @@
 //! The symbols of a sketch: an invertible Bloom lookup table.
 //!
-//! The table has three parts of equal size, and each element is in one cell of each part. A cell with a single element
-//! reveals that element, which can then be removed from its two other cells. That leaves further cells with a single
-//! element, and so on. It takes 1.23 cells for each element if there are many, and more if there are few.
+//! Each symbol is a *cell* of the table, and holds the exclusive or of its elements. The table has three parts of equal size,
+//! and each element is in one cell of each part.
+//!
+//! After the tables of two nodes are combined, only the differences are left. A cell with a single element reveals that
+//! element, which can then be removed from its two other cells. That leaves further cells with a single element, and so
+//! on. This takes 1.23 cells for each element if there are many, and more if there are few.
+//!
+//! ```text
+//! part 1     part 2     part 3
+//! a^b   0    a    b     0   a^b     `a` is alone in a cell: remove `a` from all three parts
+//! b     0    0    b     0   b       now `b` is alone: remove `b`
+//! 0     0    0    0     0   0       the table is empty, so `a` and `b` are the whole difference
+//! ```
 //!
 //! The cells of the paper also count their elements, which tells whose set a revealed element is from. Here the node finds
 //! that out when it looks up the entry.
@@ -24,7 +34,7 @@ const CELL_BITS: u32 = 21;
 /// The cells for each difference, if there are many.
 const CELLS_PER_DIFFERENCE: f64 = 1.3;
 
-/// The cells on top, times the square root of the differences. In a small table, two elements often share all their
+/// A table gets this many extra cells, times the square root of the differences. In a small table, two elements often share all their
 /// cells, and an estimate of few differences is often wrong.
 const SPARE_CELLS: f64 = 4.0;
 
@@ -75,12 +85,14 @@ impl Code for Table {
         while let Some(cell) = unchecked.pop().filter(|_| found.len() < size) {
             let element = table[cell];
             let cells = cells_of(element, size);
+            // A mix of several elements rarely has a valid checksum, and even more rarely belongs into this very cell.
             if is_element(element) && cells.contains(&cell) {
                 found.push(element);
                 cells.into_iter().for_each(|cell| table[cell] ^= element);
                 unchecked.extend(cells);
             }
         }
+        // A cell that is not empty still holds differences, so `found` would be only a part of them.
         if size < PARTS || table.iter().any(|&cell| cell != 0) {
             return Err(2 * size.max(PARTS));
         }
