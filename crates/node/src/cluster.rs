@@ -275,6 +275,8 @@ impl Cluster {
         let shared = Arc::new(Shared { visitor_settings: options.visitor_settings, ..shared });
         let seeds = Seeds::new(options.join, data);
         let knows_others = !seeds.is_empty() || membership.members().next().is_some();
+        // Without seeds or remembered members there is no peer to look for, so the node need not wait for the join timeout.
+        // A joining node has been told that peers exist, and waits for them to connect.
         if !knows_others && shared.node.health() != Health::Joining {
             shared.node.start_alone();
             shared.node.set_members(BTreeSet::new(), BTreeSet::new());

@@ -134,9 +134,9 @@ struct Shared {
 
 /// What a node is in its cluster. Voters and shards exclude each other.
 pub enum Role {
-    /// It is of a shard, and has saved this placement. The default is a cluster of one shard.
+    /// The node belongs to a shard, and has saved this placement. The default is a cluster of one shard.
     Shard(OwnShard, Option<Box<Saved>>),
-    /// Its cluster has voters.
+    /// The cluster of the node has voters.
     WithVoters(QuorumConfig),
 }
 
@@ -220,8 +220,8 @@ impl Node {
     /// Starts the node thread over a recovered state, and the journal thread if there is a `journal`. Without
     /// one, all likes are lost when the process ends.
     ///
-    /// The node becomes ready once it has caught up with a peer, or when [`Self::start_alone`] is called. It has no zone,
-    /// and waits for no copies: [`Self::start_as`] takes these settings.
+    /// The node is not ready until it has caught up with a peer, or until [`Self::start_alone`] is called: see [`readiness`].
+    /// The node has no zone, and waits for no copies. [`Self::start_as`] takes these settings.
     ///
     /// # Panics
     /// If the system can't start a thread.
@@ -249,6 +249,8 @@ impl Node {
     ) -> (Self, NodeThread) {
         let (me, name) = (peer.node, peer.name.clone());
         let (queue, events) = std_mpsc::channel();
+        // The event loop needs the node, and the node needs the handle of the thread. So the thread starts first, and gets its
+        // event loop through this channel.
         let (start, started) = std_mpsc::channel::<EventLoop>();
         let run = move || {
             scheduling::use_batch_scheduling();
@@ -303,7 +305,6 @@ impl Node {
             log,
             clock: Clock::start(),
         }));
-        // The thread waits for it.
         let _ = start.send(EventLoop::new(replica, node.clone(), writer));
         (node.clone(), NodeThread { node, thread })
     }

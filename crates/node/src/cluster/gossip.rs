@@ -205,8 +205,9 @@ impl Gossip {
         }
     }
 
-    /// Makes the node ready if, for long enough, it has found no peer that has data to catch up with. Such a node is
-    /// the first of its cluster, or its seeds are down.
+    /// Lets the node count as caught up if, for the whole join timeout, it has found no peer that has likes to give. Such a node
+    /// is the first of its cluster, or its seeds are down. Without this timeout, the nodes of a new cluster would wait for each
+    /// other forever.
     fn check_catch_up_timeout(&mut self) {
         let Some(timeout) = &mut self.catch_up_timeout else { return };
         let report = self.shared.node.health_report();
@@ -214,9 +215,11 @@ impl Gossip {
             self.catch_up_timeout = None;
             return;
         }
+        // `--expect-nodes` says that more peers exist, so not finding them is no reason to start without their likes.
         if report.missing_peers > 0 {
             timeout.restart(self.started.elapsed());
         }
+        // A member that is down may have the only copy of the shard's likes. `has_expired` waits for that member too.
         let absent = self.membership.absent_shard_peers().next().map(|peer| peer.identity.node);
         if let Some(member) = absent
             && self.awaited_shard_peer != absent
@@ -230,6 +233,8 @@ impl Gossip {
             );
         }
         let peers = self.shared.node.cluster().peers;
+        // Each peer says whether other nodes can catch up with it. The timeout does not run while an active member says yes,
+        // or has said nothing yet.
         let is_bootstrapped = |node| peers.iter().find(|peer| peer.peer.node == node)?.bootstrapped;
         let own = &self.shared.me.shard;
         if timeout.has_expired(&self.membership, own, is_bootstrapped, self.started.elapsed()) {

@@ -1,8 +1,10 @@
 //! `expect-nodes`: a new node serves no likes until it has copied from each of its peers.
 //!
 //! An empty node that finds no peer can't tell whether it is the first of a cluster, or has lost its disk while DNS is
-//! down. The setting tells it. The file `joining` marks the data folder until then, because a node that is restarted in the
-//! middle of its first copy is not empty any more.
+//! down. The setting tells the node how many peers exist.
+//!
+//! The file `joining` marks the data folder until the node has caught up. A node that is restarted in the middle of its first
+//! copy is not empty any more, and without the file it would take a part of the likes for all of them.
 
 use std::fs::File;
 use std::io;

@@ -38,6 +38,8 @@ impl Cluster {
             let now = node.own_changes().await;
             // Clients may still be writing, and their later changes are on their way.
             let unshared = now.unshared.saturating_sub(now.made.saturating_sub(made));
+            // The count covers only this run. The disk may also have the only copy of a change from an earlier run, until a peer has
+            // confirmed all that the node had at its start.
             if !now.has_peers || unshared == 0 && now.has_shared_older {
                 return Ok(());
             }

@@ -96,7 +96,7 @@ pub(super) struct EventLoop {
     voter_status: Option<VoterStatus>,
     /// The health and the status of copies that were published last.
     decided: Decided,
-    /// The caller who waits for the health that this turn publishes.
+    /// Stands for a caller who waits for the health that this turn publishes. Dropping the sender wakes that caller.
     deciding: Option<SyncSender<()>>,
     /// The numbers of moves and of layouts that were published last.
     moves: u64,
@@ -256,6 +256,7 @@ impl EventLoop {
             self.node.publish(&self.decided, &decided);
             self.decided = decided;
         }
+        // The health is published, so a caller who waits for that can go on.
         self.deciding = None;
         if self.layouts != shared.directory.layouts() {
             // Open event streams check for this when they wake up.
@@ -414,6 +415,7 @@ impl EventLoop {
                 let Some(writer) = &self.writer else { return self.persisted(batch) };
                 // By the replica's clock, so that both agree on the moment at which a disk hangs.
                 self.node.0.persisting.begin(self.started + self.last_input);
+                // A batch with nothing but entries can often be written by this thread, which saves waking the journal thread.
                 if identities.is_none()
                     && placement.is_none()
                     && removals.is_empty()

@@ -159,6 +159,8 @@ impl Node {
             self.scan(PAGE_WORK, move |state| Draft::read(&read, &*log, state, &slots)).await;
         let draft =
             draft.inspect_err(|error| tracing::warn!(%error, "the change feed waits")).ok()?;
+        // The draft has values from the memory, which may not be in the journal yet. A consumer must not get a value that a
+        // crash could take back.
         timeout(ANSWER_TIMEOUT, self.barrier()).await.ok()?.ok()?;
         if let Some(reason) = &draft.lost {
             tracing::warn!(%reason, "a consumer of the change feed gets a replay");

@@ -1,6 +1,25 @@
 //! Whether the node is ready for reads and for writes, and why not.
 //!
-//! The replica decides the [`Health`] of the node, and the event loop publishes it here for all threads.
+//! The replica decides the [`Health`] of the node, and the event loop publishes that decision here for all threads.
+//! [`Node::status`] adds what only the node knows, and answers the two probes:
+//!
+//! | probe | field | the node is ready if |
+//! |---|---|---|
+//! | `/readyz/reads` | [`Status::readable`] | it is not shutting down, and its health is *current* or *unsure* |
+//! | `/readyz` | [`Status::ready`] | it is readable, and its disk takes writes; with `--min-copies` above 1, it must also reach enough zones, and its disk must not be slow |
+//!
+//! A full memory appears in the detail, but does not by itself make a node unready.
+//!
+//! A node begins as *starting* or *joining*, and is not ready for anything until it has *caught up*. There are three ways:
+//!
+//! | situation | the node has caught up | decided in |
+//! |---|---|---|
+//! | it knows of no other node | at once: [`Node::start_alone`] | `cluster.rs` |
+//! | it finds a peer that has the likes of its shard | when repair has brought those likes | the replica, `peers/catching_up.rs` |
+//! | it finds no such peer | after the join timeout: [`Node::skip_catch_up`] | `cluster/gossip.rs` |
+//!
+//! An empty node that gave up too early would answer with false zeros. So two things suspend the timeout for such a node:
+//! `--expect-nodes` ([`Node::expect_peers`]), and a member of its shard that is down ([`Node::await_shard_peer`]).
 
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 use std::sync::mpsc;
@@ -16,8 +35,8 @@ use parking_lot::Mutex;
 use super::{Event, Node};
 use crate::memory::{self, MemoryLimit, MemoryUsage};
 
-/// How late a review of the health may be before answers are marked. A process that was frozen answers reads before its
-/// event loop has noticed how much time has passed.
+/// The replica decides the health again at regular *reviews*. If a review is later than this, answers are marked as stale. A
+/// process that was frozen would otherwise answer reads before its event loop has noticed how much time has passed.
 const REVIEW_LATE_MAX: Duration = Duration::from_secs(2);
 
 /// Readiness of the node.
@@ -45,7 +64,7 @@ pub(super) struct Decided {
 }
 
 impl Decided {
-    /// What the operator assumes before the first decision, so that a shortage from the start is logged.
+    /// What the first decision is compared with. It has no shortage of zones, so a shortage from the start is logged as new.
     pub(super) fn assumed(replica: &Replica) -> Self {
         Self { copies: CopyStatus::default(), ..Self::by(replica) }
     }
@@ -59,6 +78,7 @@ impl Decided {
 
 /// What all threads know of the readiness.
 pub(super) struct Readiness {
+    /// Whether the node is shutting down.
     draining: AtomicBool,
     decided: Mutex<Decided>,
     /// Zero of the replica's clock.
@@ -66,7 +86,7 @@ pub(super) struct Readiness {
     // Every request reads these two, so they repeat `decided` without its lock.
     /// The index of the health in [`Health::ALL`].
     health: AtomicU8,
-    /// Until which second of the replica's clock answers need no mark.
+    /// The second of the replica's clock from which answers are marked as stale. 0 marks all answers, and `u64::MAX` none.
     unmarked_until: AtomicU64,
 }
 
@@ -100,13 +120,13 @@ impl Node {
         Health::ALL[usize::from(self.0.readiness.health.load(Ordering::Relaxed))]
     }
 
-    /// The same with details.
+    /// The health of this node, with the details that explain it.
     #[must_use]
     pub fn health_report(&self) -> HealthReport {
         self.0.readiness.decided.lock().report
     }
 
-    /// Whether an answer that is read at this moment may be old, and so needs a mark.
+    /// Whether an answer that is read at this moment may be old, and so must be marked as stale.
     #[must_use]
     #[inline]
     pub fn is_stale(&self, now: Instant) -> bool {
@@ -189,7 +209,7 @@ impl Node {
             None if was.cause().is_some() => tracing::info!("{name} is current again"),
             None => {}
         }
-        // One line for each tenth of a pass, and at most one for each review.
+        // The progress is logged only when it reaches another tenth, to keep the log short.
         let tenth = |catch_up: CatchUp| (catch_up.is_copying, catch_up.percent / 10);
         if let Some(catch_up) = now.report.catch_up
             && was.catch_up.map(tenth) != Some(tenth(catch_up))
@@ -232,22 +252,24 @@ impl Node {
         self.0.turns.events.send(Event::Input(Input::ShardPeerAbsent));
     }
 
-    /// Makes the node ready although it has found no peer to catch up with. It may be the first of its cluster.
+    /// Lets the node count as caught up although it has found no peer to catch up with. The node may be the first of its cluster.
     pub(crate) fn skip_catch_up(&self) {
-        // An error means that the node thread has ended, and then nothing becomes ready any more.
+        // Sending fails only if the node thread has ended, and then nothing becomes ready any more.
         self.0.turns.events.send(Event::Input(Input::Alone));
     }
 
-    /// The same for a node that knows of no other node. It is ready when this returns, unless slots have moved.
+    /// Lets a node that knows of no other node count as caught up. The node is ready when this returns, unless slots have moved:
+    /// then the node must first learn from its peers which slots it serves.
     pub fn start_alone(&self) {
         self.decide(Input::Alone);
     }
 
-    /// Gives the replica an input, and blocks until the health is published that follows from it. Only for the start.
+    /// Gives the replica an input, and blocks until the resulting health is published. The start of a node reads the health
+    /// right afterwards, and must not find the old one.
     fn decide(&self, input: Input) {
         let (done, published) = mpsc::sync_channel(0);
         self.0.turns.events.send(Event::Decide { input, done });
-        // The event loop drops the sender.
+        // Nothing is ever sent. The event loop drops the sender after it has published the health, which ends this wait.
         let _ = published.recv();
     }
 

@@ -1,8 +1,8 @@
 //! Who runs the turns of the event loop.
 //!
-//! The node thread does, whenever an event comes in or a timer is due. But a like takes about a microsecond, and it takes
-//! several to wake up that thread and to be woken up by its answer. So clients' threads can run turns too. If one of them is
-//! running a turn, the events of the others are handled in its next one (flat combining):
+//! The node thread runs a turn whenever an event comes in or a timer is due. But a like takes about a microsecond, and waking
+//! that thread and being woken by its answer takes several microseconds. So the threads of clients can run turns too. While
+//! one such thread is running a turn, the other threads only queue their events, and its next turn handles them (flat combining):
 //!
 //! ```text
 //! client 1: send, turn: handle, write, answer, turn: handle, write, answer
@@ -118,6 +118,8 @@ impl<L: Loop> Turns<L> {
                 }
                 turn.wakes_at
             };
+            // A client that found the lock taken relies on this check. The fence pairs with the one in `run_for_clients`: without
+            // them, both threads could miss each other's write, and the event would wait for the next timer.
             fence(Ordering::SeqCst);
             if self.has_events.load(Ordering::Relaxed) {
                 continue;
@@ -159,6 +161,7 @@ impl<L: Loop> Turns<L> {
             let Some(mut running) = self.running.try_lock() else { return };
             let Some(turn) = running.as_mut() else { return };
             let next = self.turn(turn);
+            // This turn has set an earlier timer than the one that the node thread sleeps for.
             if next < turn.wakes_at {
                 turn.wakes_at = next;
                 drop(running);
@@ -192,6 +195,7 @@ impl<L: Loop> Queued<'_, L> {
         if self.0.is_shared {
             self.0.run_for_clients();
         }
+        // The event is taken care of, so `Drop` need not wake the node thread.
         std::mem::forget(self);
     }
 }
