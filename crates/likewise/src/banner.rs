@@ -128,9 +128,7 @@ impl<'a> Banner<'a> {
             took,
         }
     }
-}
 
-impl Banner<'_> {
     /// Logs the same as an event, for JSON logs.
     pub fn log(&self) {
         for warning in self.warnings {

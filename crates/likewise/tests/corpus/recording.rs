@@ -1,18 +1,17 @@
 //! Records a new version from real nodes of this release, with a tap between two of them. `LIKEWISE_RECORD=v2 cargo
 //! test -p likewise --test corpus a_new_version_is_recorded` creates the folder `v2`, which must not exist yet.
 
-use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
 use likewise_harness::binary::run;
 use likewise_harness::client::{agent, get};
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::node::Node;
+use likewise_harness::process::free_address;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_journal::disk::file::FileDisk;
 use likewise_journal::journal::{Journal, Options};
 use likewise_journal::store::StoreId;
-use likewise_replica::cluster::member::{NodeId, PROTOCOL, Peer};
 use likewise_state::delta::Delta;
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
@@ -67,11 +66,6 @@ struct Recorded {
     taps: [Tap; 2],
     /// Every acknowledged like.
     likes: Likes,
-}
-
-/// An address that is free at the moment.
-fn free_address() -> SocketAddr {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap()
 }
 
 impl Recorded {
@@ -208,7 +202,9 @@ impl Recorded {
             let passed = passed.iter().map(|(at, bytes)| (at.as_millis() as u64, bytes.clone()));
             packets.extend(passed);
             let name = |link: &Link| {
-                likewise_node::fuzz::hello(&link.0[0].1, &key).unwrap_or_else(|_| unnamed()).name
+                likewise_node::fuzz::hello(&link.0[0].1, &key)
+                    .map(|peer| peer.name)
+                    .unwrap_or_default()
             };
             // A request for an image is no link. The unit tests of images fix the bytes of its frames.
             let wants_image =
@@ -240,22 +236,6 @@ impl Recorded {
         std::fs::write(version.file("data.txt"), text).unwrap();
         self.nodes[1].kill();
         pack(version, "data", &data);
-    }
-}
-
-/// Stands for a peer whose hello can't be decoded.
-fn unnamed() -> Peer {
-    Peer {
-        node: NodeId(1),
-        name: String::new(),
-        http: String::new(),
-        incarnation: 1,
-        takes_contexts: false,
-        shard: Default::default(),
-        can_move: false,
-        started_empty: false,
-        protocol: PROTOCOL,
-        copies: Default::default(),
     }
 }
 

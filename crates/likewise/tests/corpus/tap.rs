@@ -9,7 +9,7 @@ use likewise_node::cluster::link_error::LinkError;
 use likewise_node::cluster::secret::Secret;
 use likewise_node::cluster::stream::{FrameReader, FrameWriter};
 use likewise_node::fuzz;
-use likewise_replica::cluster::member::{NodeId, PROTOCOL, Peer};
+use likewise_replica::cluster::member::{NodeId, Peer};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::runtime::Runtime;
@@ -109,18 +109,7 @@ async fn forward(
     secret: &Secret,
     traffic: &Mutex<Traffic>,
 ) -> Result<(), LinkError> {
-    let tap = Peer {
-        node: NodeId(1),
-        name: "tap".to_owned(),
-        http: String::new(),
-        incarnation: 1,
-        takes_contexts: false,
-        shard: Default::default(),
-        can_move: false,
-        started_empty: false,
-        protocol: PROTOCOL,
-        copies: Default::default(),
-    };
+    let tap = Peer { can_move: false, ..Peer::named(NodeId(1), "tap") };
     let tap = fuzz::hello_of(&tap, &secret.digest_key());
     let open = |hello: Vec<u8>| async move {
         let stream = TcpStream::connect(target).await?;

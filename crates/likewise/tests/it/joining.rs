@@ -4,8 +4,7 @@ use likewise_harness::node::{Node, Setup};
 use likewise_node::cluster::handshake::{self, SecureChannel, Versions};
 use likewise_node::cluster::secret::Secret;
 use likewise_node::fuzz::hello_of;
-use likewise_replica::cluster::member::{NodeId, PROTOCOL, Peer};
-use likewise_replica::cluster::shard::Shard;
+use likewise_replica::cluster::member::{NodeId, Peer};
 use serde_json::Value;
 use tokio::net::TcpStream;
 
@@ -24,18 +23,7 @@ fn secret() -> Secret {
 
 /// The hello with which a test poses as the node "peer".
 fn hello_of_peer() -> Vec<u8> {
-    let peer = Peer {
-        node: NodeId(1),
-        name: "peer".to_owned(),
-        http: String::new(),
-        incarnation: 1,
-        takes_contexts: false,
-        shard: Shard::default(),
-        can_move: false,
-        started_empty: false,
-        protocol: PROTOCOL,
-        copies: Default::default(),
-    };
+    let peer = Peer { can_move: false, ..Peer::named(NodeId(1), "peer") };
     hello_of(&peer, &secret().digest_key())
 }
 

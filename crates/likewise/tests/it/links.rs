@@ -3,12 +3,10 @@
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
+use super::tidy::root;
+
 /// Folders that tools create. Their files are not part of the project.
 const SKIPPED_FOLDERS: [&str; 5] = [".git", "target", "node_modules", "likewise-data", ".venv"];
-
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
-}
 
 /// The path and the content of each text file in this folder and below.
 fn text_files(folder: &Path) -> Vec<(PathBuf, String)> {

@@ -27,7 +27,7 @@ const PURE_DEPENDENCIES: [&str; 11] = [
 
 const PURE_CRATES: [&str; 3] = ["crates/state", "crates/replica", "verify/history"];
 
-fn root() -> PathBuf {
+pub(crate) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../..")
         .canonicalize()

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use likewise_journal::disk::memory::MemoryDisk;
 use likewise_node::cluster::Cluster;
 use likewise_node::node::{Node, NodeThread};
-use likewise_replica::cluster::member::{NodeId, PROTOCOL, Peer};
+use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::quorum::QuorumConfig;
 use likewise_state::state::{Keys, State};
@@ -38,18 +38,7 @@ impl Service {
             Some(QuorumConfig { voters, name: name.clone(), restarts: 1, persisted: None });
         let (node, thread) =
             Node::start::<MemoryDisk>(NodeId(1), name.clone(), state, None, quorum.into());
-        let me = Peer {
-            node: NodeId(1),
-            name,
-            http: String::new(),
-            incarnation: 1,
-            takes_contexts: false,
-            shard: Default::default(),
-            can_move: false,
-            started_empty: false,
-            protocol: PROTOCOL,
-            copies: Default::default(),
-        };
+        let me = Peer { can_move: false, ..Peer::named(NodeId(1), name) };
         let cluster = Cluster::standalone("fuzz".to_owned(), me, node);
         Self::of(Api::new(cluster, ApiConfig::default()), thread)
     }

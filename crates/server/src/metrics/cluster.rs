@@ -166,26 +166,14 @@ fn read(counter: &AtomicU64) -> u64 {
 mod tests {
     use std::time::SystemTime;
 
-    use likewise_replica::cluster::member::{NodeId, PROTOCOL, Peer};
+    use likewise_replica::cluster::member::{NodeId, Peer};
     use likewise_replica::replication::peers::PeerStatus;
 
     use super::*;
 
     fn member(node: u64, name: &str, is_linked: bool) -> MemberView {
         let (node, name) = (NodeId(node), name.to_owned());
-        let http = String::new();
-        let peer = Peer {
-            node,
-            name: name.clone(),
-            http,
-            incarnation: 1,
-            takes_contexts: false,
-            shard: Default::default(),
-            can_move: false,
-            started_empty: false,
-            protocol: PROTOCOL,
-            copies: Default::default(),
-        };
+        let peer = Peer::named(node, name.clone());
         let link = PeerStatus { outgoing: true, incoming: true, ..PeerStatus::new(peer) };
         MemberView {
             health: None,

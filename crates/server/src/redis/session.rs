@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::time::Instant;
 
 use likewise_access::denial::Denial;
-use likewise_access::permission::{Caller, RequiredPermission};
+use likewise_access::permission::Caller;
 use likewise_access::visitors::Disclosure;
 use likewise_replica::cluster::health::Health;
 use likewise_state::id::{Kind, Like};
@@ -352,7 +352,6 @@ impl Session {
     pub(crate) fn authenticate(&mut self, token: &str) -> Result<(), CommandError> {
         let caller =
             self.api.access.caller(token).map_err(|denial| self.denied("WRONGPASS", &denial))?;
-        debug_assert!(caller.has(RequiredPermission::Public));
         let budgets = &self.api.budgets;
         let visitor = if let Some(login) = self.login.take_if(|login| login.caller == caller) {
             // A renewed JWT needs no second connection.

@@ -11,7 +11,7 @@ use likewise_journal::disk::file::FileDisk;
 use likewise_journal::journal::Journal;
 use likewise_node::cluster::Cluster;
 use likewise_node::node::{Node, NodeThread};
-use likewise_replica::cluster::member::{NodeId, PROTOCOL, Peer};
+use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::quorum::QuorumConfig;
 use likewise_server::api::{Api, ApiConfig};
@@ -128,19 +128,7 @@ fn cluster(quorum: Option<QuorumConfig>) -> (Cluster, NodeThread) {
     let journal = None::<Journal<FileDisk>>;
     let (node, thread) =
         Node::start(NodeId(1), "test-node".to_owned(), state, journal, quorum.into());
-    let http = String::new();
-    let me = Peer {
-        node: NodeId(1),
-        name: "test-node".to_owned(),
-        http,
-        incarnation: 1,
-        takes_contexts: false,
-        shard: Default::default(),
-        can_move: false,
-        started_empty: false,
-        protocol: PROTOCOL,
-        copies: Default::default(),
-    };
+    let me = Peer { can_move: false, ..Peer::named(NodeId(1), "test-node") };
     (Cluster::standalone("likewise".to_owned(), me, node), thread)
 }
 

@@ -2,11 +2,12 @@
 
 use std::fmt;
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::time::Instant;
 
 use likewise_harness::node::Node;
+use likewise_harness::process::free_address;
 use likewise_harness::wait::TIMEOUT;
 
 /// A reply.
@@ -185,6 +186,15 @@ pub(super) fn texts(reply: Reply) -> Vec<String> {
     items.into_iter().map(text).collect()
 }
 
+/// The next cursor and the names in the reply to a scan.
+pub(super) fn scanned(reply: Reply) -> (String, Vec<String>) {
+    let Reply::List(items) = reply else { panic!("not a list: {reply}") };
+    let [Reply::Text(next), names] = &items[..] else { panic!("{items:?}") };
+    // Clients in JavaScript need exact doubles.
+    assert!(next.parse::<u64>().unwrap() < 1 << 53, "{next}");
+    (next.clone(), texts(names.clone()))
+}
+
 /// An encoded command.
 pub(super) fn command(arguments: &[&str]) -> Vec<u8> {
     let mut bytes = format!("*{}\r\n", arguments.len()).into_bytes();
@@ -216,7 +226,7 @@ impl Redis {
     /// Starts Redis. If it is not installed, prints a message to standard error and returns `None`. CI must have it.
     pub(super) fn start() -> Option<Self> {
         // Redis can't choose a free port itself. If another process takes this one first, the test fails.
-        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let port = free_address().port();
         let mut server = Command::new("redis-server");
         server.args([
             "--bind",

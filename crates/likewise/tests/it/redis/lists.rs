@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use likewise_harness::node::Node;
 
-use super::client::{Client, Reply, command, node, texts};
+use super::client::{Client, Reply, command, node, scanned, texts};
 
 /// Likes a post as each of these users.
 fn like(client: &mut Client, post: &str, users: impl Iterator<Item = usize>) {
@@ -22,15 +22,7 @@ fn distinct(names: &[String]) -> BTreeSet<&str> {
 
 /// The next page: its cursor and its members.
 fn page(client: &mut Client, cursor: &str) -> (String, Vec<String>) {
-    match client.ask(&["SSCAN", "p", cursor, "COUNT", "10"]) {
-        Reply::List(items) => {
-            let [Reply::Text(next), names] = &items[..] else { panic!("{items:?}") };
-            // Clients in JavaScript need exact doubles.
-            assert!(next.parse::<u64>().unwrap() < 1 << 53, "{next}");
-            (next.clone(), texts(names.clone()))
-        }
-        other => panic!("{other}"),
-    }
+    scanned(client.ask(&["SSCAN", "p", cursor, "COUNT", "10"]))
 }
 
 #[test]

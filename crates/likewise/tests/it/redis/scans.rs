@@ -1,6 +1,6 @@
 //! Scans of all posts during writes, and sets of several long posts.
 
-use super::client::{Client, Reply, command, node, texts};
+use super::client::{Client, Reply, command, node, scanned, texts};
 
 /// Sends these commands, whose replies are integers.
 fn write(client: &mut Client, commands: impl Iterator<Item = [String; 3]>) {
@@ -18,15 +18,7 @@ fn add(post: usize) -> [String; 3] {
 
 /// The next page: its cursor and its posts.
 fn page(client: &mut Client, cursor: &str) -> (String, Vec<String>) {
-    match client.ask(&["SCAN", cursor, "COUNT", "10"]) {
-        Reply::List(items) => {
-            let [Reply::Text(next), names] = &items[..] else { panic!("{items:?}") };
-            // Clients in JavaScript need exact doubles.
-            assert!(next.parse::<u64>().unwrap() < 1 << 53, "{next}");
-            (next.clone(), texts(names.clone()))
-        }
-        other => panic!("{other}"),
-    }
+    scanned(client.ask(&["SCAN", cursor, "COUNT", "10"]))
 }
 
 #[test]

@@ -38,14 +38,14 @@ pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, uri, body, .. } = call;
     Parameters::parse(uri, &[])?;
     let _permit = api.bulk_permit(body)?;
-    let (mut in_flight, mut answer) = (VecDeque::new(), RestoredAnswer::default());
-    let mut restore = Restore { api, in_flight: &mut in_flight, answer: &mut answer };
+    let mut restore =
+        Restore { api, in_flight: VecDeque::new(), answer: RestoredAnswer::default() };
     let read = restore.read(body).await;
     // Always wait for the entries in flight, so that the response counts them.
     let persisted = restore.wait_until_in_flight(0).await;
     match read.and(persisted) {
-        Ok(()) => Ok(json(&answer)),
-        Err(error) => Err(error.after_accepting("entries", answer.entries)),
+        Ok(()) => Ok(json(&restore.answer)),
+        Err(error) => Err(error.after_accepting("entries", restore.answer.entries)),
     }
 }
 
@@ -53,8 +53,8 @@ pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
 struct Restore<'a> {
     api: &'a Api,
     /// The blocks that the node is merging, with the lengths of their entries.
-    in_flight: &'a mut VecDeque<(PendingOutcome, Vec<CausalLength>)>,
-    answer: &'a mut RestoredAnswer,
+    in_flight: VecDeque<(PendingOutcome, Vec<CausalLength>)>,
+    answer: RestoredAnswer,
 }
 
 impl Restore<'_> {
