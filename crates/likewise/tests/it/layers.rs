@@ -1,4 +1,7 @@
-//! The parts of each shipped crate import in one direction. A part is a module that the crate's `lib.rs` declares.
+//! The parts of each crate in `crates/`, and those of `lab`, import in one direction.
+//!
+//! A part is a module that the crate's `lib.rs` declares, together with all files in the folder of that module. The test
+//! reads each file to its end, and skips only comments and the code of tests.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,6 +9,9 @@ use super::tidy::{assert_none, files};
 
 /// The crates whose `lib.rs` lists the parts from the lowest to the highest. The other crates list them in reading order.
 const ORDERED_CRATES: [&str; 3] = ["state", "replica", "cli"];
+
+/// The modules whose inside is checked too: each of these modules, and each module below it, is treated like a crate.
+const NESTED_MODULES: [&str; 1] = ["crates/cli/src/backup"];
 
 /// The parts that still import each other in a circle. A cycle may get smaller or vanish, but none may be added.
 const KNOWN_CYCLES: &[&str] = &[
@@ -19,50 +25,53 @@ const KNOWN_CYCLES: &[&str] = &[
     "journal: disk error small_file store",
 ];
 
-/// The parts of a crate and their imports.
-struct Crate {
+/// The parts of a crate or of a nested module, and their imports.
+struct Parent {
+    /// Such as `cli` or `cli/backup`.
     name: String,
-    /// In the order of `lib.rs`.
+    /// In the order of their declarations.
     parts: Vec<String>,
     imports: Vec<Import>,
 }
 
-/// A use of `crate::{target}` in a file of a part.
+/// A file of `part` uses the name `target` of the parent.
 struct Import {
     file: String,
     part: String,
     target: String,
 }
 
-impl Crate {
+impl Parent {
     fn all() -> Vec<Self> {
         let sources = files(".rs");
-        let libraries = sources.iter().filter_map(|(file, text)| {
-            let name = file.strip_prefix("crates/")?.strip_suffix("/src/lib.rs")?;
-            Some(Self::read(name, text, &sources))
+        let parents = sources.iter().filter(|(file, _)| {
+            let is_library = is_covered(file) && file.ends_with("/src/lib.rs");
+            is_library || NESTED_MODULES.iter().any(|module| file.starts_with(module))
         });
-        libraries.collect()
+        parents.map(|(file, text)| Self::read(file, text, &sources)).collect()
     }
 
-    fn read(name: &str, library: &str, sources: &[(String, String)]) -> Self {
-        let library = shipped_code(library);
-        let declarations =
-            library.lines().filter_map(|line| line.trim_start_matches("pub ").strip_prefix("mod "));
-        let parts = Vec::from_iter(declarations.map(|it| first_name(it).to_owned()));
-        let folder = format!("crates/{name}/src/");
+    /// Reads the parts that `parent_file` declares.
+    fn read(parent_file: &str, parent_text: &str, sources: &[(String, String)]) -> Self {
+        let code = shipped_code(parent_text);
+        let parts = Vec::from_iter(code.lines().filter_map(declared_module).map(str::to_owned));
+        let folder = format!("{}/", parent_file.trim_end_matches(".rs").trim_end_matches("/lib"));
+        let (_, modules) = folder.split_once("/src/").unwrap();
+        let prefix = format!("crate::{}", modules.replace('/', "::"));
         let mut imports = Vec::new();
         for (file, text) in sources {
             let Some(path) = file.strip_prefix(&folder) else { continue };
             let part = first_name(path);
-            if !parts.iter().any(|it| it == part) || path.ends_with("tests.rs") {
+            if !parts.iter().any(|declared| declared == part) || path.ends_with("tests.rs") {
                 continue;
             }
             let depth = path.matches('/').count() + 1;
-            for target in imported_names(&shipped_code(text), depth) {
+            for target in imported_names(&shipped_code(text), &prefix, depth) {
                 imports.push(Import { file: file.clone(), part: part.to_owned(), target });
             }
         }
-        Self { name: name.to_owned(), parts, imports }
+        let name = folder.trim_start_matches("crates/").replace("/src/", "/");
+        Self { name: name.trim_end_matches('/').to_owned(), parts, imports }
     }
 
     /// The names that a part imports, directly or through other parts.
@@ -86,7 +95,7 @@ impl Crate {
         let mut cycles = BTreeSet::new();
         for (part, targets) in &reached {
             let leads_back =
-                |target: &&str| reached.get(target).is_some_and(|it| it.contains(part));
+                |target: &&str| reached.get(target).is_some_and(|names| names.contains(part));
             let cycle = Vec::from_iter(targets.iter().copied().filter(leads_back));
             if cycle.len() > 1 {
                 cycles.insert(format!("{}: {}", self.name, cycle.join(" ")));
@@ -96,9 +105,19 @@ impl Crate {
     }
 }
 
+fn is_covered(file: &str) -> bool {
+    file.starts_with("crates/") || file.starts_with("lab/")
+}
+
+/// The name in a line such as `pub(crate) mod keep;`.
+fn declared_module(line: &str) -> Option<&str> {
+    let (visibility, rest) = line.split_once("mod ")?;
+    (visibility.is_empty() || visibility.starts_with("pub")).then_some(first_name(rest))
+}
+
 /// The name at the start of a path of modules or files.
 fn first_name(path: &str) -> &str {
-    path.split(|it: char| !it.is_alphanumeric() && it != '_').next().unwrap_or_default()
+    path.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default()
 }
 
 /// A formatted source file without its comments and without the items that only tests have.
@@ -120,13 +139,14 @@ fn shipped_code(text: &str) -> String {
     code
 }
 
-/// The names that code takes from the root of its crate. The file of the code is `depth` modules below the root.
-fn imported_names(code: &str, depth: usize) -> Vec<String> {
+/// The names that code takes from a parent, whose path is `prefix`, such as `crate::` or `crate::backup::`. The file of
+/// the code is `depth` modules below the parent.
+fn imported_names(code: &str, prefix: &str, depth: usize) -> Vec<String> {
     // `$crate` in a macro names what the user of the macro imports.
     let code = code.replace("$crate::", "");
-    let code = code.replace(&format!("use {}", "super::".repeat(depth)), "use crate::");
+    let code = code.replace(&"super::".repeat(depth), prefix);
     let mut names = Vec::new();
-    for path in code.split("crate::").skip(1) {
+    for path in code.split(prefix).skip(1) {
         let Some(list) = path.strip_prefix('{') else {
             names.push(first_name(path).to_owned());
             continue;
@@ -170,26 +190,41 @@ mod tests {
     use crate::test_only;
 }
 ";
-    assert_eq!(imported_names(&shipped_code(text), 2), ["first", "second", "third", "fourth"]);
+    let names = imported_names(&shipped_code(text), "crate::", 2);
+    assert_eq!(names, ["first", "second", "third", "fourth"]);
+}
+
+#[test]
+fn a_cycle_in_a_nested_module_is_found() {
+    let sources = [
+        ("crates/cli/src/backup/take.rs", "use crate::backup::series::Series;"),
+        ("crates/cli/src/backup/series/name.rs", "fn read() { super::super::take::open() }"),
+    ];
+    let sources = sources.map(|(file, text)| (file.to_owned(), text.to_owned()));
+    let parent =
+        Parent::read("crates/cli/src/backup.rs", "pub(crate) mod take;\nmod series;", &sources);
+    assert_eq!(Vec::from_iter(parent.cycles()), ["cli/backup: series take"]);
 }
 
 #[test]
 fn no_crate_has_a_new_cycle() {
-    let crates = Crate::all();
-    assert_eq!(crates.len(), files("Cargo.toml").iter().filter(|it| is_shipped(&it.0)).count());
-    let found: BTreeSet<String> = crates.iter().flat_map(Crate::cycles).collect();
-    let known: BTreeSet<String> = KNOWN_CYCLES.iter().map(|it| (*it).to_owned()).collect();
+    let parents = Parent::all();
+    let manifests = files("Cargo.toml").into_iter().filter(|(file, _)| is_covered(file));
+    // A name with a slash is that of a nested module.
+    let (nested, crates): (Vec<_>, Vec<_>) =
+        parents.iter().partition(|parent| parent.name.contains('/'));
+    assert_eq!(crates.len(), manifests.count(), "each crate must have a lib.rs");
+    assert!(!nested.is_empty(), "correct NESTED_MODULES");
+    let found: BTreeSet<String> = parents.iter().flat_map(Parent::cycles).collect();
+    let known: BTreeSet<String> = KNOWN_CYCLES.iter().copied().map(str::to_owned).collect();
     assert_eq!(found, known, "break a new cycle; if one got smaller, correct KNOWN_CYCLES");
-}
-
-fn is_shipped(manifest: &str) -> bool {
-    manifest.starts_with("crates/")
 }
 
 #[test]
 fn the_parts_of_an_ordered_crate_import_only_from_those_above_them() {
     let mut offenders = Vec::new();
-    for ordered in Crate::all().iter().filter(|it| ORDERED_CRATES.contains(&it.name.as_str())) {
+    let is_ordered = |parent: &Parent| ORDERED_CRATES.contains(&parent.name.as_str());
+    for ordered in Parent::all().into_iter().filter(is_ordered) {
         let rank = |name: &str| ordered.parts.iter().position(|part| part == name);
         for Import { file, part, target } in &ordered.imports {
             if rank(target).is_none() || rank(target) > rank(part) {
