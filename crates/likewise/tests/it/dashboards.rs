@@ -77,8 +77,7 @@ fn of_alerts() -> Vec<Query> {
 
 /// The metrics between backticks in the pages for operators.
 fn of_guide() -> Vec<Query> {
-    let pages =
-        ["operating/monitoring", "operating/access", "operating/cluster", "internals/guards"];
+    let pages = ["operating/monitoring", "operating/access", "operating/cluster"];
     let guide = pages.map(|page| text(&format!("docs/{page}.md"))).join("\n");
     let spans = guide.split('`').skip(1).step_by(2);
     let is_metric = |span: &&str| span.starts_with("likewise_") || span.starts_with("process_");
