@@ -117,7 +117,7 @@ impl<'a> Banner<'a> {
             name: server.node().name(),
             address: server.http_address(),
             redis: server.redis_address(),
-            tls: config.edge.tls.is_some(),
+            tls: config.middleware.tls.is_some(),
             access: &config.access,
             cluster: server.cluster_address(),
             copies: &config.copies,

@@ -32,7 +32,7 @@ mod size;
 mod access;
 mod visitors;
 mod budgets;
-pub mod edge;
+pub mod middleware;
 mod cluster;
 mod copies;
 mod votes;
@@ -100,7 +100,7 @@ pub struct Config {
     /// How long a client connection may be idle.
     pub idle_timeout: Duration,
     /// The options of TLS and the HTTP middleware.
-    pub edge: MiddlewareConfig,
+    pub middleware: MiddlewareConfig,
     /// The format of logs.
     pub log_format: LogFormat,
     /// The filter for logs.
@@ -154,7 +154,7 @@ impl Config {
         let cluster = cluster::cluster(&settings)?;
         let voters = votes::voters(&settings)?;
         let own_shard = shards::own_shard(&settings, voters.as_ref())?;
-        let edge = edge::edge(&settings)?;
+        let middleware = middleware::middleware(&settings)?;
         let memory_max = budgets::memory_max(&settings)?;
         let buffer_bytes_max = budgets::buffer_bytes_max(&settings, memory_max)?;
         let visitor = budgets::visitor(&settings)?;
@@ -196,8 +196,8 @@ impl Config {
             connections_max: connections_max as usize,
             buffer_bytes_max,
             visitor,
-            idle_timeout: edge::idle_timeout(&settings.idle_timeout.expect(set))?,
-            edge,
+            idle_timeout: middleware::idle_timeout(&settings.idle_timeout.expect(set))?,
+            middleware,
             log_format: log_format(&settings.log_format.expect(set))?,
             log: log(settings.log.expect(set))?,
             traces,

@@ -84,7 +84,7 @@ impl Server {
     /// As [`Self::bind`].
     pub async fn bind_with(config: Config, faults: Option<Faults>) -> Result<Self, StartError> {
         let mut reloader = Reloader::new().map_err(StartError::Signal)?;
-        let tls = config.edge.tls.clone().map(|files| tls::watch(files, &mut reloader));
+        let tls = config.middleware.tls.clone().map(|files| tls::watch(files, &mut reloader));
         let tls = tls.transpose().map_err(StartError::Tls)?;
         let bind = |setting, address| move |source| StartError::Bind { setting, address, source };
         let listener = listen(config.http).map_err(bind("http", config.http))?;
@@ -206,7 +206,7 @@ impl Server {
                 }
             }
             leaving.node().drain();
-            keep_serving(config.edge.drain_delay).await;
+            keep_serving(config.middleware.drain_delay).await;
         };
         let api = Api::new(cluster.clone(), api);
         let (stop, stopped) = watch::channel(());
@@ -215,7 +215,7 @@ impl Server {
             shutdown.await;
             drop(stop);
         };
-        tokio::join!(http::serve(listener, api, &config.edge, shutdown), redis);
+        tokio::join!(http::serve(listener, api, &config.middleware, shutdown), redis);
         cluster.leave().await;
         reloading.abort();
         ticking.abort();

@@ -60,20 +60,20 @@ fn the_error_for_an_invalid_value_names_the_setting_and_says_what_to_do() {
 #[test]
 fn valid_values_are_accepted_and_everything_is_off_by_default() {
     let origins = "cors-origins = ['https://shop.example', 'http://localhost:3000', 'http://[::1]:8', 'app://x']";
-    match parsed(origins).unwrap().edge.cors {
+    match parsed(origins).unwrap().middleware.cors {
         Some(CorsOrigins::Listed(list)) => assert_eq!(list.len(), 4),
         other => panic!("{other:?}"),
     }
-    assert_eq!(parsed("cors-origins = ['*']").unwrap().edge.cors, Some(CorsOrigins::Any));
-    let rate = parsed("rate-limit = 7").unwrap().edge.rate.unwrap();
+    assert_eq!(parsed("cors-origins = ['*']").unwrap().middleware.cors, Some(CorsOrigins::Any));
+    let rate = parsed("rate-limit = 7").unwrap().middleware.rate.unwrap();
     assert_eq!((rate.per_second, rate.burst), (7, 7));
     let networks =
         parsed("trusted-proxies = ['10.1.2.3/8', '::ffff:192.0.2.1', 'fd00::/8']").unwrap();
     let networks: Vec<String> =
-        networks.edge.trusted_proxies.iter().map(ToString::to_string).collect();
+        networks.middleware.trusted_proxies.iter().map(ToString::to_string).collect();
     assert_eq!(networks, ["10.0.0.0/8", "192.0.2.1/32", "fd00::/8"]);
     assert_eq!(
-        config(Settings::default()).edge,
+        config(Settings::default()).middleware,
         likewise_server::http::middleware::MiddlewareConfig::default()
     );
 }

@@ -31,7 +31,7 @@ const CONNECTION_AGE: RangeInclusive<Duration> =
     Duration::from_millis(100)..=Duration::from_hours(365 * 24);
 
 /// Validates these settings.
-pub(super) fn edge(settings: &Settings) -> Result<MiddlewareConfig, ConfigError> {
+pub(super) fn middleware(settings: &Settings) -> Result<MiddlewareConfig, ConfigError> {
     let set = "it has a default";
     Ok(MiddlewareConfig {
         tls: tls(settings)?,
