@@ -132,7 +132,8 @@ impl Secrets {
 
     /// Returns the user of a token.
     pub(crate) fn user(&self, token: &str) -> Result<String, Denial> {
-        let parts = token.strip_prefix(TOKEN_PREFIX).and_then(|it| it.split_at_checked(ID_CHARS));
+        let parts =
+            token.strip_prefix(TOKEN_PREFIX).and_then(|rest| rest.split_at_checked(ID_CHARS));
         let (id, signature) = parts.ok_or(Denial::AnonymousSignature)?;
         let signature =
             URL_SAFE_NO_PAD.decode(signature).map_err(|_| Denial::AnonymousSignature)?;

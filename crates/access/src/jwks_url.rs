@@ -54,7 +54,7 @@ impl JwksUrl {
 
 impl fmt::Display for JwksUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let scheme = ["https://", "http://"].into_iter().find(|it| self.0.starts_with(it));
+        let scheme = ["https://", "http://"].into_iter().find(|scheme| self.0.starts_with(scheme));
         let (scheme, rest) = self.0.split_at(scheme.map_or(0, str::len));
         let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
         // What looks like the host may be the start of a password with an unescaped slash.

@@ -84,7 +84,8 @@ impl Verifier {
     pub(crate) fn with_rules(keys: Keys, rules: &ClaimRules) -> Self {
         signature::install();
         let algorithms = [Algorithm::HS256, Algorithm::RS256, Algorithm::ES256, Algorithm::EdDSA];
-        let validations = algorithms.map(|it| validation(it, rules.issuer.as_deref()));
+        let validations =
+            algorithms.map(|algorithm| validation(algorithm, rules.issuer.as_deref()));
         Self { keys, rules: rules.clone(), validations, verified: VerifiedJwts::default() }
     }
 
@@ -94,9 +95,10 @@ impl Verifier {
         self.verified.user(jwt, now, || {
             let claims = self.verify(jwt)?;
             // The leeway is left out, so that only the library decides when a JWT has expired.
-            let expiry = claims.get("exp").and_then(|it| it.get().parse::<f64>().ok());
-            let expiry =
-                expiry.and_then(|it| Duration::try_from_secs_f64(it).ok()).unwrap_or_default();
+            let expiry = claims.get("exp").and_then(|claim| claim.get().parse::<f64>().ok());
+            let expiry = expiry
+                .and_then(|seconds| Duration::try_from_secs_f64(seconds).ok())
+                .unwrap_or_default();
             Ok(Verified { user: self.rules.user(&claims)?, valid: now..=expiry.as_secs() })
         })
     }
@@ -115,7 +117,7 @@ impl Verifier {
         if header.crit.is_some() {
             return Err(Denial::JwtMalformed);
         }
-        let is_of_header = |it: &&Validation| it.algorithms.contains(&header.alg);
+        let is_of_header = |validation: &&Validation| validation.algorithms.contains(&header.alg);
         let validation = self.validations.iter().find(is_of_header).ok_or(Denial::Key)?;
         let mut denial = Denial::Key;
         for key in self.keys.matching(header.alg, header.kid.as_deref()) {

@@ -218,7 +218,7 @@ mod tests {
 
     #[test]
     fn an_error_shows_only_the_beginning_of_a_long_list() {
-        let list = KindList::new(&Vec::from_iter((0..1_000).map(|it| format!("é{it}")))).unwrap();
+        let list = KindList::new(&Vec::from_iter((0..1_000).map(|n| format!("é{n}")))).unwrap();
         let error = list.check(Kind::LIKE).unwrap_err().to_string();
         assert!(error.contains("\"é0\", \"é1\"") && error.len() < 300, "{error}");
     }

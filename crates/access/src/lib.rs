@@ -191,8 +191,10 @@ impl Access {
     pub async fn wait_for_caller(&self, token: &str) -> Result<Caller, Denial> {
         match (self.caller(token), &self.provider) {
             (Err(Denial::KeysUnavailable), Some(provider)) => {
-                let attempt =
-                    || Some(self.caller(token)).filter(|it| *it != Err(Denial::KeysUnavailable));
+                let attempt = || {
+                    Some(self.caller(token))
+                        .filter(|result| *result != Err(Denial::KeysUnavailable))
+                };
                 // The box keeps the future of all other requests small.
                 Box::pin(provider.wait_for(attempt)).await.ok_or(Denial::KeysUnavailable)?
             }

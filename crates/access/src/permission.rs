@@ -170,7 +170,8 @@ mod tests {
             (Caller::Anonymous("anon:a".to_owned()), &[Read, Export, Write, Admin]),
             (Caller::Public, &all[2..]),
         ] {
-            let denied: Vec<_> = all.into_iter().filter(|&it| !caller.has(it)).collect();
+            let denied: Vec<_> =
+                all.into_iter().filter(|&required| !caller.has(required)).collect();
             assert_eq!(denied, expected, "{caller:?}");
         }
     }

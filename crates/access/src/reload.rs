@@ -201,10 +201,10 @@ struct Watched {
 }
 
 fn check(watched: &mut [Watched], is_forced: bool, stale: &Gauge) {
-    for it in watched {
-        let was_stale = it.is_stale;
-        it.check(is_forced);
-        stale.inc_by(i64::from(it.is_stale) - i64::from(was_stale));
+    for value in watched {
+        let was_stale = value.is_stale;
+        value.check(is_forced);
+        stale.inc_by(i64::from(value.is_stale) - i64::from(was_stale));
     }
 }
 
@@ -235,16 +235,16 @@ fn marks(files: &[PathBuf]) -> Vec<Mark> {
 }
 
 fn mark(file: &Path) -> Mark {
-    let it = std::fs::metadata(file).ok()?;
+    let metadata = std::fs::metadata(file).ok()?;
     // Change time covers permissions too: fixing them must trigger a reload.
     Some([
-        it.dev().cast_signed(),
-        it.ino().cast_signed(),
-        it.size().cast_signed(),
-        it.mtime(),
-        it.mtime_nsec(),
-        it.ctime(),
-        it.ctime_nsec(),
+        metadata.dev().cast_signed(),
+        metadata.ino().cast_signed(),
+        metadata.size().cast_signed(),
+        metadata.mtime(),
+        metadata.mtime_nsec(),
+        metadata.ctime(),
+        metadata.ctime_nsec(),
     ])
 }
 

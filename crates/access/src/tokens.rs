@@ -90,7 +90,7 @@ impl Tokens {
             let wrong =
                 |problem| FileKind::Tokens.wrong_at(file, format!("line {number}"), problem);
             let entry = Entry::parse(line).map_err(wrong)?;
-            if let Some((first, _)) = found.iter().find(|(_, it)| it.hash == entry.hash) {
+            if let Some((first, _)) = found.iter().find(|(_, other)| other.hash == entry.hash) {
                 return Err(wrong(format!(
                     "repeats the token of line {first}; remove one of the two"
                 )));

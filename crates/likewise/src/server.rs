@@ -335,7 +335,8 @@ fn role(
     state: &State,
 ) -> Result<Role, StartError> {
     let file = || config.data.as_deref().unwrap_or_else(|| Path::new(".")).join(PLACEMENT_NAME);
-    let saved = recovery.and_then(|it| it.placement.as_deref()).map(|it| Saved::decode(it, state));
+    let placement = recovery.and_then(|recovery| recovery.placement.as_deref());
+    let saved = placement.map(|bytes| Saved::decode(bytes, state));
     let saved =
         saved.transpose().map_err(|source| StartError::Placement { file: file(), source })?;
     match (voting(config, recovery, me)?, saved) {

@@ -23,7 +23,9 @@ impl Consistency {
     /// Parses a name.
     #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
-        [Self::Local, Self::Quorum, Self::Linearizable].into_iter().find(|it| it.as_str() == name)
+        [Self::Local, Self::Quorum, Self::Linearizable]
+            .into_iter()
+            .find(|level| level.as_str() == name)
     }
 
     /// The name.

@@ -160,7 +160,9 @@ mod tests {
             let http = address.parse().unwrap();
             let warning = open_access(http, &open);
             assert_eq!(warning.is_some(), is_far, "{address}");
-            assert!(warning.is_none_or(|it| it.contains(address) && it.contains("tokens-file")));
+            assert!(
+                warning.is_none_or(|text| text.contains(address) && text.contains("tokens-file"))
+            );
             assert_eq!(open_access(http, &with_tokens), None);
             assert_eq!(open_access(http, &with_keys), None);
         }

@@ -20,7 +20,8 @@ q,like,ann,2025-01-01T00:00:00Z
 fn years(url: &str) -> Vec<u32> {
     let export = output(url, &["export", "-"]);
     let likes = export.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
-    let mut years: Vec<u32> = likes.filter_map(|it| it["at"].as_str()?[..4].parse().ok()).collect();
+    let mut years: Vec<u32> =
+        likes.filter_map(|like| like["at"].as_str()?[..4].parse().ok()).collect();
     years.sort_unstable();
     years
 }

@@ -81,7 +81,7 @@ impl Consumer {
 
     fn likes(&self) -> Vec<String> {
         let mut likes =
-            Vec::from_iter(self.rows.values().map(|it| name(it, &["post", "kind", "user"])));
+            Vec::from_iter(self.rows.values().map(|row| name(row, &["post", "kind", "user"])));
         likes.sort();
         likes
     }
@@ -218,7 +218,7 @@ fn one_shard_goes_on_while_another_is_waited_for_and_then_replayed() {
     write_many_kinds(&nodes[0]);
     let page = consumer.page(&nodes[0]);
     assert_eq!(page["unavailable"], json!(["b"]));
-    assert!((1..20).contains(&consumer.likes().iter().filter(|it| it.contains("🎉")).count()));
+    assert!((1..20).contains(&consumer.likes().iter().filter(|like| like.contains("🎉")).count()));
     consumer.query = "&patience=0s";
     consumer.catch_up(&nodes[0]);
     assert_eq!((consumer.rows.len(), consumer.sweeps), (519, 2));

@@ -103,7 +103,8 @@ fn a_follower_outlasts_a_restart_and_has_its_file_to_itself() {
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let follower = Process::start(&mut command, &log).unwrap();
     let wait_for = |text: &str| {
-        let found = log.wait_for(0, TIMEOUT, |lines| lines.iter().position(|it| it.contains(text)));
+        let found =
+            log.wait_for(0, TIMEOUT, |lines| lines.iter().position(|line| line.contains(text)));
         assert!(found.is_some(), "no {text} in {:?}", log.from(0));
     };
     wait_for("\"sweep\"");
@@ -124,14 +125,14 @@ fn a_node_that_is_cut_off_is_left_for_another_unless_it_is_the_last() {
     let (feed, urls) = (Feed::start(), cluster.urls());
     let flags = ["--url", &urls.join(","), "--patience", "0s"];
     assert_eq!(feed.items(&flags), ["sweep"]);
-    let addresses = Vec::from_iter(cluster.nodes.iter().map(|it| it.address.clone()));
+    let addresses = Vec::from_iter(cluster.nodes.iter().map(|node| node.address.clone()));
     cluster.nodes[0].cut(&[&addresses[1], &addresses[2]]);
     cluster.nodes[1..].iter_mut().for_each(|node| node.cut(&[&addresses[0]]));
     let like = |url: &str, user| ureq::put(format!("{url}/v1/posts/p/likes/{user}")).send_empty();
     like(&urls[1], "bob").unwrap();
     let wait_for = |item: &str| {
         wait_until(item, TIMEOUT, || {
-            check(feed.items(&flags).iter().any(|it| it == item), String::new)
+            check(feed.items(&flags).iter().any(|found| found == item), String::new)
         });
     };
     wait_for("like bob");

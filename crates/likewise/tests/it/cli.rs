@@ -295,7 +295,8 @@ fn a_waiting_erasure_outlasts_a_reopening_and_a_forgotten_member() {
     let _erase =
         Process::start(command.stdout(Stdio::piped()).stderr(Stdio::piped()), &log).unwrap();
     let wait_for = |text: &str| {
-        let found = log.wait_for(0, TIMEOUT, |lines| lines.iter().position(|it| it.contains(text)));
+        let found =
+            log.wait_for(0, TIMEOUT, |lines| lines.iter().position(|line| line.contains(text)));
         assert!(found.is_some(), "{text}: {:?}", log.from(0));
     };
     wait_for("waiting for");

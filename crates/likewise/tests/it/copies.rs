@@ -77,12 +77,12 @@ fn two_nodes_of_one_zone_count_once() {
     let first = setup("a1", folder.path()).start();
     let _second = setup("a2", folder.path()).join(&first.address).start();
     let cluster =
-        cluster_when(&first, "both are in sync", |it| it["members"][1]["sync"] == "in-sync");
+        cluster_when(&first, "both are in sync", |view| view["members"][1]["sync"] == "in-sync");
     assert_eq!(cluster["copies"]["zones"], 1);
     unavailable(&client(&first).put("/v1/posts/p/likes/ann"), "read-only");
 
     let _third = setup("b1", folder.path()).join(&first.address).start();
-    let cluster = cluster_when(&first, "it reaches two zones", |it| it["copies"]["zones"] == 2);
+    let cluster = cluster_when(&first, "it reaches two zones", |view| view["copies"]["zones"] == 2);
     assert_eq!(cluster["copies"]["spare_zones"], 0);
     assert_eq!(cluster["copies"]["settings_differ"], false);
     assert_eq!(client(&first).put("/v1/posts/p/likes/ann").status, 200);
@@ -111,7 +111,8 @@ fn commands_go_on_to_a_node_that_takes_writes_and_different_settings_are_reporte
     let strict = setup("a1", folder.path()).start();
     let lax = Setup::new("a2", folder.path()).with(&["--zone", "a"]).join(&strict.address).start();
     lax.wait_until_ready();
-    let cluster = cluster_when(&lax, "it notices", |it| it["copies"]["settings_differ"] == true);
+    let cluster =
+        cluster_when(&lax, "it notices", |view| view["copies"]["settings_differ"] == true);
     let other = &cluster["members"][1];
     assert_eq!((&other["zone"], &other["min_copies"]), (&json!("a"), &json!(2)));
     assert_eq!(metric(&lax.url, "likewise_copies_settings_differ"), Ok(1.0));

@@ -49,7 +49,7 @@ fn a_single_node_comes_back_after_a_flipped_bit() {
     assert_eq!(checked.code, Some(1), "{checked:?}");
     let report: Value = serde_json::from_str(&checked.stdout).unwrap();
     assert_eq!(
-        ["likes", "post_deletions", "user_deletions"].map(|it| report[it].clone()),
+        ["likes", "post_deletions", "user_deletions"].map(|field| report[field].clone()),
         [2, 1, 1]
     );
     assert_eq!(report["lost"][0]["before"], like["at"], "{report}");

@@ -156,7 +156,8 @@ const LIKERS: [&str; 11] = [
 
 #[track_caller]
 fn expect_of_kind(caller: &Caller, node: &Node, status: u16, kind: &str, requests: &[&str]) {
-    for request in requests.iter().filter(|it| !it.contains("<ME>") || !caller.user.is_empty()) {
+    for request in requests.iter().filter(|text| !text.contains("<ME>") || !caller.user.is_empty())
+    {
         caller.expect(node, status, &[&request.replace("KIND", kind)]);
     }
 }
@@ -262,7 +263,8 @@ fn reads_that_grow_with_the_data_take_work_from_a_client_without_a_token() {
     let likes: String = (0..2_000).map(like).collect();
     Caller::admin().expect(&node, 200, &[&format!("POST /v1/likes {likes}")]);
     std::thread::scope(|scope| {
-        for (number, request) in COUNTS.iter().enumerate().filter(|(_, it)| !it.contains("/events"))
+        for (number, request) in
+            COUNTS.iter().enumerate().filter(|(_, text)| !text.contains("/events"))
         {
             let (node, request) = (&node, request.replace("KIND", "*"));
             scope.spawn(move || {

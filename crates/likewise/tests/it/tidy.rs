@@ -193,7 +193,7 @@ fn the_shipped_binary_optimizes_every_package() {
     let packages = |profile: &str| manifest["profile"][profile]["package"].as_table().unwrap();
     let mut offenders = Vec::new();
     for (name, settings) in packages("release") {
-        let shipped = packages("dist").get(name).and_then(|it| it.get("opt-level"));
+        let shipped = packages("dist").get(name).and_then(|dist| dist.get("opt-level"));
         if settings.get("opt-level").is_some() && shipped != Some(&3.into()) {
             offenders.push(name.clone());
         }

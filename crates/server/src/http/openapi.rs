@@ -86,7 +86,7 @@ impl Modify for Routes {
 fn required_permissions() -> impl Iterator<Item = (&'static str, Method, RequiredPermission)> {
     routes().into_iter().flat_map(|route| {
         let template = route.template;
-        route.methods.into_iter().map(move |it| (template, it.method, it.required))
+        route.methods.into_iter().map(move |entry| (template, entry.method, entry.required))
     })
 }
 
@@ -131,8 +131,10 @@ mod tests {
     fn operation_ids_are_unique() {
         let document = Document::openapi();
         let items = document.paths.paths.values();
-        let operations = items.flat_map(|it| [&it.get, &it.put, &it.post, &it.delete]).flatten();
-        let mut ids: Vec<&String> = operations.filter_map(|it| it.operation_id.as_ref()).collect();
+        let operations =
+            items.flat_map(|item| [&item.get, &item.put, &item.post, &item.delete]).flatten();
+        let mut ids: Vec<&String> =
+            operations.filter_map(|operation| operation.operation_id.as_ref()).collect();
         let all = ids.len();
         ids.sort_unstable();
         ids.dedup();

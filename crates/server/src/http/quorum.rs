@@ -107,7 +107,10 @@ impl Api {
         read: Operation,
         timeout: Duration,
     ) -> Result<Agreed, ApiError> {
-        self.node.coordinate(read, timeout).await.map_err(|it| Retry::ReadFirst.advise(it, timeout))
+        self.node
+            .coordinate(read, timeout)
+            .await
+            .map_err(|error| Retry::ReadFirst.advise(error, timeout))
     }
 }
 
@@ -213,7 +216,9 @@ mod tests {
     fn options(query: &str, default: Consistency) -> Result<Option<QuorumOptions>, String> {
         let uri: Uri = format!("/x?{query}").parse().unwrap();
         let parameters = Parameters::parse(&uri, &[CONSISTENCY, TIMEOUT]);
-        parameters.and_then(|it| it.quorum_options(default)).map_err(|error| error.to_string())
+        parameters
+            .and_then(|parsed| parsed.quorum_options(default))
+            .map_err(|error| error.to_string())
     }
 
     #[test]

@@ -100,14 +100,14 @@ impl Route {
     /// The method of a request, if the route accepts it.
     pub(crate) fn method(&self, method: &Method) -> Option<&RouteMethod> {
         let method = if method == Method::HEAD { &Method::GET } else { method };
-        self.methods.iter().find(|it| it.method == method)
+        self.methods.iter().find(|known| known.method == method)
     }
 
     /// The value of the header `Allow`.
     pub(crate) fn allow_header(&self) -> HeaderValue {
-        let names = self.methods.iter().map(|it| match it.method {
+        let names = self.methods.iter().map(|known| match known.method {
             Method::GET => "GET,HEAD",
-            _ => it.method.as_str(),
+            _ => known.method.as_str(),
         });
         HeaderValue::try_from(Vec::from_iter(names).join(",")).expect("methods are tokens")
     }

@@ -82,8 +82,10 @@ impl Router {
         let begun = Instant::now();
         let (api, middleware) = (&self.api, &self.middleware);
         let (head, body) = request.into_parts();
-        let (route, meter) = self.routes.at(head.uri.path()).map_or(&self.unknown, |it| it.value);
-        let address = middleware.proxies.as_ref().map(|it| it.client(peer, &head.headers));
+        let (route, meter) =
+            self.routes.at(head.uri.path()).map_or(&self.unknown, |found| found.value);
+        let address =
+            middleware.proxies.as_ref().map(|proxies| proxies.client(peer, &head.headers));
         let span = self.span(route, &head);
         let mut exchange =
             Exchange { route, head, body, peer, client: client_key(address), span, visitor: None };
@@ -137,7 +139,8 @@ impl Router {
     async fn answer_admitted(&self, exchange: &mut Exchange<'_>) -> Response {
         let Middleware { cors, rates, .. } = &self.middleware;
         let route = exchange.route;
-        if let Some(response) = cors.as_ref().and_then(|it| it.preflight(route, &exchange.head)) {
+        if let Some(response) = cors.as_ref().and_then(|cors| cors.preflight(route, &exchange.head))
+        {
             return response;
         }
         let rates = rates.as_ref().filter(|_| route.shedding != Shedding::AlwaysServed);
@@ -161,7 +164,8 @@ impl Router {
     fn blame_proxy(&self, error: ApiError, exchange: &Exchange<'_>) -> ApiError {
         let Exchange { peer, head, .. } = exchange;
         let proxies = self.middleware.proxies.as_ref();
-        let is_hidden = proxies.is_some_and(|it| it.is_untrusted_proxy(*peer, &head.headers));
+        let is_hidden =
+            proxies.is_some_and(|proxies| proxies.is_untrusted_proxy(*peer, &head.headers));
         if error.status() != StatusCode::TOO_MANY_REQUESTS || !is_hidden {
             return error;
         }

@@ -35,9 +35,10 @@ impl Api {
         voters: Option<QuorumOptions>,
         retry: Retry,
     ) -> Result<Vec<Outcome>, ApiError> {
-        let consistency =
-            voters.map_or(Consistency::Local, |it| Consistency::Majority(it.level, it.timeout));
-        let voters_time = voters.map_or(Duration::ZERO, |it| it.timeout);
+        let consistency = voters.map_or(Consistency::Local, |options| {
+            Consistency::Majority(options.level, options.timeout)
+        });
+        let voters_time = voters.map_or(Duration::ZERO, |options| options.timeout);
         // A deletion asks the voters twice.
         let time = self.limits.write_time + 2 * voters_time;
         match timeout(time, self.node.write(writes, consistency)).await {

@@ -12,27 +12,27 @@ use crate::metrics::lines::Lines;
 pub(super) fn encode(lines: &mut Lines<'_>, shards: &[ShardView]) -> fmt::Result {
     let Some(own) = shards.iter().find(|shard| shard.forwarded.is_none()) else { return Ok(()) };
     lines.info("shard", "The shard of this node", ("shard", &own.name))?;
-    let reachable = shards.iter().map(|it| (&it.name, u64::from(it.is_reachable)));
+    let reachable = shards.iter().map(|shard| (&shard.name, u64::from(shard.is_reachable)));
     let help = "1 if this node can reach the shard. Otherwise this node can't serve the posts of that shard";
     lines.gauges("shard_reachable", help, None, "shard", reachable)?;
-    let others = || shards.iter().filter_map(|it| Some((it.name.as_str(), it.forwarded?)));
-    let waiting = others().map(|(name, it)| (name, it.waiting as u64));
+    let others = || shards.iter().filter_map(|shard| Some((shard.name.as_str(), shard.forwarded?)));
+    let waiting = others().map(|(name, sent)| (name, sent.waiting as u64));
     let help = "Requests that were forwarded to the shard and wait for its answer";
     lines.gauges("shard_waiting_requests", help, None, "shard", waiting)?;
-    let outcomes = others().flat_map(|(name, it)| {
+    let outcomes = others().flat_map(|(name, sent)| {
         [
-            ("answered", it.answered),
-            ("unreachable", it.unreachable),
-            ("overloaded", it.overloaded),
-            ("unknown", it.outcome_unknown),
-            ("read_only", it.read_only),
-            ("unanswerable", it.unanswerable),
+            ("answered", sent.answered),
+            ("unreachable", sent.unreachable),
+            ("overloaded", sent.overloaded),
+            ("unknown", sent.outcome_unknown),
+            ("read_only", sent.read_only),
+            ("unanswerable", sent.unanswerable),
         ]
         .map(|(outcome, count)| ([("shard", name), ("outcome", outcome)], count))
     });
     let help = "Requests that were forwarded to the shard, by outcome";
     lines.counters_by("shard_requests", help, None, outcomes)?;
-    let times = others().map(|(name, it)| ([("shard", name)], it.answer_time.as_secs_f64()));
+    let times = others().map(|(name, sent)| ([("shard", name)], sent.answer_time.as_secs_f64()));
     let help = "Total time until the shard answered forwarded requests";
     lines.counters_by("shard_answer", help, Some(Unit::Seconds), times)
 }
@@ -54,8 +54,9 @@ pub(super) fn of_moves(lines: &mut Lines<'_>, moves: &MoveStatus) -> fmt::Result
         "Slots that this node has dropped after they moved",
         *dropped,
     )?;
-    let is_it = |reason| u64::from(obstacle.as_ref().is_some_and(|it| it.reason() == reason));
-    let reasons = Obstacle::REASONS.map(|reason| (reason, is_it(reason)));
+    let is_stuck_by =
+        |reason| u64::from(obstacle.as_ref().is_some_and(|found| found.reason() == reason));
+    let reasons = Obstacle::REASONS.map(|reason| (reason, is_stuck_by(reason)));
     lines.gauges(
         "shard_move_stuck",
         "1 while this node can't move slots. The label says why",

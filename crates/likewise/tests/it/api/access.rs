@@ -161,7 +161,7 @@ fn callers() -> Vec<(&'static str, Option<String>, &'static str)> {
 /// The expected status, or 0 if the request is allowed.
 fn expected(required: &str, outcome: &str, writes_own: bool) -> u16 {
     let rank = |permission| {
-        ["-", "read", "like", "write", "admin"].iter().position(|&it| it == permission)
+        ["-", "read", "like", "write", "admin"].iter().position(|&name| name == permission)
     };
     match (rank(outcome), outcome) {
         _ if required == "-" => 0,

@@ -88,7 +88,7 @@ impl Stream {
     fn expect_gap(&self, words: &str) {
         let event = self.next();
         let reason = event.data["reason"].as_str().filter(|_| event.name == "gap");
-        assert!(reason.is_some_and(|it| it.contains(words)), "expected a gap, got {event:?}");
+        assert!(reason.is_some_and(|text| text.contains(words)), "expected a gap, got {event:?}");
     }
 
     /// Whether the stream has sent nothing unexpected so far.

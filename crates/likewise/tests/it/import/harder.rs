@@ -9,10 +9,10 @@ use serde_json::{Value, json};
 /// Whether an import has this result: likes, or "refuse, naming X".
 fn has_result(result: &Value, case: &Value, ended: &Ended, likes: &[Value]) -> bool {
     let Some(expected) = result.as_array() else {
-        let cause = result.as_str().and_then(|it| it.strip_prefix("refuse, naming "));
+        let cause = result.as_str().and_then(|text| text.strip_prefix("refuse, naming "));
         return ended.code == Some(1)
             && likes.is_empty()
-            && cause.is_some_and(|it| ended.stderr.contains(it));
+            && cause.is_some_and(|cause| ended.stderr.contains(cause));
     };
     let is_found = |like: &Value| {
         let is_equal = |found: &Value| (0..4).all(|at| like[at] == found[at] || like[at].is_null());
@@ -43,8 +43,8 @@ fn check(folder: &str, count: usize) -> Vec<String> {
         );
         let export = output(&node.url, &["export", "-"]);
         let lines = export.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
-        let like = |it: Value| {
-            json!([it["post"], it["user"], it["kind"].as_str().unwrap_or("like"), it["at"]])
+        let like = |line: Value| {
+            json!([line["post"], line["user"], line["kind"].as_str().unwrap_or("like"), line["at"]])
         };
         let likes = Vec::from_iter(lines.filter(|line| line["liked"] == true).map(like));
         if !has_result(&case["right"], case, &ended, &likes) {

@@ -6,7 +6,9 @@ use likewise::Config;
 use likewise::config::settings::Settings;
 
 fn config(text: &str) -> Result<Config, String> {
-    Settings::parse(Path::new("FILE"), text).and_then(Config::new).map_err(|it| it.to_string())
+    Settings::parse(Path::new("FILE"), text)
+        .and_then(Config::new)
+        .map_err(|error| error.to_string())
 }
 
 #[test]

@@ -7,7 +7,7 @@ use crate::api::access::{line, token};
 /// The value of a field in a line of `CLIENT LIST`.
 fn field<'a>(line: &'a str, name: &str) -> &'a str {
     let mut fields = line.split(' ').filter_map(|field| field.split_once('='));
-    fields.find(|(it, _)| *it == name).unwrap_or_else(|| panic!("no {name} in {line}")).1
+    fields.find(|(key, _)| *key == name).unwrap_or_else(|| panic!("no {name} in {line}")).1
 }
 
 #[test]

@@ -183,8 +183,9 @@ const DIFFERENCES: &[Difference] = &[
     }),
     difference("times are in whole seconds", |_, _, redis| redis.contains("1.5")),
     difference("the server describes itself", |command, _, redis| {
-        let describes =
-            ["HELLO", "INFO", "COMMAND", "CLIENT LIST"].iter().any(|it| command.starts_with(it));
+        let describes = ["HELLO", "INFO", "COMMAND", "CLIENT LIST"]
+            .iter()
+            .any(|name| command.starts_with(name));
         describes && !redis.starts_with('-') && !command.contains("GETKEYS")
     }),
 ];

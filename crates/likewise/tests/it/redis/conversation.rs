@@ -22,7 +22,7 @@ fn check_replies(mut client: Client, mark: char) {
             }
         }
         let expected = expected.expect("the command has no reply");
-        let arguments: Vec<&str> = command.split(' ').map(|it| it.trim_matches('"')).collect();
+        let arguments: Vec<&str> = command.split(' ').map(|word| word.trim_matches('"')).collect();
         let reply = client.ask(&arguments).to_string();
         let is_expected = match expected.split_once('…') {
             Some((beginning, _)) => reply.starts_with(beginning),

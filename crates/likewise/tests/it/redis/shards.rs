@@ -70,7 +70,7 @@ fn scan(clients: &mut [Client], arguments: &[&str]) -> Vec<String> {
     let (mut cursor, mut found) = ("0".to_owned(), Vec::new());
     for turn in 0..1_000 {
         let arguments: Vec<&str> =
-            arguments.iter().map(|&it| if it == "<cursor>" { &cursor } else { it }).collect();
+            arguments.iter().map(|&word| if word == "<cursor>" { &cursor } else { word }).collect();
         let at = turn % clients.len();
         let Reply::List(page) = clients[at].ask(&arguments) else { panic!("{arguments:?}") };
         let [Reply::Text(next), members] = &page[..] else { panic!("{page:?}") };

@@ -45,7 +45,7 @@ fn random_line(rng: &mut SmallRng) -> String {
         5 => DISRUPTIVE[rng.random_range(0..DISRUPTIVE.len())],
         _ => ACCEPTED[rng.random_range(0..ACCEPTED.len())],
     };
-    template.chars().map(|it| if it == '#' { rng.random_range('0'..'4') } else { it }).collect()
+    template.chars().map(|c| if c == '#' { rng.random_range('0'..'4') } else { c }).collect()
 }
 
 #[test]

@@ -27,7 +27,7 @@ fn leaves(command: &Command) -> Vec<Command> {
     if !command.has_subcommands() {
         return vec![command.clone()];
     }
-    command.get_subcommands().filter(|it| !it.is_hide_set()).flat_map(leaves).collect()
+    command.get_subcommands().filter(|sub| !sub.is_hide_set()).flat_map(leaves).collect()
 }
 
 fn is_of_connection(argument: &Arg) -> bool {
@@ -36,7 +36,7 @@ fn is_of_connection(argument: &Arg) -> bool {
 
 fn table<'a>(arguments: impl Iterator<Item = &'a Arg>) -> String {
     let mut rows = String::new();
-    for argument in arguments.filter(|it| !it.is_hide_set() && it.get_id() != "help") {
+    for argument in arguments.filter(|arg| !arg.is_hide_set() && arg.get_id() != "help") {
         let mut name = format!("`{argument}`");
         if let Some(variable) = argument.get_env() {
             name += &format!(", `{}`", variable.display());
@@ -73,7 +73,7 @@ fn section(command: &mut Command) -> String {
     if let Some(about) = command.get_long_about() {
         text += &format!("\n{about}\n");
     }
-    text += &table(command.get_arguments().filter(|it| !is_of_connection(it)));
+    text += &table(command.get_arguments().filter(|arg| !is_of_connection(arg)));
     if let Some(more) = command.get_after_long_help().or_else(|| command.get_after_help()) {
         text += &format!("\n```text\n{more}\n```\n");
     }
@@ -94,7 +94,7 @@ fn the_page_of_commands_is_up_to_date() {
     }
     page += "\nThe commands that connect to a node also take these options:\n";
     let like = program.find_subcommand("like").unwrap();
-    page += &table(like.get_arguments().filter(|it| is_of_connection(it)));
+    page += &table(like.get_arguments().filter(|arg| is_of_connection(arg)));
     page += &format!("\n```text\n{}\n```\n", program.get_after_help().unwrap());
     page.extend(commands.iter_mut().map(section));
     check_page("commands", &(page + OUTPUT));

@@ -55,7 +55,9 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     if parameters.text(&AFTER).is_some() {
         return page(api, &parameters).await;
     }
-    if let Some(other) = [ENTRIES, WAIT, PATIENCE].iter().find(|it| parameters.text(it).is_some()) {
+    if let Some(other) =
+        [ENTRIES, WAIT, PATIENCE].iter().find(|option| parameters.text(option).is_some())
+    {
         return Err(other.error("is only for pages; add after=start, or omit it"));
     }
     if !parameters.is_set(&RESCUE)? {
@@ -84,7 +86,7 @@ async fn page<const N: usize>(
     let header = Header { cluster, node, begun: now(), ..Header::default() };
     let (page, unavailable, _permit) =
         pages::read(api, parameters, &[question::WantedItems::Entries]).await?;
-    let unavailable = Some(unavailable.join(",")).filter(|it| !it.is_empty());
+    let unavailable = Some(unavailable.join(",")).filter(|names| !names.is_empty());
     let fields = [
         ("content-type", Some(MEDIA_TYPE.to_owned())),
         (NEXT, Some(page.cursor.seal(api.node.state()))),

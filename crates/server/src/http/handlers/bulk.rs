@@ -240,7 +240,7 @@ impl<'a> Bulk<'a> {
                     self.tally.accepted += 1;
                     self.tally.changed += u64::from(written.changed);
                     let is_void =
-                        !written.changed && source.seen.is_some_and(|it| written.is_void(it));
+                        !written.changed && source.seen.is_some_and(|seen| written.is_void(seen));
                     self.tally.void += u64::from(is_void && self.anew != Some(Anew::All));
                     self.api.metrics.count_operation(source.action, Some(written.changed));
                 }

@@ -74,7 +74,9 @@ fn member_answer(member: MemberView) -> MemberAnswer<'static> {
         sync: member.sync.map(SyncState::name),
         health: member.health.map(Health::name),
         missing: member.missing,
-        progress: member.catch_up.map(|it| format!("{} {}%", it.activity(), it.percent)),
+        progress: member
+            .catch_up
+            .map(|catch_up| format!("{} {}%", catch_up.activity(), catch_up.percent)),
         name: member.name,
         http: member.http,
     }
@@ -100,8 +102,9 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     let warnings = visitor_settings::warnings(&members);
     let members: Vec<_> = members.into_iter().map(member_answer).collect();
     let quorum = api.node.quorum();
-    let is_of_other = |it: &MemberAnswer<'_>| it.shard.is_some() && it.shard != members[0].shard;
-    let mut alive = members.iter().filter(|it| it.state == "alive" && !is_of_other(it));
+    let is_of_other =
+        |member: &MemberAnswer<'_>| member.shard.is_some() && member.shard != members[0].shard;
+    let mut alive = members.iter().filter(|member| member.state == "alive" && !is_of_other(member));
     Ok(json(&ClusterAnswer {
         cluster: api.cluster.name().to_owned(),
         node: api.node.name().to_owned(),
@@ -117,7 +120,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
         warnings,
         majority: quorum.as_ref().map(|quorum| quorum.majority),
         standing: quorum.as_ref().and_then(|quorum| quorum.status).map(VoterStatus::as_str),
-        voters: quorum.into_iter().flat_map(|it| it.voters).map(voter_answer).collect(),
+        voters: quorum.into_iter().flat_map(|view| view.voters).map(voter_answer).collect(),
     }))
 }
 

@@ -223,7 +223,7 @@ fn post_of_kinds<'a>(
     batch: &PostBatch<'_, PostBatchKinds<'_>>,
 ) -> FeedPost<'a> {
     let empty = counted_post(post, all.likes, batch.user.map(|_| all.length));
-    let liked = batch.user.map(|_| all.kinds.iter().any(|it| it.value.liked()));
+    let liked = batch.user.map(|_| all.kinds.iter().any(|kind| kind.value.liked()));
     let mut kinds = all.kinds.into_iter().map(|KindLikes { kind, likes, value, newest, among }| {
         let like = |(user, at): (_, Option<_>)| LikeOfPost { user, kind: None, at: at.map(At) };
         let item = FeedKind {

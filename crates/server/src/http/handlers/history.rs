@@ -123,7 +123,8 @@ fn starts(since: u32, now: u32, step: u32, zone: Option<&TimeZone>) -> Result<Ve
     let mut starts = BTreeSet::new();
     for number in first - margin..=last + margin {
         let instants = instants_of_clock(&zone, origin + number * step, step);
-        let seconds = instants.into_iter().flatten().map(|it| it.clamp(1, u32::MAX.into()) as u32);
+        let seconds =
+            instants.into_iter().flatten().map(|time| time.clamp(1, u32::MAX.into()) as u32);
         starts.extend(seconds);
     }
     let earliest = *starts.range(..=since).next_back().or_else(|| starts.first()).unwrap_or(&since);
@@ -155,7 +156,7 @@ fn check_count(steps: i64, since: u32) -> Result<(), ApiError> {
     if steps <= HISTORY_STEPS_MAX.into() {
         return Ok(());
     }
-    let since = Time::new(since).map_or_else(|| "1970".to_owned(), |it| At(it).to_string());
+    let since = Time::new(since).map_or_else(|| "1970".to_owned(), |time| At(time).to_string());
     Err(STEP.error(format!(
         "makes {steps} steps since {since}, and there can be {HISTORY_STEPS_MAX}; use a longer one"
     )))

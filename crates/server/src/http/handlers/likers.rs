@@ -80,7 +80,8 @@ async fn agree(
     let listing = agreed.listing.expect("a list operation returns a listing");
     let work = api.node.state().work_of_page(&listing) + work_of_sets(listing.len() as u64);
     let (after, limit) = (page.after.clone().map(|last| last.user), page.limit);
-    let users = api.node.scan(work, move |it| it.page(&listing, after.as_deref(), limit)).await;
+    let users =
+        api.node.scan(work, move |state| state.page(&listing, after.as_deref(), limit)).await;
     let likes = users.into_iter().map(|user| Listed { user, ..Listed::default() });
     Ok(Vec::from_iter(likes).into())
 }

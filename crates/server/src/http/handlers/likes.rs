@@ -334,11 +334,11 @@ async fn read_choice(
     headers: &HeaderMap,
 ) -> Result<Response, ApiError> {
     let group = read_group(api, like, voters).await?;
-    let chosen = group.kinds.iter().find(|it| it.value.liked());
+    let chosen = group.kinds.iter().find(|choice| choice.value.liked());
     let answer = LikeAnswer {
-        choice: chosen.map(|it| it.kind.as_str()),
+        choice: chosen.map(|choice| choice.kind.as_str()),
         version: group.length.value(),
-        ..LikeAnswer::new(like, chosen.map(|it| it.value).unwrap_or_default())
+        ..LikeAnswer::new(like, chosen.map(|choice| choice.value).unwrap_or_default())
     };
     // The choices of one round have the same version.
     let seconds = answer.at.map_or(0, |At(time)| time.seconds());

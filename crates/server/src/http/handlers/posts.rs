@@ -66,7 +66,11 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
                 }
             };
             let (all, digest) = Box::pin(in_turn(visitor, read)).await?;
-            (all.likes, Some(all.kinds.into_iter().map(|it| (it.kind, it.likes)).collect()), digest)
+            (
+                all.likes,
+                Some(all.kinds.into_iter().map(|one| (one.kind, one.likes)).collect()),
+                digest,
+            )
         }
     };
     let answer = PostAnswer { post: post.as_str(), kind: non_default(kinds), likes, kinds: shown };

@@ -20,24 +20,24 @@ const BYTES_MAX: u64 = 1 << 53;
 fn shards_answer(survey: &Survey) -> ShardsAnswer {
     let estimate = Estimate::of(survey);
     let shard = |shard: &Shard| {
-        let nodes = survey.nodes.iter().filter(|it| it.shard.as_ref() == Some(shard));
+        let nodes = survey.nodes.iter().filter(|node| node.shard.as_ref() == Some(shard));
         ShardState {
             name: shard.to_string(),
             open: survey.map.is_open(shard),
             slots: survey.owners.slots(shard).len(),
             copies: survey.map.copies(shard),
             nodes: nodes
-                .filter_map(|it| shard_node(it, survey.owners.slots(shard), &estimate))
+                .filter_map(|node| shard_node(node, survey.owners.slots(shard), &estimate))
                 .collect(),
         }
     };
-    let moves = survey.moves().into_iter().map(|it| MoveAnswer {
-        from: it.from.into(),
-        to: it.to.into(),
-        slots: it.slots,
-        entries: it.entries,
+    let moves = survey.moves().into_iter().map(|moving| MoveAnswer {
+        from: moving.from.into(),
+        to: moving.to.into(),
+        slots: moving.slots,
+        entries: moving.entries,
     });
-    let unreachable = survey.nodes.iter().filter(|it| it.report.is_none());
+    let unreachable = survey.nodes.iter().filter(|node| node.report.is_none());
     let (to_copy, to_drop) = survey.work();
     ShardsAnswer {
         shards: survey.shards().into_iter().map(shard).collect(),
@@ -45,7 +45,7 @@ fn shards_answer(survey: &Survey) -> ShardsAnswer {
         settled: survey.is_settled(),
         to_copy,
         to_drop,
-        unreachable: unreachable.map(|it| it.name.clone()).collect(),
+        unreachable: unreachable.map(|node| node.name.clone()).collect(),
     }
 }
 
@@ -62,8 +62,8 @@ fn shard_node(node: &Surveyed, owned: Slots, estimate: &Estimate<'_>) -> Option<
         orphaned: (orphaned - owned).len(),
         entries: report.entries.iter().sum(),
         memory_bytes: report.memory.map(|(used, _)| used),
-        memory_after_bytes: estimate.after(node).map(|it| it.used),
-        memory_full_bytes: report.memory.map(|(_, full)| full).filter(|&it| it < BYTES_MAX),
+        memory_after_bytes: estimate.after(node).map(|memory| memory.used),
+        memory_full_bytes: report.memory.map(|(_, full)| full).filter(|&full| full < BYTES_MAX),
         stuck: obstacle.as_ref().map(ToString::to_string),
     })
 }

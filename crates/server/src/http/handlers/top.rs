@@ -32,7 +32,7 @@ pub(crate) async fn list(call: Call<'_>) -> Result<Response, ApiError> {
     let (kinds, limit) =
         (parameters.kinds(requester, Disclosure::Counts)?, parameters.limit(TOP_DEFAULT)?);
     let since = parameters.time(&SINCE)?.and_then(|since| Time::new(since.max(1)));
-    let last = parameters.text(&CURSOR).map(|it| cursor::read(it, true, [true])).transpose()?;
+    let last = parameters.text(&CURSOR).map(|text| cursor::read(text, true, [true])).transpose()?;
     let ranking = Ranking {
         scope: Scope::new(parameters.text(&PREFIX).unwrap_or_default(), kinds),
         times: since.zip(Time::new(now().max(1))).map(|(since, now)| since..=now),

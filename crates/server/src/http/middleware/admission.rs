@@ -31,5 +31,5 @@ pub(crate) fn admit(api: &Api, shedding: Shedding, head: &Parts) -> Result<OpenG
 
 fn is_conditional_write(head: &Parts) -> bool {
     let conditions = [IF_MATCH, IF_UNMODIFIED_SINCE];
-    !head.method.is_safe() && conditions.iter().any(|it| head.headers.contains_key(it))
+    !head.method.is_safe() && conditions.iter().any(|name| head.headers.contains_key(name))
 }

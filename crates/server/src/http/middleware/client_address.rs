@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     fn client(trusted: &[&str], peer: &str, lists: &[&str]) -> String {
-        let proxies = TrustedProxies(trusted.iter().map(|it| network(it).unwrap()).collect());
+        let proxies = TrustedProxies(trusted.iter().map(|text| network(text).unwrap()).collect());
         let mut headers = HeaderMap::new();
         for list in lists {
             headers.append(&X_FORWARDED_FOR, list.parse().unwrap());

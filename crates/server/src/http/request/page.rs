@@ -50,7 +50,8 @@ impl<const N: usize> Parameters<'_, N> {
             Some(other) => return Err(ORDER.invalid(other, "newest or oldest, or omit it")),
         };
         let has_ids = [list != ListOf::Post, list != ListOf::User, kinds.one().is_none()];
-        let after = self.text(&CURSOR).map(|it| cursor::read(it, order != Order::ById, has_ids));
+        let after =
+            self.text(&CURSOR).map(|text| cursor::read(text, order != Order::ById, has_ids));
         let after = after.transpose()?;
         let after =
             after.map(|(at, [post, user, kind])| Listed { post, user, kind, at: Time::new(at) });

@@ -213,7 +213,7 @@ fn has_lost_plus(kind: &str, raw: &str) -> bool {
 fn decode_segment(mut raw: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(raw.len());
     while let Some(percent) = memchr(b'%', raw) {
-        let digits = raw[percent + 1..].iter().take(2).take_while(|it| it.is_ascii_hexdigit());
+        let digits = raw[percent + 1..].iter().take(2).take_while(|byte| byte.is_ascii_hexdigit());
         let end = percent + 1 + digits.count();
         bytes.extend_from_slice(&raw[..percent]);
         bytes.extend(percent_decode(&raw[percent..end]));

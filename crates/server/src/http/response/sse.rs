@@ -94,7 +94,8 @@ pub(crate) fn is_event_source(headers: &HeaderMap) -> bool {
 /// Replaces an error that asks for a retry by an empty stream that does. An `EventSource` never tries again after an
 /// error.
 pub(crate) fn with_retry(response: Response) -> Response {
-    let seconds = response.headers().get(RETRY_AFTER).and_then(|it| it.to_str().ok()?.parse().ok());
+    let seconds =
+        response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
     let Some(seconds) = seconds else { return response };
     let text = format!("retry: {}\n\n", RECONNECT_SECONDS.max(seconds) * 1_000);
     streaming(text.into())

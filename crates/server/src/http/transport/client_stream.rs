@@ -98,7 +98,8 @@ impl Progress {
 
     /// Notes when a response is complete.
     pub(crate) fn of_response(&self, response: Response) -> Response {
-        let is_endless = response.headers().get(CONTENT_TYPE).is_some_and(|it| it == EVENT_STREAM);
+        let is_endless =
+            response.headers().get(CONTENT_TYPE).is_some_and(|media| media == EVENT_STREAM);
         if is_endless {
             self.0.lock().phase = Phase::Streaming;
         } else if response.body().size_hint().exact().is_some() {

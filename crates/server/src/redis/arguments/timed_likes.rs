@@ -22,10 +22,12 @@ const OPTIONS: [&[u8]; 6] = [b"nx", b"xx", b"gt", b"lt", b"ch", b"incr"];
 
 impl<'a> TimedLikes<'a> {
     pub(crate) fn parse(arguments: Arguments<'a>) -> Result<Self, CommandError> {
-        let is_option = |name: &[u8]| OPTIONS.iter().any(|it| name.eq_ignore_ascii_case(it));
+        let is_option =
+            |name: &[u8]| OPTIONS.iter().any(|option| name.eq_ignore_ascii_case(option));
         let count = arguments.from(2).take_while(|name| is_option(name)).count();
-        let has =
-            |option: &[u8]| arguments.from(2).take(count).any(|it| it.eq_ignore_ascii_case(option));
+        let has = |option: &[u8]| {
+            arguments.from(2).take(count).any(|name| name.eq_ignore_ascii_case(option))
+        };
         let [nx, xx, gt, lt, ch, incr] = OPTIONS.map(has);
         let mut pairs = arguments.from(2 + count);
         let len = arguments.len() - 2 - count;

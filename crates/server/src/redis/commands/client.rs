@@ -187,7 +187,7 @@ impl<'a> Filter<'a> {
         !self.is_other_type
             && self.id.is_none_or(|id| id == client.number as i64)
             && self.address.is_none_or(|address| is(address, client.address.to_string()))
-            && self.local_address.is_none_or(|it| is(it, client.local_address.to_string()))
+            && self.local_address.is_none_or(|local| is(local, client.local_address.to_string()))
     }
 }
 

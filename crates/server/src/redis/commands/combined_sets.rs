@@ -7,7 +7,7 @@ use crate::redis::arguments::{SYNTAX_ERROR, post};
 use crate::redis::commands::Run;
 use crate::redis::limits::COMBINED_POSTS_MAX;
 use crate::redis::lists::List;
-use crate::redis::protocol::request::{Arguments, number};
+use crate::redis::protocol::request::{Arguments, unsigned};
 use crate::redis::session::{CommandError, Next, Session};
 
 impl Session {
@@ -33,7 +33,7 @@ impl Session {
         &mut self,
         arguments: Arguments<'_>,
     ) -> Result<(), CommandError> {
-        let many = number(arguments.at(1)).and_then(|many| usize::try_from(many).ok());
+        let many = unsigned(arguments.at(1));
         let many = many.filter(|&many| many > 0).ok_or("ERR numkeys should be greater than 0")?;
         if many > arguments.len() - 2 {
             return Err("ERR Number of keys can't be greater than number of args".into());
@@ -42,7 +42,7 @@ impl Session {
         let mut options = arguments.from(2 + many);
         while let Some(name) = options.next() {
             let value = options.next().filter(|_| name.eq_ignore_ascii_case(b"limit"));
-            let value = number(value.ok_or(SYNTAX_ERROR)?).and_then(|it| usize::try_from(it).ok());
+            let value = unsigned(value.ok_or(SYNTAX_ERROR)?);
             // 0 is no limit, as in Redis.
             limit = match value.ok_or("ERR LIMIT can't be negative")? {
                 0 => usize::MAX,

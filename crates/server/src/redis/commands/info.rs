@@ -5,7 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use crate::redis::arguments::subcommands::{self, Subcommand};
 use crate::redis::commands::{Acl, COMMANDS, Command, Run};
 use crate::redis::protocol::reply::Replies;
-use crate::redis::protocol::request::{Arguments, number};
+use crate::redis::protocol::request::{Arguments, unsigned};
 use crate::redis::session::{CommandError, Session};
 
 /// The version of Redis that the replies are compatible with. Clients use it to detect features.
@@ -79,12 +79,12 @@ impl Session {
     /// The fields that clients and tools expect. All other metrics are at `/metrics`.
     pub(crate) async fn info(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
         let requested = |section: &str| {
-            let is_it = |name: &[u8]| {
+            let selects_section = |name: &[u8]| {
                 [section, "all", "everything", "default"]
                     .iter()
-                    .any(|it| name.eq_ignore_ascii_case(it.as_bytes()))
+                    .any(|known| name.eq_ignore_ascii_case(known.as_bytes()))
             };
-            arguments.len() == 1 || arguments.from(1).any(is_it)
+            arguments.len() == 1 || arguments.from(1).any(selects_section)
         };
         let mut sections = Vec::new();
         if requested("server") {
@@ -105,7 +105,7 @@ impl Session {
             sections.push("# Replication\r\nrole:master\r\n".to_owned());
         }
         if requested("keyspace") && self.is_permitted(Acl::ReadAll) {
-            let is_named = arguments.from(1).any(|it| it.eq_ignore_ascii_case(b"keyspace"));
+            let is_named = arguments.from(1).any(|name| name.eq_ignore_ascii_case(b"keyspace"));
             sections.push(match self.count_posts().await {
                 Ok(0) => "# Keyspace\r\n".to_owned(),
                 Ok(posts) => format!("# Keyspace\r\ndb0:keys={posts},expires=0,avg_ttl=0\r\n"),
@@ -131,8 +131,7 @@ fn keys(arguments: Arguments<'_>) -> Result<Vec<&[u8]>, CommandError> {
         return Err("ERR Invalid number of arguments specified for command".into());
     }
     if command.run == Run::Sintercard {
-        let many = number(arguments.at(3)).and_then(|many| usize::try_from(many).ok());
-        let many = many.filter(|many| (1..=len - 2).contains(many));
+        let many = unsigned(arguments.at(3)).filter(|many| (1..=len - 2).contains(many));
         let many = many.ok_or("ERR Invalid arguments specified for command")?;
         return Ok(arguments.from(4).take(many).collect());
     }

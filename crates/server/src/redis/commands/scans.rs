@@ -80,10 +80,11 @@ impl Session {
         for _ in 0..SCAN_STEPS_MAX {
             let slot = (cursor % (1 << CURSOR_BITS) / SLOT_POSTS_MAX) as usize;
             let (layout, shard) = (node.layout(), first.holder(slot));
-            let rest = Vec::from_iter(first.slots(shard).iter().filter(|&it| it >= slot));
+            let rest = Vec::from_iter(first.slots(shard).iter().filter(|&other| other >= slot));
             // After a move, the slots of a first shard alternate between several nodes.
             let together = layout.shards.slots(layout.shards.holder(slot));
-            let run: Slots = rest.iter().copied().take_while(|&it| together.contains(it)).collect();
+            let run: Slots =
+                rest.iter().copied().take_while(|&slot| together.contains(slot)).collect();
             // No process has issued a cursor that is only a slot.
             let start = slot as u64 * SLOT_POSTS_MAX;
             let query = ScanPosts { cursor: if cursor == start { 0 } else { cursor }, limit };
@@ -147,7 +148,7 @@ fn first_slot_after(shards: &Shards, shard: &Shard) -> usize {
 }
 
 fn cursor(text: &[u8]) -> Result<u64, CommandError> {
-    let cursor = std::str::from_utf8(text).ok().and_then(|it| it.parse().ok());
+    let cursor = std::str::from_utf8(text).ok().and_then(|text| text.parse().ok());
     cursor.ok_or_else(|| "ERR invalid cursor".into())
 }
 

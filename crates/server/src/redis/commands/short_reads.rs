@@ -82,7 +82,7 @@ impl Session {
     ) -> Result<Next, CommandError> {
         let (post, user) = match run {
             Run::Sismember | Run::Zscore => {
-                like(arguments).map(|it| (it.post, it.user.as_str()))?
+                like(arguments).map(|like| (like.post, like.user.as_str()))?
             }
             _ => post(arguments.at(1)).map(|post| (post, NO_USER))?,
         };

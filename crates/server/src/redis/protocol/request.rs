@@ -155,8 +155,7 @@ impl Requests {
                     let found = line.first().map_or('\r', |&byte| char::from(byte));
                     return wrong(format!("expected '$', got '{}'", found.escape_default()));
                 }
-                let Some(length) = number(&line[1..]).and_then(|it| usize::try_from(it).ok())
-                else {
+                let Some(length) = unsigned(&line[1..]) else {
                     return wrong("invalid bulk length");
                 };
                 if length > bounds.argument_bytes {
@@ -274,6 +273,11 @@ pub(crate) fn number(text: &[u8]) -> Option<i64> {
         _ => text == b"0",
     };
     std::str::from_utf8(text).ok().filter(|_| is_number)?.parse().ok()
+}
+
+/// Parses a [`number`] that is not negative.
+pub(crate) fn unsigned(text: &[u8]) -> Option<usize> {
+    usize::try_from(number(text)?).ok()
 }
 
 /// Splits an inline command at unquoted whitespace. `None` if a quote is not closed, or is closed

@@ -24,7 +24,7 @@ fn wait_until_buffered(node: &Node, is_expected: impl Fn(usize) -> bool) {
     wait_until("the expected bytes are buffered", TIMEOUT, || {
         let metrics = connect(node, "admin").send("GET /metrics", "");
         let bytes =
-            metrics.text().lines().find_map(|it| it.strip_prefix("likewise_buffered_bytes "));
+            metrics.text().lines().find_map(|line| line.strip_prefix("likewise_buffered_bytes "));
         check(is_expected(bytes.unwrap().parse().unwrap()), || format!("{bytes:?}"))
     });
 }

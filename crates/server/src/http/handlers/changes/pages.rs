@@ -69,7 +69,7 @@ pub(crate) async fn read<'a, const N: usize>(
         let page = api.node.read_page(&layout, request, api.cluster.address().is_none()).await;
         let names = layout.shards.names();
         let mut unavailable =
-            Vec::from_iter(page.unavailable.iter().map(|&it| names[it].to_owned()));
+            Vec::from_iter(page.unavailable.iter().map(|&shard| names[shard].to_owned()));
         if !api.node.has_layout(&layout) {
             // Slots have moved, so the cursor begins again.
             layout = api.node.layout();
@@ -116,9 +116,8 @@ fn cursor(
     let cursor = match after {
         "start" => Cursor::start(wanted[0], &shards),
         "now" => Cursor::now(wanted[0], &shards),
-        text => {
-            Cursor::open(text, &shards, api.node.state()).map_err(|it| invalid(&it.to_string()))?
-        }
+        text => Cursor::open(text, &shards, api.node.state())
+            .map_err(|error| invalid(&error.to_string()))?,
     };
     match cursor.wanted() {
         found if wanted.contains(&found) => Ok(cursor),

@@ -37,7 +37,7 @@ impl RequestBodies {
             return (request.map(|_| Body::empty()), None);
         }
         let headers = request.headers();
-        let left = headers.get(CONTENT_LENGTH).and_then(|it| it.to_str().ok()?.parse().ok());
+        let left = headers.get(CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
         let expectation = headers.get(EXPECT).map(HeaderValue::as_bytes);
         let waits = expectation.is_some_and(|text| text.eq_ignore_ascii_case(b"100-continue"));
         let (on_first_read, first_read) = waits.then(oneshot::channel).unzip();

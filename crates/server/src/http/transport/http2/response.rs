@@ -39,7 +39,7 @@ pub(super) async fn send(
         reason = until_reset(&mut to, first_read) => return Err(reason?.into()),
     };
     let (mut head, body) = response.into_parts();
-    if head.headers.get(CONTENT_TYPE).is_some_and(|it| it == EVENT_STREAM) {
+    if head.headers.get(CONTENT_TYPE).is_some_and(|media| media == EVENT_STREAM) {
         request.note_event_stream();
     }
     complete_headers(&mut head.headers, &body);

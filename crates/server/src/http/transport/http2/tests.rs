@@ -127,8 +127,8 @@ fn events() -> impl IntoResponse {
 
 /// The body of the response on a stream.
 fn body(received: &[Received], stream: u32) -> String {
-    let frames = received.iter().filter(|it| it.kind == DATA && it.stream == stream);
-    String::from_utf8(frames.flat_map(|it| it.payload.clone()).collect()).unwrap()
+    let frames = received.iter().filter(|frame| frame.kind == DATA && frame.stream == stream);
+    String::from_utf8(frames.flat_map(|frame| frame.payload.clone()).collect()).unwrap()
 }
 
 async fn receive(mut stream: ReadHalf<DuplexStream>) -> (Vec<Received>, u64) {
@@ -145,7 +145,7 @@ async fn receive(mut stream: ReadHalf<DuplexStream>) -> (Vec<Received>, u64) {
 
 /// The seconds at which frames of this kind arrived.
 fn times(received: &[Received], kind: u8) -> Vec<u64> {
-    received.iter().filter(|it| it.kind == kind).map(|it| it.at).collect()
+    received.iter().filter(|frame| frame.kind == kind).map(|frame| frame.at).collect()
 }
 
 #[tokio::test(start_paused = true)]
@@ -204,7 +204,7 @@ async fn a_slow_client_gets_the_whole_response() {
         }
     }
     let (received, closed) = client.closed().await;
-    let data = received.iter().filter(|it| it.kind == DATA).map(|it| it.payload.len());
+    let data = received.iter().filter(|frame| frame.kind == DATA).map(|frame| frame.payload.len());
     assert_eq!((data.sum::<usize>(), closed), (LONG, 155));
 }
 
@@ -233,8 +233,8 @@ async fn small_frames_are_joined_and_the_window_reopens_when_the_handler_reads()
         client.send(DATA, END_STREAM, 1, b"").await;
         let (received, _) = client.closed().await;
         assert_eq!(body(&received, 1), expected);
-        let update = received.iter().find(|it| it.kind == WINDOW_UPDATE && it.stream == 1);
-        assert_eq!(update.map(|it| it.at), updates);
+        let update = received.iter().find(|frame| frame.kind == WINDOW_UPDATE && frame.stream == 1);
+        assert_eq!(update.map(|frame| frame.at), updates);
     }
 }
 
@@ -267,7 +267,10 @@ async fn a_client_with_many_event_streams_keeps_them_and_is_sent_to_a_new_connec
     let (received, _) = client.closed().await;
     assert_eq!(body(&received, 1_001), "short");
     assert_eq!(times(&received, GOAWAY), [2]);
-    assert_eq!(received.iter().filter(|it| it.payload == b"event").count(), EVENT_STREAMS_MAX);
+    assert_eq!(
+        received.iter().filter(|frame| frame.payload == b"event").count(),
+        EVENT_STREAMS_MAX
+    );
 }
 
 #[tokio::test(start_paused = true)]

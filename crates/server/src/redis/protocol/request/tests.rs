@@ -26,7 +26,7 @@ fn read_in_pieces(
 
 fn texts(commands: &[Vec<Vec<u8>>]) -> Vec<String> {
     let text = |command: &Vec<Vec<u8>>| {
-        let texts = command.iter().map(|it| String::from_utf8_lossy(it).into_owned());
+        let texts = command.iter().map(|bytes| String::from_utf8_lossy(bytes).into_owned());
         texts.collect::<Vec<_>>().join("|")
     };
     commands.iter().map(text).collect()
