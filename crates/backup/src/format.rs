@@ -14,8 +14,14 @@
 //!
 //! Header: varint length and text of the cluster's name, and of the node's name; varints: milliseconds since 1970,
 //! posts, likes, users. Footer: varints: blocks, entries, likes, milliseconds since 1970; 32 bytes of SHA-256; in a
-//! piece of a continuous backup, varint length and text of a cursor, and its [origin](crate::origin). Later releases may
-//! append fields to both, which this release ignores.
+//! piece of a continuous backup, varint length and text of a cursor, and its [origin](crate::origin). Later releases
+//! may append fields to both, which this release ignores.
+//!
+//! A varint is LEB128: seven bits in each byte, the lowest first, with the high bit set in all bytes but the last. The
+//! time of an entry is a u32 of seconds since 1970.
+//!
+//! An entry can occur twice. A node writes all floors again after the last like, because a post may have been deleted
+//! after its likes were written. [`likewise_state::entry`] lists the ids that stand for each sort of floor.
 
 use likewise_state::codec::{DecodeCause, DecodeError, Reader, put_varint};
 
@@ -98,7 +104,8 @@ pub struct Header {
     pub posts: u64,
     /// Current likes.
     pub likes: u64,
-    /// Users with a like or an unlike.
+    /// Users with a like or an unlike. With shards, this is the number of the shard with the most users, because a user
+    /// can have likes in several shards.
     pub users: u64,
 }
 

@@ -12,9 +12,11 @@ pub const NODES_MAX: usize = 256;
 pub struct Origin {
     /// The id of the cluster, which stays the same while its nodes are replaced.
     pub cluster: u64,
-    /// When the first series of the cluster began, in milliseconds since 1970.
+    /// When the first series of the cluster began, in milliseconds since 1970. If another cluster's series in the
+    /// target ended in the future at that moment, this is just after that end instead.
     pub since: u64,
     /// How often a follower has found times of the future in the target. A later era is newer, whatever its times are.
+    /// A cluster that replaces another one in the same target continues the count.
     pub era: u64,
     /// The ids of the members of the cluster.
     pub nodes: Vec<u64>,

@@ -45,7 +45,10 @@ impl Line<'_> {
         self.kind.as_deref().unwrap_or("like")
     }
 
-    /// Appends the line as `serde_json` would write it, and a line feed. Only the values are searched for characters to escape.
+    /// Appends the line as `serde_json` would write it, and a line feed. Only the values are searched for characters to
+    /// escape.
+    ///
+    /// Keep the order of the fields, and add no white space: a node has a faster parser for exactly this form.
     pub(crate) fn write(&self, to: &mut Vec<u8>) {
         fn field(to: &mut Vec<u8>, start: &str, value: &impl Serialize) {
             to.extend_from_slice(start.as_bytes());

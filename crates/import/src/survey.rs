@@ -144,7 +144,9 @@ impl Profile {
 
     /// Whether the column of this simplified name and index only numbers the rows. A few values can't show that.
     ///
-    /// A table has one key. So if it `has_named_key`, another column of ids refers to something else, such as a comment.
+    /// A table has one key. So if the table `has_named_key`, another column of ids refers to something else, such as a
+    /// comment. Without a named key, any column of ids without a repeat passes. That guess is wrong for the ids of
+    /// comments, and the import then merges a user's likes of different comments.
     pub(crate) fn is_key(&self, name: &str, index: usize, has_named_key: bool) -> bool {
         let is_unique = self.has_more && !self.has_repeats;
         let may_be_key = if name.ends_with("id") { !has_named_key } else { index == 0 };

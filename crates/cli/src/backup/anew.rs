@@ -1,7 +1,11 @@
 //! `likewise restore --anew`: undoes a clear or a deletion by giving the likes in a backup again.
 //!
-//! The chosen likes are first merged with the backup's own floors, because a backup can hold likes that were removed while
-//! it was written. That takes as much memory as they take on a node.
+//! The chosen likes are first merged with the backup's own floors, because a backup can hold likes that were removed
+//! while the backup was written. The merged likes take as much memory as they take on a node.
+//!
+//! Only the floors of the named posts and users are overruled. A like that is also under another floor stays removed,
+//! unless wrong clocks have made that floor too low. An unlike between the deletion and the restore has found no like
+//! and left no entry, so the like comes back.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;

@@ -122,6 +122,9 @@ impl<'a> Selection<'a> {
 }
 
 /// Whether an entry says that a user is erased, or was erased and then reopened.
+///
+/// The clear of a user who was reopened at any earlier time looks the same, and so counts too. Going back in time must
+/// not bring back personal data.
 const fn is_erasure(entry: Entry<'_>, value: Value) -> bool {
     let is_of_user = matches!(entry, Entry::Floor(Floor::User(_) | Floor::Pseudonym(..)));
     is_of_user && (is_closed(value.length()) || value.length().needs_generations())

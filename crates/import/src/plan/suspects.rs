@@ -1,7 +1,11 @@
 //! Columns that the plan has no use for, although their names and values say that they change the meaning of a row.
 //!
-//! Each rule recognizes one sort, and proposes flags. The user decides: a wrong guess would be a wrong import with exit 0.
-//! Names matter only where values can't tell. Columns that tell two rows of one like apart are found by [`crate::repeats`].
+//! Each rule recognizes one sort, and proposes flags. The user decides: a wrong guess would be a wrong import with exit
+//! 0. Names matter only where values can't tell. Columns that tell two rows of one like apart are found by
+//! [`crate::repeats`].
+//!
+//! The rules miss dates that look like versions or ordinary numbers, such as `1.3.24` or `45352`. A column such as
+//! `site_id` is noticed only if some user has liked the same post id on two sites.
 
 use crate::doubt::{Doubt, Flag, Strength};
 use crate::like::is_removal;

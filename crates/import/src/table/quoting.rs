@@ -8,6 +8,9 @@
 //! | `sqlite3`, `psql -A` | `a\b` | `"a"` | as it is, which breaks the row |
 //!
 //! Each writer leaves marks that the others never leave. Where the marks don't decide, the column gets a doubt.
+//!
+//! The output of `sqlite3` and `psql -A` can still be misread: if all its backslashes come in pairs, or if all ids of a
+//! column begin and end with a quote.
 
 use crate::Fault;
 use crate::doubt::{Doubt, excerpt};

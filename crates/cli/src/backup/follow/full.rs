@@ -181,7 +181,8 @@ impl FullBackups {
         if !has_candidate {
             return Ok(());
         }
-        // The clock of a node must agree, because a follower whose clock is ahead would delete all older series.
+        // The clock of a node must agree, because a follower whose clock is ahead would delete all older series. This
+        // does not help against a clock that was far behind: the series of that time look old to both clocks.
         let clock = Members::ask(&self.nodes)?.clock;
         let clock = clock.and_then(|time| time.checked_add(SignedDuration::from_secs(1)).ok());
         let limit_of_node = clock.map(|time| time.checked_sub(keep).unwrap_or(Timestamp::MIN));

@@ -29,7 +29,9 @@ const SETTINGS: &str = "
     WHERE current_setting('transaction_timeout', true) IS NOT NULL;
 ";
 
-/// Lets statements take any time, but not wait for a lock. PostgreSQL has no shorter timeout than a millisecond.
+/// Lets statements take any time, but not wait for a lock. PostgreSQL has no shorter timeout than a millisecond. So one
+/// deadlock remains possible: if an application's transaction looks for a deadlock during that millisecond, PostgreSQL
+/// aborts that transaction.
 const NO_WAITING: &str = "SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = 1";
 
 /// The longest time in which a transaction waits for locks, and so delays those that wait for its own.
