@@ -397,12 +397,15 @@ impl Quorum {
     ) {
         let Some(step) = self.operations.get(&request).map(|pending| pending.step) else { return };
         let (replied, may_take_effect) = match step {
-            Step::Write(id) if let Some(write) = self.writes.remove(&id) => {
-                let is_change = write.target.is_none_or(|target| target.is_change);
-                (write.replies.into_keys().collect(), is_change)
-            }
+            Step::Pause => (BTreeSet::new(), false),
+            Step::Write(id) => match self.writes.remove(&id) {
+                Some(write) => {
+                    let is_change = write.target.is_none_or(|target| target.is_change);
+                    (write.replies.into_keys().collect(), is_change)
+                }
+                None => (BTreeSet::new(), false),
+            },
             Step::Read(id) => (self.leave_read(id, request), false),
-            Step::Pause | Step::Write(_) => (BTreeSet::new(), false),
         };
         match is_contended {
             true => self.metrics.contended += 1,
