@@ -59,7 +59,7 @@ pub enum Input {
     Leaving,
     /// The journal has made all batches up to this one durable.
     Persisted {
-        /// The last of them.
+        /// The last of these batches.
         batch: BatchId,
     },
     /// A link to or from a peer is open.
@@ -87,8 +87,8 @@ pub enum Input {
     Tick,
     /// There is no other node to catch up with: this one is the first of its cluster, or runs alone.
     Alone,
-    /// This node has never caught up, and does not count as caught up before it has copied from so many peers of its shard.
-    /// Must come before any link.
+    /// This node is new. It does not count as caught up before it has copied from so many peers of its shard. This input
+    /// must come before any link.
     Joining {
         /// The number of peers.
         peers: usize,

@@ -28,13 +28,16 @@
 //!
 //! A client is answered when its write is durable. While the disk is busy with one batch, the next one fills.
 //!
-//! Merging takes most of the time. Where there are no voters, a client can do it on its own thread, with the
+//! Merging takes most of the time. Unless the node has voters or waits for copies, a client merges on its own thread, with the
 //! [`SharedBatch`](replication::shared_batch::SharedBatch) of the replica. The node then passes in `Merged` instead of `Write`.
 //!
-//! Meanwhile the change goes into the outbox of each peer, and travels to it within milliseconds. That is one hop: the
+//! Meanwhile the change goes into the outbox of each peer, and reaches the peer within milliseconds. That is one hop: the
 //! node that took the write sends it to all other nodes that hold the post. If a peer misses changes, because it was
 //! down, slow or new, anti-entropy repair finds them by comparing digests. Only while a slot moves do nodes also relay
 //! the changes of other nodes.
+//!
+//! By default the client does not wait for any peer. With [`min_copies`](cluster::copies) above 1, the answer also waits
+//! until peers in enough zones have the write on disk.
 //!
 //! # The parts
 //!

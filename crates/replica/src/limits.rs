@@ -65,7 +65,8 @@ pub const BATCH_BYTES_MAX: usize = 16 << 20;
 /// clients, so that no client is turned away because a node catches up.
 pub const BATCH_BYTES_FROM_PEERS: usize = 4 << 20;
 
-/// The same while the [memory](crate::request::memory) is full. Merged, they take up to 1 MB of it.
+/// Replaces [`BATCH_BYTES_FROM_PEERS`] while the [memory](crate::request::memory) is full. Once merged, these entries take
+/// up to 1 MB of memory.
 pub const BATCH_BYTES_WHEN_FULL: usize = 256 << 10;
 
 /// Requests that wait for one batch. One more is answered [`Overloaded`](crate::request::error::RequestError::Overloaded). Those that
@@ -205,7 +206,8 @@ pub const BACKLOGS_MAX: usize = 8;
 /// peer withholds its first status for as long.
 pub const BACKLOG_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The same for a member that has no link yet, and may be down. Enough for a handshake between continents.
+/// How long a restarted node waits for the backlog of a member that has no link yet, and may be down.
+/// Enough for a handshake between continents.
 pub const MEMBER_LINK_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Time until slots that differ are compared again while a backlog is on its way, or while this node catches up. Ten ticks
@@ -358,7 +360,7 @@ pub const MOVED_SKETCH_STEP: usize = 256;
 pub const OFFERS_MAX: u32 = 3;
 /// The time between two stages of a move that wait for nothing else.
 pub const MOVE_STEP_INTERVAL: Duration = Duration::from_millis(50);
-/// The time until a step is tried again, and between two looks for orphans.
+/// The time until a step is tried again, and between two searches for orphans.
 pub const MOVE_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// That time doubles after each refusal, up to this. A peer refuses offers for as long as another node sends it slots. The
 /// wait ends early when the peer begins to serve those slots.
@@ -451,5 +453,5 @@ pub const RENEWAL_STEP_MAX: u32 = 20;
 /// Time between two notices that this node leaves.
 pub const LEAVE_INTERVAL: Duration = Duration::from_millis(100);
 
-/// How often that is told.
+/// How many notices a node sends when it leaves.
 pub const LEAVE_NOTICES: u32 = 4;

@@ -43,7 +43,7 @@
 //!
 //! Most repairs end after the comparison, so it is short. Besides the digest of the whole state it has one byte for
 //! each group of slots, a *mark* that is computed from the digest of the group and a salt. Two different digests have
-//! the same mark once in 256 times. The next comparison has another salt, and finds them.
+//! the same mark once in 256 times. The next round has another salt, and finds the difference.
 
 use likewise_state::codec::{DecodeCause, DecodeError, Reader, put_varint};
 use likewise_state::delta::Delta;
@@ -117,7 +117,7 @@ pub enum Message {
     /// The states are equal.
     Equal {
         /// Whether other nodes can catch up with the sender: it has caught up itself, or was started with data. If not,
-        /// being equal to it means little.
+        /// the sender may lack the likes of the shard, and an equal state proves nothing.
         bootstrapped: bool,
     },
     /// The sender can't take part in a repair now.
@@ -160,7 +160,7 @@ pub enum Message {
     },
     /// Both sides send these slots as a whole.
     TransferSlots {
-        /// How many entries the sender has in them.
+        /// How many entries the sender has in these slots. The receiver may lack any of them.
         missing: u64,
     },
     /// Requests to a voter.

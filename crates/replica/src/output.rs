@@ -31,7 +31,7 @@ pub enum Output {
         /// [`QuorumConfig::persisted`](crate::quorum::QuorumConfig::persisted). Only set for a voter, and when they
         /// have changed.
         identities: Option<Vec<u8>>,
-        /// The same for the placement, which also needs all batches so far synced.
+        /// The placement that replaces the saved one, once this batch and all earlier batches are synced.
         placement: Option<Box<Save>>,
     },
     /// Send this to the other end of a link.

@@ -149,7 +149,7 @@ impl Replica {
         Box::new(forwarding)
     }
 
-    /// Merges writes on the threads of their clients, for this replica. `None` where there are voters, or where writes
+    /// Merges writes on the threads of their clients, for this replica. `None` in a cluster with voters, or if writes
     /// wait for copies.
     #[must_use]
     pub fn shared_batch(&self) -> Option<Arc<SharedBatch>> {
@@ -335,7 +335,7 @@ impl Replica {
         }
     }
 
-    /// A peer has sent a message. Nothing is believed before all of it has been decoded.
+    /// A peer has sent a message. The whole message is decoded and checked before any part of it takes effect.
     fn received(&mut self, link: LinkId, bytes: &[u8]) {
         let (number, entries) = match Message::decode(bytes) {
             Ok(Message::Delta { frame, delta }) => (frame, Entries::Delta(delta, None)),

@@ -2,8 +2,11 @@
 //!
 //! ```text
 //! client ── writes ──> merge ──> next batch ──> disk ──> client: done
-//!                        └─────> outbox of each peer ──> its replica, its disk ──> acknowledged
+//!                        └─────> outbox of each peer ──> the peer's state, the peer's disk ──> acknowledged
 //! ```
+//!
+//! The two ways are independent. So by default a client can have its answer while the write is on one disk only, and a
+//! peer can have the write before the client has its answer. With `min_copies` above 1, the answer waits for peers too.
 //!
 //! An entry travels one hop: the node that took it from a client sends it to every peer that owns or serves its slot, and
 //! peers don't pass it on. Anti-entropy repair finds what a peer has missed. The only exception is a slot that
@@ -70,7 +73,8 @@ mod old_deletions;
 pub(crate) mod write_pause;
 pub(crate) mod recent;
 
-/// The state of a node, and how it spreads. Others write to the state only through [`SharedBatch`].
+/// The state of a node, and the queues that take its changes to the disk and to the peers. Other threads write to the state
+/// only through [`SharedBatch`].
 pub(crate) struct Replication {
     pub(crate) state: Arc<State>,
     pub(crate) commit: GroupCommit,
@@ -82,8 +86,9 @@ pub(crate) struct Replication {
     /// When the next chunk from another shard may be merged.
     moved_chunk_due: Duration,
     pub(crate) pauses: WritePauses,
-    /// Kept where there are voters.
+    /// The order of the newest changes. `None` in a cluster without voters.
     pub(crate) recent: Option<RecentChanges>,
+    /// The answers that the replica has not handed out yet.
     pub(crate) answers: VecDeque<(Origin, Answer)>,
     old_deletions: OldDeletions,
     pub(crate) sweeping: Sweeping,
@@ -129,7 +134,7 @@ impl Replication {
         self.answers.push_back((origin, answer));
     }
 
-    /// An input comes in at `now`. Does what has become due since the last one.
+    /// An input comes in at `now`. Does what has become due since the last input.
     pub(crate) fn begin_input(&mut self, now: Duration) {
         self.peers.begin_input(now);
         self.sweeping.begin_input();
@@ -146,6 +151,8 @@ impl Replication {
         self.peers.review();
         if self.peers.readiness.begin_saving_join() {
             mistake!("a new node is ready before its copy is on disk" => return self.peers.readiness.join_saved());
+            // Once the new node is ready, an operator may destroy the peers that it has copied from. The copied entries are
+            // in the next batch or in earlier ones, so the node waits for that batch.
             self.commit.wait(Waiter::Join);
         }
     }
@@ -156,7 +163,7 @@ impl Replication {
         self.old_deletions.members_changed(&self.peers);
     }
 
-    /// Repeats deletions of release 0.2.0 if it is time to, and the next batch has room.
+    /// Repeats deletions of release 0.2.0, if they are due and the next batch has room.
     #[inline]
     pub(crate) fn repeat_old_deletions(&mut self) {
         let has_room = || self.commit.bytes() < self.peers.bounds.batch_bytes_from_peers;
@@ -171,7 +178,8 @@ impl Replication {
     /// Takes what a client has changed to the disk and to every peer.
     fn changed(&mut self, entry: Entry<'_>, value: Value, at: EntryRef) {
         if entry.post().is_none() {
-            // A later erasure must not postpone it, or a steady stream of erasures would keep all ids.
+            // This is the floor of a user. A later floor must not postpone the timer, or a steady stream of erasures would
+            // keep all ids in memory.
             self.forget_ids_at.get_or_insert(self.peers.now + ERASED_ID_TIME);
         }
         self.commit_entry(entry, value, at);
@@ -182,6 +190,7 @@ impl Replication {
         }
     }
 
+    /// Adds a changed entry to the next batch.
     fn commit_entry(&mut self, entry: Entry<'_>, value: Value, at: EntryRef) {
         let batch = self.commit.next();
         self.commit.push(entry, value);
@@ -192,9 +201,9 @@ impl Replication {
 
     /// The journal can't write. Every client that waits is told so at once.
     ///
-    /// Their writes are in memory, and in the journal's queue or in the next batch. If the journal has only stalled,
-    /// they become durable when it goes on. Until it does, or after a failure until the restart, a repeated request
-    /// gets the same error. Peers wait for their acknowledgements, and send no more than fits their window.
+    /// The writes of these clients are in memory, and in the journal's queue or in the next batch. If the journal has only
+    /// stalled, the writes become durable when the journal goes on. Until then, or after a failure until the restart, a
+    /// repeated request gets the same error. Peers get no acknowledgements, so each stops sending when its window is full.
     pub(crate) fn journal_stopped(&mut self, journal: JournalState) {
         self.peers.readiness.set_writable(false);
         for origin in self.commit.stop(journal) {
@@ -202,7 +211,7 @@ impl Replication {
         }
     }
 
-    /// The journal has confirmed a batch. If it had stalled, it may be able to write again.
+    /// The journal has confirmed a batch. If the journal had stalled, the node now takes writes again.
     pub(crate) fn journal_resumed(&mut self) {
         if self.commit.resume() {
             mistake!("no repair after a stall" => return);

@@ -1,5 +1,8 @@
 //! Copies and zones: how many failure domains must have a write on disk before a client is told that the write is done.
 //!
+//! The copies that count are the disk of the node that takes the write, and the disks of the peers in its shard. Nodes of
+//! one zone may fail together, so they count as one copy.
+//!
 //! With `min_copies` N on all nodes, an acknowledged write survives the loss of any N-1 zones together with a power
 //! failure everywhere. [`crate::replication`] waits for the copies, and [`crate::shards::moving`] keeps them when a slot
 //! changes its shard. Both count with [`count_zones`].
@@ -42,7 +45,8 @@ pub enum Storage {
     SyncedDisk,
 }
 
-/// The number of different zones among those of these nodes that sync.
+/// The number of different zones that these nodes are in. A node that does not sync is left out, because a power failure
+/// can take what it has acknowledged.
 pub fn count_zones<'a>(nodes: impl IntoIterator<Item = &'a CopySettings>) -> usize {
     let mut named: Vec<&str> = Vec::new();
     let mut unnamed = 0;

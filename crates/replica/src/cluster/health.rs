@@ -4,6 +4,8 @@
 //! know whether it is the last survivor, so it keeps answering. docs/operating/health.md has the table of what a node does
 //! in each state.
 //!
+//! `replication/peers/readiness.rs` collects the facts, and explains the steps until a node is ready.
+//!
 //! Health measures contact, and not lag. During an import all peers of the busiest node lag, and clients must not be
 //! sent to that node.
 
@@ -25,7 +27,7 @@ pub enum Health {
     Starting,
     /// The disk or the memory of the node takes no more likes, and a peer has gone on.
     Behind,
-    /// The node is in touch with at most half of its shard, so the other part may have newer likes.
+    /// The node and the peers that it is in touch with are at most half of its shard, so the other part may have newer likes.
     Unsure,
     /// None of the other states applies.
     Current,

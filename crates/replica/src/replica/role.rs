@@ -7,7 +7,8 @@ use crate::shards::moving::Moving;
 /// False in the lab. The compiler then drops the code of shards and queries, which makes the lab's page smaller.
 const HAS_SHARDS: bool = cfg!(feature = "shards");
 
-/// What a node does besides replication. Voters and shards exclude each other.
+/// What a node does besides replication. Voters and shards exclude each other, because each shard would need voters of
+/// its own.
 pub(super) enum Role {
     /// Nothing. Only the lab and tests have such nodes.
     Plain,

@@ -6,7 +6,7 @@
 //! ```
 //!
 //! One batch at a time is on its way to the disk. The next one leaves as soon as the disk is free, so each sync serves as many
-//! requests as it can. Only slots that move [wait for company](GroupCommit::wait_for_later_sync).
+//! requests as it can. Only the chunks of slots that move [wait for a later sync](GroupCommit::wait_for_later_sync).
 //!
 //! Clients can also merge writes on their own threads. Their changes are taken over before a batch is closed: see
 //! [`crate::replication::shared_batch`].
@@ -39,17 +39,19 @@ pub(crate) struct GroupCommit {
     pushed: usize,
     /// What clients merge on their own threads. `None` where there are voters, or where writes wait for copies.
     pub(crate) shared: Option<Arc<SharedBatch>>,
-    /// The entries of it that no outbox has yet.
+    /// The entries that were taken from `shared`, and that no outbox has yet.
     unsent: Vec<EntryRef>,
-    /// What clients were last told.
+    /// What `shared` was last told about the next batch.
     published: Pending,
+    /// Who waits for the next batch.
     waiters: Vec<Waiter>,
-    /// When the next batch leaves at the latest, while all its waiters are patient.
+    /// When the next batch leaves at the latest, if none of its waiters needs a sync at once.
     delayed_until: Option<Duration>,
+    /// The last batch that was handed out.
     last: BatchId,
     /// The batch that the journal has not confirmed yet.
     in_flight: Option<(BatchId, Vec<Waiter>)>,
-    /// When the disk counts as hung, unless it has confirmed that batch or has stopped by then.
+    /// When the disk counts as hung, unless the journal has confirmed that batch or has stopped by then.
     hangs_at: Option<Duration>,
 }
 
@@ -70,12 +72,13 @@ pub(crate) enum Waiter {
 /// What the journal can do at present.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum JournalState {
-    /// It takes writes.
+    /// The journal takes writes.
     #[default]
     Writable,
-    /// It is full or hangs, and keeps what it was given until it can write again. Until then the node refuses writes.
+    /// The disk is full or hangs. The journal keeps its batch until it can write again. Until then
+    /// the node refuses writes.
     Stalled,
-    /// It has failed. The node refuses writes until it is restarted.
+    /// The journal has failed. The node refuses writes until it is restarted.
     Failed,
 }
 
@@ -98,7 +101,7 @@ impl GroupCommit {
         self.pushed
     }
 
-    /// How many wait for the next batch.
+    /// The number of waiters for the next batch.
     pub(crate) fn waiting(&self) -> usize {
         self.waiters.len()
     }
@@ -116,6 +119,7 @@ impl GroupCommit {
 
     /// Adds an entry to the next batch. The slot of a like must still be locked, so that its changes stay in order.
     pub(crate) fn push(&mut self, entry: Entry<'_>, value: Value) {
+        // The thread of a client may have changed the same like earlier, so the changes of clients go first.
         if self.has_shared_changes() {
             self.take_shared(self.next());
         }
@@ -129,7 +133,7 @@ impl GroupCommit {
         self.shared.as_ref().is_some_and(|shared| shared.has_changes())
     }
 
-    /// Takes over these changes. Later ones are for the batch `next`.
+    /// Takes over the changes of clients. Their later changes will be in the batch `next`.
     fn take_shared(&mut self, next: BatchId) {
         let taken = self.shared.as_ref().and_then(|shared| shared.take(next));
         if let Some((mut delta, mut entries)) = taken {
@@ -138,7 +142,7 @@ impl GroupCommit {
         }
     }
 
-    /// Takes over these changes, and returns the entries that no outbox has yet.
+    /// Takes over the changes of clients, and returns the entries that no outbox has yet.
     pub(crate) fn take_unsent(&mut self) -> Vec<EntryRef> {
         self.take_shared(self.next());
         std::mem::take(&mut self.unsent)
@@ -183,7 +187,7 @@ impl GroupCommit {
         self.hangs_at.is_some_and(|at| at <= now)
     }
 
-    /// When the disk counts as hung, or else when the next batch leaves if only patient waiters need it.
+    /// When the disk counts as hung, or else when the next batch leaves if it was delayed.
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
         let is_disk_free = self.in_flight.is_none() && self.is_writable();
         mistake!("a disk that hangs is not noticed" => return self.delayed_until.filter(|_| is_disk_free));
@@ -196,8 +200,8 @@ impl GroupCommit {
         batch <= self.last && !is_in_flight
     }
 
-    /// Adds a waiter to a batch that is not durable yet. Drops it where the journal takes nothing, or `waiters_max`
-    /// wait already.
+    /// Adds a waiter to a batch that is not durable yet. Drops the waiter if the journal can't write, or if the batch has
+    /// `waiters_max` waiters already.
     pub(crate) fn wait_for(&mut self, batch: BatchId, waiter: Waiter, waiters_max: usize) {
         let is_writable = self.is_writable();
         let waiters = self.waiters_for(batch);
@@ -224,8 +228,8 @@ impl GroupCommit {
         }
     }
 
-    /// Closes the next batch, if the disk is free and anything is to be written: entries, waiters who need to know
-    /// that earlier batches are durable, or what the caller has to add.
+    /// Closes the next batch, if the disk is free and there is a reason: the batch has entries, it has waiters, or the
+    /// caller `has_more` to write. A batch without entries tells its waiters that all earlier batches are durable.
     #[inline]
     pub(crate) fn begin(&mut self, has_more: bool, now: Duration) -> Option<(BatchId, Delta)> {
         if self.in_flight.is_some() || self.journal != JournalState::Writable {
@@ -244,7 +248,8 @@ impl GroupCommit {
             self.in_flight = Some((self.last, std::mem::take(&mut self.waiters)));
             return Some((self.last, delta));
         });
-        // Some of the waiters have found these changes in the state.
+        // A waiter may have found its like in the state, because the thread of another client had just merged it. That
+        // change must be in this batch. Otherwise the waiter would be answered before the like is durable.
         self.take_shared(self.next());
         self.in_flight = Some((self.last, std::mem::take(&mut self.waiters)));
         Some((self.last, std::mem::take(&mut self.delta)))
@@ -265,8 +270,8 @@ impl GroupCommit {
         waiters
     }
 
-    /// Accepts writes again once a stalled journal has persisted its last batch. Until then it gets no new batch, so
-    /// its backlog is bounded.
+    /// Accepts writes again once a stalled journal has persisted its last batch. Until then the journal gets no new
+    /// batch, so its queue is bounded. Returns whether the journal has resumed just now.
     pub(crate) fn resume(&mut self) -> bool {
         let resumes = self.journal == JournalState::Stalled && self.in_flight.is_none();
         if resumes {
@@ -275,7 +280,7 @@ impl GroupCommit {
         resumes
     }
 
-    /// The journal has stalled or failed. These clients must not wait for it.
+    /// The journal has stalled or failed. Removes the clients that wait for a batch, and returns them.
     pub(crate) fn stop(&mut self, journal: JournalState) -> Vec<Origin> {
         if self.journal != JournalState::Failed {
             self.journal = journal;
@@ -290,7 +295,7 @@ impl GroupCommit {
         clients
     }
 
-    /// Drops those who waited on a link that is closed.
+    /// Drops the waiters whose replies would go to a link that has closed.
     pub(crate) fn link_closed(&mut self, closed: LinkId) {
         self.retain_waiters(|waiter| match waiter {
             Waiter::Peer(link, _) | Waiter::Coordinator(Some(link), _) => *link != closed,

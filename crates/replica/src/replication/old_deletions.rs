@@ -3,6 +3,10 @@
 //! Such an *old deletion* depends on clocks, so a like can survive it. Each node repeats the old deletions by today's
 //! rule, which [ends a generation](likewise_state::generation). The node does so only while all members are in sync. Any
 //! earlier, the node might lack the reopening of a deleted post, and the repeated deletion would override that reopening.
+//!
+//! A reopening can still be overridden in two cases. In the first, only an unreachable node has the reopening, and the
+//! other nodes don't wait for that node, because the old data folders list no members. In the second, the operator restores
+//! a backup with the deletion before the backup with the reopening.
 
 use std::time::Duration;
 

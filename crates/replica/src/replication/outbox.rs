@@ -4,8 +4,11 @@
 //! Changes are stored as references to entries. Each entry is read when a frame is made, so a like that changes while
 //! it waits is sent with its latest causal length.
 //!
-//! An outbox is bounded: when it is full it is emptied, and repair finds what was in it.
-//! When its link closes, the entries that were not acknowledged become a [backlog](crate::replication::backlogs).
+//! The *window* limits the frames that are unacknowledged, in number and in bytes. While the window is full, changes wait
+//! in the outbox. So a slow peer never delays a client.
+//!
+//! An outbox is bounded too. A full outbox drops all its entries, and repair finds them again. When the link closes, the
+//! entries that were not acknowledged become a [backlog](crate::replication::backlogs).
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -26,7 +29,7 @@ use crate::request::trace::{TraceContext, WaitingContexts};
 pub(crate) struct Outbox {
     bounds: Bounds,
     entries: VecDeque<EntryRef>,
-    /// How many of the first entries are of the backlog, and the last frame that had any.
+    /// How many of the first entries come from the backlog, and the last frame that had such entries.
     backlog: usize,
     backlog_frame: u64,
     /// Since when the oldest of the entries waits.
@@ -39,26 +42,28 @@ pub(crate) struct Outbox {
     slots: VecDeque<u16>,
     /// The stream of a bulk transfer.
     stream: Option<ChunkWriter>,
+    /// The chunks of the present bulk transfer that were sent.
     chunks_sent: u64,
+    /// The frames in the window, the oldest first.
     in_flight: VecDeque<SentFrame>,
     in_flight_bytes: usize,
     last_frame: u64,
     /// When the next frame that is not full may be sent.
     due: Duration,
-    /// How many entries have left `entries`.
+    /// How many entries were ever taken from `entries` for frames.
     taken: u64,
-    /// When the next chunk may be sent, if they are paced.
+    /// When the next chunk may be sent. `None` unless the chunks go to another shard, and so are paced.
     chunk_due: Option<Duration>,
 }
 
-/// Stands for all that was in an outbox at one moment.
+/// A position in the sequence of all entries of an outbox. A mark stands for the entries that were added before it.
 #[derive(Clone, Copy)]
 pub(crate) struct Mark(u64);
 
 /// A frame that the peer has not acknowledged.
 struct SentFrame {
     number: u64,
-    /// How many entries had been taken before its first. `None` for a chunk.
+    /// How many entries had been taken before the first entry of this frame. `None` for a chunk.
     after: Option<u64>,
     entries: Vec<EntryRef>,
     bytes: usize,
@@ -83,14 +88,16 @@ impl Outbox {
         self.chunk_due = Some(Duration::ZERO);
     }
 
-    /// Marks all that is in it now, and sends that without waiting for the tick.
+    /// Marks the present end of the outbox. The entries before the mark are sent without waiting for the tick.
     pub(crate) fn mark(&mut self) -> Mark {
         self.due = Duration::ZERO;
         Mark(self.taken + self.entries.len() as u64)
     }
 
-    /// Whether the peer has acknowledged all up to a mark, and all whole slots. That means nothing after an overflow.
+    /// Whether the peer has acknowledged all entries before a mark, and all whole slots. An overflow drops entries
+    /// without sending them, so the caller must not rely on a mark from before an overflow.
     pub(crate) fn has_delivered(&self, Mark(mark): Mark) -> bool {
+        // `None` is less than every mark, so an unacknowledged chunk never counts as a later frame.
         let are_later = self.in_flight.iter().all(|frame| frame.after >= Some(mark));
         self.taken >= mark && are_later && !self.is_transferring()
     }
@@ -123,7 +130,7 @@ impl Outbox {
         }
     }
 
-    /// Those of these entries that don't wait here already. O(waiting entries).
+    /// Returns `entries` without those that wait in the outbox already. O(waiting entries).
     pub(crate) fn not_waiting(&self, entries: Vec<EntryRef>) -> Vec<EntryRef> {
         let mut entries = BTreeSet::from_iter(entries);
         for waiting in &self.entries {
@@ -132,7 +139,7 @@ impl Outbox {
         entries.into_iter().collect()
     }
 
-    /// How many more entries it can hold.
+    /// How many more entries the outbox can hold.
     pub(crate) fn room(&self) -> usize {
         self.bounds.outbox_entries.saturating_sub(self.entries.len())
     }
@@ -161,7 +168,8 @@ impl Outbox {
             && self.in_flight_bytes < IN_FLIGHT_BYTES_MAX
     }
 
-    /// The next frame, if one is due, or the trace contexts that precede it. Frames of changes are a `tick` apart.
+    /// The next frame, if one is due, or the trace contexts that precede it. Frames of changes are a `tick` apart,
+    /// so that many changes share one message and one sync at the peer. A full frame leaves at once.
     pub(crate) fn poll(
         &mut self,
         state: &State,
@@ -182,6 +190,7 @@ impl Outbox {
             let since = self.waiting_since.take().unwrap_or(now);
             let taken = self.entries.len().min(self.bounds.frame_entries);
             let mut entries: Vec<EntryRef> = self.entries.drain(..taken).collect();
+            // A like that has changed several times is sent once, with its present value.
             entries.sort_unstable();
             entries.dedup();
             self.waiting_since = (!self.entries.is_empty()).then_some(since);
@@ -213,12 +222,14 @@ impl Outbox {
         Some(Message::Chunk { frame, first: self.chunks_sent == 1, chunk })
     }
 
-    /// Makes the next frame of entries that have not waited here. The caller must check [`Self::may_send`] first.
+    /// Makes the next frame from write sets, which bypass the queue of entries. The caller must check
+    /// [`Self::may_send`] first.
     pub(crate) fn frame_of(&mut self, delta: Delta, now: Duration) -> Message {
         let frame = self.next_frame(Some(self.taken), Vec::new(), delta.as_bytes().len(), now);
         Message::Delta { frame, delta }
     }
 
+    /// Adds a frame to the window, and returns its number.
     fn next_frame(
         &mut self,
         after: Option<u64>,
@@ -303,7 +314,7 @@ impl Outbox {
         self.entries.len() + self.in_flight.iter().map(|frame| frame.entries.len()).sum::<usize>()
     }
 
-    /// How long the oldest of them has been waiting.
+    /// How long the oldest unacknowledged entry has been waiting.
     pub(crate) fn lag(&self, now: Duration) -> Duration {
         let oldest = self.in_flight.front().map(|frame| frame.since).or(self.waiting_since);
         oldest.map_or(Duration::ZERO, |since| now.saturating_sub(since))

@@ -1,4 +1,4 @@
-//! The peers: the links to them, the changes that wait for each, and whose turn it is to be repaired.
+//! The peers: the links to them, the changes that wait for each peer, and when each peer is repaired.
 //!
 //! Each node opens a link to every other one, and sends its changes over the links that it has opened. So a pair of
 //! nodes has two links, one for the changes of each. About every 5 seconds, a node compares its state with one
@@ -13,8 +13,8 @@
 //! | `copying` | which peers confirm writes before clients are answered |
 //! | `heartbeat`, `contacts` | the status that nodes tell each other, and the record that this node keeps of each peer |
 //! | `catching_up` | when this node has what one peer has |
-//! | `readiness` | whether the likes of this node are current |
-//! | `status`, `progress` | what operators see |
+//! | `readiness` | when this node is ready, with a table of the terms for that |
+//! | `status`, `progress`, `passes` | what operators see |
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -117,13 +117,13 @@ pub(crate) struct Receiver {
     /// Until when the status waits for the backlog. `None` once the backlog has arrived.
     first_status_due: Option<Duration>,
     pub(crate) overflows: u64,
-    /// Rounds of repair until this node is sure that the peer lacks nothing but what is in its outbox.
+    /// The rounds of repair that are still needed. At 0, this node is sure that the peer lacks only what is in the outbox.
     pending_rounds: u32,
     delivery: Delivery,
-    /// What it said when states were last compared: see [`PeerStatus::bootstrapped`].
+    /// What the peer said when states were last compared: see [`PeerStatus::bootstrapped`].
     bootstrapped: Option<bool>,
     takes_contexts: bool,
-    /// How long to wait before the next repair, because it said that it is busy.
+    /// How long to wait before the next repair, because the peer has said that it is busy.
     busy_delay: Duration,
 }
 
@@ -131,19 +131,20 @@ pub(crate) struct Receiver {
 pub(crate) struct Link {
     pub(crate) peer: Peer,
     pub(crate) direction: Direction,
-    /// What is sent and compared on it.
+    /// What is sent and compared on the link.
     pub(crate) view: View,
     is_same_shard: bool,
     /// Whether this node serves all slots of its shard that the peer serves. Otherwise neither can catch up with the other.
     has_all_of_theirs: bool,
+    /// The bulk transfer that is coming in.
     chunks: Option<Transfer>,
     /// Trace contexts of frames that have not been acknowledged.
     traced: VecDeque<TracedFrame>,
     /// Frames that have come in and have not been acknowledged.
     frames: usize,
-    /// Whether a status has come in on it.
+    /// Whether a status has come in on the link.
     has_told_status: bool,
-    /// How far the peer has said it is, with its last status.
+    /// The progress of a long repair that the peer has reported with its last status.
     catch_up: Option<CatchUp>,
 }
 
@@ -206,7 +207,7 @@ impl Peers {
         self.shard = shard;
     }
 
-    /// Closes a link, because of what came in on it.
+    /// Asks the node to close a link, usually because the peer has broken the protocol.
     pub(crate) fn close(&mut self, link: LinkId, reason: String) {
         self.outputs.push_back(Output::Close { link, reason });
     }
@@ -372,7 +373,7 @@ impl Peers {
         }
     }
 
-    /// Tells the sender of a frame that it is durable.
+    /// Tells a peer that its frame is durable here.
     pub(crate) fn acknowledge(&mut self, link: LinkId, frame: u64) {
         let Some(known) = self.links.get_mut(&link) else { return };
         assert!(known.frames > 0, "each frame is acknowledged only once");
@@ -439,7 +440,7 @@ impl Peers {
         }
     }
 
-    /// The state of a peer is equal to this one.
+    /// A comparison has found the state of a peer equal to the state of this node, so the peer lacks nothing.
     pub(crate) fn found_equal(&mut self, node: NodeId) {
         if let Some(receiver) = self.receivers.get_mut(&node) {
             receiver.pending_rounds = 0;
@@ -454,6 +455,7 @@ impl Peers {
         Some(if self.receivers.is_empty() { review } else { review.min(self.frames_due) })
     }
 
+    /// Whether all peers have acknowledged their outboxes, and no repair is pending.
     pub(crate) fn is_flushed(&self) -> bool {
         let mut receivers = self.receivers.values();
         receivers.all(|receiver| receiver.outbox.is_empty() && receiver.pending_rounds == 0)

@@ -6,11 +6,14 @@
 //! ```
 //!
 //! The *write set* of a request is a delta of the entries that its answer rests on. A peer that has acknowledged the
-//! write set has the write on disk, or a later version of it.
+//! write set has the write on disk, or a later version of it. [`peers`](super::peers) sends the write sets in its module
+//! `copying`, and counts the zones that have acknowledged them.
 //!
-//! The changes also travel through the outboxes, but an outbox can't replace the write set. An outbox may overflow. It has
-//! nothing for a retry that changed nothing, although the first attempt may be on one disk only. And it holds references:
-//! if a floor removes the entry first, the frame leaves without the entry, and its acknowledgement proves nothing.
+//! The changes also travel through the outboxes. But the acknowledgement of an outbox can't prove a copy:
+//!
+//! - An outbox may overflow, and then drops its entries.
+//! - A retry changes nothing, and so adds nothing to the outbox. Yet the first attempt may be on one disk only.
+//! - An outbox holds references. If a floor removes the entry first, the frame leaves without the entry.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -71,8 +74,10 @@ fn add_found(entry: Entry<'_>, state: &State, write_set: &mut Delta) {
 #[derive(Default)]
 pub(crate) struct PendingCopies {
     requests: VecDeque<PendingRequest>,
-    /// The write sets of these requests, in pieces that each fit a frame. The pieces are numbered from the start of the node.
+    /// The write sets of these requests, in pieces that each fit a frame. All pieces since the start of the node are
+    /// numbered in order, so one number tells how far a peer has come.
     pieces: VecDeque<Delta>,
+    /// The number of the first piece in `pieces`.
     first_piece: u64,
     bytes: usize,
 }
@@ -83,7 +88,7 @@ pub(super) struct PendingRequest {
     pub(super) outcomes: Vec<Outcome>,
     /// The batch that makes the writes durable on this node.
     pub(super) batch: BatchId,
-    /// The number after that of the last piece of its write set.
+    /// The end of the write set: a peer has the whole write set once it has confirmed all pieces before this number.
     pub(super) end: u64,
     pub(super) deadline: Duration,
 }
@@ -105,7 +110,7 @@ impl PendingCopies {
         self.requests.len() >= bounds.batch_requests || self.bytes >= bounds.batch_bytes
     }
 
-    /// The number after that of the last piece.
+    /// The number that the next piece will get.
     pub(super) fn end(&self) -> u64 {
         self.first_piece + self.pieces.len() as u64
     }
@@ -136,8 +141,8 @@ impl PendingCopies {
         Some(request)
     }
 
-    /// The entries of the next frame for a link that has sent the pieces before `sent`, and the number after that of the
-    /// frame's last piece.
+    /// The entries of the next frame for a link that has sent the pieces before `sent`. Also returns the link's next value
+    /// of `sent`.
     pub(super) fn next_frame(&self, sent: u64, frame_entries: usize) -> (Delta, u64) {
         let mut end = sent.max(self.first_piece);
         let mut frame = Delta::default();

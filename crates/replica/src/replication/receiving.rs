@@ -1,4 +1,11 @@
 //! The frames of peers: this node merges them, and acknowledges them when they are durable.
+//!
+//! A frame has entries from the [outbox](super::outbox) of a peer, [write sets](super::pending_copies), or a chunk of a
+//! bulk transfer. The peer takes the acknowledgement as proof that this node has a copy. So each frame waits for the next
+//! batch, even a frame that has changed nothing: another peer may have brought the same entries a moment earlier.
+//!
+//! While the disk or the memory takes no more entries, the frames stay in a queue. The queue is bounded, because a peer
+//! stops sending when too many of its frames are unacknowledged.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,10 +27,11 @@ pub(crate) struct ReceivedFrame {
     pub(crate) entries: Entries,
 }
 
+/// The content of a frame.
 pub(crate) enum Entries {
-    /// Changed entries, and until when a write pause delays them. `None` until that has been checked.
+    /// Changed entries, and until when a write pause delays them. The time is `None` until the pauses have been checked.
     Delta(Delta, Option<Duration>),
-    /// A part of whole slots, and whether it is the first of a transfer.
+    /// A part of a bulk transfer, and whether it is the first part.
     Chunk { first: bool, chunk: Vec<u8> },
 }
 
@@ -68,7 +76,9 @@ impl Replication {
         }
     }
 
-    /// The index of the frame to merge next. During a rest, a chunk from another shard holds up only its own link.
+    /// The index of the frame to merge next. While the [pace](super::pace) of a move asks for a rest, a chunk from
+    /// another shard delays only the frames of its own link. Those must not overtake the chunk, because the
+    /// acknowledgement of a frame includes all earlier frames.
     fn next_frame(&self) -> Option<usize> {
         if self.now() >= self.moved_chunk_due {
             return Some(0);
@@ -96,7 +106,7 @@ impl Replication {
         }
     }
 
-    /// Whether a frame waits for a write pause. It waits only once, and the frames after it wait too.
+    /// Whether a frame waits for a write pause. A frame waits only once, and the frames after it wait too.
     fn is_frame_paused(&mut self, index: usize) -> bool {
         if self.pauses.is_empty() {
             return false;
@@ -128,8 +138,9 @@ impl Replication {
             Entries::Chunk { first, chunk } => self.merge_chunk(link, first, &chunk).map(|()| None),
         };
         let new = self.commit.pushed() - before;
-        // A delta holds only entries that were missing here when it was sent, though another peer may have brought
-        // them since. A chunk also holds entries that were here all along, so only the new ones count as missing.
+        // A node that catches up counts the entries that it awaits from repair. All entries of a delta count, even if
+        // another peer has brought them meanwhile. A chunk also has entries that were never missing, so only its
+        // new entries count.
         let missing = merged.as_ref().map_or(0, |entries| entries.unwrap_or(new));
         self.peers.merged(link, missing as u64, new as u64);
         mistake!("frames are acknowledged before the sync" => return self.peers.acknowledge(link, frame.number));
@@ -146,6 +157,7 @@ impl Replication {
         }
     }
 
+    /// Merges a part of a bulk transfer. `Err` says why the link must be closed.
     fn merge_chunk(&mut self, link: LinkId, first: bool, chunk: &[u8]) -> Result<(), String> {
         let (batch, is_relaying, mut slots) =
             (self.commit.next(), self.peers.is_relaying(), Slots::NONE);
@@ -170,7 +182,7 @@ impl Replication {
         loaded.map(drop).map_err(|error| error.to_string())
     }
 
-    /// Whether entries of other nodes can be merged: memory and disk take them, and not too many wait for the disk.
+    /// Whether entries of other nodes can be merged: the memory and the disk have room, and the next batch is not full.
     pub(crate) fn takes_entries(&self) -> bool {
         self.commit.is_writable()
             && self.peers.readiness.memory() < Memory::Critical

@@ -4,13 +4,21 @@
 //! overflows, when it was down for a long time, or when it is new. Repair finds them, however they got lost. Its
 //! traffic depends on how much differs, and its work on the size of the slots that differ:
 //!
-//! 1. **Compare** digests: of the whole state, then of groups of slots, then of slots. Usually all are equal,
-//!    and repair ends here.
+//! 1. **Compare** digests. The node that begins the round sends the digest of its whole state. Usually the other node has
+//!    the same digest, and the round ends here. The request also has a *mark*, one byte of a digest, for each of 128 groups
+//!    of slots. For each group whose mark differs, the other node replies with the marks of the group's 8 slots.
+//!    The first node then knows which slots differ. While clients write, it compares a few times, and keeps only the
+//!    slots that differ every time.
 //! 2. **Sketch** the slots that differ. A sketch is a short list of numbers, each the XOR of the hashes of many entries.
-//!    The other node combines it with its own sketch, also by XOR. What is left reveals the entries that only one of the
-//!    two has, if there are about 1.5 numbers for each such entry. `likewise_state::sketch` explains how.
+//!    The other node combines the list with its own sketch, also by XOR, so the entries that both nodes have cancel out.
+//!    What is left reveals the entries that only one node has, if the list has about 1.5 numbers (*symbols*) for each
+//!    such entry. Otherwise the other node asks for a longer list.
+//!    [`likewise_state::sketch`] has the details.
 //! 3. **Send** the missing entries through the outboxes of both sides, where they are acknowledged like every other
 //!    change. If too much differs for a sketch, both sides send the slots as a whole (*bulk transfer*).
+//!
+//! A round repairs both nodes, but it can overlook a difference: two digests have the same mark once in 256 times. Each
+//! round has a new *salt*, from which the marks and the hashes are computed, so a later round finds that difference.
 //!
 //! This file is the side that begins a repair, and [`responder`] the other side. Both use [`sketch`]. [`push`] is a round
 //! for slots that move.
@@ -19,7 +27,7 @@
 //! |-----------------|-----------------|-----------------------------------------------------------------------|
 //! | comparing       | `Equal`         | done                                                                  |
 //! | comparing       | `Slots`         | sketching the first slots; or confirming, if changes are in transit   |
-//! | comparing       | `Slots`         | another round soon, if a [backlog](crate::replication::backlogs) is on its way     |
+//! | comparing       | `Slots`         | another round soon, if a [backlog](super::backlogs) is on its way     |
 //! | confirming      | a moment        | comparing again; only slots that differ every time count              |
 //! | sketching       | the sketch      | sends it, and is in stage *sent*                                      |
 //! | sent            | `More`          | sketching with more symbols                                           |
@@ -75,7 +83,7 @@ struct Round {
     node: NodeId,
     salt: u64,
     stage: Stage,
-    /// Whether no entry had changed for a while at each of its comparisons.
+    /// Whether no entry had changed for a while at each comparison. Then no difference is due to a change in transit.
     is_quiet: bool,
     /// Slots that differed in each comparison so far.
     suspected: Option<Vec<u16>>,
@@ -86,8 +94,9 @@ struct Round {
     is_regular: bool,
     /// Whether the other side has answered a sketch.
     is_accepted: bool,
-    /// Differences that were found, in so many entries.
+    /// How many differences the sketches of this round have found so far.
     found: u64,
+    /// How many entries of this node those sketches had.
     entries_done: usize,
     /// How many differences a slot is likely to have, before any is known.
     differences_per_slot: f64,
@@ -157,8 +166,10 @@ impl Round {
         Compared { at: self.asked_at, is_bootstrapped: self.bootstrapped, has_all_slots }
     }
 
-    /// All missing entries are on their way. A node that has not caught up waits for them, and compares again. Otherwise
-    /// another round checks the result: soon if repair is pending, later if nothing else is going on.
+    /// Ends a round whose missing entries are all on their way, and plans the next round with the same peer.
+    ///
+    /// A node that has not caught up waits for the entries, and compares again. Any other node checks the result with
+    /// another round: soon if repair is pending, and a little later if no client writes.
     fn end(self, peers: &mut Peers) {
         peers.round_done(self.node);
         if self.is_regular {
@@ -174,7 +185,8 @@ impl Round {
         }
     }
 
-    /// Sends the slots of a sketch as a whole. The other side does too, if it has entries that may be `missing` here.
+    /// Sends the slots of a sketch as a whole. The other side does the same if it has any entries in these slots, and
+    /// `missing` is their number.
     fn transfer(&mut self, sketch: &SlotSketch, missing: u64, peers: &mut Peers) {
         self.push_repair.iter_mut().for_each(|push| push.whole |= sketch.set());
         let view = view_of(peers, self.link, self.push_repair.is_some());
@@ -196,8 +208,8 @@ impl Round {
         }
     }
 
-    /// How many differences a batch of so many slots and entries is likely to have. The first batches have shown how
-    /// much the others differ. Popular posts get most changes, so the entries predict that better than the slots do.
+    /// How many differences a batch of so many slots and entries is likely to have. The earlier batches of the round
+    /// predict that. Popular posts get most changes, so the number of entries is a better guide than the number of slots.
     fn differences_in(&self, slots: usize, entries: usize) -> f64 {
         match self.entries_done {
             0 => self.differences_per_slot * slots as f64,
@@ -267,7 +279,7 @@ impl Repair {
             self.metrics.failed += 1;
         }
         self.response.take_if(|response| response.link == link);
-        // A node without links is not polled, so the timer would not drop them.
+        // Repair does not advance on a node without links, so the timer would never drop the hashes.
         self.user_hashes = UserHashes::default();
     }
 
@@ -332,8 +344,9 @@ impl Repair {
 
     /// The other side has replied.
     fn replied(&mut self, link: LinkId, reply: Message, peers: &mut Peers) {
-        // If there is none, the reply is to a repair that has been given up.
+        // Without a round on this link, the reply belongs to a round that was given up.
         let Some(mut round) = self.round.take_if(|round| round.link == link) else { return };
+        // The reply describes the peer at some moment after the request. Only the time of the request is certain.
         round.asked_at = std::mem::replace(&mut round.last_heard, peers.now);
         let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
         round.is_accepted |= matches!(stage, Stage::Sketching(..) | Stage::Sent(_));
@@ -369,6 +382,7 @@ impl Repair {
                 round.found =
                     round.found.saturating_add(elements.len() as u64).saturating_add(missing);
                 round.entries_done += batch.len();
+                // The other side has sent the elements that it lacks. Only this node knows which entries they stand for.
                 let found = batch.sketch.find(elements).into_iter().map(|(_, entry)| entry);
                 match &mut round.push_repair {
                     Some(push_repair) => push_repair.add(batch.set(), found),
@@ -407,6 +421,8 @@ impl Repair {
             let other = slots.filter(|&(slot, &theirs)| mark(digest(slot), round.salt) != theirs);
             differing.extend(other.map(|(slot, _)| slot as u16));
         }
+        // A change in transit makes a slot differ for a moment, and a lost change makes it differ for good. So only the
+        // slots that differ in every comparison count. Further comparisons help while each removes over an eighth of them.
         let mut is_narrowing = true;
         if let Some(suspected) = round.suspected.take() {
             differing.retain(|slot| suspected.binary_search(slot).is_ok());
@@ -417,6 +433,7 @@ impl Repair {
             self.metrics.equal += 1;
             return round.end(peers);
         }
+        // A sketch would only find the entries of a backlog, which are on their way already.
         if peers.has_backlog_for(round.node) || peers.awaits_backlogs() {
             return peers.repair_again(round.node, CATCH_UP_INTERVAL);
         }
@@ -434,6 +451,7 @@ impl Repair {
         self.next_batch(round, peers);
     }
 
+    /// Begins the sketch of the next batch of slots, or ends the round after the last batch.
     fn next_batch(&mut self, mut round: Round, peers: &mut Peers) {
         assert!(self.round.is_none(), "a node runs one round of repair at a time");
         let is_push = round.push_repair.is_some();
@@ -461,6 +479,7 @@ impl Repair {
             true => Message::PushSlots { salt, entries, slots: slots.clone() },
             false => Message::SketchSlots { salt, entries, slots: slots.clone() },
         };
+        // The request leaves before the sketch is made, so that both nodes hash their entries at the same time.
         peers.send(round.link, &request);
         let batch = SlotSketch::new(slots, salt, is_push, round.link, peers);
         let size = batch.sketch.size_for(differences).min(SYMBOLS_MAX);

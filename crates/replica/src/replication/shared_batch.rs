@@ -47,7 +47,8 @@ pub struct SharedBatch {
     directory: Arc<Directory>,
     /// Locked last, and only for a moment.
     changes: Mutex<Changes>,
-    /// Whether there are any. It is written only while they are locked, so a thread that has heard of a change sees it.
+    /// Whether `changes` has any. The flag is written only while `changes` is locked, so a thread that has heard of a
+    /// change also sees the flag.
     has_changes: AtomicBool,
     /// The batch that takes the next change. Written like `has_changes`.
     next: AtomicU64,
@@ -63,7 +64,7 @@ pub struct Merged {
     pub(crate) outcomes: Vec<Outcome>,
     /// The trace context of the writes, if they have changed anything.
     pub(crate) trace: Option<TraceContext>,
-    /// The batch that makes all of them durable, and all that they have found.
+    /// The batch that makes the writes durable, together with every earlier change that they have found in the state.
     pub(crate) batch: BatchId,
     /// What peers must confirm before the client is answered, if anything.
     pub(crate) write_set: Option<Box<Delta>>,
@@ -88,7 +89,7 @@ pub(crate) struct Pending {
     pub(crate) is_blocked: bool,
     /// Bytes of entries in the next batch.
     pub(crate) bytes: usize,
-    /// Requests and frames that wait for it.
+    /// Requests and frames that wait for the next batch.
     pub(crate) requests: usize,
 }
 
@@ -168,7 +169,7 @@ impl SharedBatch {
         self.has_changes.load(Ordering::Relaxed)
     }
 
-    /// Takes all changes, if there are any. Those of the same like are in order. Later ones are for the batch `next`.
+    /// Takes all changes, if there are any. The changes of one like are in order. Later changes will be in the batch `next`.
     pub(crate) fn take(&self, next: BatchId) -> Option<(Delta, Vec<EntryRef>)> {
         let mut changes = self.changes.lock();
         mistake!("a merged write waits for the batch before that of its changes" => let next = BatchId(next.0 - 1));

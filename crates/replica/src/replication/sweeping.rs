@@ -28,7 +28,8 @@ impl Sweeping {
         self.may_step = true;
     }
 
-    /// Keeps a request until its erasure is done. One that repeats an erasure waits until none is left.
+    /// Keeps a request until its erasure is done. A request that repeats an erasure has raised no floor, so it waits
+    /// until all erasures are done.
     pub(crate) fn wait(&mut self, origin: Origin, merged: Merged, floor: Option<EntryRef>) {
         self.waiting.push((origin, merged, floor));
     }

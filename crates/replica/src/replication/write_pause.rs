@@ -1,7 +1,7 @@
 //! Write pauses: writes to a post wait for a few milliseconds, so that a reader finds the voters equal.
 //!
-//! A pause covers the post's slot: it catches one in a thousand of all other posts too, and costs nothing to look
-//! up. It only delays writes, each of them once, so no answer depends on it.
+//! A pause covers the whole slot of the post. That also delays one in a thousand of all other posts, but a slot costs
+//! nothing to look up. A pause only delays writes, each of them once, so the correctness of no answer depends on a pause.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -27,7 +27,7 @@ pub(crate) enum Paused {
 }
 
 impl Paused {
-    /// The bytes that it takes, about.
+    /// About how many bytes the write takes.
     fn bytes(&self) -> usize {
         match self {
             Self::Client(_, writes) => writes.bytes(),

@@ -1,4 +1,16 @@
 //! The writes of clients: this node admits them, merges them, and answers when they are durable.
+//!
+//! | step | method |
+//! |---|---|
+//! | 1. Refuse the request if the disk can't write, if too few zones are reachable, or if too much waits. | `admit` |
+//! | 2. Merge the writes. Each change goes into the next batch, and into the [outbox](super::outbox) of each peer. | `write` |
+//! | 3. Let the client wait for that batch. | `wait_for_disk` |
+//! | 4. With `min_copies` above 1, also wait until enough zones have the [write set](super::pending_copies). | `answer_copied` |
+//!
+//! Most clients do the first two steps [on their own threads](super::shared_batch). The replica then fills the outboxes in
+//! `send_merged`, and goes on with step 3 in `merged`.
+//!
+//! The outboxes give every write its further copies, in the background. The client waits for a copy only in step 4.
 
 use likewise_state::entry::Entry;
 use likewise_state::floor::Floor;
@@ -39,8 +51,10 @@ impl Replication {
         count < self.bounds().batch_requests && bytes < self.bounds().batch_bytes
     }
 
-    /// Writes what a client wants. A write that changes nothing waits for the disk like any other: the change that
-    /// it found may not be durable yet.
+    /// Merges the writes of a client, and lets the client wait until they are durable.
+    ///
+    /// A write that changes nothing waits for the disk too. The write may repeat an earlier change that is not durable yet,
+    /// and a crash would then lose a like that the client was told of.
     pub(crate) fn write(&mut self, origin: Origin, writes: &Writes) {
         mistake!("a barrier does not wait for the batch" => if writes.is_empty() && self.commit.is_writable() {
             return self.answer(origin, Answer::written(Vec::new()));
@@ -78,7 +92,8 @@ impl Replication {
             return Err(RequestError::ReadOnly(None));
         }
         let bounds = self.bounds();
-        // An empty write is a barrier. Snapshots and the change feed need those, whether there are peers or not.
+        // A request without writes is a barrier: its answer says that all earlier changes are durable. Snapshots and the
+        // change feed need barriers even while too few zones are reachable.
         if !writes.is_empty() {
             if let Some(shortage) = self.peers.copy_status.shortage() {
                 return Err(RequestError::TooFewCopies(shortage));
@@ -110,7 +125,7 @@ impl Replication {
         self.wait_for_disk(origin, merged);
     }
 
-    /// Answers a client when its writes are durable.
+    /// Lets a client wait for the batch that has its writes, and for their copies if the writes have a write set.
     fn wait_for_disk(&mut self, origin: Origin, merged: Merged) {
         let Merged { outcomes, trace, batch, write_set, .. } = merged;
         if outcomes.contains(&Err(Refusal::Behind)) {
@@ -127,6 +142,7 @@ impl Replication {
             && !write_set.is_empty()
         {
             if !self.commit.is_durable(batch) {
+                // Without a waiter, a batch with no entries would never be closed, and so would never become durable.
                 self.commit.add_client(batch, Waiter::Copies);
             }
             let end =
@@ -136,19 +152,22 @@ impl Replication {
             return self.pending_copies.push(request);
         }
         if self.commit.is_durable(batch) {
-            // The client has merged on its own thread, and the disk was faster than the news of that.
+            // The client has merged on its own thread, and the batch became durable before the replica heard of the request.
             return self.answer(origin, Answer::written(outcomes));
         }
         mistake!("writes are acknowledged before the sync" => return self.answer(origin, Answer::written(outcomes)));
         self.commit.add_client(batch, Waiter::Client(origin, outcomes));
     }
 
-    /// Answers the clients whose writes have their copies, and those who have waited too long for them.
+    /// Answers the clients whose writes have their copies, and the clients who have waited too long.
+    ///
+    /// The disk and each peer confirm in order. So while the oldest request must wait, all later requests must wait too.
     #[inline]
     pub(crate) fn answer_copied(&mut self) {
         while let Some(first) = self.pending_copies.first() {
             let is_durable = self.commit.is_durable(first.batch)
                 || mistake!("the own disk counts before its sync");
+            // The zone of this node is one of the copies, so the write must be on this disk first.
             let has_copies = is_durable && self.peers.has_enough_copies(first.end);
             let is_writable = self.commit.is_writable();
             if !has_copies && is_writable && self.now() < first.deadline {
@@ -157,6 +176,7 @@ impl Replication {
             let PendingRequest { origin, outcomes, .. } =
                 self.pending_copies.pop().expect("the queue has a first request");
             mistake!("a write without copies is acknowledged at its deadline" => let has_copies = is_durable);
+            // After an error the write stays merged, and still spreads. So each error says that the outcome is unknown.
             let answer = match (has_copies, is_writable) {
                 (true, _) => Answer::written(outcomes),
                 (false, true) if !is_durable => Answer::Write(Err(RequestError::DiskLate)),
@@ -167,7 +187,7 @@ impl Replication {
         }
     }
 
-    /// Puts the changes into the outboxes that clients have merged on their own threads.
+    /// Takes the changes that clients have merged on their own threads, and puts them into the outboxes.
     #[inline]
     pub(crate) fn send_merged(&mut self) {
         if !self.commit.is_sent() {

@@ -1,8 +1,8 @@
 //! Divides the writes of a request between the nodes that answer for their posts, and puts the outcomes in order.
 //!
 //! Clearing or erasing a user raises a floor in every part. A node that knows higher versions raises its floor further,
-//! and repair later copies that floor to the others. It would then remove likes that the user has given since. So all
-//! raise their floors to the highest one before the client gets its response, in a second round.
+//! and repair later copies that floor to the other nodes. There, the higher floor would remove likes that the user has given
+//! since. So in a second round, before the client gets its response, all nodes raise their floors to the highest one.
 
 use likewise_state::mistake;
 use likewise_state::slot::Slots;

@@ -72,14 +72,14 @@ pub(crate) enum Change {
         /// When the user liked the post, if that is not now.
         at: Option<Time>,
     },
-    /// The same, although a clear or a deletion has made `seen` void.
+    /// The user likes or unlikes the post, although a clear or a deletion has made `seen` void: see [`Anew`].
     Anew { anew: Anew, action: Action, seen: CausalLength, at: Option<Time> },
     /// The user likes the post since this time, if the condition holds.
     Conditional { condition: Condition, at: Time },
 }
 
 impl Change {
-    /// Whether it makes a user like the post.
+    /// Whether the change makes a user like the post.
     const fn likes(self) -> bool {
         match self {
             Self::Action { action, .. } | Self::Anew { action, .. } => {
@@ -89,7 +89,7 @@ impl Change {
         }
     }
 
-    /// Whether the client has seen a like that is deleted here, at the length `held`, in a later state.
+    /// Whether the client has seen a later state of a like that is deleted here, and has the length `held` here.
     fn has_seen_past(self, held: CausalLength) -> bool {
         // The `seen` of `Anew` comes from a file, and makes no claim about this cluster.
         matches!(self, Self::Action { seen: Some(seen), .. } if is_past_deletion(seen, held))
@@ -123,7 +123,8 @@ impl Change {
                 _ => why,
             })?;
         if length > held.length() {
-            // A client that has seen the like already, for example in an export, repeats it. It was given earlier.
+            // A client that has already seen this very length, for example in an export, repeats an older like. So the
+            // present time would be wrong for that like.
             let now = if seen == Some(length) { None } else { now };
             return Ok(Value::new(length, at.or(now)));
         }
@@ -148,7 +149,7 @@ pub struct Writes {
     pub(crate) now: Option<Time>,
     pub(crate) trace: Option<TraceContext>,
     pub(crate) consistency: Consistency,
-    /// Whether any of them changes, implies or overrules a floor.
+    /// Whether any write changes, implies or overrules a floor.
     concerns_floors: bool,
 }
 
@@ -273,7 +274,7 @@ impl Writes {
         self.packed.as_bytes().len()
     }
 
-    /// Whether it does no harm to do them twice, whatever happens in between.
+    /// Whether the writes can safely be done twice, whatever happens in between.
     #[must_use]
     pub fn are_repeatable(&self) -> bool {
         self.iter().all(|write| {
@@ -281,7 +282,7 @@ impl Writes {
         })
     }
 
-    /// Whether any of them changes, implies or overrules a floor.
+    /// Whether any write changes, implies or overrules a floor.
     pub(crate) const fn concerns_floors(&self) -> bool {
         self.concerns_floors
     }
@@ -359,7 +360,8 @@ impl Writes {
     ) -> Result<Raised, Refusal> {
         let is_anew = matches!(change, Change::Anew { .. });
         let floors = if is_anew { state.floors_of(like) } else { Floors::default() };
-        // Its round would be that of a choice that the user has made since, and their names would decide.
+        // The user may have made another choice in the same group since the clear. A like that is written anew could get
+        // the same version as that choice, and then the names of the two kinds would decide. The newer choice must stay.
         let is_superseded = is_anew
             && state.rival_entry(like).likes().any(|(_, rival)| floors.counts(rival.length()));
         let mut refusal = None;
@@ -374,6 +376,8 @@ impl Writes {
         let raised = state.write_with(like, target, on_change);
         mistake!("a node that has missed a reopening drops an unlike" =>
             if raised.deleted.is_some() && !change.likes() { return Ok(raised) });
+        // A deleted post or user refuses a like, and an unlike simply changes nothing. But if the client has seen a
+        // reopening that this node lacks, the client must retry. Otherwise its unlike would be acknowledged and lost.
         match raised.deleted {
             Some(_) if change.has_seen_past(raised.before.length()) => Err(Refusal::Behind),
             Some(deleted) if change.likes() => Err(deleted.into()),
@@ -446,6 +450,8 @@ pub(crate) fn target(
 ) -> Result<CausalLength, Refusal> {
     let seen = seen.unwrap_or(held);
     mistake!("seen is ignored" => let seen = held);
+    // No clicks lead to a version this large. The version comes from a clear or a reopening that may not have reached this
+    // node yet, so the client is told to retry. A smaller `seen` that is too far ahead is the client's mistake.
     if seen > CausalLength::FROZEN
         && (seen.value() > held.value() + SEEN_AHEAD_MAX || seen.has_later_generation_than(held))
     {

@@ -5,7 +5,9 @@
 //!
 //! That count is an estimate: new changes arrive between the missing entries, and a round can overlook a slot. It is good
 //! enough for a node that has its own data. But once a new node is ready, an operator may destroy the peer. So a new node
-//! also needs the word of the peer, which knows exactly what was acknowledged: see [`Delivery`].
+//! also needs a confirmation from the peer, which knows exactly what was acknowledged. The peer's status says
+//! [`StillSending`](Heartbeat::StillSending) until its [`Delivery`] is done, and the status [`Fit`](Heartbeat::Fit) is
+//! that confirmation.
 //!
 //! Only the rounds that this node begins count, and each counts for the moment of its last request. Any other message
 //! may have waited in a socket while this process was frozen.
@@ -43,11 +45,11 @@ pub(super) struct Rounds {
 /// How far a peer is with getting all that this node had when it opened its link.
 #[derive(Clone, Copy)]
 pub(super) enum Delivery {
-    /// Repair has not yet put all of it into the outbox.
+    /// Repair is pending, so some of these entries may not be in the outbox yet.
     Repairing,
-    /// All of it is at the peer, or in the outbox before this mark.
+    /// Each of these entries is at the peer, or in the outbox before this mark.
     Sending(Mark),
-    /// The peer has acknowledged all of it.
+    /// The peer has acknowledged all these entries.
     Done,
 }
 
@@ -96,7 +98,8 @@ impl Peers {
         contact.rounds.completed += 1;
         let has_sent_all = match contact.status(self.now) {
             Some(Heartbeat::Fit(_)) => true,
-            // Another new node never gives its word. Two of them must not wait for each other.
+            // Another new node never confirms, because it has not caught up itself. Two new nodes must
+            // not wait for each other.
             Some(Heartbeat::CatchingUp) => !round.is_bootstrapped,
             _ => false,
         };
@@ -112,7 +115,8 @@ impl Peers {
         contact.is_copied |= round.has_all_slots;
         // To hold what another new node holds says nothing about the likes of the shard.
         if round.is_bootstrapped {
-            // A peer that tells no status sends no changes either, so its next like would be missing here.
+            // The time must not be later than the peer's last status. A peer that tells no status sends no changes either,
+            // so its next like would be missing here.
             contact.synced_at = contact.synced_at.max(Some(round.at.min(contact.heard_at)));
             self.set_caught_up();
         }
@@ -131,8 +135,8 @@ impl Peers {
         }
     }
 
-    /// Whether this node should wait to catch up with a peer. A stalled peer repairs nothing, so a node that has data of its
-    /// own goes on without that peer.
+    /// Whether this node should wait to catch up with a peer, or `None` if the peer has not said yet. A stalled peer
+    /// repairs nothing, so a node that has data of its own goes on without that peer.
     pub(crate) fn can_catch_up_with(&self, node: NodeId) -> Option<bool> {
         if self.readiness.is_restarting() && self.status_of(node) == Some(Heartbeat::Stalled) {
             return Some(false);
@@ -162,8 +166,8 @@ impl Peers {
         }
     }
 
-    /// A peer of this shard has begun to serve more slots. If it is new, another node has sent it these slots, and it
-    /// may lack what only this node has of them.
+    /// A peer of this shard has begun to serve more slots. If the peer is new, it has got these slots from another node.
+    /// So the peer may lack entries that only this node has, and the [`Delivery`] begins again.
     pub(super) fn deliver_again(&mut self, node: NodeId) {
         if self.may_be_catching_up(node)
             && let Some(receiver) = self.receivers.get_mut(&node)

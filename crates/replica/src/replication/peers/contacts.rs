@@ -65,7 +65,7 @@ impl Contact {
         self.is_in_touch(now) && self.common.includes(slots)
     }
 
-    /// Whether the peer counts when this node asks if it is in the larger half of its shard.
+    /// Whether the peer counts when this node checks that it is in touch with a majority of its shard.
     pub(super) fn is_counted(&self, now: Duration) -> bool {
         self.is_member && (now >= self.spared_until || self.is_in_touch(now))
     }
@@ -80,7 +80,7 @@ impl Contact {
         // What the peer was sending may have been lost with its earlier link.
         self.rounds = Rounds::default();
         if incarnation > self.incarnation {
-            // The peer may have restarted, and then it is no longer fit.
+            // The peer may have restarted, and then its last status no longer holds.
             self.incarnation = incarnation;
             self.last_status = None;
         }

@@ -1,9 +1,12 @@
 //! Which peers make [copies](crate::cluster::copies) for this node, and how far each has come with the
 //! [write sets](crate::replication::pending_copies).
 //!
-//! A peer gets write sets only while its status says that it is fit. A stalled peer would not merge them. A peer that has not
-//! caught up counts the entries that it awaits from repair, and write sets would overtake those and be counted in their
-//! place.
+//! This node sends each write set to all peers of its shard, in ordinary frames, and notes which frames each peer has
+//! acknowledged. A write has its copies when this node and the peers that have acknowledged it are in `min_copies` zones.
+//!
+//! A peer gets write sets only while it is [fit](super::readiness): it has caught up, and it takes changes. A stalled peer
+//! would not merge the write sets. A peer that is catching up counts the entries that it awaits from repair. It would
+//! count the entries of write sets in their place, and so believe too early that it has caught up.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -24,7 +27,7 @@ use crate::replication::pending_copies::PendingCopies;
 pub(super) struct Copying {
     /// The pieces before this number were sent, or have left the queue.
     sent: u64,
-    /// The frames that the peer has not acknowledged, each with the number after that of its last piece.
+    /// The frames that the peer has not acknowledged: the number of each frame, and the value of `sent` after that frame.
     in_flight: VecDeque<(u64, u64)>,
     /// The peer has the pieces before this number on disk, as far as they are still in the queue.
     confirmed: u64,

@@ -1,7 +1,8 @@
 //! The status that a node tells each peer once a second, and what the peer learns from it.
 //!
 //! On the wire, a [`Status`](Message::Status) has only a digest. A node that has something else to say sends one of four
-//! reserved digests. Release 0.4.0 knows the first two. It takes the others for a state that differs, and merely compares.
+//! reserved digests. Release 0.4.0 knows the first two. That release takes the others for the digest of a state that
+//! differs, and merely compares states.
 
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
@@ -17,15 +18,15 @@ use crate::message::Message;
 /// What a node says about itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Heartbeat {
-    /// Its disk or its memory takes no changes of peers.
+    /// The disk or the memory of the node takes no changes of peers.
     Stalled,
-    /// It has not caught up since its start.
+    /// The node has not caught up since its start.
     CatchingUp,
-    /// It is not current. Only other shards are told so, because the peers of its own shard need its digest.
+    /// The node is not current. Only other shards are told so, because the peers of its own shard need its digest.
     Unsure,
-    /// It is fit, but the peer that is catching up may still lack some of its entries: see [`Delivery`].
+    /// The node is fit, but the receiver is catching up, and may still lack some entries of the node: see [`Delivery`].
     StillSending,
-    /// It has caught up and takes changes, and this is the digest of what both nodes serve.
+    /// The node has caught up and takes changes. The digest is that of the slots that both nodes serve.
     Fit(Digest),
 }
 
@@ -157,7 +158,7 @@ impl Peers {
         self.readiness.review_soon();
     }
 
-    /// Keeps this node in touch with the peer on a link, or else makes it catch up.
+    /// Keeps this node in touch with the peer on a link, or else makes this node catch up with the peer.
     fn renew_contact(&mut self, link: LinkId, before: Option<Heartbeat>, status: Heartbeat) {
         let (known, now) = (&self.links[&link], self.now);
         let (node, view) = (known.peer.node, known.view);

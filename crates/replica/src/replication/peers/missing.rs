@@ -9,19 +9,19 @@ use crate::cluster::member::NodeId;
 use crate::limits::REPAIR_RETRY_INTERVAL;
 
 impl Peers {
-    /// Puts entries that a peer lacks into its outbox. Without a link to it, another repair will find them.
+    /// Puts entries that a peer lacks into its outbox. Without a link to the peer, a later repair finds them again.
     ///
-    /// The same goes for entries that the outbox has no room for. To let them overflow it would empty it, and repair
-    /// would begin anew forever.
+    /// A later repair also finds the entries that the outbox has no room for. They must not overflow the outbox, because an
+    /// overflow drops all entries, and repair would never get any of them to the peer.
     pub(crate) fn send_missing(&mut self, node: NodeId, entries: Vec<EntryRef>) {
         let Some(receiver) = self.receivers.get(&node) else { return };
-        // On a slow link, each round finds the entries of the last one again. Copies would delay all later changes, which
-        // the next round would find too, and the outbox would grow faster than the link empties it.
+        // On a slow link, each round finds the entries of the last round again. Duplicates would delay all later changes,
+        // which the next round would find too. The outbox would then grow faster than the link empties it.
         let mut entries = receiver.outbox.not_waiting(entries);
         let room = receiver.outbox.room();
         if entries.len() > room {
-            // Not the same ones first each time: entries that the peer has a later length of would be sent again and
-            // again.
+            // Each round sends another part. An entry stays in the difference while the peer has a later version of it, so
+            // the same first entries could otherwise fill the outbox in every round.
             let chance = self.schedule.salt(self.now) as usize;
             let first = chance % entries.len();
             entries.rotate_left(first);

@@ -15,11 +15,11 @@ use crate::limits::PROGRESS_PEERS_MAX;
 pub(crate) struct PeerProgress {
     /// Changes of entries since this node started, by its clients and by peers.
     changes: u64,
-    /// How many of them each peer had when that was last known.
+    /// How many of these changes each peer had when that was last known.
     received: BTreeMap<NodeId, u64>,
     /// How many of the changes came from peers.
     of_peers: u64,
-    /// How many of the others, which clients have made, each member of this shard is known to have.
+    /// How many changes of this node's clients each member of this shard is known to have.
     shared: BTreeMap<NodeId, u64>,
     /// The members of this shard that have acknowledged all that this node had at its start.
     delivered: BTreeSet<NodeId>,
@@ -88,7 +88,7 @@ impl PeerProgress {
         }
     }
 
-    /// How many changes each peer has missed since then.
+    /// How many changes each peer has missed since its progress was last known.
     pub(crate) fn missing(&self) -> BTreeMap<NodeId, u64> {
         self.received.iter().map(|(&node, received)| (node, self.changes - received)).collect()
     }

@@ -1,7 +1,30 @@
-//! What this node knows about itself, and the review that turns this and the [records of the peers](super::contacts) into
+//! When a node is ready. The *review* turns what this node knows about itself and [about its peers](super::contacts) into
 //! its [`Health`].
 //!
-//! A node is *stalled* while its memory or its disk takes no changes of peers. A disk that hangs counts like a full one.
+//! A node that starts goes through these steps:
+//!
+//! 1. The node [catches up](super::catching_up) with one bootstrapped peer of its shard. If the membership finds no such
+//!    peer in time, the node goes on alone.
+//! 2. A new node with `--expect-nodes` also *joins*: it copies from each expected peer, and waits until its disk has all of
+//!    that. Such a node never goes on alone.
+//! 3. If slots have ever moved, the node waits until it has heard who serves them.
+//!
+//! From then on the node is ready for reads, unless it is behind. For writes, the crate `node` also requires a disk that
+//! can write, and no [shortage of copies](crate::cluster::copies::CopyStatus::shortage).
+//!
+//! | a node is | if | in the code |
+//! |---|---|---|
+//! | caught up *with a peer* | it has all that this peer had at a recent moment | `Peers::caught_up_with` |
+//! | caught up | steps 1 and 2 are done; this never becomes false again | [`Readiness::has_caught_up`] |
+//! | caught up, in its health | step 3 is done too | [`Health::has_caught_up`] |
+//! | restarting | it has started with data of its own, and step 1 is not done | `Readiness::is_restarting` |
+//! | bootstrapped | it has caught up, or has started with data; only such a node is worth catching up with | [`Readiness::is_bootstrapped`] |
+//! | stalled | its memory is too full for the changes of peers, or its disk is full, has failed or hangs | [`Readiness::is_stalled`] |
+//! | fit, as a peer | its status of the last 10 s says that it has caught up and is not stalled | `Contact::is_fit` |
+//! | in touch with a peer | it has caught up with the peer, and has heard a status at least every 10 s since | `Contact::is_in_touch` |
+//! | behind | it is stalled, and a fit peer has other likes | [`Health::Behind`] |
+//! | unsure | it and the peers in touch are at most half of its shard | [`Health::Unsure`] |
+//! | current | it has caught up, and is neither behind nor unsure | [`Health::Current`] |
 //!
 //! The review runs once a second, and after each event that may change its result. All callers use the last result.
 
@@ -20,9 +43,9 @@ use crate::request::memory::Memory;
 
 /// Whether this node has caught up with its shard, and whether it has room to keep up.
 pub(crate) struct Readiness {
-    /// Whether this node had any entries when it started.
+    /// Whether this node had any entries when it started. The entries of an unfinished join don't count.
     came_with_data: bool,
-    /// Whether this node holds what a peer held when this node started, or has found no peer to catch up with.
+    /// Whether step 1 is done: this node has caught up with a bootstrapped peer, or has found no such peer.
     has_likes_of_a_peer: bool,
     /// How many peers of its shard a new node must copy from.
     expected_peers: usize,
@@ -33,7 +56,7 @@ pub(crate) struct Readiness {
     knows_slots: bool,
     /// The slots that this node still serves, although the map gives them to another shard.
     outgoing: Slots,
-    /// Whether a peer in touch has handed over slots that this node serves without hearing their new owner.
+    /// Whether this node serves slots that a peer in touch has handed over, and may lack the changes of their new owner.
     has_missed_move: bool,
     /// Whether the journal takes writes.
     writable: bool,
@@ -45,7 +68,7 @@ pub(crate) struct Readiness {
     next_review: Duration,
     /// When the peers get the next regular status.
     next_status: Duration,
-    /// What the last status was based on.
+    /// What the last status was based on: the health, whether this node was stalled, and whether it had caught up.
     last_told: Option<(Health, bool, bool)>,
 }
 
@@ -54,10 +77,11 @@ pub(crate) struct Readiness {
 enum Join {
     /// So many peers are still missing.
     Copying(usize),
-    /// The copies are complete, but some of their entries may be only in memory.
+    /// The node has the entries of all expected peers, but some entries may be only in memory.
     Copied,
-    /// The node waits for the batch that makes the copies durable.
+    /// The node waits for the batch that makes those entries durable.
     Saving,
+    /// The join is over, or the node never had to join.
     Done,
 }
 
@@ -87,7 +111,8 @@ impl Readiness {
         self.health
     }
 
-    /// The same with details. `asks_doubtful_node` tells whether reads go to another node that may not be current.
+    /// The result of the last review, with details. `asks_doubtful_node` tells whether reads go to another node
+    /// that may not be current.
     pub(crate) fn report(&self, asks_doubtful_node: bool) -> HealthReport {
         HealthReport {
             health: self.health,
@@ -121,7 +146,8 @@ impl Readiness {
         self.review_soon();
     }
 
-    /// True once, when a new node has all its copies. [`Self::join_saved`] must follow when they are durable.
+    /// True once, when a new node has copied from all expected peers. [`Self::join_saved`] must follow when the entries
+    /// are durable.
     pub(crate) fn begin_saving_join(&mut self) -> bool {
         let is_due = self.join == Join::Copied;
         if is_due {
@@ -136,7 +162,7 @@ impl Readiness {
         self.review_soon();
     }
 
-    /// Whether this node has the likes of its shard, as far as it must before it is ready.
+    /// Whether this node has the likes of one peer, and has ended its join if it is new.
     pub(crate) fn has_caught_up(&self) -> bool {
         self.has_likes_of_a_peer && self.join == Join::Done
     }
@@ -180,7 +206,7 @@ impl Readiness {
 }
 
 impl Peers {
-    /// This node holds what a peer held when this node started, or has no peer to catch up with.
+    /// Ends step 1: this node has caught up with a bootstrapped peer, or has no peer to catch up with.
     pub(crate) fn set_caught_up(&mut self) {
         self.readiness.has_likes_of_a_peer = true;
         self.readiness.review_soon();
@@ -201,6 +227,7 @@ impl Peers {
 
     /// These are the other members of this shard that have not left.
     pub(crate) fn set_shard_members(&mut self, members: &BTreeSet<NodeId>) {
+        // A new member needs a moment to open its link. A current node must not become unsure for that moment.
         let is_current = self.readiness.health == Health::Current;
         let spared_until = if is_current { self.now + NEW_MEMBER_TIME } else { Duration::ZERO };
         for (node, contact) in &mut self.contacts {
@@ -232,10 +259,12 @@ impl Peers {
         let (now, is_stalled) = (self.now, self.readiness.is_stalled());
         let linked = BTreeSet::from_iter(self.links.values().map(|link| link.peer.node));
         self.contacts.retain(|node, contact| {
+            // Only a stalled node is behind. Once the node takes changes again, outboxes and repair bring what it lacks.
             contact.ahead.take_if(|_| !is_stalled);
             linked.contains(node) || contact.matters_without_link(now)
         });
         self.review_join();
+        // A peer in touch counts towards the majority only if it still serves the slots whose changes must come from it.
         let unrelayed = self.unrelayed_slots();
         let counted = self.contacts.values().filter(|contact| contact.is_counted(now));
         let in_touch = counted.clone().filter(|contact| contact.is_in_touch(now));
@@ -262,7 +291,8 @@ impl Peers {
     /// The outgoing slots whose likes this node can get only from its own shard. A peer that has handed them over has none
     /// of their new likes, so it is no help to be in touch with that peer.
     ///
-    /// A node of the new owner sends its changes too. But that is enough only if this node has been current all along.
+    /// A node of the new owner sends its changes too, so its slots are left out. But that node does not make up for the
+    /// changes that this node has missed, so this applies only while this node is current.
     pub(super) fn unrelayed_slots(&self) -> Slots {
         let mut slots = self.readiness.outgoing;
         if !slots.is_empty() && self.readiness.health == Health::Current {
@@ -278,7 +308,8 @@ impl Peers {
     fn review_join(&mut self) {
         let Join::Copying(_) = self.readiness.join else { return };
         let copied = self.contacts.values().filter(|contact| contact.is_copied);
-        // A stalled peer gives nothing. Without this excuse, one hung disk would block every replacement, and so all writes.
+        // A stalled peer takes part in no repair, so the join skips it once another peer has given its likes. Otherwise one
+        // hung disk would block every replacement of a node, and so all writes.
         let has_source = copied.clone().any(|contact| contact.synced_at.is_some());
         let is_excused = |node| has_source && self.status_of(node) == Some(Heartbeat::Stalled);
         let excused = self.of_this_shard().filter(|&node| {
@@ -300,7 +331,7 @@ impl Peers {
         }
         readiness.next_status = self.now + STATUS_INTERVAL;
         readiness.last_told = told;
-        // These two need no timer of their own.
+        // The next two steps must run about once a second, so they share the timer of the status.
         self.note_progress();
         self.end_transfers();
         self.send_statuses();

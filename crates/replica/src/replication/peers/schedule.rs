@@ -1,5 +1,14 @@
-//! Whose turn it is to be repaired, and when. Nodes of the same shard compare their states in turn. Those of other shards
-//! have only the floors of users in common, and slots that move. They compare them when their digests differ.
+//! When this node begins a round of repair, and with which peer.
+//!
+//! | peer | a round begins |
+//! |---|---|
+//! | of the same shard | about every 5 seconds, with the next peer in rotation: its *regular turn* |
+//! | of any shard | when the link opens or the outbox overflows, and again while repair is *pending* |
+//! | of another shard | when the digest in the peer's status differs |
+//!
+//! Repair with a peer is pending while the peer may lack entries that are not in its outbox. That ends when a round finds
+//! the states equal, or after [`PENDING_REPAIR_ROUNDS`] rounds. Nodes of different shards have only the floors of users in
+//! common, and the slots that move.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -98,8 +107,10 @@ impl Peers {
         }
     }
 
-    /// Compares states with all peers of this shard once more. A peer whose disk has failed does not take part: it has
-    /// changes only in memory, so this node must not leave them to it.
+    /// Makes repair pending with all peers of this shard, because this node is about to leave. A peer whose disk has failed
+    /// answers none of these rounds, so this node never relies on the entries that such a peer has only in memory.
+    ///
+    /// A stalled node begins no rounds, so it would wait for them in vain.
     pub(crate) fn compare_with_all(&mut self) {
         if self.readiness.is_stalled() {
             return;
@@ -116,7 +127,7 @@ impl Peers {
         }
     }
 
-    /// Moves a comparison with a peer that is due later to the present.
+    /// If a comparison with a peer is planned for later, makes it due now.
     pub(super) fn repair_now(&mut self, node: NodeId) {
         if let Some(due) = self.schedule.due.get_mut(&node) {
             *due = self.now.min(*due);
@@ -153,7 +164,7 @@ impl Peers {
         self.schedule.me
     }
 
-    /// The round that begins now.
+    /// The round that begins now, if one is due.
     #[inline]
     pub(crate) fn take_due_repair(&mut self) -> Option<DueRound> {
         let node = self.next_to_repair()?;
@@ -228,7 +239,7 @@ impl Peers {
     pub(crate) fn round_done(&mut self, node: NodeId) {
         let Some(receiver) = self.receivers.get_mut(&node) else { return };
         receiver.busy_delay = Duration::ZERO;
-        // If the outbox could not hold all of it, another repair is due already.
+        // If another round is due already, the outbox may have had no room for all entries. Then this round does not count.
         if !self.schedule.due.contains_key(&node) {
             receiver.pending_rounds = receiver.pending_rounds.saturating_sub(1);
         }

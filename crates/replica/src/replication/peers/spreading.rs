@@ -1,7 +1,7 @@
 //! Which peers get a change: those that own or serve its slot.
 //!
-//! An entry travels one hop, with one exception. A node that gives a slot to a peer *relays* to it what others send for that
-//! slot. So the peer has all that this node has, once it has acknowledged the outbox.
+//! An entry travels one hop, with one exception. While this node moves a slot to a peer, it *relays* the changes that other
+//! nodes send for that slot. So once the peer has acknowledged the outbox, the peer has all that this node has of the slot.
 
 use likewise_state::slot::Slots;
 use likewise_state::state::entry_ref::EntryRef;
@@ -17,7 +17,7 @@ pub(crate) struct WantedSlots {
     pub(crate) own: Slots,
     /// The slots whose changes also go to the peer when another node has sent them here.
     pub(crate) relayed: Slots,
-    /// Whether floors of users go there. Otherwise the node that a client asks sends them, or repair does.
+    /// Whether the floors of users go to the peer. If not, the peer gets them with the divided request, or by repair.
     pub(crate) user_floors: bool,
     /// Whether the peer is of another shard, and serves no slot that this node does.
     pub(crate) is_apart: bool,
@@ -52,7 +52,7 @@ impl Peers {
         self.relayed = self.receivers.values().map(|receiver| receiver.wanted.relayed).collect();
     }
 
-    /// Spreads a change of a client.
+    /// Puts a change of a client into the outbox of each peer that wants its slot, and into the backlogs of absent peers.
     pub(crate) fn changed(&mut self, entry: EntryRef) {
         self.last_change = self.now;
         self.progress.changed(1);

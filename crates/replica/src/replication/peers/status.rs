@@ -12,32 +12,32 @@ use crate::limits::{LAG_IN_SYNC_MAX, SETTLING_TIME};
 /// A peer as this node sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerStatus {
-    /// Its id, name and addresses.
+    /// The peer's id, name and addresses.
     pub peer: Peer,
-    /// Whether there is a link that this node has opened: it sends its changes on it.
+    /// Whether there is a link that this node has opened to send its changes.
     pub outgoing: bool,
     /// Whether there is a link that the peer has opened.
     pub incoming: bool,
     /// Entries that wait to be sent.
     pub outbox: usize,
-    /// Entries that it has not acknowledged, including those that wait to be sent.
+    /// Entries that the peer has not acknowledged, including those that wait to be sent.
     pub unacknowledged: usize,
-    /// How long the oldest of them has been waiting.
+    /// How long the oldest unacknowledged entry has been waiting.
     pub lag: Duration,
-    /// How often its outbox was emptied because it was full.
+    /// How often the outbox was emptied because it was full.
     pub overflows: u64,
-    /// Whether its state equals this one, when it last told its digest. `None` for a peer of another shard.
+    /// Whether the last digest that the peer has told equals the digest here. `None` for a peer of another shard.
     pub equal: Option<bool>,
-    /// Whether it is in sync: this node is in touch with it, and its state is equal or differs only by changes of the last
-    /// moments. Under load, states are hardly ever equal.
+    /// Whether the peer is in sync: this node is in touch with the peer, and the peer's state is equal or differs
+    /// only by changes of the last moments. Under load, states are hardly ever equal.
     pub in_sync: Option<bool>,
-    /// Whether it may lack entries that are not in its outbox: repair has not ruled that out yet.
+    /// Whether the peer may lack entries that are not in its outbox: repair has not ruled that out yet.
     pub repair_pending: bool,
-    /// Whether its memory or its disk takes no changes of peers.
+    /// Whether the memory or the disk of the peer takes no changes of peers.
     pub is_stalled: bool,
-    /// Whether it has said that it is not current. Only a peer of another shard says so.
+    /// Whether the peer has said that it is not current. Only a peer of another shard says so.
     pub is_unsure: bool,
-    /// Whether other nodes can catch up with it: it has caught up itself, or was started with data.
+    /// Whether other nodes can catch up with the peer: the peer has caught up itself, or was started with data.
     pub bootstrapped: Option<bool>,
     /// The progress that the peer has reported, if the peer is in a long repair.
     pub catch_up: Option<CatchUp>,

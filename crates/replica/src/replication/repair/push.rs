@@ -1,7 +1,7 @@
 //! Push repair: a round of repair in one direction, for slots that [move](crate::shards::moving). It finds what the peer
 //! lacks of these slots, and asks for nothing back.
 //!
-//! It begins with the sketches, because an offer has found the slots that differ.
+//! A push repair skips the comparison, because the offer of the migration has already found the slots that differ.
 
 use likewise_state::sketch::salted;
 use likewise_state::slot::Slots;
@@ -18,9 +18,9 @@ pub(crate) struct PushRepair {
     pub(crate) link: LinkId,
     /// These slots are in the outbox as a whole.
     pub(crate) whole: Slots,
-    /// These were sketched. Two entries can have the same element, and then hide each other.
+    /// These slots were sketched. Two entries can have the same element, and then hide each other.
     pub(crate) sketched: Slots,
-    /// What the sketches have found missing. It is still to be sent.
+    /// The entries that the sketches have found missing at the peer. The caller must send them.
     pub(crate) missing: Vec<EntryRef>,
 }
 
@@ -31,7 +31,7 @@ impl PushRepair {
     }
 }
 
-/// The view of a round. The peer need not serve a slot that moves.
+/// The view of a round. A push repair sees all slots, because the peer does not have to serve a slot that it receives.
 pub(super) fn view_of(peers: &Peers, link: LinkId, is_push: bool) -> View {
     if is_push { View::ALL } else { peers.view(link) }
 }

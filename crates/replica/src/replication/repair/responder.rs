@@ -1,4 +1,4 @@
-//! The responding side of a repair. It has the symbols of both sides, so it is the one that finds the difference.
+//! The responding side of a repair. This side gets the symbols of both sketches, so it computes the difference.
 
 use std::time::Duration;
 
@@ -19,11 +19,11 @@ pub(super) struct RepairRequest {
     pub(super) salt: u64,
     pub(super) slots: Vec<u16>,
     pub(super) entries: u64,
-    /// Whether it wants nothing back: see [`super::push`].
+    /// Whether the peer wants nothing back: see [`super::push`].
     pub(super) is_push: bool,
 }
 
-/// A batch of slots that is being compared. There is one at a time, because it takes memory for each entry.
+/// A batch of slots that is being compared. A node answers one batch at a time, because a sketch takes memory for each entry.
 pub(super) struct Response {
     pub(super) link: LinkId,
     batch: SlotSketch,
@@ -42,7 +42,7 @@ impl Response {
     }
 }
 
-/// A peer asks whether the states are equal.
+/// A peer asks whether the states are equal. If not, the reply has the marks of the slots in each group that differs.
 pub(super) fn compare(
     link: LinkId,
     salt: u64,
@@ -52,7 +52,8 @@ pub(super) fn compare(
 ) {
     let view = peers.view(link);
     mistake!("only roots are compared" => let root = view.root_digest(&peers.state));
-    // What the disk could not take may be gone after the next start, so then this node is equal to none.
+    // A node whose disk can't write never says `Equal`. Some of its entries may be only in memory, and the peer would take
+    // the reply as proof of a copy.
     if peers.readiness.is_writable() && view.root_digest(&peers.state) == root {
         peers.found_equal(peers.links[&link].peer.node);
         let bootstrapped = peers.helps_to_catch_up(link);
@@ -74,7 +75,7 @@ pub(super) fn compare(
     peers.send(link, &Message::Slots { bootstrapped, groups });
 }
 
-/// Both sides send these slots as a whole.
+/// Begins a bulk transfer of these slots in both directions. `ours` is the number of entries that this node has to send.
 fn exchange_slots(link: LinkId, slots: &[u16], ours: u64, peers: &mut Peers) {
     if ours > 0 {
         let node = peers.links[&link].peer.node;
@@ -97,9 +98,11 @@ impl Repair {
         });
         let node = peers.links[&link].peer.node;
         let is_busy = match is_push {
-            // What this node still sends must not matter: the peer may have no room for it until it has dropped the slots.
+            // A transfer to the peer must not delay a push. The peer may have no room for that transfer until it has
+            // dropped the slots that it pushes.
             true => !peers.can_take_from(node),
-            // A backlog refuses only sketches. By comparing, the peer learns soonest that nothing else is missing.
+            // During a backlog this node refuses sketches, but still answers comparisons. They tell the peer soonest
+            // that nothing else is missing.
             false => peers.has_backlog_for(node) || peers.is_busy_for(link),
         };
         let is_new_round = self.answered_round != Some((link, salt));
@@ -121,7 +124,8 @@ impl Repair {
             }
             return exchange_slots(link, &slots, if is_push { 0 } else { ours }, peers);
         }
-        // The peer has chosen slots in which it has few enough entries, and there are not many times more here.
+        // A correct peer asks for few entries at once. If this node had many times more, it would have chosen a
+        // transfer above.
         if slots.len() > 1 && ours > 4 * peers.bounds.sketch_entries as u64 {
             let reason = format!("a repair of {ours} entries at once");
             return peers.close(link, reason);
@@ -155,7 +159,7 @@ impl Repair {
         peers: &mut Peers,
     ) {
         let response = self.response.as_mut().filter(|response| response.link == link);
-        // If there is none, the symbols have crossed with `TransferSlots`.
+        // Without a response, this node has replied `TransferSlots` or `Busy` while the symbols were on their way.
         let Some(response) = response else { return };
         if response.received.is_some() || response.batch.sketch.first() as u64 != first {
             self.response = None;
@@ -197,6 +201,9 @@ impl Repair {
                 return peers.send(link, &Message::More { until: size as u64 });
             }
         };
+        // `found` has the elements that only one of the two nodes has. If an element belongs to an entry here, the peer
+        // lacks that entry. Every other element belongs to an entry of the peer, and this node asks for it.
+        // `find` matches only the lower half of an element, so the result is checked against the whole elements.
         let mut own = sketch.find(found.iter().map(|&element| element as u32).collect());
         own.retain(|(element, _)| found.binary_search(element).is_ok());
         let (mut ours, entries): (Vec<u64>, Vec<EntryRef>) = own.into_iter().unzip();

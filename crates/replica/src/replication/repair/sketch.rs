@@ -11,7 +11,7 @@ use crate::cluster::member::LinkId;
 use crate::replication::peers::Peers;
 use crate::replication::peers::view::View;
 
-/// The entries of some slots, as they were when each was read.
+/// The sketch of some slots. Clients write between the steps, so each entry counts as it was when a step read it.
 pub(crate) struct SlotSketch {
     view: View,
     /// How much work one step does, in entries.
@@ -44,7 +44,7 @@ impl SlotSketch {
         &self.slots
     }
 
-    /// The same as a set.
+    /// The slots as a set.
     pub(crate) fn set(&self) -> Slots {
         self.slots.iter().map(|&slot| usize::from(slot)).collect()
     }
