@@ -153,7 +153,7 @@ impl<D: Disk> Journal<D> {
         self.commit_with_removals(deltas, [])
     }
 
-    /// The same with the removals that the deltas, or earlier ones, have caused.
+    /// Like [`Journal::commit`], but the record also lists the likes that floors have removed, for the change feed.
     ///
     /// # Errors
     /// Those of [`Journal::commit`].
@@ -169,7 +169,8 @@ impl<D: Disk> Journal<D> {
         self.commit_if(deltas, removals, |_, _| true).map(drop)
     }
 
-    /// Begins a run that follows no other, because readers would miss removals.
+    /// Begins a new run and forgets all earlier ones, because the journal lacks some removals. No bookmark
+    /// is valid afterwards, so each reader gets a replay instead of keeping likes that were removed.
     fn forget_runs(&mut self) -> Result<(), JournalError> {
         self.check()?;
         let id = self.extent.lock().runs.current().wrapping_add(1);
@@ -187,6 +188,7 @@ impl<D: Disk> Journal<D> {
         self.commit_if([delta], [], |active, bytes| active.offset + bytes as u64 <= active.bytes)
     }
 
+    /// Writes a record if `condition` accepts its size. Returns whether the changes are in the journal.
     fn commit_if<'a>(
         &mut self,
         deltas: impl IntoIterator<Item = &'a Delta>,
@@ -230,6 +232,7 @@ impl<D: Disk> Journal<D> {
         self.active.offset += size;
         self.sequence += 1;
         self.unsynced += 1;
+        // Readers see the record before its sync. If a power cut then loses the record, `runs` lets them detect that.
         self.extent.lock().end = self.end();
         self.stats.commits += 1;
         self.stats.committed_bytes += size;
@@ -327,6 +330,13 @@ impl<D: Disk> Journal<D> {
     }
 
     /// Ends the segment and begins the next one, with space for a record of `record_bytes`.
+    ///
+    /// The order of the steps lets recovery understand the folder after a power cut at any point:
+    ///
+    /// 1. Get the space. If the disk is full, nothing has changed yet.
+    /// 2. Sync the old segment. Recovery treats a torn end as damage in every segment but the last.
+    /// 3. Give the new file its name, durably. Otherwise a power cut could lose the file with its acknowledged records.
+    /// 4. Write and sync the header. So a file without a valid header has no records, and recovery can reuse it.
     fn rotate(&mut self, record_bytes: u64) -> Result<(), JournalError> {
         let bytes_min = HEADER_BYTES as u64 + record_bytes;
         let spare = match self.spare.take_if(|spare| spare.bytes >= bytes_min) {
@@ -363,10 +373,13 @@ impl<D: Disk> Journal<D> {
         Ok(())
     }
 
+    /// Fails if the journal is poisoned.
     pub(crate) fn check(&self) -> Result<(), JournalError> {
         self.poison.clone().map_or(Ok(()), Err)
     }
 
+    /// Makes all later operations fail. After a failed write or sync, the kernel may have dropped data and still report
+    /// success for the next sync. Only a restart finds out what is on the disk.
     fn poison(&mut self, action: &'static str, file: &str, error: std::io::Error) -> JournalError {
         self.poison_with(JournalError::Io {
             action,
@@ -375,7 +388,8 @@ impl<D: Disk> Journal<D> {
         })
     }
 
-    /// Like [`Journal::poison`], except if the operation can be retried.
+    /// Like [`Journal::poison`] for an [`Io`](JournalError::Io) error. Any other error, such as a full disk, is returned
+    /// unchanged, and the operation can be retried.
     pub(crate) fn poison_with(&mut self, error: JournalError) -> JournalError {
         match error {
             JournalError::Io { action, file, source } => {

@@ -16,14 +16,14 @@
 //! | `seats` | the voter state: the identities of all voters |
 //! | `placement` | the shard map, and the slots that the node serves |
 //! | `erasing` | empty; ids that were erased before this start are still in some files |
-//! | `members`, `peers`, `shards`, `joining` | written by the node, not by this crate: see docs/operating/data.md |
+//! | `members`, `peers`, `shards`, `joining` | written by the node, not by this crate: see docs/operating/data.md#files |
 //! | `journal-0000000007.log` | segments: records of deltas, in files of fixed size |
 //! | `snapshot-0000000002.snap` | the whole state. The newest two are kept, with all segments since the older one, and more for the change feed |
 //! | `snapshot-0000000002.damaged` | a damaged snapshot that recovery has set aside, until two newer ones exist |
 //!
 //! Merging deltas is idempotent, commutative and associative, which keeps the journal simple. A snapshot need not be
 //! consistent with one moment. Recovery loads the newest snapshot and merges every record since it began, and it does
-//! no harm if the snapshot already has some of them.
+//! no harm if the snapshot already has some of these records.
 //!
 //! The journal guarantees, and its tests verify:
 //! - A change that was acknowledged under [`journal::Durability::Always`] survives a power cut.

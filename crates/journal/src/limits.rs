@@ -60,14 +60,14 @@ pub const RETAINED_BYTES_MAX: u64 = 1 << 30;
 /// Segments are retained only while the disk has room for so many more snapshots, and for [`FREE_SEGMENTS_MIN`].
 pub const FREE_SNAPSHOTS_MIN: u64 = 2;
 
-/// The same for segments: enough for the fastest writers between two looks at the disk.
+/// The same for segments: enough for the fastest writers between two checks of the free space.
 pub const FREE_SEGMENTS_MIN: u64 = 8;
 
 /// From this size on, another thread frees the space of a removed file. That includes segments of the default size,
 /// because their removal can wait in the file system until a large snapshot is freed.
 pub const FREED_LATER_BYTES_MIN: u64 = SEGMENT_BYTES / 2;
 
-/// The time between two looks at the retained segments and at the free space.
+/// The time between two checks of the retained segments and of the free space.
 pub const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How many starts the journal remembers. A consumer that has not read during so many gets a replay.

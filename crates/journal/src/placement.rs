@@ -24,12 +24,13 @@ pub struct PlacementFile {
     pub bytes: Vec<u8>,
     /// Whether the node has dropped much of its state. Without a snapshot, the next start would need memory for it.
     pub has_shrunk: bool,
-    /// Whether it waits for slots. Meanwhile it takes [fewer snapshots](crate::limits::SNAPSHOT_FILLING_FACTOR).
+    /// Whether the node waits for slots. Meanwhile the journal takes [fewer snapshots](crate::limits::SNAPSHOT_FILLING_FACTOR).
     pub is_filling: bool,
 }
 
 impl<D: Disk> Journal<D> {
-    /// Syncs all commits, whatever the durability, and then replaces the file. Other nodes drop their copies on its word.
+    /// Syncs all commits, whatever the durability, and then replaces the file. The sync is needed because other nodes
+    /// drop their copies of a slot once this node has confirmed the save.
     ///
     /// # Errors
     /// Those of [`Journal::commit`].

@@ -1,7 +1,7 @@
 //! Recovery: loads the newest snapshot, then replays all records since it was started.
 //!
-//! Damaged data is never skipped silently. Only the torn end of the last segment is dropped, which a power cut leaves
-//! during a commit that was not acknowledged, and the report contains it.
+//! Damaged data is never skipped silently. Recovery drops only a *torn end*: the invalid bytes that a power cut leaves
+//! at the end of the last segment, from commits that were not synced. The report mentions those bytes.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
@@ -255,8 +255,8 @@ fn load_snapshots<D: Disk>(
     report.snapshot_entries = entries;
     let mut kept = vec![newest];
     while let (Some(number), true) = (numbers.pop(), kept.len() < SNAPSHOTS_KEPT) {
-        // A damaged older one is ignored, and removed after the next snapshot. One that begins later than the newest
-        // must be damaged too. Using it would remove segments that the newest one needs.
+        // A damaged older snapshot is ignored, and removed after the next snapshot. An older snapshot that begins at a later
+        // segment than the newest must be damaged too. Keeping it would remove segments that the newest snapshot needs.
         let older = snapshot::peek(disk, number, report.store).ok();
         kept.extend(older.filter(|older| older.first_segment <= newest.first_segment));
     }
@@ -339,6 +339,7 @@ impl<D: Disk> Replay<'_, D> {
         report: &mut Recovery,
     ) -> Result<End, JournalError> {
         let header = segment::header(contents.bytes, contents.file, report.store, number)?;
+        // A segment whose last records were zeroed looks complete by itself. Only the gap to the next header shows the loss.
         if header.first != self.sequence {
             let (what, found, expected) =
                 ("number of the first record", header.first, self.sequence);

@@ -63,7 +63,7 @@ impl Runs {
         self.0.push(Run { id, first });
         self.0.drain(..self.0.len().saturating_sub(RUNS_MAX));
         let written = match self.write(disk, store) {
-            // The file must not end with an earlier run, which would seem to go on.
+            // If the old file stayed, its last run would seem to include the records of this run. No file is better.
             Err(error) if is_no_space(&error) => remove(disk),
             written => written,
         };

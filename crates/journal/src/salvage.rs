@@ -39,6 +39,9 @@ pub struct Salvage {
 }
 
 /// Consecutive records that are unreadable and in no intact snapshot. A record can hold any change, deletions too.
+///
+/// Records have no times, so the period of a loss is estimated from the likes around the gap. Imported likes keep their old
+/// times, and can make the period far too early.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Loss {
     /// The number of the first record.

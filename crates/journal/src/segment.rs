@@ -68,7 +68,7 @@ impl<D: Disk> SpareJob<D> {
         self.run_with(None)
     }
 
-    /// The same with rests.
+    /// Like [`Self::run`], but rests after each block, so that commits get their share of the disk.
     pub(crate) fn run_with(self, mut rest: Rest<'_>) -> Result<Spare<D::File>, JournalError> {
         let mut fill = || {
             let mut file = self.disk.create(&self.name)?;
@@ -145,8 +145,11 @@ impl<'a> Contents<'a> {
         }
     }
 
-    /// Whether the data at `end` can be the result of a power cut during writes that were never acknowledged. This is
-    /// impossible if a later record exists that was written after the one at `end` was durable.
+    /// Whether the invalid data at `end` can be the result of a power cut during writes that were never synced.
+    ///
+    /// A valid record after the invalid one does not prove damage, because a disk may store unsynced writes in any order.
+    /// But each record says how many records before it were unsynced. If a later record shows that the record at `end` had
+    /// been synced, then durable data was damaged, and recovery must not drop it silently.
     pub(crate) fn is_torn(&self, end: &End) -> bool {
         let most = (self.bytes.len() / RECORD_HEADER_BYTES) as u64;
         let plausible = end.sequence..=end.sequence.saturating_add(most);

@@ -146,7 +146,7 @@ impl<D: Disk> SnapshotJob<D> {
         self.run_with(state, go_on, None)
     }
 
-    /// The same with rests.
+    /// Like [`Self::run`], but rests after each block, so that commits get their share of the disk.
     pub(crate) fn run_with(
         &self,
         state: &State,

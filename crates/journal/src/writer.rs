@@ -56,7 +56,7 @@ pub struct Batch {
     pub removals: Removals,
     /// The voter state to write once the delta is durable, and before the batch is reported as persisted.
     pub voter_state: Option<Vec<u8>>,
-    /// The same for the placement.
+    /// The placement to write once the delta is durable, and before the batch is reported as persisted.
     pub placement: Option<PlacementFile>,
 }
 
@@ -185,7 +185,7 @@ impl Writer {
         });
     }
 
-    /// The same for a batch that has more than a delta.
+    /// Like [`Self::submit`], for a batch that has more than a delta.
     pub fn submit_batch(&self, batch: Batch) {
         // This only fails after a panic of the thread, which `close` propagates.
         let _ = self.sender.send(Message::Submit(batch));
@@ -240,7 +240,7 @@ fn start<T: Send + 'static>(name: &str, run: impl FnOnce() -> T + Send + 'static
     thread.expect("the system starts a thread")
 }
 
-/// The rests of a job in the background that begins now.
+/// A function that a background job calls after each block. It sleeps in proportion to the time since its last call.
 fn rests() -> impl FnMut() {
     let mut rested = Instant::now();
     move || {
@@ -276,7 +276,7 @@ struct Core<D: Disk, F> {
     growth: growth::Growth,
     /// The first snapshot without the ids that earlier processes have erased, while older files are left.
     resumed_erasures: Option<u64>,
-    /// The time of the next look at the retained segments.
+    /// The time of the next check of the retained segments.
     expiry_due: Instant,
     /// The duration of the last commit, and of all commits.
     commits: (Duration, Duration),
@@ -382,12 +382,14 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
         let batches = self.pending.range(..count);
         let removals = batches.clone().map(|batch| &batch.removals);
         self.journal.commit_with_removals(batches.map(|batch| &batch.delta), removals)?;
+        // The entries are in the journal. If a small file below finds the disk full, the retry must not write them again.
         for batch in self.pending.range_mut(..count) {
             (batch.delta, batch.removals) = Default::default();
         }
         for placement in self.pending.range(..count).filter_map(|batch| batch.placement.as_ref()) {
             self.journal.write_placement(placement)?;
         }
+        // Each voter state replaces the one before it, so only the last one is written.
         let mut voter_state =
             self.pending.range(..count).filter_map(|batch| batch.voter_state.as_ref());
         voter_state

@@ -20,7 +20,7 @@ use crate::segment::{self, Segment};
 use crate::snapshot;
 
 impl<D: Disk> Journal<D> {
-    /// Tells the journal the time, in seconds since 1970. It marks the segments that it closes with it.
+    /// Tells the journal the time, in seconds since 1970. A segment that is closed from now on gets this time.
     pub const fn set_time(&mut self, now: u32) {
         self.options.now = now;
     }
@@ -39,7 +39,7 @@ impl<D: Disk> Journal<D> {
         let retained = self.retained();
         let now = self.options.now;
         let keep = u32::try_from(self.options.keep_changes.as_secs()).unwrap_or(u32::MAX);
-        // A time in the future is that of a wrong clock, and must not keep an erased id on the disk.
+        // A segment that was closed in the future counts as expired. A wrong clock must not keep an erased id on the disk.
         let is_expired =
             |segment: &Segment| now.checked_sub(segment.closed).is_none_or(|age| age >= keep);
         let expired = retained.iter().rposition(is_expired).map_or(0, |last| last + 1);
@@ -60,9 +60,12 @@ impl<D: Disk> Journal<D> {
         !retained.is_empty() && self.remove_segments(&retained).is_ok()
     }
 
-    /// Removes what the newest snapshots have replaced: first snapshots, so that none remains without its segments.
+    /// Removes the files that the kept snapshots have replaced. Old snapshots go before old segments, so that a crash of the
+    /// process leaves no snapshot without its segments.
     pub(crate) fn remove_surplus(&mut self) -> Result<(), JournalError> {
         let mut extent = self.extent.lock();
+        // Each segment notes the last snapshot that began before it. From that, an erasure learns whether the segment may
+        // still have the id of its user.
         for snapshot in &self.snapshots {
             let is_later = |segment: &&mut Segment| segment.number >= snapshot.first_segment;
             let later = extent.segments.iter_mut().filter(is_later);
@@ -89,6 +92,9 @@ impl<D: Disk> Journal<D> {
     }
 
     /// The segments that no snapshot needs, the oldest first.
+    ///
+    /// The older of the two snapshots decides, because recovery falls back on it if the newest one is damaged. No segment is
+    /// retained before that snapshot is the oldest one on the disk, which `remove_surplus` notes in the statistics.
     fn retained(&self) -> Vec<Segment> {
         let oldest =
             self.snapshots.first().filter(|first| first.number == self.stats.oldest_snapshot);

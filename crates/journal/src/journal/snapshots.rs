@@ -16,7 +16,7 @@ impl<D: Disk> Journal<D> {
         self.snapshot_is_due_if(self.is_filling)
     }
 
-    /// The same for a node that is being filled with likes, or for one that is not.
+    /// Whether a snapshot would be due if the node were being filled with likes, or if it were not.
     pub(crate) fn snapshot_is_due_if(&self, is_filling: bool) -> bool {
         let last = self.snapshots.last().map_or(0, |snapshot| snapshot.bytes);
         let factor = if is_filling { SNAPSHOT_FILLING_FACTOR } else { 1 };
@@ -32,7 +32,7 @@ impl<D: Disk> Journal<D> {
     /// [`Journal::snapshot_failed`] before the next snapshot.
     ///
     /// The snapshot replaces all earlier segments. This is correct because each delta is merged into the state before
-    /// it is committed.
+    /// it is committed. So the state already has every record of those segments when the job begins to read it.
     ///
     /// # Errors
     /// Those of [`Journal::commit`].

@@ -42,6 +42,7 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
             let began = Instant::now();
             let result = job.run_with(&state, || !stop.load(Ordering::Relaxed), Some(&mut rests()));
             let (journal_bytes, took) = (job.journal_bytes(), began.elapsed());
+            // The draft may have changes that are in no record yet. It waits for them: see `Journal::snapshot_written`.
             let result =
                 result.and_then(|draft| if barrier() { Ok(draft) } else { Err(job.abandon()) });
             let _ = sender.send(Message::SnapshotDone { result, journal_bytes, took });
@@ -69,7 +70,8 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
 
     /// Takes a snapshot on this thread, while the state does not change.
     pub(super) fn take_snapshot(&mut self) -> Result<(), JournalError> {
-        // Those of the recovery wait for the first batch, and the snapshot would be the last trace of their likes.
+        // The removals that recovery has noted normally travel with the first batch. They must reach the journal now, because
+        // after this snapshot no recovery could find them again, and the change feed would miss them.
         self.journal.commit_with_removals([], [&self.state.copy_removals()])?;
         let job = self.journal.begin_snapshot()?;
         self.state.begin_snapshot(job.number());
