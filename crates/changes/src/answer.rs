@@ -1,10 +1,14 @@
 //! The followed node: it turns its journal and its state into the next changes of a shard.
 //!
 //! 1. [`Draft::read`] takes entries and removals from the log, and during a replay as many from the scan.
-//! 2. It looks up their present values and counts. So it never sends a like that the node has removed since.
-//! 3. The caller waits at a *barrier*: until all that is merged into the state is in the log, by a write of nothing.
+//! 2. The draft gets their present values and counts from the state. So it never has a like that the node has removed since.
+//! 3. The caller waits at a *barrier*: an empty write, which returns when all that was merged into the state is in the log.
+//!    Without the barrier, the consumer could get a value that a crash takes back, and no record would show that.
 //! 4. [`Draft::finish`] notes the end of the log as `seen`. The answer reflects nothing beyond it, so the consumer is right
 //!    as long as the log keeps these records.
+//!
+//! A consumer must save its cursor together with the page. If the consumer crashes in between, and this node loses the end
+//! of its log at the same time, the older cursor is still valid. No replay then removes the lost changes from the consumer.
 
 use likewise_journal::error::JournalError;
 use likewise_journal::tail::{Bookmark, Excerpt, Size, TailError};
@@ -91,7 +95,8 @@ impl Draft {
         mistake!("the first page of a replay has items" => if let Ok(draft) = Self::go_on(progress, question, log, state, slots) {
             return Ok(draft);
         });
-        // No items yet: rows must not carry a source before the consumer has saved it.
+        // The first page of a replay has no items. The consumer must save the cursor with the new source before any of its
+        // rows has that source. Otherwise, after a crash, the consumer would have rows from a source that its cursor lacks.
         Ok(Self { progress, changes: Changes::default(), more: scan.is_some(), lost })
     }
 
@@ -103,7 +108,8 @@ impl Draft {
         slots: &Slots,
     ) -> Result<Self, TailError> {
         let end @ Bookmark { run, .. } = log.end();
-        // News keep flowing during a replay, which can therefore take longer than the log is kept.
+        // During a replay, half of each page is for the log. The position in the log keeps advancing, so the replay may take
+        // longer than the log is kept.
         let parts = if scan.is_some() { 2 } else { 1 };
         let changes = question.entries.min(LIMIT_MAX) as usize;
         let bytes = (question.bytes as usize).min(PAGE_BYTES);
@@ -175,7 +181,7 @@ impl Changes {
             }
             return None;
         };
-        // In this order: if the floors let the entry count, no floor had replaced the value.
+        // The value is read before the floors. Floors only rise, so if the entry counts now, no floor had replaced the value.
         let (value, likes) = state.value_and_count(like);
         let counts = state.floors_of(like).counts(named.length());
         mistake!("the feed sends the values in the journal" => let value = named);

@@ -2,7 +2,8 @@
 //!
 //! For each shard, a consumer follows the journal of one node. The journal says *what* has changed, and the state supplies
 //! the *present value*. If that journal can't be continued, the feed *replays* the shard from the state of a node, and then
-//! *sweeps* away the rows that the replay has not confirmed.
+//! *sweeps* away the rows that the replay has not confirmed. For that, the consumer stores a *source* with each row: a random
+//! number that each replay draws anew.
 //!
 //! ```text
 //! consumer ── cursor ──> any node ── Question ──> followed node of shard a    reads journal and state, waits for its disk

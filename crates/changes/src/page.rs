@@ -31,7 +31,8 @@ pub enum Item<'a> {
     Like {
         /// The like.
         like: Like<'a>,
-        /// Its present value.
+        /// Its present value. The version can be lower than one that was sent before, if the node that had the higher
+        /// version has lost its disk.
         value: Value,
         /// Whether only the scan of a replay has found it.
         is_replay: bool,

@@ -5,7 +5,7 @@
 //! | answers, and can continue | its changes |
 //! | answers, and can't | it begins a replay |
 //! | does not answer | the shard is unavailable, and the others go on |
-//! | has not answered for longer than the consumer's patience, or was replaced | any ready node begins a replay |
+//! | has not answered for longer than the consumer's parameter `patience`, or was replaced | any ready node begins a replay |
 
 use std::time::Duration;
 
@@ -104,7 +104,8 @@ impl Request {
     }
 }
 
-/// The sources to keep, if the last replay has just ended.
+/// The sources to keep, if the last replay has just ended. The sweep waits for the replays of all shards, because it removes
+/// every row that they have not written yet.
 fn sweep(cursor: &mut Cursor) -> Option<Vec<Source>> {
     let is_done =
         |follower: &Follower| follower.progress.scan.is_none() || mistake!("the sweep comes early");
