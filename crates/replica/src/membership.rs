@@ -224,8 +224,8 @@ impl Membership {
         }
     }
 
-    /// Whether a suspect has refuted the suspicion in time. Foca (2.0) would leave it alive, but tell it that it is
-    /// down. It would come back in another incarnation for no reason.
+    /// Whether a suspect has refuted the suspicion in time. Given the timer, foca (2.0) would keep the member alive, but
+    /// would also tell the member that it is down. The member would then take a new incarnation for no reason.
     fn is_refuted(&self, timer: &Timer<Identity>) -> bool {
         mistake!("a refuted suspicion still marks a member down" => return false);
         let Timer::ChangeSuspectToDown { member_id, incarnation, .. } = timer else { return false };
@@ -330,8 +330,8 @@ impl Membership {
 
     /// A peer has introduced itself on a link.
     ///
-    /// A lost member of the same name has been replaced by it, and is forgotten. A member of that name that seems to be
-    /// alive may be lost too: gossip gets the time to find out.
+    /// The peer replaces any lost member of the same name, so that member is forgotten. A member of the same name that seems
+    /// to be alive may be lost too, and gossip gets some time to find out.
     ///
     /// The peer is running, whatever gossip says. So a peer that was forgotten is a member again. Otherwise no link would
     /// be opened to it while its gossip packets are lost.
@@ -369,6 +369,7 @@ impl Membership {
         self.check_same_names();
     }
 
+    /// Forgets the member of each pair that is gone. Reports a pair whose members both stay alive.
     fn check_same_names(&mut self) {
         for (since, [one, other]) in std::mem::take(&mut self.same_names) {
             match (self.roster.is_active(one), self.roster.is_active(other)) {
@@ -405,7 +406,8 @@ impl Membership {
         Ok(())
     }
 
-    /// Hides a member. It is still remembered as gone, or an older view of the cluster would bring it back.
+    /// Takes a member off the list that operators see. The roster keeps the member as gone, because otherwise a peer's
+    /// older view of the cluster would bring it back.
     fn hide(&mut self, node: NodeId) {
         let known = self.roster.find_mut(node).filter(|known| known.was_seen);
         if let Some(known) = known {
@@ -419,7 +421,7 @@ impl Membership {
     fn drop_member(&mut self, node: NodeId) {
         if let Some(member) = self.roster.remove(node) {
             self.compared.clear();
-            // foca keeps it if it is not down, and the next comparison finds it again.
+            // foca keeps a member that is not down. The next comparison then adds that member to the roster again.
             let removal = Timer::RemoveDown(member.identity);
             let _ = self.foca.handle_timer(removal, &mut self.runtime);
         }
@@ -455,7 +457,7 @@ impl Membership {
     }
 
     /// This node was marked down, and can only come back in a later incarnation. Which one is late enough is not known,
-    /// because the node may run on an old copy of its data. So each attempt goes twice as far.
+    /// because the node may run on an old copy of its data. So each attempt raises the incarnation by twice the last step.
     fn renew(&mut self) {
         mistake!("a member that was marked down does not rejoin" => return);
         while self.renewals.front().is_some_and(|&at| at + RENEWAL_WINDOW < self.now) {
@@ -486,6 +488,7 @@ impl Membership {
         self.outputs.push_back(Output::Event(Event { kind: EventKind::Renewed, member }));
     }
 
+    /// Updates the roster from the members of foca, and reports each change as an event.
     fn compare(&mut self) {
         // Most packets change nothing, and to look up a thousand members takes a while.
         if self.foca.iter_membership_state().eq(&self.compared) {

@@ -1,7 +1,9 @@
 //! Quorum reads and writes: a majority of a fixed list of voters stands behind each answer. There is no leader, no
-//! log and no consensus. A value that only grows needs none: it is enough that readers make sure of what they read.
+//! log and no consensus. A value that only grows needs none of them. It is enough that a majority has each value before
+//! a reader gets it.
 //!
-//! The node that a client asks is the *coordinator*. It asks all voters and needs the replies of a majority.
+//! The node that a client asks is the *coordinator*. It asks all voters and needs the replies of a majority. One such
+//! request to all voters, with their replies, is a *round*.
 //!
 //! **A write** with a target (a like and the length that it is raised to) takes one round:
 //!
@@ -28,12 +30,12 @@
 //!
 //! # Other requests
 //!
-//! A write without a target reads first, because its target depends on the present length. From then on it is bound
-//! to that target.
+//! A write without a target reads first, because its target depends on the present length. After that read the
+//! target stays fixed, so a retry can't like or unlike a second time.
 //!
-//! A read at [`Level::Quorum`](crate::request::majority::Level::Quorum) is about one like. It takes the largest length that a majority
-//! reports, and writes it to a majority before it answers, unless all of them had it: a later reader must not find
-//! less.
+//! A read at [`Level::Quorum`](crate::request::majority::Level::Quorum) is about one like. The coordinator takes the
+//! largest length that a majority reports. If some of these voters lack that length, the coordinator writes it to a majority
+//! before it answers. Otherwise a later reader could ask another majority, and find a smaller length.
 //!
 //! Which nodes are alive plays no part in any of this, and neither do clocks. They only decide when to retry, when to
 //! give up, and for how long a restarted voter doubts its own data (see `local_voter`).
@@ -199,7 +201,7 @@ impl Quorum {
         reachable.map(|(&link, voter)| (voter.number, link)).collect()
     }
 
-    /// What each voter did for a request, where these have replied.
+    /// The status of each voter for an error message or for operators, given the voters that have `replied`.
     fn reply_statuses(
         &self,
         replied: &BTreeSet<usize>,

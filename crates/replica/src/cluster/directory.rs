@@ -17,7 +17,7 @@ use crate::cluster::shard::Shards;
 #[derive(Debug)]
 pub struct Directory {
     here: SharedSlots,
-    /// Twice the number of changes of `here`, plus 1 while that has all slots.
+    /// Twice the number of changes of `here`, plus 1 while `here` has all slots. So a thread learns both with one load.
     epoch: AtomicU64,
     layout: Mutex<Arc<Layout>>,
     layouts: AtomicU64,

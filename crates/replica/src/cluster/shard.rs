@@ -2,8 +2,8 @@
 //!
 //! The slots are divided between the shards that the [`map`] has open. So a slot is owned by the same shard whichever
 //! nodes are alive. Each pair of a slot and a shard has a hash. The pairs are taken by their hash, the greatest first,
-//! and a slot goes to a shard if it has none yet and the shard has less than its share plus a tenth. When a shard is
-//! opened, it gets its share, and few other slots change their shard.
+//! and the slot goes to the shard if the slot has no owner yet and the shard has less than its share plus a tenth. A newly
+//! opened shard gets its share, and few other slots change their owner.
 //!
 //! Sources: D. Thaler and C. Ravishankar, "Using name-based mappings to increase hit rates", IEEE/ACM Transactions on
 //! Networking 1998; V. Mirrokni and others, "Consistent hashing with bounded loads", SODA 2018.

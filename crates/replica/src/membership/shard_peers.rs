@@ -3,6 +3,9 @@
 //! By itself, an empty node can't tell whether its shard is new, or whether the nodes that have the likes are down. In
 //! the second case it must not serve, because its counts would be false zeros. So the node waits until each shard peer is
 //! back, is replaced by a node of the same name, or is forgotten.
+//!
+//! This fails if no node of another shard is reachable, or if all reachable nodes have restarted since the shard went
+//! down. Only `--expect-nodes` protects the empty node then.
 
 use super::notice::{Notice, ShardPeer};
 use super::{Event, EventKind, Member, Membership, Output};

@@ -36,9 +36,9 @@ fn compared(state: &State, slot: usize) -> Digest {
 }
 
 impl Quorum {
-    /// Asks the voters that know of this node's identity for what they hold.
+    /// Asks the voters that know of this node's identity for a copy of their state.
     ///
-    /// An active voter is asked only once this node has caught up as any node does: little is left to be copied then.
+    /// This node asks an active voter only after normal repair has brought the likes of a peer. Few slots differ by then.
     pub(super) fn request_copies(&mut self, replication: &mut Replication) {
         let Some(local) = &mut self.local else { return };
         let (identity, peers, known) = (local.identity, &replication.peers, &self.known);
@@ -75,6 +75,7 @@ impl Quorum {
     ) {
         let Some(known) = replication.peers.links.get(&link) else { return };
         let (node, is_active) = (known.peer.node, self.is_active());
+        // A copy is safe only if this node has already told the coordinators of the asker's new identity: see `local_voter`.
         if !self.has_told_of(node, &known.peer.name, generation) {
             return;
         }
@@ -87,7 +88,7 @@ impl Quorum {
                 Message::StateCopied { voters_hash: self.voters_hash, generation, is_active };
             return self.send(link, &copied, replication);
         }
-        // Without a link to it there is no way to send anything: it asks again.
+        // Entries travel only on a link that this node has opened. Without one, the copying voter asks again later.
         let Some(receiver) = replication.peers.receivers.get(&node) else { return };
         let sent_on = receiver.link;
         let is_under_way =

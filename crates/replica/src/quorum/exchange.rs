@@ -17,11 +17,11 @@ use crate::replication::Replication;
 /// What the voter at the other end of a link has last said of itself.
 pub(super) struct RemoteVoter {
     pub(super) number: usize,
-    /// Whether it has the same list of voters. If not, the rest is empty.
+    /// Whether the voter has the same list of voters. If not, the fields below are empty.
     pub(super) has_same_list: bool,
     pub(super) identity: VoterIdentity,
     pub(super) is_active: bool,
-    /// The identity of this node that it has on its disk.
+    /// The identity of this node, as the other voter has it on its disk.
     pub(super) knows: VoterIdentity,
 }
 
@@ -50,7 +50,7 @@ impl Quorum {
                     replication,
                 );
             }
-            // A voter whose list differs is on its own: no majority has replies of both lists.
+            // Majorities of different lists need not share a voter, so a node ignores messages under another list.
             message if message.voters_hash() != Some(self.voters_hash) => {}
             Message::VoterRequests { requests, .. } => {
                 self.execute_all(link, requests, replication)
@@ -81,7 +81,8 @@ impl Quorum {
         let Some(known) = replication.peers.links.get(&link) else { return Ok(()) };
         let has_same_list = voters_hash == self.voters_hash;
         let Some(number) = self.voters.number(&known.peer.name) else {
-            // Not a voter: what it knows is gossip. It makes others check, and no one relies on its memory.
+            // The peer is not a voter, and saves no identities. This node learns from the peer, but never relies on it to
+            // remember an identity.
             if has_same_list && identities.len() == self.known.len() {
                 self.merge_identities(identities);
                 self.advance_voter(replication);
@@ -116,8 +117,8 @@ impl Quorum {
         Ok(())
     }
 
-    /// A node that is not a voter tells a voter what that one does not know. It may be the only node that has heard of
-    /// a new identity, and it rejects replies of the former one until the voter claims a later identity.
+    /// If this node is not a voter, it sends a voter the identities that the voter has not `told`. This node may be the
+    /// only one that has heard of some identity. It would then reject the voter's replies until the voter claims a later one.
     fn correct(&mut self, link: LinkId, told: &VoterIdentities, replication: &mut Replication) {
         if self.local.is_none() && self.known != *told {
             let (voters_hash, identities) = (self.voters_hash, self.known.clone());
@@ -147,7 +148,7 @@ impl Quorum {
         self.send(link, &Message::Identities { voters_hash, is_active, identities }, replication);
     }
 
-    /// Tells everybody: before any reply that is given later.
+    /// Sends the identities on all links at once. Replies wait for the end of the turn, so no later reply can overtake them.
     fn send_identities_to_all(&mut self, replication: &mut Replication) {
         let links: Vec<LinkId> = replication.peers.links.keys().copied().collect();
         links.into_iter().for_each(|link| self.send_identities(link, replication));

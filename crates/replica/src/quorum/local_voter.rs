@@ -17,9 +17,9 @@
 //! a majority of active ones, or all the others. Either way one of them holds whatever a majority ever agreed on, as
 //! long as fewer than a majority of the voters lose their data at a time.
 //!
-//! It copies only from voters that have said that they know of its new identity. Whatever such a voter merges later
-//! can't be counted together with a reply of the former identity, because the coordinator has heard of the new one by
-//! then. Whatever it merged earlier is in the copy.
+//! The syncing voter copies only from voters that have said that they know of its new identity. Whatever such a voter has
+//! merged before the copy is in the copy. Whatever it merges later can't be counted together with a reply of the former
+//! identity, because it has told the coordinator of the new identity by then.
 //!
 //! **An older copy** of the data is recognized by its restart count, if another voter has heard of a later restart. A
 //! copy made since the last restart can't be recognized by the data itself. That is why a resuming voter copies too:
@@ -38,7 +38,8 @@ use crate::limits::{CLAIM_INTERVAL, COPY_RETRY_INTERVAL, RESUME_TIMEOUT};
 use crate::output::BatchId;
 use crate::quorum::status::VoterStatus;
 
-/// Claims of a new identity in a row, where other nodes take it each time. Then the node waits for [`CLAIM_INTERVAL`].
+/// How many new identities a node claims in a row if another node outbids each of them, as happens when two nodes have the
+/// same name. Then the node waits for [`CLAIM_INTERVAL`].
 const CLAIMS_IN_A_ROW: u32 = 3;
 
 /// This node as a voter.
@@ -74,6 +75,8 @@ impl LocalVoter {
         known: &mut VoterIdentities,
     ) -> Self {
         let last = known.of(number);
+        // The node keeps its generation only if the saved identity is its own, its data was complete, and its count of
+        // restarts has grown. In any other case the data may lack something that the voter has confirmed.
         let resumes = last.node == node && durable.is_complete && restarts > last.restarts;
         let mut voter = Self {
             number,
@@ -82,6 +85,7 @@ impl LocalVoter {
             identity: VoterIdentity { restarts, ..last },
             status: VoterStatus::Resuming,
             has_unsaved: true,
+            // The node tells no identities before its first save, which has the new count of restarts.
             durable: PersistedIdentities {
                 identities: VoterIdentities::empty(known.len()),
                 ..durable
@@ -148,8 +152,8 @@ impl LocalVoter {
         is_new
     }
 
-    /// Later identities of voters have become known. Copies of former ones are worth nothing: their successors may
-    /// have agreed on more.
+    /// Later identities of voters have become known. A copy from a former identity no longer counts, because the voter may
+    /// have confirmed more writes under its later identity.
     pub(super) fn identities_changed(&mut self, known: &VoterIdentities) {
         self.has_unsaved = true;
         self.copied.retain(|&voter, (identity, _)| known.of(voter) == *identity);
@@ -162,7 +166,7 @@ impl LocalVoter {
             return;
         }
         self.copied.entry(from).or_insert((identity, false)).1 |= is_active;
-        // It can be asked again when it is active, and counts for more then.
+        // The other voter can be asked again once it is active. Only then does its copy count towards a majority of active ones.
         if !is_active {
             self.requested.remove(&from);
         }
@@ -205,10 +209,10 @@ impl LocalVoter {
 
     /// The identities that this node tells to a peer: only what is on its disk.
     ///
-    /// Voters hear of a new identity at once, and tell everybody before they reply again. Other nodes hear of it from
-    /// them, or from this node once it is active, and not earlier. If this node were gone by then, a node that no one
-    /// has to ask would be the only one that remembers the identity, and would reject the replies of the next node
-    /// that takes over as this voter.
+    /// Voters hear of a new identity at once, and tell all peers before they reply again. A peer that is not a voter hears of
+    /// the new identity from those voters, or from this node once this node is active. If this node told such a peer earlier
+    /// and then lost its disk, the peer could be the only node that remembers the identity. The successor of this node asks
+    /// only voters, so it could claim a smaller identity, and the peer would reject its replies.
     pub(super) fn identities_for(&self, is_voter: bool) -> VoterIdentities {
         let identities = self.durable.identities.clone();
         let is_new = matches!(self.status, VoterStatus::Syncing | VoterStatus::Persisting)
@@ -247,6 +251,7 @@ impl LocalVoter {
                     self.has_unsaved = true;
                 }
             }
+            // The journal writes `is_complete` after the entries of its batch, so the copied entries are on the disk too.
             VoterStatus::Persisting if self.durable.is_complete => {
                 self.status = VoterStatus::Active;
             }

@@ -9,8 +9,8 @@
 //!
 //! From the second round on voters pause writes to the post for a moment, and exchange the entries that differ.
 //!
-//! Readers of one post on one node share rounds. A reader that comes during a round joins the next one: what is
-//! reported in this one may be older than its request.
+//! Readers of one post on one node share rounds. A reader that comes during a round joins the next round. The
+//! voters may have sent their reports before the reader came, so the open round could miss a write that the reader must see.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -56,11 +56,12 @@ pub(super) struct QuorumRead {
     level: Level,
     post: PostKey,
     readers: Vec<WaitingRead>,
-    /// Those that came after the present round had begun.
+    /// The readers that came after the present round had begun.
     joining: Vec<WaitingRead>,
     round: u32,
     /// The request of the present round. None between two rounds.
     request: Option<(RoundId, VoterRequest)>,
+    /// The users whose lengths the round asks for. A report has their lengths in the same order.
     users: Vec<String>,
     /// The voters that the request went to.
     asked: BTreeSet<usize>,
@@ -101,6 +102,7 @@ impl Quorum {
         reader: WaitingRead,
         replication: &mut Replication,
     ) {
+        // A read at the level `Quorum` is about the like of one user, so other readers of the post have no use for it.
         let is_shared = level == Level::Linearizable;
         let shared = self.shared_reads.get(&post).copied().filter(|_| is_shared);
         let id = shared.unwrap_or_else(|| {
@@ -140,6 +142,7 @@ impl Quorum {
         let (round_id, is_voter) = (self.next_round_id(), self.is_active());
         let Some(read) = self.reads.get_mut(&id) else { return };
         read.admit_readers();
+        // Reports of different rounds never count together, because readers may have joined since the earlier round.
         read.reports.clear();
         read.next_round_at = None;
         read.retry_at = retry_at;
@@ -256,7 +259,8 @@ impl Quorum {
         let lists = readers.iter().any(|reader| reader.lists);
         let listing = lists.then(|| replication.state.listing(post.id(), post.kind()));
         mistake!("a list is not the agreed one" => let digest = &listing.as_ref().map_or(*digest, |own| own.digest));
-        // This node's own list is an answer only if it is the list of the agreed state.
+        // Voters report no lists, so a list comes from this node's own state. That list is an answer only if this node has
+        // exactly the agreed state. Otherwise its readers stay for another round, which brings the missing entries here.
         let listing = listing.filter(|listing| listing.digest == *digest);
         let is_answered = |reader: &WaitingRead| !reader.lists || listing.is_some();
         let (answered, unlisted): (Vec<WaitingRead>, Vec<WaitingRead>) =
@@ -295,7 +299,8 @@ impl Quorum {
         }
     }
 
-    /// Answers a reader, or begins the write that it wants. A length that not all of the majority have is written back.
+    /// Answers a reader, or begins the write that the reader wants. `is_everywhere` tells whether all voters of the majority
+    /// have the agreed length. If not, the length is written back before the answer.
     fn answer_reader(
         &mut self,
         post: &PostKey,
@@ -417,8 +422,11 @@ impl Quorum {
         }
     }
 
-    /// Drops the replies of voters that have a later identity by now. Other replies came after theirs, from voters
-    /// that have heard of the new identity, and the two must not be counted together.
+    /// Drops the replies of voters that have a later identity by now.
+    ///
+    /// Suppose that voter A confirms a write, loses its disk, and copies the state of B before B has the write. If B then
+    /// confirms too, the coordinator would count two replies for a write that only B has. But B tells the coordinator of
+    /// A's new identity before it replies, and the coordinator drops A's reply here.
     pub(super) fn drop_outdated_replies(&mut self) {
         mistake!("replies of replaced voters count" => return);
         let Self { known, writes, reads, .. } = self;

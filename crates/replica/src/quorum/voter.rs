@@ -30,7 +30,7 @@ impl Quorum {
         }
     }
 
-    /// Does what a coordinator wants; without a link it is this node.
+    /// Executes a request of the coordinator on the link `from`. `None` means that this node is the coordinator.
     pub(super) fn execute(
         &mut self,
         from: Option<LinkId>,
@@ -45,6 +45,7 @@ impl Quorum {
                 if !replication.takes_entries() && !entries.is_empty() {
                     return;
                 }
+                // The coordinator's entries are merged before the report, so that voters which differed report the same state.
                 replication.merge(&entries);
                 if pauses_writes {
                     replication.pause_writes(&post);
@@ -54,6 +55,8 @@ impl Quorum {
                 let summary = state.post(post.id(), post.kind());
                 let lengths = users.iter().map(|user| state.length(post.like(user))).collect();
                 let mut entries = Delta::default();
+                // The coordinator has another state of the post. It gets the newest entries, in which voters usually differ,
+                // and the floors and choices that decide the lengths of the users in the request.
                 if from.is_some() && summary.digest != digest {
                     if entries_max > 0 {
                         entries =
@@ -65,6 +68,8 @@ impl Quorum {
                     }
                 }
                 self.metrics.entries_sent += entries.len() as u64;
+                // The report waits until the slot's last change is on the disk. Otherwise a reader could see a like that a
+                // crash of this voter takes back.
                 let batch = replication.batch_of(state.slot(post.id()));
                 let (digest, likes, entries) = (summary.digest, summary.likes, Box::new(entries));
                 let reply = VoterReply::State { id, digest, likes, lengths, entries };
@@ -104,7 +109,8 @@ impl Quorum {
         }
         replication.merge(entries);
         let state = &replication.state;
-        // To confirm a void entry would be to promise a like that no reader finds. The coordinator gets the floors instead.
+        // An entry is void if a clear or a deletion has raised a floor above it. To confirm a void entry would be to promise a
+        // like that no reader finds. So the coordinator gets the floors instead, and decides again.
         let mut likes = entries.likes();
         if let Some((like, _)) =
             likes.find(|(like, value)| !state.floors_of(*like).counts(value.length()))
@@ -117,13 +123,14 @@ impl Quorum {
             let batch = replication.batch_of(state.slot(like.post));
             return self.reply_when_durable(batch, from, reply, replication);
         }
+        // The reply waits even if the merge has changed nothing. The same entry may have come earlier, and not be durable yet.
         let batches =
             entries.entries().map(|(entry, _)| replication.batch_of(state.slot_of(entry)));
         let batch = batches.max().unwrap_or_default();
         self.reply_when_durable(batch, from, VoterReply::Merged { id: round }, replication);
     }
 
-    /// Replies once a batch is durable.
+    /// Replies once a batch is durable. If too many replies wait, this one is dropped, and the coordinator asks again.
     fn reply_when_durable(
         &mut self,
         batch: BatchId,

@@ -1,4 +1,7 @@
 //! The coordinator of writes: a target goes to all voters, and is done when a majority has made it durable.
+//!
+//! A *target* is a like together with the causal length that the write raises it to. Merging a target twice changes
+//! nothing, so the coordinator can resend it until enough voters have replied.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -51,11 +54,12 @@ pub(super) enum Step {
 /// A target on its way to the voters.
 pub(super) struct QuorumWrite {
     request: RequestId,
+    /// The length in the answer to the client.
     length: CausalLength,
     /// `None` for the floors of a clear, a deletion or a reopening.
     target: Option<WriteTarget>,
     entries: Delta,
-    /// The voters that have made it durable.
+    /// The voters that have made the entries durable, each with the identity under which it replied.
     pub(super) replies: BTreeMap<usize, VoterIdentity>,
     retry_at: Duration,
 }
@@ -90,6 +94,7 @@ impl Quorum {
         let pending = PendingOperation { deadline, step: Step::Pause, rounds: 0, seen, now, trace };
         self.operations.insert(request, pending);
         let reader = match kind {
+            // The client has told the length that it has seen, so the target is known without a read.
             OperationKind::Write { user, action, seen: Some(_) } => {
                 match self.decide(request, post.like(&user), action, None, replication) {
                     Ok(length) => {
@@ -108,6 +113,8 @@ impl Quorum {
                     Err(refusal) => return self.finish(request, Err(refusal.into()), replication),
                 }
             }
+            // The target depends on the present length. This node's own length may be outdated, and a target computed from it
+            // could change nothing at the voters. So the coordinator reads first.
             OperationKind::Write { user, action, seen: None } => {
                 mistake!("a write without a target starts with a guess" => {
                     let guess = replication.state.length(post.like(&user)).target(action);
@@ -158,10 +165,10 @@ impl Quorum {
         }
     }
 
-    /// Sends a target to the voters. From here on the request is bound to it.
+    /// Sends a target to the voters. From here on the request keeps this target.
     ///
-    /// It is written here like any other write too, so that replication takes it to all nodes. The floors of the like go
-    /// along. If they make the target void, the voters confirm what this node holds instead.
+    /// This node also writes the target like any other write, so that replication takes it to all nodes. The floors of the
+    /// like travel with the target. If a floor makes the target void, the voters confirm what this node holds instead.
     pub(crate) fn write(&mut self, target: WriteTarget, replication: &mut Replication) {
         let WriteTarget { request, length, is_change, .. } = target;
         // The request may have timed out during a write pause.
@@ -185,11 +192,12 @@ impl Quorum {
             return self.finish(request, Err(RequestError::ReadOnly(None)), replication);
         }
         let is_void = floors.length() != CausalLength::UNTOUCHED && length <= floors.length();
-        // Only a new like is given now. Other nodes know the time of a like that the client or a reader has seen.
+        // Only a new like gets the present time. A like that the client or a reader has seen already has a time at other nodes.
         let now = if is_change && seen != Some(length) { now } else { None };
         let value = if is_void || held.length() == length { held } else { Value::new(length, now) };
         let mut entries = replication.state.floor_entries(like);
-        // A length that another choice implies is confirmed by that choice. Otherwise readers could find neither of them.
+        // In a group of exclusive kinds, the user's choice implies the lengths of the other kinds. For such a length, the voters
+        // must confirm the entry of that choice. Otherwise a reader could find neither the old choice nor the new one.
         let mut rival = replication.state.rival_entry(like);
         let is_implied =
             !rival.is_empty() && held.length() >= length && held.length() > floors.length();
@@ -256,7 +264,7 @@ impl Quorum {
         voters
     }
 
-    /// A voter can be asked from now on: it gets all open requests.
+    /// Sends all open requests to a voter that has just become reachable, so that they need not wait for their retries.
     pub(super) fn send_open_requests(&mut self, voter: usize, link: LinkId) {
         let open = self.writes.iter().filter(|(_, write)| !write.replies.contains_key(&voter));
         let mut requests: Vec<VoterRequest> = open.map(|(&id, write)| write.request(id)).collect();
@@ -285,8 +293,8 @@ impl Quorum {
         Ok(())
     }
 
-    /// Counts the reply of a voter, which had this identity when it replied. The reply counts only if that is still
-    /// the latest one.
+    /// Counts the reply of a voter, which had this identity when it replied. The reply counts only if the identity is still
+    /// the latest one. A voter with a later identity may have lost what it has confirmed under this one.
     pub(super) fn count_reply(
         &mut self,
         voter: usize,
@@ -309,7 +317,8 @@ impl Quorum {
         }
     }
 
-    /// A voter has answered a write with its floors.
+    /// A voter may have answered a write with its floors, which this node has just merged. If those floors make the target
+    /// void, no voter that has them will confirm it. So the write starts again, with the floors.
     fn write_again_if_void(&mut self, id: RoundId, replication: &mut Replication) {
         let Some(write) = self.writes.get(&id) else { return };
         let state = &replication.state;
@@ -324,6 +333,7 @@ impl Quorum {
         }
     }
 
+    /// A voter has made a write durable. The reply that completes a majority answers the client.
     fn merged(
         &mut self,
         id: RoundId,
@@ -396,6 +406,7 @@ impl Quorum {
         replication: &mut Replication,
     ) {
         let Some(step) = self.operations.get(&request).map(|pending| pending.step) else { return };
+        // A write that was sent may still reach a majority after the error, and the client must be told so.
         let (replied, may_take_effect) = match step {
             Step::Pause => (BTreeSet::new(), false),
             Step::Write(id) => match self.writes.remove(&id) {

@@ -5,7 +5,7 @@ use crate::replication::Replication;
 use crate::shards::moving::Moving;
 
 impl Replica {
-    /// Calls the state machine for moving, unless the cluster has voters.
+    /// Calls the state machine for moving. A cluster with voters has none, because its slots never move.
     #[inline]
     pub(super) fn with_moving(&mut self, call: impl FnOnce(&mut Moving, &mut Replication)) {
         if let Some(moving) = self.role.moving_mut() {

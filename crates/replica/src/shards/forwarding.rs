@@ -1,4 +1,5 @@
-//! Forwarding: a node hands what its clients want of other shards to nodes there, over the links that exist anyway.
+//! Forwarding: a node sends a read or a write for another shard to a node of that shard, over the links of replication. Such
+//! a forwarded request is a *question*.
 //!
 //! ```text
 //! client ─> a1 ── Forward {write} ──> b2     merges it and makes it durable, like a write of its own clients
@@ -72,22 +73,23 @@ impl Forwarding {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Question {
     pub(crate) bytes: Arc<[u8]>,
-    /// Whether it does no harm to do it twice.
+    /// Whether a second execution does no harm.
     pub(crate) is_repeatable: bool,
-    /// Whether version 3 of the protocol lacks it.
+    /// Whether a peer with version 3 of the protocol can't read the question.
     pub(crate) needs_version_4: bool,
-    /// The only node that can answer it, if not any node of the shard can.
+    /// The only node that can answer. `None` if any node that serves the slots can.
     pub(crate) node: Option<NodeId>,
     /// The slots that it is about.
     pub(crate) slots: Box<Slots>,
-    /// Whether the other node must be told them, because it can't tell them from the posts of writes.
+    /// Whether the message must name the slots. For most writes, the other node computes the slots from the posts.
     names_slots: bool,
-    /// Whether answers about parts of them can't be put together.
+    /// Whether one node must answer for all these slots, because partial answers can't be combined.
     pub(crate) is_whole: bool,
 }
 
 impl Question {
-    /// Whether it is a request to a shard: neither about one node, nor one whose answer waits for changes.
+    /// Whether the question counts for the limit and the metrics of its shard. A question for one node does not, and neither
+    /// does one whose answer waits for changes.
     pub(crate) fn is_counted(&self) -> bool {
         self.is_write() || !NodeRequest::may_wait(self.query()) && self.node.is_none()
     }

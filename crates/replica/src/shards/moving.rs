@@ -1,10 +1,13 @@
 //! Moving: slots change their shard while clients go on, without a coordinator and without consensus.
 //!
 //! An operator opens or closes a shard at any node. That makes the [shard map](crate::cluster::shard::map) greater, the
-//! nodes tell each other the new map, and each node works towards it. To keep a slot is always safe.
+//! nodes tell each other the new map, and each node works towards it. Every node computes the owners of the slots from the
+//! map alone, so nodes with the same map agree on which slots must move. Keeping a slot is always safe, so a node that is
+//! in doubt keeps its slots and waits.
 //!
 //! A node *owns* a slot if the map gives the slot to the node's shard. A node *serves* a slot if the node has all likes of
-//! the slot and answers requests for it. A move is over when the two agree at every node:
+//! the slot and answers requests for it. A move is over when every node serves exactly the slots that it owns, and has
+//! dropped the others. At one node, a slot is in one of four states:
 //!
 //! | owned | served | state | next |
 //! |:-:|:-:|---|---|
@@ -14,15 +17,17 @@
 //! | no | no | orphaned, if there are entries | enough nodes of the owner have confirmed their copy: dropped |
 //!
 //! One conversation, a *migration*, both fills the nodes that lack a slot and relieves the nodes that should not have it. The
-//! *source* has entries of a slot that the shard of the *destination* owns:
+//! *source* has entries of a slot that the shard of the *destination* owns. Entries travel as in normal replication: they
+//! wait in the source's *outbox* for the destination, and the destination acknowledges them. Normally a node sends only the
+//! changes of its own clients. A source also *relays*: it sends the changes that it gets from other nodes too.
 //!
 //! ```text
 //! source <── Holding ─────────────> destination   on every link, after each change: my map, and the slots that I serve
 //! source ── Offer {digests} ──────> destination   from now on the source relays each change of these slots
 //! source <── Equal {slots} ──────── destination   the destination has these slots already
 //! source ── PushSlots, entries ───> destination   a repair of the other slots, in one direction: a *push repair*
-//! source ── Delivered {served} ───> destination   the destination has all offered slots, repaired or already equal
-//! source <── Confirm ────────────── destination   the entries are synced, and so is the map
+//! source ── Delivered {served} ───> destination   you have acknowledged all offered slots, and may serve those that I serve
+//! source <── Confirm ────────────── destination   the entries are on my disk, and so are the map and my served slots
 //! ```
 //!
 //! **Every old node has a migration for every new node**, and hands over and drops by itself. A destination accepts the
@@ -30,12 +35,19 @@
 //! serve a slot, take writes for it, and replicate those writes to each other. At one source, a slot goes through these
 //! steps:
 //!
-//! 1. The source sends the slot to each destination. `Delivered` lets a destination begin to serve it, if it does not
-//!    serve it yet.
-//! 2. When the `Holding` of every destination names the slot, the source hands it over. Requests for the slot wait meanwhile.
-//! 3. The slot is now an orphan, so its content is final, and the source sends `Delivered` again. Only the `Confirm` for an
-//!    orphan counts towards dropping. If a late entry changes the orphan, the source needs new confirmations.
-//! 4. With enough replies of `Confirm`, the source drops the slot.
+//! 1. **Send** (`source`, `destination`). The source sends the slot to each destination, and then `Delivered`. A destination
+//!    that does not serve the slot yet syncs its journal, saves its placement, and begins to serve the slot.
+//! 2. **Hand over** (`handover`). When the `Holding` of every destination names the slot, the source stops serving it.
+//!    Requests for the slot wait meanwhile, and then go to the destinations.
+//! 3. **Confirm** (`source`, `destination`). The slot is now an *orphan*: the source takes no more requests for it. The source
+//!    notes the slot's digest, and sends `Delivered` a second time. Only the `Confirm` for an orphan counts towards
+//!    dropping, because the slot still took writes after the first `Confirm`. If a late entry of another old node changes
+//!    the digest, the source needs new confirmations.
+//! 4. **Drop** (`dropping`). When as many destinations have confirmed as the map demands for their shard, the source
+//!    removes the slot's entries.
+//!
+//! No message starts these steps. The replica calls `Moving::advance` after each input, and that function takes whichever
+//! step is possible. So a move goes on after any crash or lost link: the migration starts over, and finds most slots equal.
 //!
 //! | module | what it does |
 //! |---|---|
@@ -46,7 +58,7 @@
 //! | `starting` | a node that was away or is new finds out what it may serve |
 //! | [`status`] | what operators see |
 //!
-//! [`crate::message::moving`] has the messages.
+//! [`crate::message::moving`] has the messages, and `forwarding::routes` shows how requests follow the slots.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -94,8 +106,8 @@ pub(crate) struct Moving {
     pub(crate) placement: Placement,
     /// What the peer on each link holds.
     peer_placements: BTreeMap<LinkId, PeerPlacement>,
-    /// The hash of the map and the slots that this node has told its peers last. `None` in a cluster that has never
-    /// had a move: there, the settings of each node tell what it holds, and this state machine is idle.
+    /// The last `Holding` that this node has sent: the hash of its map, and its slots. `None` in a cluster that has never
+    /// had a move. There, the slots of each node follow from its `--shard` and `--shards`, and this state machine is idle.
     told: Option<(u64, Held)>,
     /// The conversations in which this node is the source, by their destinations.
     migrations: BTreeMap<NodeId, Migration>,
@@ -108,7 +120,7 @@ pub(crate) struct Moving {
     starting: Option<Starting>,
     /// When to look for new work: migrations to begin, slots to hand over, and orphans to drop.
     next_poll: Duration,
-    /// Set when the map or a node's slots change, until the routes are updated.
+    /// Set when the map or a node's slots change, until replication and the routes of requests have been adapted.
     has_changed: bool,
 }
 
@@ -120,7 +132,7 @@ struct PeerPlacement {
     map: Option<u64>,
     /// What the peer holds. Until the first move, this follows from the peer's shard.
     held: Held,
-    /// Whether this node has told the peer what this node holds.
+    /// Whether this node has sent a `Holding` on this link.
     is_told: bool,
 }
 
@@ -154,7 +166,7 @@ impl Moving {
         self.peer_placements.get(&link).map(|peer| peer.held).unwrap_or_default()
     }
 
-    /// The peers on the links that this node has opened.
+    /// The peers that this node can send entries to. Entries travel only on the links that the sender has opened.
     fn receivers<'a>(
         &'a self,
         peers: &'a Peers,
@@ -163,7 +175,7 @@ impl Moving {
         links.filter_map(|link| Some((link, self.peer_placements.get(&link)?)))
     }
 
-    /// The map has changed, or what a node holds.
+    /// Notes that the map has changed, or the slots of this node or of a peer. That may make a new step possible.
     const fn changed(&mut self) {
         self.has_changed = true;
         self.next_poll = Duration::ZERO;
@@ -172,6 +184,7 @@ impl Moving {
     pub(crate) fn link_opened(&mut self, link: LinkId, replication: &mut Replication) {
         let Some(known) = replication.peers.links.get(&link) else { return };
         let (node, shard) = (known.peer.node, known.peer.shard.clone());
+        // Once the map has changed, a peer counts as serving nothing until its `Holding` arrives.
         let held = match self.placement.needs_telling() {
             true => Held::default(),
             false => Held::of_ready(self.placement.owners.slots(&shard)),
@@ -197,14 +210,15 @@ impl Moving {
         if !is_news {
             return;
         }
-        // This node has assumed that the cluster still has its first map. The slots that it has claimed under that
-        // assumption may have moved long ago.
+        // A node without a saved placement starts with the first map, and serves the slots that the first map gives it. If
+        // the node hears of a later map while it is still starting, those slots may have moved long ago.
         if !self.placement.needs_telling() && !replication.peers.readiness.has_caught_up() {
             self.start_over(&replication.peers);
         }
         self.placement.merge(map);
         self.told.get_or_insert_default();
-        // All that was agreed under the old map is void, and a slot that is being dropped may belong here again.
+        // Offers and confirmations count only under the map that they name (see `dropping`), so all migrations start over.
+        // Dropping stops too, because the new map may give the half-dropped slot back to this shard.
         self.as_destination.delivered.clear();
         if !mistake!("a confirmation counts under another map") {
             self.migrations.clear();
@@ -239,7 +253,7 @@ impl Moving {
         }
     }
 
-    /// A peer has told its map and what it holds.
+    /// A peer has sent `Holding`. This is how a new map spreads: the node merges it, saves it, and sends its own `Holding`.
     fn holding(&mut self, link: LinkId, map: &ShardMap, held: Held, replication: &mut Replication) {
         if self.placement.first.as_ref().is_some_and(|first| !map.follows(first)) {
             return replication.peers.close(link, OTHER_CLUSTER.to_owned());
@@ -261,7 +275,7 @@ impl Moving {
         self.placement.has_unsaved
     }
 
-    /// What to write to the file with this batch.
+    /// The content of the file `placement`, which the journal writes after the entries of this batch.
     pub(crate) fn save(&mut self, batch: BatchId, state: &State) -> Save {
         self.as_destination.saving();
         self.placement.save(batch, state)
@@ -271,7 +285,8 @@ impl Moving {
     pub(crate) fn persisted(&mut self, batch: BatchId, replication: &mut Replication) {
         if self.placement.persisted(batch) {
             self.changed();
-            // The peer must know what this node serves by the time of the confirmation.
+            // `Holding` goes before `Confirm`. Otherwise the source would find that this node does not serve the delivered
+            // slots, and would send `Delivered` again.
             self.tell(&mut replication.peers);
             self.confirm(&mut replication.peers);
         }
@@ -317,7 +332,7 @@ impl Moving {
         self.advance_dropping(is_polling, &replication.peers);
     }
 
-    /// Tells the peers what this node holds, if that has changed or they have not heard it.
+    /// Sends `Holding` to all peers if its content has changed, and otherwise to the peers that have not got one yet.
     fn tell(&mut self, peers: &mut Peers) {
         let Some(told) = self.told else { return };
         let (map, hash) = self.placement.told_map();
@@ -328,7 +343,7 @@ impl Moving {
             is_ready: peers.readiness.has_caught_up() && self.starting.is_none(),
             is_stalled: peers.readiness.is_stalled(),
         };
-        // Dropping changes the orphans up to a thousand times. The peers hear of that once, at the end.
+        // Each dropped slot changes the set of orphans, up to a thousand times in a row. The peers get one `Holding` at the end.
         let (_, told_held) = told;
         if self.dropping.next_step.is_some() && told_held.orphans.includes(&held.orphans) {
             held.orphans = told_held.orphans;
@@ -340,7 +355,7 @@ impl Moving {
         }
         let tells_all = self.placement.needs_telling();
         for (&link, peer) in &mut self.peer_placements {
-            // While the settings tell what this node holds, only a peer that has told its own slots gets this message.
+            // Under the first map, peers can compute the slots of this node. Then only a peer that has sent `Holding` gets one.
             let wants_it = tells_all || peer.map.is_some();
             let knows_it = peer.is_told && !is_news;
             if !wants_it || knows_it {
@@ -355,7 +370,8 @@ impl Moving {
         }
     }
 
-    /// Makes links compare what both sides serve, and sends changes to the peers that own or serve their slots.
+    /// Adapts replication to the present slots. Repair on a link compares only the slots that both ends serve, and a change
+    /// goes to the peers that own or serve its slot.
     fn adapt_replication(&self, peers: &mut Peers) {
         let placement = &self.placement;
         peers.set_serving(placement.serving, placement.owned(), self.has_started());
@@ -370,8 +386,8 @@ impl Moving {
     /// Sets which changes go to one peer.
     fn adapt_outbox(&self, peer: &PeerPlacement, peers: &mut Peers) {
         let (ours, theirs) = (self.placement.serving, peer.held.serving);
-        // The peer gets the changes of the slots that it serves, whatever the map says. It also gets those of the slots
-        // that it owns, but only once this node has saved the map.
+        // The peer gets the changes of the slots that it serves, whatever the map says: an old node still answers reads
+        // until its handover. The peer also gets the changes of the slots that it owns, once this node has saved the map.
         let mut own = theirs;
         if self.placement.saved_hash().is_some() {
             own |= self.placement.owners.slots(&peer.shard);
@@ -380,8 +396,9 @@ impl Moving {
         let relayed =
             self.migrations.get(&peer.node).map_or(Slots::NONE, |migration| migration.slots);
         let is_apart = peer.shard != self.placement.shard && !ours.intersects(&theirs);
-        // The floor of a user reaches a shard that is apart as a part of the client's request. But a peer that serves
-        // nothing gets no such part, and a destination must get the floors together with the likes that they cover.
+        // The floor of an erased user belongs to no slot. The node that takes the erasure forwards it to each shard, so a peer
+        // that shares no slots with this node needs no replication of such floors. There are two exceptions. Nothing is
+        // forwarded to a peer that serves nothing, and a destination must get the floors with the likes that they cover.
         let user_floors = !is_apart || theirs.is_empty() || !relayed.is_empty();
         peers.set_wanted(peer.node, WantedSlots { own, relayed, user_floors, is_apart });
     }

@@ -1,6 +1,6 @@
 //! The shard map: which shards are open. It is a CRDT that only operators raise, so it needs no consensus.
 //!
-//! Each shard has a causal length, like a like: odd is open, even is closed. Maps merge by the greater entry of each shard.
+//! Each shard has a causal length, as each like has: odd is open, even is closed. Maps merge by the greater entry of each shard.
 
 use std::collections::BTreeMap;
 use std::hash::Hasher;
@@ -20,7 +20,8 @@ pub struct ShardMap(BTreeMap<Shard, ShardEntry>);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct ShardEntry {
     length: u32,
-    /// 0 for one of the first shards, until the first change.
+    /// How many nodes of the shard must confirm a slot before its old owner drops it. 0 for one of the first shards, until
+    /// the first change of the map.
     copies: u8,
 }
 

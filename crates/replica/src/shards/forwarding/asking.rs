@@ -127,8 +127,8 @@ impl Asking {
         self.unpark(now);
     }
 
-    /// The node that has a question will not answer it. If it may have done a write that must not be done twice, the
-    /// outcome stays unknown.
+    /// Routes a question again, because its node will not answer. If that node may have done a write that must not be done
+    /// twice, the question fails instead, with an unknown outcome.
     fn ask_again(&mut self, number: u64, now: Duration) {
         let open = self.open.get_mut(&number).expect("only open questions are asked again");
         open.may_be_done |= open.is_sent && open.question.is_write();
@@ -139,6 +139,9 @@ impl Asking {
     }
 
     /// Gives up on nodes that don't answer a write: their disks hang, while their links live.
+    ///
+    /// A network that has just failed looks the same until the link times out. So for a few seconds, clients can be told that
+    /// the shard is read-only when it is unreachable.
     #[inline]
     pub(crate) fn expire(&mut self, now: Duration) {
         if self.routes.expire(now) {
@@ -285,7 +288,7 @@ impl Asking {
             }
             // The node has told its new slots before this reply, so the routes already know where to go.
             Some(Reply::Moved) => self.route(number, now),
-            // A peer of that node is usually back sooner than a disk is mended, so the node is tried again sooner.
+            // The node waits for a peer. A peer is usually back sooner than a disk is mended, so this wait is the shorter one.
             Some(Reply::TooFewCopies) => {
                 self.routes
                     .give_up(link, now, |route| route.not_writable_until = now + NOT_READY_TIME);

@@ -182,7 +182,7 @@ impl Routes {
             let before = std::mem::replace(&mut route.held, moving.held_on(link));
             let handed_over = (route.chosen & before.paused) - route.held.serving;
             release(&route.peer.shard, handed_over);
-            // This node's own copy is as doubtful, unless its shard is the new owner.
+            // This node's own copy may lack the last likes too, unless this node's shard is the new owner.
             release(&self.own, handed_over - placement.owned());
             // A node of the same shard will never hand its slots over to this node, so that choice would stay forever.
             if route.peer.shard == self.own {
@@ -209,7 +209,7 @@ impl Routes {
         self.publish(now);
     }
 
-    /// Notes a doubt about a node, and chooses anew for its slots.
+    /// Ends the choice of a node that has refused a question. `note` records the reason, which lowers the node's rank.
     pub(super) fn give_up(&mut self, link: LinkId, now: Duration, note: impl FnOnce(&mut Route)) {
         if let Some(route) = self.links.get_mut(&link) {
             route.chosen = Slots::NONE;
@@ -343,7 +343,8 @@ impl Routes {
             let mut links = self.links.iter();
             let found = links
                 .rfind(|(_, route)| Some(route.peer.node) == question.node && serves_all(route));
-            // A consumer of the change feed must not follow a node that gets no likes. It moves on when its patience ends.
+            // A consumer of the change feed must not follow a node that gets no likes. The consumer changes to
+            // another node after the timeout in its parameter `patience`.
             let found = found.filter(|(_, route)| !self.has_current_rival(route, &all, now));
             return (found.map_or(Way::Nowhere, |(&link, _)| Way::Link(link)), all);
         };

@@ -1,4 +1,11 @@
 //! The destination's side of a migration. The destination's shard owns the slots that a peer offers.
+//!
+//! The entries arrive and are merged like any replicated change. This module answers the two requests of a source:
+//!
+//! - `Offer`: the destination compares digests, and replies which slots are equal.
+//! - `Delivered`: the destination saves its placement with the new slots. After the save it serves them, and replies `Confirm`.
+//!
+//! The second half of the file is for a rare case: all nodes that served a slot have lost their disks.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,9 +24,10 @@ use crate::replication::peers::Peers;
 /// The state of this node as the destination of migrations.
 #[derive(Default)]
 pub(super) struct Destination {
-    /// The requests that are confirmed after the next save, by link.
+    /// The `Delivered` requests that wait for the next save of the placement, by link. A save that is already on its way is
+    /// too early for them: its batch may lack their last entries.
     unsaved: BTreeMap<LinkId, MigrationRequest>,
-    /// The requests that are confirmed after the save that is on its way.
+    /// The `Delivered` requests that wait for the save that is on its way.
     saving: BTreeMap<LinkId, MigrationRequest>,
     /// The orphans that the source on each link had when it last sent `Delivered`. This node has all their entries.
     pub(super) delivered: BTreeMap<LinkId, Slots>,
@@ -41,6 +49,7 @@ impl Destination {
         self.delivered.remove(&link);
     }
 
+    /// A save of the placement begins.
     pub(super) fn saving(&mut self) {
         self.saving = std::mem::take(&mut self.unsaved);
     }
@@ -71,7 +80,8 @@ impl Moving {
         MoveMessage::Equal { number, slots: equal, floors }
     }
 
-    /// This node has all that a source has of the offered slots. It begins to serve the slots that the source has `served`.
+    /// A source has sent `Delivered`: this node has all entries that the source has of the offered slots. The source has the
+    /// `served` ones completely, so this node will serve those after the next save.
     pub(super) fn delivered(
         &mut self,
         link: LinkId,
@@ -93,7 +103,8 @@ impl Moving {
         self.as_destination.unsaved.insert(link, request);
     }
 
-    /// The placement is saved, and all entries before it are synced.
+    /// Replies to the `Delivered` requests, now that the placement is saved and all entries before it are synced. If the map
+    /// has changed meanwhile, this node may no longer own the slots, and refuses.
     pub(super) fn confirm(&mut self, peers: &mut Peers) {
         for (link, MigrationRequest { number, map }) in
             std::mem::take(&mut self.as_destination.saving)

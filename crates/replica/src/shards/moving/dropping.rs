@@ -1,7 +1,7 @@
 //! Dropping: the only place where a node forgets entries that count.
 //!
 //! A node drops an orphan when `copies` nodes of the owner have confirmed that they have it on disk, under the present map.
-//! With `min_copies` above 1, those nodes must also be in that many zones.
+//! `copies` is a number that the shard map has for each shard. With `min_copies` above 1, those nodes must also be in that many zones.
 //!
 //! That can't lose an entry, even if the map changes meanwhile. A node that has confirmed the entry owned it under that
 //! map, so it can drop the entry only under a greater map, and only when yet another node has confirmed it under the
@@ -50,7 +50,7 @@ impl Moving {
         mistake!("one confirmation is enough" => let has_copies = !destinations.is_empty());
         mistake!("a confirmation outlives its link" =>
             let has_copies = destinations.len() >= placement.map().copies(placement.owners.holder(slot)));
-        // After a crash, this node would serve a slot that the file still names, with some of its likes missing.
+        // While the file `placement` names the slot, this node would serve it again after a crash, with some likes missing.
         let is_served = placement.served_on_disk().contains(slot)
             && !mistake!("the file still names a dropped slot");
         let is_empty = digest == Digest::default();

@@ -1,7 +1,8 @@
 //! The handover: a node stops serving slots that the nodes of their owner serve too.
 //!
 //! 1. This node *pauses* the slots: requests for them wait, here and at the nodes that forward them.
-//! 2. This node marks the outbox of each destination, and waits until each destination has acknowledged its mark.
+//! 2. This node *marks* the present end of the outbox of each destination, and waits until each destination has acknowledged
+//!    all changes up to its mark.
 //! 3. This node stops serving the slots. The waiting requests go on, at the destinations.
 //!
 //! So a request that goes to any destination finds all that was written or read here. Otherwise a count could go back, and an
@@ -34,7 +35,7 @@ pub(super) struct Handover {
 }
 
 impl Moving {
-    /// The nodes of a shard that have room for its slots.
+    /// The linked nodes of a shard that have room for its slots. A node whose memory or disk is full must not block the move.
     pub(super) fn destinations<'a>(
         &'a self,
         shard: &Shard,
@@ -55,8 +56,10 @@ impl Moving {
         found >= needed
     }
 
-    /// How many copies these linked nodes of a shard make, and how many the shard needs. There are two conditions, one on
-    /// nodes and one on zones. The numbers are those of a condition that is not met, if there is one.
+    /// How many copies these linked nodes of a shard make, and how many the shard needs.
+    ///
+    /// With `min_copies` above 1, the nodes must be in that many zones. If they are not, the result counts zones. Otherwise
+    /// the result counts the nodes that can replace this one, and compares them with the shard's `copies` in the map.
     pub(super) fn count_copies(
         &self,
         owner: &Shard,
@@ -75,8 +78,9 @@ impl Moving {
         [copies, self.placement.map().copies(owner)]
     }
 
-    /// The slots that can be handed over to a shard: this node serves them, and each destination serves them too and was sent
-    /// all of them.
+    /// The slots that can be handed over to a shard. This node serves them, each destination serves them too, and this node
+    /// has sent them to each destination. That a destination serves a slot is not enough: it may have got the slot from
+    /// another source, which lacked the latest likes of this node.
     fn ready_for(&self, owner: &Shard, peers: &Peers) -> Slots {
         let destinations = self.destinations(owner, peers);
         if *owner == self.placement.shard

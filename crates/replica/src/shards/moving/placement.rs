@@ -1,10 +1,12 @@
 //! The placement of a node: its map and the slots that it serves, in memory and on disk.
 //!
+//! The journal writes the file together with a batch of changes, after it has synced them. Such a write is a *save*.
+//!
 //! Three rules make the file `placement` safe to rely on after a crash:
 //!
 //! - A slot enters the file only after its entries are durable, and the node serves the slot only after that.
 //! - A slot leaves the file before any of its entries is dropped.
-//! - A map is in the file before the node tells it, and before the node gives a confirmation or relies on one under it.
+//! - A map is in the file before the node sends it to peers, and before the node gives or uses a confirmation under that map.
 //!
 //! So "the slots of this node" has several meanings while slots move. In a settled cluster they are all the same:
 //!
@@ -37,7 +39,8 @@ pub struct Saved {
     pub map: ShardMap,
     /// The slots that the node serves.
     pub serving: Slots,
-    /// The earlier owners of slots that are still to come here. They count even if they were closed since.
+    /// The shards that may have slots which this node still waits for: the owners under earlier maps, even if they were
+    /// closed since. The node gives no slot up for lost before it has heard from each of these shards.
     pub(super) sources: BTreeSet<Shard>,
 }
 
@@ -56,7 +59,7 @@ pub enum SavedError {
 }
 
 impl Saved {
-    /// What holds for a node without the file.
+    /// The placement of a node without the file: the first map, and the slots that it gives to the node's shard.
     #[must_use]
     pub fn first(own: &OwnShard) -> Self {
         let serving = own.first_shards().map_or(Slots::NONE, |first| first.slots(&own.shard));
@@ -134,19 +137,20 @@ impl Placement {
         &self.next.map
     }
 
-    /// The map that peers are told, and its hash.
+    /// The map for `Holding`, and its hash. This is the saved map, so that no crash takes back a map that peers have seen.
     pub(super) fn told_map(&self) -> (&ShardMap, u64) {
         mistake!("the map is told before it is durable" => return (&self.next.map, self.hash));
         (&self.saved.map, self.hash_on_disk)
     }
 
-    /// The hash of the latest map, unless it is not saved yet.
+    /// The hash of the latest map, or `None` while that map is not saved. Migrations and dropping wait for the save.
     pub(super) fn saved_hash(&self) -> Option<u64> {
         let (_, hash_on_disk) = self.told_map();
         (self.hash == hash_on_disk).then_some(self.hash)
     }
 
-    /// Whether the settings don't tell what this node holds, so that its peers have to be told.
+    /// Whether peers need a `Holding` to know the slots of this node. They need none while the cluster has its first map and
+    /// this node is in one of the first shards, because then the slots follow from `--shard` and `--shards`.
     pub(super) fn needs_telling(&self) -> bool {
         self.next.map != self.first_map
             || self.first.as_ref().is_none_or(|first| first.slots(&self.shard).is_empty())
@@ -195,7 +199,7 @@ impl Placement {
         self.changed();
     }
 
-    /// Begins to serve slots once that is saved.
+    /// Adds slots to the next save. The node serves them only after that save: see [`Self::persisted`].
     pub(super) fn begin_serving(&mut self, slots: Slots, state: &State) {
         assert!(self.owned().includes(&slots), "a node begins to serve only slots that it owns");
         if !self.next.serving.includes(&slots) {
@@ -259,7 +263,7 @@ impl Placement {
         Save { bytes: bytes.expect("a placement fits the memory"), has_shrunk, is_filling }
     }
 
-    /// A batch is durable. Returns whether it had the file.
+    /// A batch is durable. If the placement was saved with it, the node serves the saved slots from now on, and this returns true.
     pub(super) fn persisted(&mut self, batch: BatchId) -> bool {
         let Some((_, saved)) = self.saving.take_if(|(id, _)| *id <= batch) else { return false };
         self.hash_on_disk = saved.map.hash();

@@ -3,8 +3,14 @@
 //!
 //! While a migration lasts, the source relays each change of its slots to the destination. So a slot that was *sent* once
 //! stays sent: the destination has all of the slot, or will have when it has acknowledged the outbox. A migration ends
-//! when that could become false: when the link closes, the map changes, or an entry misses the outbox. A new migration
-//! then starts over.
+//! when that could become false: when the link closes, the map changes, or a change does not get into the outbox, as after
+//! an overflow. A new migration then starts over.
+//!
+//! A slot becomes sent in one of three ways:
+//!
+//! - The destination replies to an offer that it has the same digest.
+//! - A push repair puts the whole slot into the outbox.
+//! - Two push repairs have each computed the missing entries from a sketch, and these entries go into the outbox.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -27,17 +33,18 @@ use crate::replication::repair::push::PushRepair;
 /// The slots that this node sends to one peer, and how far that has come.
 pub(super) struct Migration {
     link: LinkId,
-    /// How often the destination's outbox had missed entries when the migration began.
+    /// How often changes had failed to get into the destination's outbox when the migration began. One more gap ends it.
     outbox_gaps: u64,
     /// The slots of the migration, whose changes are relayed.
     pub(super) slots: Slots,
     /// The slots that the destination will have completely, once `unsent` is in the outbox and the outbox is acknowledged.
     sent: Slots,
-    /// The slots that one sketch was made of. A sketch can miss an entry, so one sketch does not make a slot sent.
+    /// The slots that a push repair has compared by a sketch. A sketch can miss an entry, so one is not enough to make a
+    /// slot sent.
     sketched: Slots,
     /// Entries that wait for room in the outbox.
     unsent: Vec<EntryRef>,
-    /// Whether the floors of users are sent.
+    /// Whether the floors of users, which record erasures, are sent. They belong to no slot.
     has_floors: bool,
     /// The offers since the last push repair.
     offers: u32,
@@ -46,11 +53,17 @@ pub(super) struct Migration {
     /// The orphans that the destination has confirmed, each with the digest that it had here.
     pub(super) confirmed: BTreeMap<usize, Digest>,
     stage: Stage,
-    /// The number of the last request.
+    /// The number of the last request. A reply with another number is outdated.
     request: u64,
 }
 
-/// What a migration waits for. It goes through the first four stages until all slots are sent, and then through the last two.
+/// What a migration waits for. Each step begins and ends at `Idle`:
+///
+/// ```text
+/// while some slots are not sent   Idle ─> Offered ─> Idle                             some offers
+///                                 Idle ─> Offered ─> Differing ─> Pushing ─> Idle     the last offer, if slots still differ
+/// when all slots are sent         Idle ─> Delivering ─> Delivered ─> Idle             before the handover, and after it
+/// ```
 enum Stage {
     /// The next request may be made at this time.
     Idle(Duration),
@@ -60,9 +73,10 @@ enum Stage {
     Differing(Slots),
     /// Repair is finding what the destination lacks.
     Pushing,
-    /// When the destination has acknowledged the mark, it has all sent slots, and the orphans among them with these digests.
+    /// The source waits until the destination has acknowledged all that was in the outbox at the mark. Then the destination
+    /// has all sent slots. The digests are those that the orphans among these slots had at the mark.
     Delivering(Mark, BTreeMap<usize, Digest>),
-    /// The destination was told so, and has not confirmed it yet.
+    /// The source has sent `Delivered`, and waits for the `Confirm`, which will count for these digests.
     Delivered(BTreeMap<usize, Digest>),
 }
 
@@ -89,7 +103,8 @@ impl Migration {
         if self.unsent.is_empty() { self.sent } else { Slots::NONE }
     }
 
-    /// Nothing is known of a slot any more, because it is being dropped here.
+    /// Takes a slot out of the migration, because this node is dropping it. If a late entry arrives in the slot, the source
+    /// must send that entry and get new confirmations.
     pub(super) fn forget(&mut self, slot: usize) {
         self.sent -= Slots::one(slot);
         self.sketched -= Slots::one(slot);
@@ -108,13 +123,14 @@ impl Migration {
         }
     }
 
-    /// Whether the migration is idle after a refusal, and has achieved nothing that relaying would have to keep true.
+    /// Whether the migration is idle after a refusal, and has sent no slot. Such a migration can stop relaying, and loses no
+    /// progress.
     fn is_backing_off(&self, now: Duration) -> bool {
         matches!(self.stage, Stage::Idle(until) if now < until)
             && (self.sent | self.sketched).is_empty()
     }
 
-    /// Sets the slots. A slot that is no longer relayed does not stay sent.
+    /// Sets the slots to relay. A slot that is no longer relayed does not stay sent, because its next change would be missing.
     fn relay(&mut self, slots: Slots) {
         self.slots = slots;
         self.sent &= slots;
@@ -152,9 +168,9 @@ impl Migration {
     /// A push repair has ended. It has put whole slots into the outbox itself, and has left single entries to this migration.
     fn push_repair_ended(&mut self, push_repair: PushRepair, now: Duration) {
         let (whole, sketched) = (push_repair.whole & self.slots, push_repair.sketched & self.slots);
-        // A sketched slot counts as sent if a later offer finds it equal. If the destination has more than this node,
-        // that never happens. Then a second sketch, with another salt, settles it: both sketches won't miss the same
-        // entry.
+        // After its first sketch, a slot counts as sent only if a later offer finds it equal. If the destination has more
+        // entries than this node, that never happens. Then a second sketch makes the slot sent. The second sketch hashes the
+        // entries with another salt, so it won't miss the entry that the first one may have missed.
         self.sent |= whole | (sketched & self.sketched);
         self.sketched |= sketched;
         self.unsent.extend(push_repair.missing);
@@ -173,11 +189,12 @@ impl Moving {
         if !is_same_map || self.starting.is_some() {
             return Slots::NONE;
         }
-        // Every served slot needs a migration, unless it stays with this shard and the peer serves it already. So a slot that
-        // is leaving keeps its migration when the peer serves it: the handover relies on the relaying.
+        // The last line keeps only the slots that the peer's shard owns. The peer may be in this node's shard too: a new node
+        // gets its slots by a migration, which ends when the new node serves them. But a slot that leaves this shard keeps its
+        // migration even when the peer serves it, because the handover relies on the relaying.
         let settled = placement.owned() & peer.held.serving;
         let served = placement.serving - settled;
-        // A slot that is not served needs a migration too, because its entries may exist nowhere else.
+        // Entries of a slot that this node does not serve need a migration too, because they may exist nowhere else.
         let mut stranded = self.stranded(&peers.state);
         if let Some(half_dropped) = self.dropping.remainder {
             stranded -= Slots::one(half_dropped.slot);
@@ -190,7 +207,8 @@ impl Moving {
         self.migrations.values_mut().find(|migration| migration.link == link)
     }
 
-    /// Ends the migrations whose link is gone, or whose outbox has missed an entry.
+    /// Ends the migrations whose link is gone, or whose outbox has missed an entry. Their confirmations end with them: a
+    /// destination that reconnects may have lost its disk.
     pub(super) fn end_broken_migrations(&mut self, peers: &Peers) {
         self.migrations.retain(|node, migration| {
             let receiver = peers.receivers.get(node);
@@ -201,7 +219,7 @@ impl Moving {
         });
     }
 
-    /// Begins and ends migrations, so that each peer has one for what is due to it.
+    /// Begins a migration for each peer that has slots to get from this node, and ends the migrations that have no slots left.
     pub(super) fn begin_migrations(&mut self, peers: &mut Peers) {
         let due =
             self.receivers(peers).map(|(link, peer)| (link, peer.node, self.due_to(peer, peers)));
@@ -230,7 +248,7 @@ impl Moving {
         {
             migration.push_repair_ended(push_repair, replication.now());
         }
-        // A request names its map, and a map may be named only once it is saved.
+        // A request names its map. The map must be saved first, or a crash could take this node back to an older map.
         let Some(map) = self.placement.saved_hash() else { return };
         // The migrations are taken out for the loop, because a step reads the rest of `self`.
         for (node, mut migration) in std::mem::take(&mut self.migrations) {
@@ -308,8 +326,8 @@ impl Moving {
             return Some(Stage::Offered(slots));
         }
 
-        // 2. All slots are sent. The destination must hear so if it does not serve a slot that this node serves, or if it has
-        //    not confirmed an orphan as the orphan is now.
+        // 2. All slots are sent. `Delivered` is needed in two cases. Before the handover, the destination does not serve some
+        //    slots yet. After the handover, the destination has not confirmed an orphan with its present digest.
         let orphans = migration.sent - self.placement.serving;
         let mut unconfirmed = BTreeMap::new();
         for slot in orphans.iter() {

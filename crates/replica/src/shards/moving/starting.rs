@@ -1,4 +1,4 @@
-//! The start of a node in a cluster whose map has changed. The slots that it remembers may have moved on without it.
+//! The start of a node in a cluster whose map has changed. The slots in the node's file may have moved while it was down.
 //!
 //! The node keeps serving such a slot unless a node of another shard serves the slot too. In that case the node stops
 //! serving it. The entries stay, and a migration either completes them or takes them away. A node without data serves nothing
@@ -33,7 +33,7 @@ impl Moving {
         self.starting.is_none()
     }
 
-    /// A node that has not caught up hears that the map is no longer the first one.
+    /// Begins the start again, because this node has assumed the first map and hears of a later one before it has caught up.
     pub(super) fn start_over(&mut self, peers: &Peers) {
         // A node that came without data has none of the slots that its settings have promised.
         if !peers.readiness.is_bootstrapped() {
