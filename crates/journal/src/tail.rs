@@ -129,7 +129,8 @@ impl<D: Disk> Tail<D> {
     /// Checks that the journal has all that a reader may know of. Returns the number of the next record.
     fn accept(&self, Bookmark { run, seen, position }: Bookmark) -> Result<u64, TailError> {
         // It is not enough that the reader's position exists. The reader got present values from the state, and those may come
-        // from any record before `seen`. If a power cut has lost one of these records, the reader has a change that never happened.
+        // from any record before `seen`. If a power cut has lost one of these records, the reader may have a change that
+        // this node no longer has.
         let seen = seen.max(position.record + u64::from(position.skipped > 0));
         mistake!("a reader is accepted if its position exists" => let seen = position.record);
         let extent = self.extent.lock();
