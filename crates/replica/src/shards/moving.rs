@@ -46,7 +46,7 @@
 //! 4. **Drop** (`dropping`). When as many destinations have confirmed as the map demands for their shard, the source
 //!    removes the slot's entries.
 //!
-//! No message starts these steps. The replica calls `Moving::advance` after each input, and that function takes whichever
+//! No node directs these steps. The replica calls `Moving::advance` after each input, and that function takes whichever
 //! step is possible. So a move goes on after any crash or lost link: the migration starts over, and finds most slots equal.
 //!
 //! | module | what it does |

@@ -1,7 +1,8 @@
 //! Dropping: the only place where a node forgets entries that count.
 //!
 //! A node drops an orphan when `copies` nodes of the owner have confirmed that they have it on disk, under the present map.
-//! `copies` is a number that the shard map has for each shard. With `min_copies` above 1, those nodes must also be in that many zones.
+//! `copies` is a number that the shard map has for each shard. With `min_copies` above 1, those nodes must also be in
+//! that many zones.
 //!
 //! That can't lose an entry, even if the map changes meanwhile. A node that has confirmed the entry owned it under that
 //! map, so it can drop the entry only under a greater map, and only when yet another node has confirmed it under the

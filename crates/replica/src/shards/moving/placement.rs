@@ -263,7 +263,7 @@ impl Placement {
         Save { bytes: bytes.expect("a placement fits the memory"), has_shrunk, is_filling }
     }
 
-    /// A batch is durable. If the placement was saved with it, the node serves the saved slots from now on, and this returns true.
+    /// A batch is durable. Returns whether the placement was saved with it. If so, the node now serves the saved slots.
     pub(super) fn persisted(&mut self, batch: BatchId) -> bool {
         let Some((_, saved)) = self.saving.take_if(|(id, _)| *id <= batch) else { return false };
         self.hash_on_disk = saved.map.hash();
