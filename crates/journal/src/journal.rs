@@ -217,6 +217,8 @@ impl<D: Disk> Journal<D> {
         if self.active.offset + size > self.active.bytes {
             self.rotate(size)?;
         }
+        // A record beyond the preallocated size would make recovery reject the whole file.
+        debug_assert!(self.active.offset + size <= self.active.bytes, "a record fits its segment");
         let seed = Seed::new(self.store, self.active.number);
         let bytes = record.seal(seed, self.sequence, self.unsynced);
         if let Err(error) = self.active.file.write_at(self.active.offset, bytes) {
@@ -361,12 +363,15 @@ impl<D: Disk> Journal<D> {
         if let Err(error) = self.disk.sync_folder() {
             return Err(self.poison("sync the folder of", &name, error));
         }
+        assert!(!self.is_unsynced(), "a segment is synced before the next one begins");
         let snapshot = self.snapshots.last().map_or(0, |snapshot| snapshot.number);
         let segment = Segment { number, first: self.sequence, bytes, closed: 0, snapshot };
         self.active = begin(file, self.store, segment, self.options.now)
             .map_err(|error| self.poison("begin", &name, error))?;
         let mut extent = self.extent.lock();
-        extent.segments.back_mut().expect("it has the active segment").closed = self.options.now;
+        let ended = extent.segments.back_mut().expect("the list has the active segment");
+        assert_eq!(ended.number + 1, number, "the numbers of the segments have no gaps");
+        ended.closed = self.options.now;
         extent.segments.push_back(segment);
         drop(extent);
         self.stats.segments += 1;

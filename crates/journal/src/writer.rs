@@ -365,6 +365,11 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
                     let took = began.elapsed();
                     self.commits = (took, self.commits.1 + took);
                     self.pending.drain(..count);
+                    debug_assert!(
+                        self.journal.durability() != Durability::Always
+                            || !self.journal.is_unsynced(),
+                        "with `Durability::Always`, a batch is reported only after its sync"
+                    );
                     (self.on_event)(Event::Persisted(last));
                 }
                 Err(error) if error.is_transient() && !closing => return self.stall(error),

@@ -98,6 +98,7 @@ impl<D: Disk> Journal<D> {
     fn retained(&self) -> Vec<Segment> {
         let oldest =
             self.snapshots.first().filter(|first| first.number == self.stats.oldest_snapshot);
+        mistake!("only the newest snapshot keeps its segments" => let oldest = oldest.and(self.snapshots.last()));
         let first_needed = oldest.map_or(0, |snapshot| snapshot.first_segment);
         let extent = self.extent.lock();
         extent
@@ -116,6 +117,10 @@ impl<D: Disk> Journal<D> {
     }
 
     pub(super) fn remove_segments(&mut self, oldest: &[Segment]) -> Result<(), JournalError> {
+        // Without a snapshot, recovery needs all segments.
+        let first_needed = self.snapshots.first().map_or(0, |snapshot| snapshot.first_segment);
+        let is_unneeded = oldest.last().is_none_or(|segment| segment.number < first_needed);
+        assert!(is_unneeded, "a segment is removed only if no kept snapshot needs it");
         let names = Vec::from_iter(oldest.iter().map(|segment| segment::name(segment.number)));
         let removed = self.remove_files(names.iter());
         if removed.is_ok() {

@@ -78,6 +78,12 @@ impl<D: Disk> Journal<D> {
             snapshot.first_segment <= self.active.number,
             "a snapshot begins with an existing segment"
         );
+        // The retention keeps the segments from the first snapshot on, and takes for granted that they suffice for the second.
+        let previous = self.snapshots.last().map_or(0, |previous| previous.first_segment);
+        assert!(
+            previous <= snapshot.first_segment,
+            "snapshots end in the order in which they began"
+        );
         self.snapshots.push(snapshot);
         let surplus = self.snapshots.len().saturating_sub(SNAPSHOTS_KEPT);
         self.snapshots.drain(..surplus);
