@@ -198,7 +198,7 @@ impl LocalVoter {
         chosen
     }
 
-    fn is_identity_durable(&self) -> bool {
+    pub(super) fn is_identity_durable(&self) -> bool {
         self.durable.identities.of(self.number) == self.identity
     }
 
@@ -235,6 +235,10 @@ impl LocalVoter {
         if !self.is_identity_durable() {
             return false;
         }
+        debug_assert!(
+            self.copied.iter().all(|(&voter, &(identity, _))| known.of(voter) == identity),
+            "only copies from the latest identity of a voter count"
+        );
         let has_all = self.copied.len() + 1 == known.len();
         match self.status {
             VoterStatus::Resuming => {
@@ -248,6 +252,7 @@ impl LocalVoter {
                 mistake!("a wiped voter is active at once" => let has_all = has_all || self.identity.generation > 1);
                 if has_all || active >= majority {
                     self.status = VoterStatus::Persisting;
+                    mistake!("a voter is active before its copy is on disk" => self.status = VoterStatus::Active);
                     self.has_unsaved = true;
                 }
             }
@@ -257,6 +262,10 @@ impl LocalVoter {
             }
             VoterStatus::Persisting | VoterStatus::Active => {}
         }
+        assert!(
+            self.status != VoterStatus::Active || self.durable.is_complete,
+            "a voter is active only when its disk says that its data is complete"
+        );
         before != (self.status, self.identity)
     }
 

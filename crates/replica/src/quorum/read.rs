@@ -172,6 +172,8 @@ impl Quorum {
             self.rounds.remove(&last);
         }
         self.rounds.insert(round_id, id);
+        // If an earlier round stayed open, its late replies would count as reports of this one.
+        debug_assert!(self.rounds.len() <= self.reads.len(), "a read has at most one open round");
         self.next_check = self.next_check.min(retry_at);
         if round > 0 {
             replication.pause_writes(&post);
@@ -343,6 +345,7 @@ impl Quorum {
     ) {
         let Some(read) = self.reads.get_mut(&id) else { return };
         let post = read.post.clone();
+        debug_assert!(read.users.len() <= 1, "a read at the level `Quorum` is about one like");
         let length = lengths.last().copied().unwrap_or_default();
         let is_everywhere = lengths.len() == 1;
         mistake!("the length of a like is not written back" => let is_everywhere = true);

@@ -154,6 +154,10 @@ impl Quorum {
         replication: &mut Replication,
     ) {
         let Some(local) = self.local.as_ref().filter(|_| self.is_active()) else { return };
+        debug_assert!(
+            local.is_settled(&self.known) && local.is_identity_durable(),
+            "a voter replies only under its latest identity, and only when that is on its disk"
+        );
         match to {
             Some(link) => self.outgoing.entry(link).or_default().replies.push(reply),
             None => self.count_reply(local.number, local.identity, reply, replication),

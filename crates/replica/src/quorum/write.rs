@@ -362,6 +362,11 @@ impl Quorum {
         replication: &mut Replication,
     ) {
         let Some(pending) = self.operations.remove(&request) else { return };
+        // An open write would be resent forever, and its majority could answer a later step of the same request.
+        debug_assert!(
+            !matches!(pending.step, Step::Write(id) if self.writes.contains_key(&id)),
+            "an answered request has no open write"
+        );
         let result = result.map(|agreed| Agreed { rounds: pending.rounds, ..agreed });
         replication.answer(Origin::Client(request), Answer::Quorum(result));
     }
