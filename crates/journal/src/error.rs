@@ -82,10 +82,12 @@ pub enum JournalError {
         remedy: &'static str,
     },
     /// A segment that is still needed doesn't exist.
-    #[error("{file} is missing: {START_EMPTY}")]
+    #[error("{file} is missing{other_cause}: {START_EMPTY}")]
     MissingSegment {
         /// The file.
         file: String,
+        /// What else may be lost instead, as a part of the message. Usually empty.
+        other_cause: &'static str,
     },
     /// A file belongs to another store.
     #[error(

@@ -149,7 +149,7 @@ impl<D: Disk> Journal<D> {
         let Self { disk, store, active, .. } = &*self;
         let segments = segment::list(disk, *store, active.number);
         if segments.is_empty() {
-            return Err(JournalError::MissingSegment { file: segment::name(active.number) });
+            return Err(segment::missing(active.number));
         }
         let runs = Runs::read(disk, *store).begin(disk, *store, self.options.run, self.sequence)?;
         *self.extent.lock() = Extent { segments, end: self.end(), runs };
@@ -284,7 +284,7 @@ impl<D: Disk> Replay<'_, D> {
             numbered.filter(|&(number, _)| number >= self.first_segment).collect();
         for (expected, &number) in (self.first_segment..).zip(segments.keys()) {
             if number != expected {
-                return Err(JournalError::MissingSegment { file: segment::name(expected) });
+                return Err(segment::missing(expected));
             }
         }
         let mut bytes = Vec::new();
@@ -304,7 +304,7 @@ impl<D: Disk> Replay<'_, D> {
                 active = Some(rewrite(file, number, &bytes, &end, name)?);
             }
         }
-        let missing = || JournalError::MissingSegment { file: segment::name(self.first_segment) };
+        let missing = || segment::missing(self.first_segment);
         Ok((active.ok_or_else(missing)?, self.sequence))
     }
 

@@ -41,6 +41,13 @@ pub(crate) fn number(name: &str) -> Option<u64> {
     number_in(name, "journal-", ".log")
 }
 
+/// The error for a segment that recovery needs and can't find.
+pub(crate) fn missing(number: u64) -> JournalError {
+    // Without a snapshot, recovery begins at segment 1. But the node may have removed that segment after a snapshot.
+    let other_cause = if number == 1 { ", or the snapshot that replaced it is lost" } else { "" };
+    JournalError::MissingSegment { file: name(number), other_cause }
+}
+
 /// Preallocates the file of a later segment. The job writes the whole file, doesn't use the journal, and can run on any
 /// thread.
 #[derive(Debug)]

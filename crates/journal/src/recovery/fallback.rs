@@ -10,6 +10,7 @@ use super::Recovery;
 use crate::disk::Disk;
 use crate::error::JournalError;
 use crate::journal::{Journal, Options};
+use crate::segment;
 use crate::snapshot;
 use crate::store::StoreId;
 
@@ -63,9 +64,7 @@ pub(super) fn set_aside<D: Disk>(
     if let Ok(header) = snapshot::peek(disk, number, store)
         && last_segment < header.first_segment
     {
-        return Err(JournalError::MissingSegment {
-            file: crate::segment::name(header.first_segment),
-        });
+        return Err(segment::missing(header.first_segment));
     }
     let new_name = snapshot::damaged_name(number);
     let renamed = disk.rename(&name, &new_name).and_then(|()| disk.sync_folder());

@@ -58,7 +58,7 @@ fn a_node_that_loses_its_only_snapshot_does_not_start_without_these_likes() {
     damaged.put(&snapshot, &disk.bytes(&snapshot).unwrap()[..200]);
     for disk in [lost, damaged] {
         let (_, message) = open_error(&disk);
-        assert!(message.contains("snapshot") || message.contains("missing"), "{message}");
+        assert!(message.contains("snapshot"), "{message}");
         let salvage = Salvage::read(&disk, Keys::for_tests(), NonZeroUsize::MIN).unwrap().unwrap();
         assert_eq!(Vec::from_iter(salvage.losses.iter().map(|loss| loss.first)), [Loss::IMAGE]);
         assert!(holds(&salvage.state, LIKES));
