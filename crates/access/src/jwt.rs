@@ -96,10 +96,9 @@ impl Verifier {
             let claims = self.verify(jwt)?;
             // The leeway is left out, so that only the library decides when a JWT has expired.
             let expiry = claims.get("exp").and_then(|claim| claim.get().parse::<f64>().ok());
-            let expiry = expiry
-                .and_then(|seconds| Duration::try_from_secs_f64(seconds).ok())
-                .unwrap_or_default();
-            Ok(Verified { user: self.rules.user(&claims)?, valid: now..=expiry.as_secs() })
+            let expiry = expiry.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+            let valid = now..=expiry.unwrap_or_default().as_secs();
+            Ok(Verified { user: self.rules.user(&claims)?, valid })
         })
     }
 

@@ -191,10 +191,8 @@ impl Access {
     pub async fn wait_for_caller(&self, token: &str) -> Result<Caller, Denial> {
         match (self.caller(token), &self.provider) {
             (Err(Denial::KeysUnavailable), Some(provider)) => {
-                let attempt = || {
-                    Some(self.caller(token))
-                        .filter(|result| *result != Err(Denial::KeysUnavailable))
-                };
+                let is_final = |result: &Result<_, _>| *result != Err(Denial::KeysUnavailable);
+                let attempt = || Some(self.caller(token)).filter(is_final);
                 // The box keeps the future of all other requests small.
                 Box::pin(provider.wait_for(attempt)).await.ok_or(Denial::KeysUnavailable)?
             }

@@ -23,9 +23,8 @@ impl Consistency {
     /// Parses a name.
     #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
-        [Self::Local, Self::Quorum, Self::Linearizable]
-            .into_iter()
-            .find(|level| level.as_str() == name)
+        let all = [Self::Local, Self::Quorum, Self::Linearizable];
+        all.into_iter().find(|level| level.as_str() == name)
     }
 
     /// The name.

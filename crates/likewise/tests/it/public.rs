@@ -156,8 +156,7 @@ const LIKERS: [&str; 11] = [
 
 #[track_caller]
 fn expect_of_kind(caller: &Caller, node: &Node, status: u16, kind: &str, requests: &[&str]) {
-    for request in requests.iter().filter(|text| !text.contains("<ME>") || !caller.user.is_empty())
-    {
+    for request in requests.iter().filter(|uri| !uri.contains("<ME>") || !caller.user.is_empty()) {
         caller.expect(node, status, &[&request.replace("KIND", kind)]);
     }
 }

@@ -107,10 +107,8 @@ impl Api {
         read: Operation,
         timeout: Duration,
     ) -> Result<Agreed, ApiError> {
-        self.node
-            .coordinate(read, timeout)
-            .await
-            .map_err(|error| Retry::ReadFirst.advise(error, timeout))
+        let agreed = self.node.coordinate(read, timeout).await;
+        agreed.map_err(|error| Retry::ReadFirst.advise(error, timeout))
     }
 }
 
@@ -216,9 +214,8 @@ mod tests {
     fn options(query: &str, default: Consistency) -> Result<Option<QuorumOptions>, String> {
         let uri: Uri = format!("/x?{query}").parse().unwrap();
         let parameters = Parameters::parse(&uri, &[CONSISTENCY, TIMEOUT]);
-        parameters
-            .and_then(|parsed| parsed.quorum_options(default))
-            .map_err(|error| error.to_string())
+        let options = parameters.and_then(|parsed| parsed.quorum_options(default));
+        options.map_err(|error| error.to_string())
     }
 
     #[test]

@@ -139,8 +139,8 @@ impl Router {
     async fn answer_admitted(&self, exchange: &mut Exchange<'_>) -> Response {
         let Middleware { cors, rates, .. } = &self.middleware;
         let route = exchange.route;
-        if let Some(response) = cors.as_ref().and_then(|cors| cors.preflight(route, &exchange.head))
-        {
+        let preflight = cors.as_ref().and_then(|cors| cors.preflight(route, &exchange.head));
+        if let Some(response) = preflight {
             return response;
         }
         let rates = rates.as_ref().filter(|_| route.shedding != Shedding::AlwaysServed);

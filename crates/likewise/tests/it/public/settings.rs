@@ -6,9 +6,8 @@ use likewise::Config;
 use likewise::config::settings::Settings;
 
 fn config(text: &str) -> Result<Config, String> {
-    Settings::parse(Path::new("FILE"), text)
-        .and_then(Config::new)
-        .map_err(|error| error.to_string())
+    let settings = Settings::parse(Path::new("FILE"), text);
+    settings.and_then(Config::new).map_err(|error| error.to_string())
 }
 
 #[test]

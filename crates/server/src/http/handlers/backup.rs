@@ -55,9 +55,8 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     if parameters.text(&AFTER).is_some() {
         return page(api, &parameters).await;
     }
-    if let Some(other) =
-        [ENTRIES, WAIT, PATIENCE].iter().find(|option| parameters.text(option).is_some())
-    {
+    let for_pages = [ENTRIES, WAIT, PATIENCE];
+    if let Some(other) = for_pages.iter().find(|option| parameters.text(option).is_some()) {
         return Err(other.error("is only for pages; add after=start, or omit it"));
     }
     if !parameters.is_set(&RESCUE)? {

@@ -74,9 +74,7 @@ fn member_answer(member: MemberView) -> MemberAnswer<'static> {
         sync: member.sync.map(SyncState::name),
         health: member.health.map(Health::name),
         missing: member.missing,
-        progress: member
-            .catch_up
-            .map(|catch_up| format!("{} {}%", catch_up.activity(), catch_up.percent)),
+        progress: member.catch_up.map(|step| format!("{} {}%", step.activity(), step.percent)),
         name: member.name,
         http: member.http,
     }

@@ -66,11 +66,8 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
                 }
             };
             let (all, digest) = Box::pin(in_turn(visitor, read)).await?;
-            (
-                all.likes,
-                Some(all.kinds.into_iter().map(|one| (one.kind, one.likes)).collect()),
-                digest,
-            )
+            let counts = all.kinds.into_iter().map(|shown| (shown.kind, shown.likes));
+            (all.likes, Some(counts.collect()), digest)
         }
     };
     let answer = PostAnswer { post: post.as_str(), kind: non_default(kinds), likes, kinds: shown };

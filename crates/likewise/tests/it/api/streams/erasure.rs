@@ -21,9 +21,7 @@ fn an_erased_id_is_never_replayed_and_leaves_the_log_of_a_quiet_node() {
     let start = open.next().id.unwrap();
     let is_logged = |id: &str| {
         let (_, unread) = node.changes().subscribe(Cursor::parse(&start)).read();
-        unread
-            .iter()
-            .any(|logged| String::from_utf8_lossy(logged.batch.delta.as_bytes()).contains(id))
+        unread.iter().any(|log| String::from_utf8_lossy(log.batch.delta.as_bytes()).contains(id))
     };
     let replay = || {
         let events = Stream::resume(served.address, path, Some(&start)).until_count("p", 2);

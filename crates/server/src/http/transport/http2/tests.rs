@@ -267,10 +267,8 @@ async fn a_client_with_many_event_streams_keeps_them_and_is_sent_to_a_new_connec
     let (received, _) = client.closed().await;
     assert_eq!(body(&received, 1_001), "short");
     assert_eq!(times(&received, GOAWAY), [2]);
-    assert_eq!(
-        received.iter().filter(|frame| frame.payload == b"event").count(),
-        EVENT_STREAMS_MAX
-    );
+    let events = received.iter().filter(|frame| frame.payload == b"event");
+    assert_eq!(events.count(), EVENT_STREAMS_MAX);
 }
 
 #[tokio::test(start_paused = true)]
