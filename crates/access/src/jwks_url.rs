@@ -38,6 +38,8 @@ impl JwksUrl {
         let tls = TlsConfig::builder()
             .unversioned_rustls_crypto_provider(Arc::new(ring::default_provider()))
             .root_certs(authorities(ca_file)?);
+        // `ureq` takes a proxy from the first of `ALL_PROXY`, `HTTPS_PROXY` and `HTTP_PROXY` that is set, whatever the
+        // scheme of the URL, and sends `user:password@` as basic authentication. docs/operating/access.md promises both.
         let config = Agent::config_builder()
             .tls_config(tls.build())
             // After a redirect to http, an attacker on the network could answer with keys of their own.

@@ -36,6 +36,7 @@ impl Report {
     pub(super) fn new(salvage: &Salvage, shard: Option<String>) -> Self {
         let state = &salvage.state;
         let floors: usize = (0..SLOTS).map(|slot| state.floors(slot).len()).sum();
+        // Both numbers of deletions include clears. A user whom several nodes have erased at once can count more than once.
         let user_deletions = state.user_floors_in(USER_FLOORS_SLOT);
         let lost = |loss: &Loss| Lost {
             first_record: loss.first,

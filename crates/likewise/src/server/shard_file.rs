@@ -156,8 +156,11 @@ pub(crate) fn shard(folder: &Path) -> Result<Option<String>, ShardFileError> {
     Ok(read(&folder.join(NAME))?.map(|found| found.shard))
 }
 
-/// Whether the data of a folder without a fingerprint can have been written with the key of `state`. A snapshot tells
-/// for certain. Without one the posts tell, because another key moves about half of them, or more, to other shards.
+/// Whether the data of a folder without a fingerprint can have been written with the key of `state`. A snapshot records
+/// its key. Without a snapshot the posts tell, because another key moves about half of them, or more, to other shards.
+///
+/// The check can refuse the right key if the folder still has data from before a change of the key. It can accept a wrong
+/// key if the folder has so few posts that all of them belong to the node's shard by chance.
 fn fits_key(folder: &Path, own: &OwnShard, state: &State) -> bool {
     snapshot::has_digest_key_of(&ReadOnlyDisk::new(folder), state).unwrap_or_else(|| {
         let without_posts = |slot| match slot {

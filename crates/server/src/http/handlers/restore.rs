@@ -1,4 +1,9 @@
 //! `POST /v1/restore`: verifies and merges the blocks of a backup.
+//!
+//! A restore needs the permission `admin`. A forged backup can give a like or a deletion the highest version, and
+//! no later write can undo that.
+//!
+//! A restore does not wait for voters. It is safe on a voter, because it only merges, and so the voter forgets nothing.
 
 use std::collections::VecDeque;
 

@@ -31,6 +31,7 @@ pub(crate) async fn read(
     let announced = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
     let mut lease = Lease::empty(&api.budgets, Resource::Bytes, visitor);
     let mut bytes = Vec::new();
+    // The whole announced length counts at once. So a body that does not fit is refused before any of it is read.
     reserve(&mut bytes, announced, &mut lease, visitor).await?;
     let read = async {
         while let Some(frame) = body.frame().await {
