@@ -107,7 +107,8 @@ impl Secrets {
         self
     }
 
-    /// A number that is the same for nodes that accept the same tokens. It reveals no more than a token does.
+    /// A number that is the same for nodes that accept the same tokens. It reveals no more than a token does. The number
+    /// is a sum, so the order of the secrets does not matter.
     #[must_use]
     pub fn digest(&self) -> u64 {
         let digest_of = |key| {

@@ -163,7 +163,7 @@ impl Key {
     fn of_json(jwk: Value) -> Result<Self, String> {
         let jwk: Jwk = serde_json::from_value(jwk)
             .map_err(|_| "is not a valid JWK; copy the key again".to_owned())?;
-        // The second part has the names of the algorithm.
+        // `names` has the values that the optional field `alg` of such a key may have.
         let (algorithm, names) = match &jwk.algorithm {
             AlgorithmParameters::OctetKey(_) => (Algorithm::HS256, &[KeyAlgorithm::HS256][..]),
             AlgorithmParameters::RSA(_) => (Algorithm::RS256, &[KeyAlgorithm::RS256][..]),

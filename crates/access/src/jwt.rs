@@ -94,7 +94,8 @@ impl Verifier {
         let now = get_current_timestamp();
         self.verified.user(jwt, now, || {
             let claims = self.verify(jwt)?;
-            // The leeway is left out, so that only the library decides when a JWT has expired.
+            // The entry in the cache ends at `exp`, without the leeway. After that each request is verified again, so only
+            // the library decides when a JWT has expired.
             let expiry = claims.get("exp").and_then(|claim| claim.get().parse::<f64>().ok());
             let expiry = expiry.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
             let valid = now..=expiry.unwrap_or_default().as_secs();
@@ -112,7 +113,7 @@ impl Verifier {
                 (decode_header(&renamed).map_err(|_| Denial::JwtMalformed)?, Some(renamed))
             }
         };
-        // RFC 7515: reject critical extensions that are not understood. None is.
+        // RFC 7515: reject critical extensions that are not understood. This node understands no extension.
         if header.crit.is_some() {
             return Err(Denial::JwtMalformed);
         }
@@ -123,6 +124,7 @@ impl Verifier {
             let decoded = match &renamed {
                 None => decode::<Claims>(jwt, &key.verifying, validation),
                 Some(renamed) => {
+                    // The signature covers the original header, so the key must carry that header to the verification.
                     let signed = jwt.split('.').next().unwrap_or_default();
                     let key = signature::with_signed_header(&key.verifying, signed);
                     decode::<Claims>(renamed, &key, validation)
@@ -141,7 +143,8 @@ impl Verifier {
     }
 }
 
-/// Calls the algorithm of a JWT `EdDSA` if its name is `Ed25519`, the one of RFC 9864, which the library does not know.
+/// Returns a copy of the JWT whose header says `EdDSA` instead of `Ed25519`, or `None` for any other algorithm.
+/// RFC 9864 has introduced the name `Ed25519`, and the library does not know that name.
 fn rename_ed25519(jwt: &str) -> Option<String> {
     let (header, rest) = jwt.split_once('.')?;
     let mut header: Value = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(header).ok()?).ok()?;

@@ -172,7 +172,10 @@ impl Access {
         !self.is_on
     }
 
-    /// Returns the caller with this token.
+    /// Returns the caller with this token. Never waits.
+    ///
+    /// If the keys come from a URL, a JWT with an unknown key may be valid, because the provider may have just added the
+    /// key. The result is then [`Denial::KeysUnavailable`], until a new fetch has shown whether the key exists.
     pub fn caller(&self, token: &str) -> Result<Caller, Denial> {
         match (self.check(token), &self.provider) {
             // Check again, because the keys may have arrived since the first check.
@@ -204,6 +207,7 @@ impl Access {
         let tokens = self.tokens.as_ref().map(Reloaded::now);
         let jwts = self.jwts.as_ref().map(Reloaded::now);
         match (caller(tokens.as_deref(), jwts.as_deref(), token), &self.anonymous) {
+            // An issuer may let its users choose their names. Such a user must not be able to act as an anonymous visitor.
             (Ok(Caller::User(user)), Some(_)) if user.starts_with(anonymous::USER_PREFIX) => {
                 Err(Denial::ReservedUser)
             }
@@ -215,7 +219,7 @@ impl Access {
     }
 }
 
-/// Returns the caller with this token.
+/// Returns the caller with a token from the tokens file, or with a JWT. The file is searched first.
 pub fn caller(
     tokens: Option<&Tokens>,
     jwts: Option<&Verifier>,

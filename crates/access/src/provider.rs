@@ -91,6 +91,7 @@ impl Provider {
             let has_failed = self.status.borrow().error_logged.is_some();
             let interval = if has_failed { RETRY_INTERVAL } else { REFRESH_INTERVAL };
             stale.inc_by(has_failed.into());
+            // Both waits must end: a request can shorten the interval, but never below the pause.
             let _ = tokio::join!(sleep(PAUSE), timeout(interval, self.requested.notified()));
             let provider = self.clone();
             if tokio::task::spawn_blocking(move || provider.fetch()).await.is_err() {
@@ -107,11 +108,15 @@ impl Provider {
     }
 
     /// Whether [`Self::verifier`] is new enough to refuse this JWT for its unknown key.
+    ///
+    /// The last fetch must have begun after this node first saw the key. An earlier fetch may have missed a key that the
+    /// provider has added since, and a refusal would then log out a user whose JWT is valid.
     pub(crate) fn is_current_for(&self, jwt: &str) -> bool {
         let mut unknown_keys = self.unknown_keys.lock();
         if unknown_keys.len() >= UNKNOWN_KEYS_MAX {
             unknown_keys.clear();
         }
+        // The header of a JWT names its key. So all JWTs with the same header wait for the same fetch.
         let key = unknown_keys.hasher().hash_one(jwt.split('.').next());
         let first_seen = *unknown_keys.entry(key).or_insert_with(Instant::now);
         let fetched = self.status.borrow().fetched;
@@ -121,6 +126,7 @@ impl Provider {
     /// Repeats `attempt` after each fetch, until it has a result, a fetch fails, or [`WAIT_TIME`] has passed.
     pub(crate) async fn wait_for<T>(&self, attempt: impl Fn() -> Option<T>) -> Option<T> {
         let _permit = self.waiters.try_acquire().ok()?;
+        // Subscribe before the first attempt. Otherwise a fetch that ends between the two would go unnoticed.
         let mut status = self.status.subscribe();
         let attempts = async move {
             loop {

@@ -212,11 +212,13 @@ impl Watched {
     /// Loads the value if its files have changed, and then stayed the same since the last check.
     fn check(&mut self, is_forced: bool) {
         let marks = marks(&self.files);
+        // Marks that differ from those of the last check mean that the file may still be being written.
         let is_due = is_forced || marks != self.loaded && marks == self.seen;
         self.seen.clone_from(&marks);
         if !is_due {
             return;
         }
+        // This holds even if the load fails, so that an invalid file causes one error and not one at each check.
         self.loaded = marks;
         let what = self.what;
         let result = (self.load)();

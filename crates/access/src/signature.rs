@@ -43,6 +43,7 @@ fn verifier_factory(
             Verifying::Hs256(hmac::Key::new(hmac::HMAC_SHA256, secret))
         }
         (Algorithm::EdDSA, AlgorithmFamily::Ed, DecodingKeyKind::SecretOrDer(key)) => {
+            // `with_signed_header` may have appended a header to the bytes of the key.
             let (point, header) = key.split_at(ED25519_BYTES.min(key.len()));
             let key = UnparsedPublicKey::new(&ED25519, point.to_vec());
             Verifying::EdDsa { key, header: header.to_vec() }

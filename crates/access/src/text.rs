@@ -5,6 +5,7 @@
 #[must_use]
 pub fn as_utf8(bytes: Vec<u8>) -> Vec<u8> {
     let (pairs, rest) = bytes.as_chunks();
+    // The file may have no byte order mark, so try both byte orders. Only the right one gives mostly ASCII characters.
     let decoded = [u16::from_le_bytes, u16::from_be_bytes].into_iter().find_map(|unit| {
         let units = Vec::from_iter(pairs.iter().copied().map(unit));
         let ascii = units.iter().filter(|unit| (1..128).contains(*unit)).count();

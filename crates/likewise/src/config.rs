@@ -291,7 +291,8 @@ fn erase_within(value: &str) -> Result<Duration, ConfigError> {
         .ok_or_else(|| invalid("erase-within", value, remedy))
 }
 
-/// Retained changes have the ids of erased users, and the other half of the time is for the snapshots.
+/// Changes that the journal keeps for the change feed can contain the id of an erased user. So they may stay for at most
+/// half of `erase-within`. The node needs the other half to replace the snapshots that contain the id.
 fn keep_changes(value: Option<&str>, erase_within: Duration) -> Result<Duration, ConfigError> {
     let max = erase_within / 2;
     let Some(value) = value else { return Ok(max) };

@@ -98,7 +98,7 @@ impl Server {
             Some(cluster) => {
                 let sockets =
                     Sockets::bind(cluster.bind).await.map_err(bind("cluster", cluster.bind))?;
-                // Before the data folder is touched, because this fails if the setting is wrong.
+                // Resolve the address before the data folder is opened, so that a wrong setting leaves no folder behind.
                 let advertise = advertised(cluster, sockets.address).await?;
                 Some((cluster, sockets, advertise))
             }
@@ -108,6 +108,8 @@ impl Server {
         anonymous_secret::provide(&mut access, &config, &secret)?;
         let me = me(&config, recovery.as_ref(), &data.state, address)?;
         let role = role(&config, recovery.as_ref(), &me, &data.state)?;
+        // A node that has never had data copies the image of a peer, which is faster than repair. The image replaces the
+        // whole state, so the copy must end before the node starts and accepts any change.
         let offer = match &bound {
             Some((settings, sockets, advertise)) if data.is_unused(recovery.as_ref()) => {
                 let me =
@@ -132,7 +134,8 @@ impl Server {
                     me: Peer { http: advertised_http(settings, advertise, address), ..me },
                     advertise,
                     join: settings.join.clone(),
-                    // The cluster has likes, so this node must not take itself for the first one if the donor fails.
+                    // An offer proves that the cluster has likes. If the donor fails, a timeout would make this node
+                    // believe that it is the first node of a new cluster, and it would serve wrong counts.
                     join_timeout: if has_met_donor { NEVER } else { settings.join_timeout },
                     data: config.data.as_deref(),
                     secret,
@@ -205,6 +208,7 @@ impl Server {
                     tracing::info!("an operator asked this node to leave: shutting down");
                 }
             }
+            // From now on the node reports that it is not ready, but it still answers requests.
             leaving.node().drain();
             keep_serving(config.middleware.drain_delay).await;
         };
@@ -216,6 +220,7 @@ impl Server {
             drop(stop);
         };
         tokio::join!(http::serve(listener, api, &config.middleware, shutdown), redis);
+        // Both ports have stopped, so no client adds a change while the node waits for its peers.
         cluster.leave().await;
         reloading.abort();
         ticking.abort();
@@ -327,7 +332,7 @@ fn me(
     })
 }
 
-/// What this node is in its cluster.
+/// Whether this node belongs to a shard, or to a cluster with voters. A cluster can't have both.
 fn role(
     config: &Config,
     recovery: Option<&Recovery>,
@@ -374,7 +379,8 @@ fn visitor_settings(settings: &AccessSettings, access: &Access) -> VisitorSettin
     let has_jwts = settings.jwks_file.is_some() || settings.jwks_url.is_some();
     // A node that takes only the tokens of back ends has no visitors.
     let has_visitors = settings.is_open() || has_jwts || access.needs_addresses();
-    // A secret file is read again when it changes, which peers would not learn.
+    // The node reloads a secret file when the file changes, but tells these settings to its peers only as they were at the
+    // start. So the secrets of a file are left out: peers would compare an outdated digest.
     let fixed_secrets =
         access.anonymous_secrets().filter(|_| settings.anonymous_secret_file.is_none());
     VisitorSettings {

@@ -39,7 +39,7 @@ pub struct ApiConfig {
 #[derive(Clone)]
 pub struct Api(pub(crate) Arc<Shared>);
 
-/// The inside of [`Api`].
+/// The fields of [`Api`].
 pub struct Shared {
     pub(crate) node: Node,
     pub(crate) cluster: Cluster,
@@ -54,7 +54,7 @@ pub struct Shared {
     pub(crate) exports: Arc<Semaphore>,
     pub(crate) backups: Arc<Semaphore>,
     pub(crate) consumers: Semaphore,
-    /// The same for the requests that wait for a change.
+    /// Limits the requests for the change feed that wait for a change. They hold no permit of `consumers` meanwhile.
     pub(crate) waiting_consumers: Semaphore,
     pub(crate) budgets: Budgets,
 }

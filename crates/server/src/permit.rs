@@ -18,9 +18,9 @@ pub(crate) enum Refused {
 impl Api {
     /// Checks a write, and returns the `seen` to write it with. `caller` is `None` without access control.
     ///
-    /// A user can always remove a like, even if its kind or its post takes no new ones. Such an unlike loses its `seen`,
-    /// with which it would leave an entry where there was no like. A retry is safe without it, because the like can't
-    /// come back.
+    /// A user can always remove a like, even if its kind or its post takes no new ones. Such an unlike loses its `seen`.
+    /// With a `seen`, an unlike leaves an entry even where there was no like, so a client could fill the memory with
+    /// forbidden posts or kinds. A retry is safe without `seen`, because the like can't come back in between.
     pub(crate) fn permit(
         &self,
         caller: Option<&Caller>,

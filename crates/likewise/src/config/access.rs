@@ -80,7 +80,8 @@ fn claim_rules(settings: &Settings) -> Result<ClaimRules, ConfigError> {
     {
         return Err(invalid("jwt-audience-claim", claim, "set jwt-audience too"));
     }
-    // The flag and the variable also split a single audience that contains commas.
+    // The flag and the variable split their value at commas, even if it is one audience that contains commas. So the
+    // whole value is accepted as an audience too.
     if rules.audiences.len() > 1 {
         rules.audiences.push(rules.audiences.join(","));
     }

@@ -1,7 +1,7 @@
 //! A bounded queue between the threads that log and the output, so that a reader of the log that stalls can't stop the node.
 //!
-//! `tracing-appender` has such a queue too. But at the exit it prints to standard output if its queue is full, and that
-//! usually has the same stalled reader.
+//! `tracing-appender` has such a queue too. But if that queue is full at the exit, the library prints to standard output.
+//! Standard output usually has the same stalled reader, so the process would never end.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -50,6 +50,7 @@ impl LogQueue {
 
     /// Adds a text, unless the queue is full.
     pub fn push(&self, text: impl Into<Vec<u8>>) {
+        // Count the line before it is sent. Otherwise the thread could subtract it first, and the counter would wrap.
         self.counts.waiting.fetch_add(1, Ordering::SeqCst);
         if self.lines.try_send(text.into()).is_err() {
             self.counts.dropped.fetch_add(1, Ordering::SeqCst);

@@ -2,7 +2,7 @@
 //!
 //! | node | secret |
 //! |---|---|
-//! | in a cluster | derived from the cluster key file, so that all nodes have the same one. The file from its time alone still verifies |
+//! | in a cluster | derived from the cluster key file, so that all nodes have the same secret. If the node ran alone before, its earlier secret still verifies |
 //! | alone | in a file of the data folder, which the first start creates |
 //! | alone and in memory | random: a restart loses the likes of the visitors too |
 

@@ -63,11 +63,12 @@ impl Data {
     ) -> Result<Self, StartError> {
         let (progress, told) =
             watch::channel(format!("catching up with the cluster: waiting for {}", offer.donor));
-        // Before the snapshot, so that no restart takes the image for a node that has caught up.
+        // Mark the folder before the image is saved. After a restart without the mark, the node would find likes in its
+        // folder and believe that it has caught up, although it lacks all changes since the image.
         config.data.as_deref().map(joining::mark).transpose().map_err(StartError::Joining)?;
         let copied = tokio::task::spawn_blocking(move || {
             self.copy_on_this_thread(offer, &progress)?;
-            // The buffers of the transfer are free, and after a failure all else is too.
+            // Return the buffers of the transfer to the system, and after a failure also the incomplete state.
             memory::release();
             Ok(self)
         });

@@ -29,7 +29,7 @@ struct ShardFile {
     version: Option<i64>,
     /// The shards with which the cluster began, sorted. Empty for a node of a later shard that names none.
     shards: Vec<String>,
-    /// That of the node.
+    /// The shard of the node.
     shard: String,
     /// Identifies the key of digests, and reveals nothing else about it.
     key_fingerprint: Option<String>,
@@ -117,6 +117,7 @@ pub(super) fn check(folder: &Path, own: &OwnShard, state: &State) -> Result<(), 
         },
         shard: found.shard,
     };
+    // A node without shards writes no file. If there is a file, the folder has only the posts of one shard.
     if *own == OwnShard::default() {
         return found.map(other).map_or(Ok(()), Err);
     }
@@ -133,6 +134,7 @@ pub(super) fn check(folder: &Path, own: &OwnShard, state: &State) -> Result<(), 
             Err(other(found))
         }
         Some(found) if found.key_fingerprint == wanted.key_fingerprint => Ok(()),
+        // Version 1 of the file has no fingerprint, so the data itself must show whether the key is right.
         Some(ShardFile { key_fingerprint: None, .. })
             if !has_entries || fits_key(folder, own, state) =>
         {
@@ -145,6 +147,7 @@ pub(super) fn check(folder: &Path, own: &OwnShard, state: &State) -> Result<(), 
         Some(_) if has_entries => {
             Err(ShardFileError::OtherKey { folder: folder.to_owned(), fingerprint })
         }
+        // Data without a file is from a node without shards, so it includes posts that belong to other shards.
         None if has_entries => Err(ShardFileError::Whole { folder: folder.to_owned() }),
         // A folder without data takes any key, so that an operator can correct the key file of a new node.
         _ => write(&file, &wanted).map_err(|source| ShardFileError::Io { file, source }),

@@ -40,7 +40,7 @@ pub(super) struct Account {
     pub(super) changes: Bucket,
     pub(super) anonymous_ids: Bucket,
     pub(super) work: Bucket,
-    /// The same work over moments. It only delays, and refuses nothing.
+    /// The same work, with a period of milliseconds. This bucket spreads a burst of work: it delays, and never refuses.
     pub(super) spread: Bucket,
     /// Held during a costly read.
     pub(super) turn: tokio::sync::Mutex<()>,
@@ -78,7 +78,11 @@ impl Accounts {
 }
 
 impl Table {
+    /// Removes the idle accounts whose buckets are full, which changes nothing for their visitors. If too many idle accounts
+    /// remain, it also removes those that will be full soonest. So new accounts can't easily erase the debt of a heavy user.
     fn sweep(&mut self) {
+        // A `Visitor` or a `Lease` holds a second reference. Without its account in the table, the next request of that
+        // visitor would get a second account with fresh budgets.
         let idle = self.accounts.iter().filter(|(_, account)| Arc::strong_count(account) == 1);
         let mut idle: Vec<_> = idle.map(|(&key, account)| (account.full_at(), key)).collect();
         idle.sort_unstable();

@@ -1,6 +1,8 @@
 //! A token bucket that can be overdrawn, because the cost of a read is known only afterwards.
 //!
-//! Amounts are the time that the bucket needs to regain them, as in the generic cell rate algorithm.
+//! As in the generic cell rate algorithm, the only state is the time at which the bucket will be full again. An amount is
+//! measured as the time that the bucket needs to regain it, so taking an amount moves that time forward. The bucket is
+//! empty if the time is one period away, and overdrawn by any time beyond that.
 
 use std::time::Duration;
 
@@ -19,8 +21,8 @@ impl Bucket {
         Self { period, full_at: Mutex::new(Instant::now()) }
     }
 
-    /// Takes an amount, and returns how long the bucket is overdrawn then. If that is longer than `debt_max`, it is
-    /// the error, and nothing is taken.
+    /// Takes an amount, and returns how long the bucket is overdrawn then. If this debt would be longer than
+    /// `debt_max`, nothing is taken, and the error has the debt.
     pub(super) fn take(&self, amount: Duration, debt_max: Duration) -> Result<Duration, Duration> {
         let now = Instant::now();
         let mut full_at = self.full_at.lock();

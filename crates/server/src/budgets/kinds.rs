@@ -31,6 +31,7 @@ impl Visitor {
         if likes.iter().all(|like| like.kind.is_like()) {
             return Ok(CheckedKinds { verdicts, _lock: None });
         }
+        // Without the lock, concurrent requests of the visitor would all read the same count, and together exceed the limit.
         let lock = self.account.kinds.lock().await;
         let max = self.budgets.0.limits.kinds_max;
         // All questions to other shards leave before the first answer is awaited.

@@ -82,7 +82,8 @@ impl Lease {
         self.change(amount, true).map_err(|exceeded| self.budgets.refuse(exceeded))
     }
 
-    /// Changes the amount even beyond the limits, for what can't be refused any more. See [`Visitor::check_bytes`].
+    /// Changes the amount even beyond the limits, such as for the response to a write that is already done.
+    /// See [`Visitor::check_bytes`].
     pub(crate) fn force(&mut self, amount: usize) {
         self.change(amount, false).expect("no limit is checked");
     }
@@ -92,6 +93,9 @@ impl Lease {
         if self.amount == 0 { bytes } else { Bytes::from_owner(Leased { bytes, _lease: self }) }
     }
 
+    /// Sets the amount, and updates three sums: that of the pool, that of all visitors, and that of this visitor.
+    ///
+    /// All limits are checked before the first sum changes, so a refusal leaves nothing to undo.
     fn change(&mut self, amount: usize, is_checked: bool) -> Result<(), Exceeded> {
         let resource = self.resource;
         let is_bytes = resource == Resource::Bytes;
@@ -99,11 +103,14 @@ impl Lease {
         if amount == self.amount {
             return Ok(());
         }
+        // Forced leases can keep a sum above its limit. A lease must still be able to shrink then.
         let is_checked = is_checked && amount > self.amount;
         let pool = &self.budgets.0.pools.0[resource as usize];
         let mut used = pool.used.lock();
         let others = used.total - self.amount;
-        // A trusted client may need more than a small pool has. Only one such lease fits at a time.
+        // A trusted client may need more bytes than a small pool has, and would then be refused permanently. So its lease
+        // may exceed the pool while all other leases fit into the share of visitors. Visitors alone can't prevent that,
+        // except by forced leases. A second oversized lease is refused, because the first one counts among its `others`.
         let is_oversized = is_bytes && self.account.is_none() && others <= pool.visitors_max;
         let fits = !is_checked || others + amount <= pool.max || is_oversized;
         let full = Exceeded::Pool { resource, max: pool.max };
@@ -194,7 +201,7 @@ impl Pools {
                 Resource::CountStreams => (COUNT_STREAMS_MAX, streams),
                 Resource::MemberStreams => (EVENT_STREAMS_MAX, streams),
             };
-            // Back ends are few, but their requests are large.
+            // A part of each pool is reserved for trusted clients. They are few, but their requests are large.
             let reserved = if resource == Resource::Bytes { max / 2 } else { max / 8 };
             Pool { max, visitors_max: max - reserved, visitor_max, used: Mutex::default() }
         }))

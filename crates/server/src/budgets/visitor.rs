@@ -33,7 +33,7 @@ const REFUSAL_DELAY: Duration = Duration::from_secs(1);
 /// would take the cores from other users for a noticeable time.
 const SPEND_FACTOR: u32 = 10;
 
-/// The longest pause that one piece of work causes by that.
+/// The longest pause that one piece of work causes through [`SPEND_FACTOR`].
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// The most that a failed read is charged. It has probably waited for a node that is down.
@@ -71,7 +71,7 @@ impl Visitor {
 
     /// Waits until the budget has this work, and takes it.
     pub(crate) async fn take_work(&self, work: Duration) -> Result<(), Exceeded> {
-        // No request is too large for a full budget.
+        // The amount is capped at a whole budget. Otherwise a large request would be refused however long its client waits.
         match self.account.work.take(self.refill_time(work).min(MINUTE), WAIT_MAX) {
             Ok(debt) => {
                 let pause = debt.max(self.spread(work));
@@ -118,7 +118,10 @@ impl Visitor {
     }
 }
 
-/// Runs a read that may be costly. Those of a visitor run one at a time, and are charged with their duration.
+/// Runs a read that may be costly. The reads of one visitor run one at a time, and are charged with their duration.
+///
+/// The cost of a read is known only afterwards. If the reads ran at the same time, all of them would pass the check of
+/// the budget before the first one is charged.
 pub(crate) async fn in_turn<T, E: From<Exceeded>>(
     visitor: Option<&Visitor>,
     read: impl Future<Output = Result<T, E>>,

@@ -67,7 +67,8 @@ pub(crate) const LEFTOVER_BYTES_MAX: u64 = 256 << 10;
 /// How long discarding them may take.
 pub(crate) const LEFTOVER_TIME: Duration = Duration::from_millis(500);
 
-/// The same bytes before a 503, where the client has done nothing wrong. `likewise import` sends half as many at once.
+/// Replaces [`LEFTOVER_BYTES_MAX`] before a 503, where the client has done nothing wrong.
+/// `likewise import` sends half as many at once.
 pub(crate) const REFUSED_BYTES_MAX: u64 = 16 << 20;
 
 /// How long discarding these may take.

@@ -30,10 +30,10 @@ pub(crate) fn json<T: Serialize>(value: &T) -> Response {
     written_json(bytes)
 }
 
-/// The same with JSON that is already written.
+/// Like [`json`], with JSON that is already written.
 pub(crate) fn written_json(mut bytes: Vec<u8>) -> Response {
     if bytes.len() > SMALL_BYTES_MAX {
-        // The budget of bytes counts the length.
+        // The budget of bytes counts only the length, so spare capacity would be memory that no limit covers.
         bytes.shrink_to_fit();
     }
     uncached("application/json", bytes.into())

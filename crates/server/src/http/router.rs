@@ -114,7 +114,8 @@ impl Router {
         }
         response.headers_mut().insert(NODE_HEADER.clone(), api.node_header.clone());
         let ended = Instant::now();
-        // The likes were read at some moment in between.
+        // The handler has read the likes at an unknown moment of the request. So the response is marked if the node was
+        // stale at the beginning or at the end.
         if route.shedding == Shedding::Sheds && (was_stale || api.node.is_stale(ended)) {
             response.headers_mut().insert(STALE, HeaderValue::from_static("true"));
         }
@@ -178,7 +179,8 @@ impl Router {
         ApiError::ThroughUntrustedProxy(Box::new(error))
     }
 
-    /// Checks the permission and the budgets of the caller, and calls the handler.
+    /// Checks the permission and the budgets of the caller, and calls the handler. The permission comes first, because
+    /// only the token tells whose budgets apply.
     async fn call_handler(&self, exchange: &mut Exchange<'_>) -> Result<Response, ApiError> {
         let (api, route, head) = (&self.api, exchange.route, &exchange.head);
         let method = route.method(&head.method).ok_or_else(|| no_handler(route, head))?;

@@ -169,7 +169,7 @@ pub(crate) async fn serve_stream(
 }
 
 /// Serves a connection of either version of HTTP until it ends, or until it should close and the requests in flight are
-/// finished. Then it is dropped if it `is_overdue`.
+/// finished. While those requests finish, the connection is dropped as soon as `is_overdue` completes.
 pub(crate) async fn serve_until_close<C: Future<Output = Result<(), impl Display>>>(
     connection: C,
     graceful_shutdown: fn(Pin<&mut C>),

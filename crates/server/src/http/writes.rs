@@ -28,7 +28,8 @@ impl Api {
         self.write_with(writes, None, Retry::Unchanged).await
     }
 
-    /// The same, on a majority of the voters if the client wants that. `retry` is the advice if too few of them answer.
+    /// Like [`Self::write`], and on a majority of the voters if the client wants that. `retry` is the advice for the
+    /// client if too few voters answer.
     pub(crate) async fn write_with(
         &self,
         writes: Writes,

@@ -191,6 +191,12 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
     }
 
     /// Pauses the commands while many replies are queued, unless the client is still sending.
+    ///
+    /// | the client | this function |
+    /// |---|---|
+    /// | has sent nothing more | waits until the client takes replies or sends more |
+    /// | has sent more | sends what the socket takes at once, and returns, because the client may read only at the end |
+    /// | has sent more, and the queue is full | waits until the client takes replies |
     async fn make_room(&mut self) -> io::Result<()> {
         while self.session.replies.queued().len() >= REPLY_BYTES_MAX {
             self.lease_replies().map_err(io::Error::other)?;
@@ -206,7 +212,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         Ok(())
     }
 
-    /// Leases the memory of the replies. They exist already, so only a disconnect can free it.
+    /// Leases the memory of the replies. The replies exist already, so if the lease is refused, only a disconnect can
+    /// free their memory.
     ///
     /// Trusted clients have [`queues_bytes_max`] instead: their pipelines must not fail because others use the budget.
     fn lease_replies(&mut self) -> Result<(), Exceeded> {
@@ -221,7 +228,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
     fn is_full(&mut self) -> bool {
         let replies = &self.session.replies;
         self.queued.set(replies.capacity());
-        // Others must not fill the memory.
+        // A client that has not authenticated gets no long queue, because anyone could fill the memory with such queues.
         self.session.must_authenticate()
             || replies.queued().len() >= QUEUE_BYTES_MAX
             || self.queued.total() >= queues_bytes_max(self.session.api.limits.memory_max)

@@ -122,6 +122,7 @@ impl Session {
             self.replies.wanted = Wanted::AllButThis;
         }
         let mut found = self.find_command(arguments);
+        // A visitor is charged for invalid commands too, so that errors are no way to get free work.
         if let Some(visitor) = self.visitor()
             && let Err(exceeded) = visitor.pace(arguments.from(0).map(<[u8]>::len).sum()).await
             && found.as_ref().is_ok_and(|command| !command.must_not_fail())
@@ -140,6 +141,8 @@ impl Session {
         }
         self.api.metrics.redis.count(command.run as usize);
         self.client.note(command);
+        // Writes and short reads wait in separate batches, and get their replies later. Replies must keep the order of the
+        // commands. So a command first completes the other batch, and any other command completes both.
         let done = match command.run {
             Run::Sadd | Run::Srem | Run::Zrem => {
                 self.flush_reads().await;
@@ -173,7 +176,7 @@ impl Session {
 
     /// Completes all commands, and writes their replies.
     pub(crate) async fn flush(&mut self) {
-        // One of them has nothing to do: each is done before the other begins.
+        // The order does not matter: `run` completes one batch before it begins the other, so at most one has commands.
         self.flush_reads().await;
         self.flush_writes().await;
     }
@@ -332,6 +335,8 @@ impl Session {
                     login.checked = now;
                 }
                 Err(denial) => {
+                    // The JWT may still be valid while its key is being fetched. The client then stays logged in, and the
+                    // next command checks again.
                     if denial != Denial::KeysUnavailable {
                         self.login = None;
                     }

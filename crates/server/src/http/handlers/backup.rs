@@ -107,7 +107,7 @@ async fn page<const N: usize>(
         .into_response())
 }
 
-/// Fails if this node may lack many likes: a copy of it would look complete.
+/// Fails if this node may lack many likes, because a backup or an export would still look complete.
 pub(super) fn check_complete(api: &Api) -> Result<(), ApiError> {
     let report = api.node.health_report();
     if report.health.is_readable() {
@@ -150,7 +150,8 @@ fn produce(
     let (mut writer, first) = Writer::begin(&header);
     send(first)?;
     let mut push = |entry: Entry<'_>, value| writer.push(entry, value).map_or(Ok(()), send);
-    // The floors again, and last: a post may have been deleted after its likes were written.
+    // The floors are written a second time, at the end. A post or a user may have been deleted after the first pass has
+    // written their likes, and without the floor a restore would bring these likes back.
     for wanted in [WantedEntries::Everything, WantedEntries::Floors] {
         let floors = api.node.state().some_user_floors(0, usize::MAX);
         floors.entries().try_for_each(|(entry, value)| push(entry, value))?;

@@ -76,6 +76,7 @@ pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
         Some("user") => Some(Anew::User),
         Some(text) => return Err(ANEW.invalid(text, "all, post or user")),
     };
+    // Only trusted clients take one of the few slots for bulk requests, so visitors can't keep back ends from writing.
     let _permit = visitor.is_none().then(|| api.bulk_permit(body)).transpose()?;
     let lease =
         |visitor| api.budgets.lease(Resource::Bytes, Some(visitor), visitor::bytes_of(body));
@@ -244,6 +245,8 @@ impl<'a> Bulk<'a> {
                     self.tally.void += u64::from(is_void && self.anew != Some(Anew::All));
                     self.api.metrics.count_operation(source.action, Some(written.changed));
                 }
+                // The line is valid, so the client must send it again. A client does not retry a rejected line, so the
+                // whole request fails instead.
                 Err(refusal) if refusal.is_temporary() => {
                     result = result.and_then(|()| Err(ApiError::from(*refusal)));
                 }
@@ -270,7 +273,7 @@ fn parse(line: Option<&[u8]>) -> Result<WriteLine<'_>, String> {
     WriteLine::parse(line.ok_or_else(too_long)?)
 }
 
-/// The write of a line, if the requester may do it.
+/// The write of a line, if the requester has the permission for that write.
 fn permit<'a>(
     requester: &'a Requester,
     line: u64,

@@ -173,7 +173,8 @@ async fn remove_choice(
         }
         written => written?,
     };
-    // The version of a group is the end of the round, also if the choice has stayed.
+    // The version of a group is always even: the `seen` that switches or removes the choice. So the odd version of a
+    // choice that has stayed is rounded up.
     Ok(json(&WrittenAnswer { version: written.version.next_multiple_of(2), ..written }))
 }
 
@@ -194,7 +195,8 @@ async fn permit<'a>(
     seen: Option<CausalLength>,
 ) -> Result<Permitted<'a>, ApiError> {
     let (mut like, mut seen) = requester.permit(asked, action, seen)?;
-    // The like to remove may be from before the operator listed another spelling of its emoji.
+    // The like to remove may be from before the operator listed another spelling of its emoji. Then the unlike must use
+    // the spelling of the request, or the user could never remove that like.
     if action == Action::Unlike && like.kind != asked.kind && api.node.read(&IsLiked(asked)).await?
     {
         like = asked;
@@ -253,7 +255,8 @@ async fn commit<'a>(
     })
 }
 
-/// The value of a like on which the voters have agreed. They agree on its length; its time is that of this node.
+/// The value of a like on which the voters have agreed. The voters agree only on the causal length. The time comes
+/// from this node, and only if this node has the same length: otherwise its time belongs to another version of the like.
 fn value_of(api: &Api, like: Like<'_>, agreed: &Agreed) -> Value {
     let held = api.node.state().value(like);
     if held.length() == agreed.length { held } else { agreed.length.into() }
@@ -289,6 +292,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
         return Box::pin(read_choice(api, like, voters, headers)).await;
     }
     let value = match voters {
+        // A causal length only grows. So if `seen` is higher, this node is behind, and `seen` is the better answer.
         None => api.node.read(&ValueOf(like)).await?.max(seen.into()),
         // Ignore `seen`: it may come from a write that never took effect.
         Some(QuorumOptions { level, timeout }) => {
@@ -296,7 +300,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
             value_of(api, like, &Box::pin(api.agree(operation, timeout)).await?)
         }
     };
-    // An earlier time replaces a later one without a new version.
+    // The tag includes the time, because an earlier time can replace a later time without a new version.
     let tag = match value.at() {
         Some(at) => format!("\"{}-{}\"", value.length(), at.seconds()),
         None => format!("\"{}\"", value.length()),
@@ -340,7 +344,7 @@ async fn read_choice(
         version: group.length.value(),
         ..LikeAnswer::new(like, chosen.map(|choice| choice.value).unwrap_or_default())
     };
-    // The choices of one round have the same version.
+    // Two choices can have the same version, so the tag also contains the choice and its time.
     let seconds = answer.at.map_or(0, |At(time)| time.seconds());
     let choice = cursor::write(Some(seconds.into()), &[answer.choice.unwrap_or_default()]);
     Ok(tagged_json(headers, format!("\"{}-{choice}\"", answer.version), &answer))

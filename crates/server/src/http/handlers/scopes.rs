@@ -49,7 +49,7 @@ pub(crate) async fn total(call: Call<'_>) -> Result<Response, ApiError> {
     }))
 }
 
-/// Visitors can invent any number of kinds.
+/// Keeps only the kinds with the most likes, because visitors can invent any number of kinds.
 fn most_liked(kinds: BTreeMap<String, u64>) -> BTreeMap<String, u64> {
     let mut kinds = Vec::from_iter(kinds);
     kinds.sort_by_key(|&(_, likes)| Reverse(likes));

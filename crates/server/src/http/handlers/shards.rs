@@ -14,7 +14,7 @@ use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
 
-/// The largest integer that JSON keeps exact. A limit above it is none.
+/// The largest integer that JSON keeps exact. A higher memory limit is shown as no limit.
 const BYTES_MAX: u64 = 1 << 53;
 
 fn shards_answer(survey: &Survey) -> ShardsAnswer {
@@ -49,7 +49,8 @@ fn shards_answer(survey: &Survey) -> ShardsAnswer {
     }
 }
 
-/// The slots count by the map of the survey, which the node may not know.
+/// `owned` comes from the shard map of the survey. The node may still have an older map, so its own division of the slots
+/// into held and outgoing ones is not used.
 fn shard_node(node: &Surveyed, owned: Slots, estimate: &Estimate<'_>) -> Option<ShardNode> {
     let report = node.report.as_ref()?;
     let MoveStatus { held, outgoing, orphaned, ref obstacle, .. } = report.status;

@@ -1,7 +1,7 @@
 //! A long response that another thread produces. It looks complete to the client only if it is.
 //!
-//! The end travels in the same queue as the pieces. `http_body_util::Channel` has a second one for it, and loses the last
-//! piece if that is sent between its looks at the two.
+//! The end travels in the same queue as the pieces. `http_body_util::Channel` has a second queue for the end, and loses
+//! the last piece if both are sent after the reader has polled the first queue and before it polls the second.
 
 use std::io;
 

@@ -169,6 +169,7 @@ where
             let Some((request, to)) = accepted else { return Poll::Ready(Ok(())) };
             self.start(request, to);
         }
+        // The quota is renewed only after the frames have left h2, so h2 never holds more than one quota of small frames.
         self.bodies.collect_frames();
         self.quota.renew();
         Poll::Pending

@@ -72,8 +72,11 @@ impl Session {
         Ok(())
     }
 
-    /// Reads a page of posts. The first shards of the cluster give the order, because they never change: one after the other,
-    /// by their first slots. The position in a cursor has a slot, and so it tells the shard.
+    /// Reads a page of posts.
+    ///
+    /// A scan must visit the slots in an order that stays the same while slots move, or it could skip a slot. So the order
+    /// comes from the shards with which the cluster began, which never change. The scan visits these shards in the order of
+    /// their lowest slots, and the slots of each shard in ascending order. A cursor contains a slot, and so tells the shard.
     async fn scan_posts(&self, mut cursor: u64, limit: usize) -> Result<ScannedPage, CommandError> {
         let node = &self.api.node;
         let (first, mut found) = (node.own_shard().list.clone().unwrap_or_default(), Vec::new());
@@ -81,15 +84,19 @@ impl Session {
             let slot = (cursor % (1 << CURSOR_BITS) / SLOT_POSTS_MAX) as usize;
             let (layout, shard) = (node.layout(), first.holder(slot));
             let rest = Vec::from_iter(first.slots(shard).iter().filter(|&other| other >= slot));
-            // After a move, the slots of a first shard alternate between several nodes.
+            // After a move, the slots of an original shard belong to several shards. One query covers only the next slots
+            // that are still in the same shard.
             let together = layout.shards.slots(layout.shards.holder(slot));
             let run: Slots =
                 rest.iter().copied().take_while(|&slot| together.contains(slot)).collect();
-            // No process has issued a cursor that is only a slot.
+            // A cursor at the very start of a slot comes from this function, so the queried node would not accept it. For
+            // that node, 0 means the start of the slots in `run`.
             let start = slot as u64 * SLOT_POSTS_MAX;
             let query = ScanPosts { cursor: if cursor == start { 0 } else { cursor }, limit };
             let (posts, next) = match node.read_at(run, &query).await {
                 Err(_) if !node.has_layout(&layout) => continue,
+                // The node does not know the cursor, perhaps because the slot has moved since the last page. Begin the slot
+                // again: a scan may return a post twice, but must not miss one.
                 Ok(None) if layout.shards != first => {
                     cursor = start;
                     continue;

@@ -117,7 +117,7 @@ impl Session {
         self.visitor().map_or(Ok(()), |visitor| visitor.take_changes(changes))
     }
 
-    /// Submits the pending writes if they fill a batch. The last command is incomplete.
+    /// Submits the pending writes if they fill a batch. The last command is still adding writes, so it gets no reply yet.
     async fn make_room(&mut self) {
         let max = if self.visitor().is_some() { VISITOR_CHUNK_LINES_MAX } else { WRITES_MAX };
         if self.pending.writes.len() >= max {
@@ -157,6 +157,7 @@ impl Session {
         }
     }
 
+    /// Divides the outcomes of a batch among its commands. The outcomes have the order of the writes.
     fn tally(&mut self, mut outcomes: &[Outcome]) {
         for command in &mut self.pending.commands {
             let (own, others) = outcomes.split_at(std::mem::take(&mut command.waiting));

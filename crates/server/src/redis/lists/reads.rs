@@ -38,7 +38,8 @@ impl Session {
         {
             return Ok(Members::All(listing));
         }
-        // Posts that have the same owner too stay together if they move during the command.
+        // One query must find all of its posts on one node. So posts form a group only if the same shard serves them now,
+        // and the same shard owns them. Then they also stay together if they move during the command.
         let (node, layout) = (&self.api.node, self.api.node.layout());
         let (owners, mut by_shard) = (node.owners(), Vec::<(_, Vec<PostId<'_>>)>::new());
         for &post in posts {

@@ -75,6 +75,7 @@ impl Items {
 /// Whether a body is an array of objects. `None` if its beginning is not complete. An array of anything else counts as
 /// a line, which is rejected without affecting the others.
 fn is_array(start: &[u8]) -> Option<bool> {
+    // The limit keeps a body of endless white space from being buffered without end.
     let is_cut = start.len() <= LINE_BYTES_MAX;
     if is_cut && MARK.starts_with(start) {
         return None;

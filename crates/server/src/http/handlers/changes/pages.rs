@@ -40,8 +40,10 @@ pub(crate) const PATIENCE: Parameter = query(
     "How long a node may be unavailable before another one replays its shard, 5m by default",
 );
 
-/// The next page of a consumer, the shards that have not answered, and its place among the consumers of this node. A cursor must be for one of the `wanted`,
-/// and a new one is for the first.
+/// Returns the next page of a consumer, and the names of the shards that have not answered. The caller keeps the permit
+/// while it encodes the page, because the permits limit how many pages are in memory.
+///
+/// The cursor of the request must be for one of the `wanted` sorts of items. A new cursor is for the first sort.
 pub(crate) async fn read<'a, const N: usize>(
     api: &'a Api,
     parameters: &Parameters<'_, N>,
@@ -71,23 +73,26 @@ pub(crate) async fn read<'a, const N: usize>(
         let mut unavailable =
             Vec::from_iter(page.unavailable.iter().map(|&shard| names[shard].to_owned()));
         if !api.node.has_layout(&layout) {
-            // Slots have moved, so the cursor begins again.
+            // Slots have moved during the read, so the page belongs to the old shards. Drop the page, and open the
+            // cursor of the request again for the new shards.
             layout = api.node.layout();
             cursor = self::cursor(api, &layout, after, wanted)?;
             continue;
         }
         if let Some(shard) = unavailable.pop_if(|_| after == "now") {
-            // Its changes until it answers would be missing.
+            // The cursor has no position in that shard yet. The consumer would miss all changes until the shard answers.
             return Err(RequestError::ShardUnreachable(shard).into());
         }
         let left = end.saturating_duration_since(Instant::now());
-        // A cursor that is only known here would be lost with this node, and the changes since with it.
+        // A request with `after=now` never waits, because its consumer has no cursor yet. If this node failed during the
+        // wait, the consumer would begin at a later `now`, and miss the changes in between.
         if !page.is_idle() || left.is_zero() || after == "now" {
             return Ok((page, unavailable, permit));
         }
         let Ok(_waiting) = api.waiting_consumers.try_acquire() else {
             return Ok((page, unavailable, permit));
         };
+        // A request that only waits must not keep other consumers from reading their pages.
         drop(permit);
         api.node.wait_after(&layout, &page, left).await;
         permit = api.consumers.acquire().await.expect("the semaphore is never closed");
