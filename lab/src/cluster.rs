@@ -205,7 +205,7 @@ impl Cluster {
         let event = self.events.first_key_value().map(|(&(at, _), _)| at);
         let timers = self.nodes.iter().enumerate();
         let timer = timers
-            .filter_map(|(node, it)| Some((it.replica.as_ref()?.next_deadline()?, node)))
+            .filter_map(|(node, host)| Some((host.replica.as_ref()?.next_deadline()?, node)))
             .min();
         match (event, timer) {
             (Some(at), timer) if at <= end && timer.is_none_or(|(due, _)| at <= due) => {
@@ -231,9 +231,9 @@ impl Cluster {
                 }
             }
             Event::Synced { node, start, batch, delta } => {
-                let it = &mut self.nodes[node];
-                if it.replica.is_some() && it.starts == start {
-                    it.disk.push(delta);
+                let host = &mut self.nodes[node];
+                if host.replica.is_some() && host.starts == start {
+                    host.disk.push(delta);
                     self.handle(node, Input::Persisted { batch });
                 }
             }

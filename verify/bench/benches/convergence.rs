@@ -36,7 +36,7 @@ fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let has = |word: &str| arguments.iter().any(|argument| argument == word);
     let (is_quick, only_shards) = (has("--quick"), has("shards"));
-    let sizes: Vec<usize> = arguments.iter().filter_map(|it| it.parse().ok()).collect();
+    let sizes: Vec<usize> = arguments.iter().filter_map(|word| word.parse().ok()).collect();
     let has_sizes = !sizes.is_empty();
     if !only_shards {
         let sizes = match has_sizes {
@@ -163,7 +163,7 @@ fn print_traffic(measured: &[Measured]) {
     );
     println!("|---:|{}", "---:|".repeat(8));
     for (nodes, result) in measured {
-        let purposes = Purpose::ALL.into_iter().filter(|&it| it != Purpose::Forwarding);
+        let purposes = Purpose::ALL.into_iter().filter(|&purpose| purpose != Purpose::Forwarding);
         let sent = purposes.map(|purpose| result.traffic.of(purpose));
         let sent = sent.chain([result.traffic.total()]);
         let cells = sent.map(|sent| format!("{:.0} B in {:.1}", sent.bytes, sent.messages));

@@ -72,7 +72,7 @@ pub fn redis_pattern(data: &[u8]) {
 }
 
 fn command(arguments: &[&str]) -> String {
-    let texts = arguments.iter().map(|it| format!("${}\r\n{it}\r\n", it.len()));
+    let texts = arguments.iter().map(|word| format!("${}\r\n{word}\r\n", word.len()));
     format!("*{}\r\n{}", arguments.len(), texts.collect::<String>())
 }
 

@@ -138,7 +138,7 @@ impl Growing {
 
     /// Starts a node again, with the addresses of the running nodes to join.
     pub fn restart(&mut self, name: &str) {
-        self.node_mut(name).setup.joins = self.running().map(|it| it.address.clone()).collect();
+        self.node_mut(name).setup.joins = self.running().map(|node| node.address.clone()).collect();
         self.node_mut(name).restart();
     }
 
@@ -188,7 +188,7 @@ impl Growing {
                 let (shard, _) = node.setup.name.rsplit_once('-').expect("a name has its shard");
                 digests.entry(shard).or_default().insert(node.view()?.digest);
             }
-            check(digests.values().all(|it| it.len() == 1), || format!("{digests:?}"))
+            check(digests.values().all(|of_shard| of_shard.len() == 1), || format!("{digests:?}"))
         });
     }
 
@@ -196,7 +196,7 @@ impl Growing {
     pub fn entries(&self) -> u64 {
         self.wait_until_equal();
         let shards = self.survey().unwrap().shards;
-        shards.iter().filter_map(|it| it.nodes.first()).map(|it| it.entries).sum()
+        shards.iter().filter_map(|shard| shard.nodes.first()).map(|node| node.entries).sum()
     }
 
     fn first(&self) -> &Node {

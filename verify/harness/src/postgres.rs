@@ -86,7 +86,7 @@ impl Postgres {
         let server = Self {
             address,
             folder: folder.join("postgres"),
-            settings: SETTINGS.iter().chain(settings).map(|&it| it.to_owned()).collect(),
+            settings: SETTINGS.iter().chain(settings).map(|&setting| setting.to_owned()).collect(),
             process: None,
             log: Log::default(),
             _reserved: port::reserve(&address.to_string()),

@@ -76,8 +76,8 @@ impl Stock {
         let write = |writer: u64| {
             let agent = agent(TRANSFER_TIMEOUT);
             for first in (writer * LINES..self.likes).step_by((WRITERS * LINES) as usize) {
-                let lines = String::from_iter((first..self.likes.min(first + LINES)).map(|it| {
-                    let (post, user) = (it % self.posts(), self.user(it));
+                let lines = String::from_iter((first..self.likes.min(first + LINES)).map(|like| {
+                    let (post, user) = (like % self.posts(), self.user(like));
                     format!("{{\"post\":\"post-{post}\",\"user\":\"user-{user}\",\"seen\":0}}\n")
                 }));
                 for attempt in 1..=ATTEMPTS_MAX {

@@ -46,28 +46,31 @@ impl History {
     /// If the operation doesn't exist, has a reply already, was called after `at`, or if `reply` is of the wrong kind.
     pub fn end(&mut self, operation: usize, reply: Reply, at: u64) {
         let begun = self.operations.len();
-        let Some(it) = self.operations.get_mut(operation) else {
+        let Some(begun) = self.operations.get_mut(operation) else {
             panic!(
                 "operation {operation} does not exist, only {begun} have begun: pass what `begin` returned"
             );
         };
-        assert!(it.end.is_none(), "operation {operation} has two replies: {it:?}, then {reply:?}");
         assert!(
-            it.begin <= at,
-            "operation {operation} got its reply at {at}, before the call: {it:?}"
+            begun.end.is_none(),
+            "operation {operation} has two replies: {begun:?}, then {reply:?}"
         );
         assert!(
-            it.call.is_answered_by(&reply),
+            begun.begin <= at,
+            "operation {operation} got its reply at {at}, before the call: {begun:?}"
+        );
+        assert!(
+            begun.call.is_answered_by(&reply),
             "operation {operation}: {reply:?} to {:?}",
-            it.call
+            begun.call
         );
-        it.end = Some((at, reply));
+        begun.end = Some((at, reply));
     }
 
     /// Only the operations on the like of this user. Level `quorum` promises nothing beyond these.
     #[must_use]
     pub fn of_user(&self, user: usize) -> Self {
-        let about = self.operations.iter().filter(|it| it.call.user() == Some(user));
+        let about = self.operations.iter().filter(|op| op.call.user() == Some(user));
         Self { operations: about.cloned().collect() }
     }
 
@@ -95,7 +98,7 @@ impl History {
             .operations
             .iter()
             .enumerate()
-            .filter_map(|(number, it)| it.end.as_ref().map(|&(at, _)| (at, number)))
+            .filter_map(|(number, op)| op.end.as_ref().map(|&(at, _)| (at, number)))
             .collect();
         completed.sort_unstable();
         completed.into_iter().map(|(_, number)| number).collect()
@@ -108,9 +111,9 @@ impl History {
         let now = self.operations[last].end.as_ref().map_or(0, |&(at, _)| at);
         let mut known = vec![false; self.operations.len()];
         completed.iter().for_each(|&number| known[number] = true);
-        let begun = self.operations.iter().zip(known).filter(|(it, _)| it.begin <= now);
+        let begun = self.operations.iter().zip(known).filter(|(op, _)| op.begin <= now);
         begun
-            .map(|(it, known)| Operation { end: it.end.clone().filter(|_| known), ..*it })
+            .map(|(op, known)| Operation { end: op.end.clone().filter(|_| known), ..*op })
             .collect()
     }
 

@@ -39,11 +39,11 @@ pub(crate) enum Request {
 
 impl Steps {
     pub(crate) fn new(operations: &[Operation]) -> Self {
-        let users: BTreeSet<usize> = operations.iter().filter_map(|it| it.call.user()).collect();
+        let users: BTreeSet<usize> = operations.iter().filter_map(|op| op.call.user()).collect();
         let users: Vec<usize> = users.into_iter().collect();
-        let relevant = operations.iter().filter(|it| it.end.is_some() || it.call.writes());
-        let has_impossible_reply = relevant.clone().any(|it| is_reply_impossible(it, &users));
-        let mut steps: Vec<Step> = relevant.map(|it| Step::new(it, &users)).collect();
+        let relevant = operations.iter().filter(|op| op.end.is_some() || op.call.writes());
+        let has_impossible_reply = relevant.clone().any(|op| is_reply_impossible(op, &users));
+        let mut steps: Vec<Step> = relevant.map(|op| Step::new(op, &users)).collect();
         // The sort is stable: operations with equal times keep their order.
         steps.sort_by_key(|step| (!step.completed, step.end, step.begin));
         let completed = steps.iter().filter(|step| step.completed).count();

@@ -17,8 +17,8 @@ pub struct Violation {
 
 impl Violation {
     pub(crate) fn new(mut operations: Vec<Operation>, last: Operation) -> Self {
-        operations.retain(|it| it.end.is_some() || it.call.writes());
-        operations.sort_by_key(|it| it.begin);
+        operations.retain(|op| op.end.is_some() || op.call.writes());
+        operations.sort_by_key(|op| op.begin);
         Self { operations, last }
     }
 
@@ -26,7 +26,7 @@ impl Violation {
     /// not decide.
     #[must_use]
     pub fn completed(&self) -> usize {
-        self.operations.iter().filter(|it| it.end.is_some()).count()
+        self.operations.iter().filter(|op| op.end.is_some()).count()
     }
 }
 
@@ -37,13 +37,13 @@ impl fmt::Display for Violation {
             f,
             "no order explains the replies of these {completed} operations (`>` completed last):"
         )?;
-        for it in &self.operations {
-            let mark = if *it == self.last { '>' } else { ' ' };
-            let (end, reply) = match &it.end {
+        for operation in &self.operations {
+            let mark = if *operation == self.last { '>' } else { ' ' };
+            let (end, reply) = match &operation.end {
                 Some((at, reply)) => (at.to_string(), reply.to_string()),
                 None => ("...".to_owned(), "(pending)".to_owned()),
             };
-            let Operation { client, call, begin, .. } = it;
+            let Operation { client, call, begin, .. } = operation;
             let call = call.to_string();
             writeln!(f, "{mark} client {client:<3} {begin:>9} to {end:<9} {call:<20} -> {reply}")?;
         }

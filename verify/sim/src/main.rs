@@ -199,50 +199,50 @@ fn locked<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
 }
 
 fn print_totals(totals: &Totals) {
-    let it = &totals.stats;
+    let stats = &totals.stats;
     print(&format!(
         "{} runs passed: {:.1} simulated hours, {} acknowledged likes and unlikes, {} faults, {} node starts, \
          convergence in at most {:.1} s",
         totals.runs,
-        it.simulated.as_secs_f64() / 3_600.0,
-        it.acknowledged,
-        it.faults,
-        it.starts,
+        stats.simulated.as_secs_f64() / 3_600.0,
+        stats.acknowledged,
+        stats.faults,
+        stats.starts,
         totals.slowest.as_secs_f64()
     ));
     print(&format!(
         "events: {} outbox overflows, {} link overflows, {} rejected requests, {} merged by clients, {} disk stalls, {} snapshots, \
          {} repairs, {} transferred slots, {} dropped slots, {} members marked down, {} rejoined, {} replaced by the script, \
          {} images, {} comparisons of a consumer",
-        it.overflows,
-        it.links_overflowed,
-        it.rejected,
-        it.merged,
-        it.stalls,
-        it.snapshots,
-        it.repairs,
-        it.transferred_slots,
-        it.dropped_slots,
-        it.marked_down,
-        it.rejoined,
-        it.replaced,
-        it.images,
-        it.pages_compared
+        stats.overflows,
+        stats.links_overflowed,
+        stats.rejected,
+        stats.merged,
+        stats.stalls,
+        stats.snapshots,
+        stats.repairs,
+        stats.transferred_slots,
+        stats.dropped_slots,
+        stats.marked_down,
+        stats.rejoined,
+        stats.replaced,
+        stats.images,
+        stats.pages_compared
     ));
     print(&format!(
         "quorum: {} replies, {} histories checked, {} undecided, reads by rounds (1, 2, 3, more) {:?}, \
          {} contended, {} timed out, {} paused writes; {} voters lost their data, {} of them restored an old \
          image, {} became active again",
-        it.quorum_replies,
-        it.histories,
-        it.undecided,
-        it.rounds,
-        it.contended,
-        it.timed_out,
-        it.paused_writes,
-        it.voters_wiped,
-        it.voters_rolled_back,
-        it.voters_recovered
+        stats.quorum_replies,
+        stats.histories,
+        stats.undecided,
+        stats.rounds,
+        stats.contended,
+        stats.timed_out,
+        stats.paused_writes,
+        stats.voters_wiped,
+        stats.voters_rolled_back,
+        stats.voters_recovered
     ));
 }
 

@@ -342,7 +342,7 @@ impl Model {
                 return Err(format!("{key:?} shrank from {before} to {after:?}"));
             }
             if after == Some(before)
-                && old.is_some_and(|old| new.flatten().is_none_or(|it| it > old))
+                && old.is_some_and(|old| new.flatten().is_none_or(|later| later > old))
             {
                 return Err(format!("the time of {key:?} moved from {old:?} to {new:?}"));
             }
@@ -409,8 +409,8 @@ impl Model {
         for &slot in &self.slots {
             let unknown = state.try_for_each_entry(slot, |entry, value| {
                 let Some(like) = entry.like() else { return ControlFlow::Continue(()) };
-                let post =
-                    number_in(&self.posts, like.post.as_str()).filter(|&it| it < self.cleared_from);
+                let post = number_in(&self.posts, like.post.as_str())
+                    .filter(|&post| post < self.cleared_from);
                 match post.zip(number_in(&self.users, like.user.as_str())) {
                     Some(key) if like.kind.as_str() == KIND => found.push((key, value)),
                     _ if self.is_deletable(like.post.as_str()) => {}
@@ -457,8 +457,8 @@ fn side_by_side<T: Copy>(
 ) -> impl Iterator<Item = (Key, T, Option<T>)> {
     let mut other = other.iter().peekable();
     one.iter().map(move |(key, &value)| {
-        while other.next_if(|&(it, _)| it < key).is_some() {}
-        (*key, value, other.next_if(|&(it, _)| it == key).map(|(_, &it)| it))
+        while other.next_if(|&(theirs, _)| theirs < key).is_some() {}
+        (*key, value, other.next_if(|&(theirs, _)| theirs == key).map(|(_, &held)| held))
     })
 }
 

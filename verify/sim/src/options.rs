@@ -239,8 +239,12 @@ impl Options {
     /// A consumer follows journals. The log that stands in for a missing one is part of the node, which is not simulated.
     fn with_journals(mut self) -> Self {
         let (voters, has_feed) = (self.voters(), self.has_feed());
-        for (machine, it) in self.durability.iter_mut().enumerate().filter(|_| has_feed) {
-            it.get_or_insert(if machine < voters { Durability::Always } else { Durability::Never });
+        for (machine, durability) in self.durability.iter_mut().enumerate().filter(|_| has_feed) {
+            durability.get_or_insert(if machine < voters {
+                Durability::Always
+            } else {
+                Durability::Never
+            });
         }
         // Some consumers follow a journal that loses its end, and some only journals that never do.
         match self.seed % 40 {
@@ -304,7 +308,7 @@ impl Options {
     /// Whether deletions of release 0.2.0 arrive, as from an old backup, in some runs with deletions.
     #[must_use]
     pub fn has_old_deletions(&self) -> bool {
-        let keeps_data = self.durability.iter().all(|it| *it == Some(Durability::Always));
+        let keeps_data = self.durability.iter().all(|disk| *disk == Some(Durability::Always));
         let may_have =
             self.has_deletions() && !self.has_feed() && !self.is_gentle && self.moves == 0;
         may_have && self.health.is_none() && self.seed % 3 == 1 && keeps_data
@@ -330,45 +334,46 @@ impl Options {
 
     /// What can be left out of a run to make a failing one simpler.
     pub const SIMPLIFICATIONS: &[Simplification] = &[
-        ("tail", |it| it.tail = 0.0),
-        ("loss", |it| it.loss = 0.0),
-        ("duplicates", |it| it.duplicates = 0.0),
-        ("drift", |it| it.drift = 0.0),
-        ("bounds", |it| it.bounds = Bounds::default()),
-        ("link-spare", |it| it.link_spare = 96),
-        ("snapshots", |it| it.snapshot_bytes = u64::MAX),
-        ("batches", |it| it.writes = 1),
-        ("merged", |it| it.merged = 0.0),
-        ("padding", |it| it.padding = 0),
-        ("weak-disks", |it| it.durability.fill(Some(Durability::Always))),
-        ("all-but-one-client", |it| it.clients = 1),
-        ("all-but-ten-requests", |it| it.requests = it.requests.min(10)),
-        ("all-but-one-post", |it| it.posts = 1),
-        ("all-but-two-users", |it| it.users = it.users.min(2)),
-        ("shards", |it| {
+        ("tail", |run| run.tail = 0.0),
+        ("loss", |run| run.loss = 0.0),
+        ("duplicates", |run| run.duplicates = 0.0),
+        ("drift", |run| run.drift = 0.0),
+        ("bounds", |run| run.bounds = Bounds::default()),
+        ("link-spare", |run| run.link_spare = 96),
+        ("snapshots", |run| run.snapshot_bytes = u64::MAX),
+        ("batches", |run| run.writes = 1),
+        ("merged", |run| run.merged = 0.0),
+        ("padding", |run| run.padding = 0),
+        ("weak-disks", |run| run.durability.fill(Some(Durability::Always))),
+        ("all-but-one-client", |run| run.clients = 1),
+        ("all-but-ten-requests", |run| run.requests = run.requests.min(10)),
+        ("all-but-one-post", |run| run.posts = 1),
+        ("all-but-two-users", |run| run.users = run.users.min(2)),
+        ("shards", |run| {
             // A shard of a run about health must keep the nodes that a new node expects.
-            if it.health.is_none() {
-                (it.shards, it.first_shards, it.moves) = (1, 1, 0);
+            if run.health.is_none() {
+                (run.shards, run.first_shards, run.moves) = (1, 1, 0);
             }
         }),
-        ("troubles", |it| it.troubles_handovers = false),
-        ("last-move", |it| it.moves -= usize::from(it.moves > 1)),
-        ("votes", |it| it.quorum = None),
-        ("quorum-posts", |it| it.quorum.iter_mut().for_each(|quorum| quorum.quorum_level = 0.0)),
-        ("local-writes", |it| it.quorum.iter_mut().for_each(|quorum| quorum.local = 0.0)),
-        ("clears", |it| it.quorum.iter_mut().for_each(|quorum| quorum.clears = false)),
-        ("posts-at-once", |it| it.quorum.iter_mut().for_each(|quorum| quorum.at_once = 1)),
-        ("clients-of-votes", |it| it.quorum.iter_mut().for_each(|quorum| quorum.clients = 2)),
-        ("machines-without-a-vote", |it| {
-            if it.copies.is_some() || it.health.is_some() {
+        ("troubles", |run| run.troubles_handovers = false),
+        ("last-move", |run| run.moves -= usize::from(run.moves > 1)),
+        ("votes", |run| run.quorum = None),
+        ("quorum-posts", |run| run.quorum.iter_mut().for_each(|quorum| quorum.quorum_level = 0.0)),
+        ("local-writes", |run| run.quorum.iter_mut().for_each(|quorum| quorum.local = 0.0)),
+        ("clears", |run| run.quorum.iter_mut().for_each(|quorum| quorum.clears = false)),
+        ("posts-at-once", |run| run.quorum.iter_mut().for_each(|quorum| quorum.at_once = 1)),
+        ("clients-of-votes", |run| run.quorum.iter_mut().for_each(|quorum| quorum.clients = 2)),
+        ("machines-without-a-vote", |run| {
+            if run.copies.is_some() || run.health.is_some() {
                 return;
             }
-            let least = if it.moves > 0 { it.machines } else { 2 };
-            it.machines = it.machines.min(it.quorum.as_ref().map_or(least, |quorum| quorum.voters));
+            let least = if run.moves > 0 { run.machines } else { 2 };
+            run.machines =
+                run.machines.min(run.quorum.as_ref().map_or(least, |quorum| quorum.voters));
         }),
-        ("all-but-two-machines", |it| {
-            if it.moves == 0 && it.copies.is_none() {
-                it.machines = it.machines.min(2)
+        ("all-but-two-machines", |run| {
+            if run.moves == 0 && run.copies.is_none() {
+                run.machines = run.machines.min(2)
             }
         }),
     ];

@@ -203,9 +203,9 @@ impl QuorumClients {
 
     /// Makes the next request of a session; `None` after the last one.
     pub(crate) fn begin(&mut self, caller: usize, session: usize, now: Duration) -> Option<usize> {
-        let it = &mut self.sessions[session];
-        it.left = it.left.checked_sub(1)?;
-        let level = it.level;
+        let running = &mut self.sessions[session];
+        running.left = running.left.checked_sub(1)?;
+        let level = running.level;
         let Caller { rng, seen } = &mut self.callers[caller];
         let user = rng.below(self.options.users);
         if self.options.clears && rng.chance(CLEARS) {
@@ -254,7 +254,8 @@ impl QuorumClients {
     /// Makes a read of a client whose requests are done, while a write of another one is pending and may still take
     /// effect.
     pub(crate) fn watch(&mut self, caller: usize, session: usize, now: Duration) -> Option<usize> {
-        let is_write = |it: &&QuorumCall| it.is_open && it.session == session && it.write.is_some();
+        let is_write =
+            |call: &&QuorumCall| call.is_open && call.session == session && call.write.is_some();
         self.calls.iter().rev().find(is_write)?;
         let Caller { rng, .. } = &mut self.callers[caller];
         let user = rng.below(self.options.users);
@@ -314,7 +315,7 @@ impl QuorumClients {
     /// Whether an answer is lost.
     pub(crate) fn answer_is_lost(&mut self, call_id: usize) -> bool {
         let (caller, loss) = (self.calls[call_id].caller, self.loss);
-        self.callers.get_mut(caller).is_some_and(|it| it.rng.chance(loss))
+        self.callers.get_mut(caller).is_some_and(|client| client.rng.chance(loss))
     }
 
     /// The read that a node is asked for.
@@ -339,11 +340,11 @@ impl QuorumClients {
         outcome: Outcome,
         now: Duration,
     ) -> bool {
-        let it = &mut self.calls[call_id];
+        let call = &mut self.calls[call_id];
         match outcome {
             Outcome::Reply(reply, likes) => {
-                let seen = self.callers.get_mut(it.caller).map(|caller| &mut caller.seen);
-                let observed = match (&it.call, &reply) {
+                let seen = self.callers.get_mut(call.caller).map(|caller| &mut caller.seen);
+                let observed = match (&call.call, &reply) {
                     (&Call::Raise { user, to }, _) => Some((user, to)),
                     (
                         &(Call::Set { user, .. } | Call::Version { user }),
@@ -356,27 +357,29 @@ impl QuorumClients {
                     *known =
                         CausalLength::new(length).expect("a reply has a valid length").max(*known);
                 }
-                it.ended = Some((now, reply));
-                it.likes = likes;
-                it.is_void = false;
-                it.is_open = false;
+                call.ended = Some((now, reply));
+                call.likes = likes;
+                call.is_void = false;
+                call.is_open = false;
             }
             Outcome::Failed | Outcome::Unknown => {
-                it.is_void &= matches!(outcome, Outcome::Failed);
-                it.is_open = matches!(it.call, Call::Raise { .. })
-                    && !it.is_clear
-                    && it.caller < self.callers.len()
-                    && it.attempts < ATTEMPTS_MAX;
+                call.is_void &= matches!(outcome, Outcome::Failed);
+                call.is_open = matches!(call.call, Call::Raise { .. })
+                    && !call.is_clear
+                    && call.caller < self.callers.len()
+                    && call.attempts < ATTEMPTS_MAX;
             }
         }
-        !it.is_open
+        !call.is_open
     }
 
     /// The history of a session.
     fn history(&self, session: usize) -> History {
         let mut history = History::default();
-        for it in
-            self.calls.iter().filter(|it| it.session == session && (it.is_open || !it.is_void))
+        for it in self
+            .calls
+            .iter()
+            .filter(|call| call.session == session && (call.is_open || !call.is_void))
         {
             let at = |time: Duration| time.as_nanos() as u64;
             if let Call::Raise { to, .. } = it.call

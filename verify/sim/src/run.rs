@@ -108,7 +108,7 @@ pub fn shrink(spec: &RunSpec, failure: &Failure, runs_max: usize) -> (RunSpec, F
             return false;
         }
         let (result, _) = run(&smaller, Trace::hashing());
-        let same = result.err().filter(|it| it.check == failure.check);
+        let same = result.err().filter(|found| found.check == failure.check);
         let fails = same.is_some();
         if let Some(same) = same {
             *best = (smaller, same);
@@ -173,38 +173,38 @@ impl Totals {
     /// Adds the statistics of a run.
     pub fn add(&mut self, run: &Stats) {
         self.runs += 1;
-        let it = &mut self.stats;
+        let sum = &mut self.stats;
         self.slowest = self.slowest.max(run.converged_after);
-        it.simulated += run.simulated;
-        it.acknowledged += run.acknowledged;
-        it.faults += run.faults;
-        add_each(&mut it.faults_by_kind, run.faults_by_kind);
-        it.starts += run.starts;
-        it.overflows += run.overflows;
-        it.links_overflowed += run.links_overflowed;
-        it.rejected += run.rejected;
-        it.merged += run.merged;
-        it.stalls += run.stalls;
-        it.snapshots += run.snapshots;
-        it.repairs += run.repairs;
-        it.transferred_slots += run.transferred_slots;
-        it.marked_down += run.marked_down;
-        it.rejoined += run.rejoined;
-        it.quorum_replies += run.quorum_replies;
-        it.histories += run.histories;
-        it.undecided += run.undecided;
-        add_each(&mut it.rounds, run.rounds);
-        it.timed_out += run.timed_out;
-        it.contended += run.contended;
-        it.paused_writes += run.paused_writes;
-        it.voters_wiped += run.voters_wiped;
-        it.pages_compared += run.pages_compared;
-        it.voters_rolled_back += run.voters_rolled_back;
-        it.voters_recovered += run.voters_recovered;
-        it.dropped_slots += run.dropped_slots;
-        it.replaced += run.replaced;
-        it.images += run.images;
-        it.lines += run.lines;
+        sum.simulated += run.simulated;
+        sum.acknowledged += run.acknowledged;
+        sum.faults += run.faults;
+        add_each(&mut sum.faults_by_kind, run.faults_by_kind);
+        sum.starts += run.starts;
+        sum.overflows += run.overflows;
+        sum.links_overflowed += run.links_overflowed;
+        sum.rejected += run.rejected;
+        sum.merged += run.merged;
+        sum.stalls += run.stalls;
+        sum.snapshots += run.snapshots;
+        sum.repairs += run.repairs;
+        sum.transferred_slots += run.transferred_slots;
+        sum.marked_down += run.marked_down;
+        sum.rejoined += run.rejoined;
+        sum.quorum_replies += run.quorum_replies;
+        sum.histories += run.histories;
+        sum.undecided += run.undecided;
+        add_each(&mut sum.rounds, run.rounds);
+        sum.timed_out += run.timed_out;
+        sum.contended += run.contended;
+        sum.paused_writes += run.paused_writes;
+        sum.voters_wiped += run.voters_wiped;
+        sum.pages_compared += run.pages_compared;
+        sum.voters_rolled_back += run.voters_rolled_back;
+        sum.voters_recovered += run.voters_recovered;
+        sum.dropped_slots += run.dropped_slots;
+        sum.replaced += run.replaced;
+        sum.images += run.images;
+        sum.lines += run.lines;
     }
 }
 

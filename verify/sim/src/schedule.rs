@@ -340,7 +340,7 @@ fn lost_zones(options: &Options) -> Vec<Planned> {
     let mut planned = Vec::new();
     if options.is_gentle
         || options.health.is_some()
-        || options.copies.is_none_or(|it| it.only_fails_disk)
+        || options.copies.is_none_or(|copies| copies.only_fails_disk)
     {
         return planned;
     }
@@ -372,7 +372,7 @@ fn lost_zones(options: &Options) -> Vec<Planned> {
 
 /// The only fault of some runs with zones: a disk fails for good, around the time at which the first slots move.
 fn failed_disk(options: &Options) -> Option<Planned> {
-    options.copies.filter(|it| it.only_fails_disk)?;
+    options.copies.filter(|copies| copies.only_fails_disk)?;
     let mut rng = Rng::new(options.seed, "failed disk");
     let at = JOIN_TIMEOUT + rng.duration(Duration::from_secs(1)..Duration::from_secs(6));
     Some(Planned { at, fault: Fault::SyncFails { machine: rng.below(options.machines) } })

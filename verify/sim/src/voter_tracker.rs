@@ -56,8 +56,10 @@ impl VoterTracker {
 
     /// Whether these machines may lose their data now.
     pub(crate) fn tolerates_loss(&self, losers: &[usize]) -> bool {
-        let is_lost = |(machine, it): &(usize, &Voter)| {
-            it.is_leaving || matches!(it.data, Data::Lost | Data::Gone) || losers.contains(machine)
+        let is_lost = |(machine, voter): &(usize, &Voter)| {
+            voter.is_leaving
+                || matches!(voter.data, Data::Lost | Data::Gone)
+                || losers.contains(machine)
         };
         let lost = self.voters.iter().enumerate().filter(is_lost).count();
         lost < self.list.majority() || !losers.iter().any(|&machine| self.is_voter(machine))
@@ -65,58 +67,61 @@ impl VoterTracker {
 
     /// A machine has lost its data, or will when it has left.
     pub(crate) fn lost_data(&mut self, machine: usize, is_leaving: bool) {
-        if let Some(it) = self.voters.get_mut(machine).filter(|it| it.data != Data::Gone) {
-            it.data = Data::Lost;
-            it.is_leaving = is_leaving;
+        if let Some(voter) = self.voters.get_mut(machine).filter(|voter| voter.data != Data::Gone) {
+            voter.data = Data::Lost;
+            voter.is_leaving = is_leaving;
             if !is_leaving {
-                it.persisted = None;
+                voter.persisted = None;
             }
         }
     }
 
     /// A machine was removed for good.
     pub(crate) fn is_gone(&mut self, machine: usize) {
-        if let Some(it) = self.voters.get_mut(machine) {
-            it.data = Data::Gone;
+        if let Some(voter) = self.voters.get_mut(machine) {
+            voter.data = Data::Gone;
         }
     }
 
     /// A node has started with these voter identities.
     pub(crate) fn started(&mut self, machine: usize, persisted: Option<PersistedIdentities>) {
-        if let Some(it) = self.voters.get_mut(machine) {
-            it.is_leaving = false;
-            it.persisted = persisted;
+        if let Some(voter) = self.voters.get_mut(machine) {
+            voter.is_leaving = false;
+            voter.persisted = persisted;
         }
     }
 
     /// A node has stored voter identities.
     pub(crate) fn persisted(&mut self, machine: usize, persisted: &[u8]) {
-        if let Some(it) = self.voters.get_mut(machine) {
-            it.persisted = Some(PersistedIdentities::decode(persisted).expect("a voter wrote it"));
+        if let Some(voter) = self.voters.get_mut(machine) {
+            voter.persisted =
+                Some(PersistedIdentities::decode(persisted).expect("a voter wrote it"));
         }
     }
 
     /// Observes the status of a voter. Returns whether it is active again after a loss.
     pub(crate) fn observe_status(&mut self, machine: usize, status: Option<VoterStatus>) -> bool {
         let is_active = status == Some(VoterStatus::Active);
-        let Some(it) = self.voters.get_mut(machine).filter(|it| is_active && !it.is_leaving) else {
+        let Some(voter) =
+            self.voters.get_mut(machine).filter(|voter| is_active && !voter.is_leaving)
+        else {
             return false;
         };
-        let is_back = it.data == Data::Lost;
-        it.data = Data::Whole;
+        let is_back = voter.data == Data::Lost;
+        voter.data = Data::Whole;
         self.voters_recovered += u64::from(is_back);
         is_back
     }
 
     /// Whether a voter has its data.
     pub(crate) fn has_data(&self, machine: usize) -> bool {
-        self.voters.get(machine).is_some_and(|it| it.data == Data::Whole)
+        self.voters.get(machine).is_some_and(|voter| voter.data == Data::Whole)
     }
 
     /// Whether all remaining voters must become active in the recovery phase: none was removed, or a majority still
     /// has its data.
     pub(crate) fn must_recover(&self) -> bool {
-        let count = |data| self.voters.iter().filter(|it| it.data == data).count();
+        let count = |data| self.voters.iter().filter(|voter| voter.data == data).count();
         count(Data::Gone) == 0 || count(Data::Whole) >= self.list.majority()
     }
 
@@ -135,8 +140,9 @@ impl VoterTracker {
         let generation = if resumes { last.generation } else { last.generation + 1 };
         let identity = VoterIdentity { generation, node, restarts };
         let others = self.voters.iter().enumerate().filter(|&(number, _)| number != machine);
-        others.filter(|(_, it)| it.data != Data::Gone).all(|(_, it)| {
-            it.persisted
+        others.filter(|(_, other)| other.data != Data::Gone).all(|(_, other)| {
+            other
+                .persisted
                 .as_ref()
                 .is_some_and(|persisted| persisted.identities.of(machine) > identity)
         })

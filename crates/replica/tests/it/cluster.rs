@@ -145,11 +145,11 @@ impl Cluster {
         let (name, me) = (self.peer(node).name, NodeId(id));
         let voters = self.voters.clone().unwrap();
         let voting = QuorumConfig { voters, name, restarts, persisted: identities };
-        let it = &mut self.nodes[node];
-        it.id = Some(me);
-        it.replica =
-            Replica::with_bounds(me, it.state.clone(), self.bounds).with_voters(me, voting);
-        it.unpersisted.clear();
+        let started = &mut self.nodes[node];
+        started.id = Some(me);
+        started.replica =
+            Replica::with_bounds(me, started.state.clone(), self.bounds).with_voters(me, voting);
+        started.unpersisted.clear();
     }
 
     /// Starts a node of a shard with its current state, its settings for copies and its last placement.
@@ -291,14 +291,14 @@ impl Cluster {
     }
 
     fn peer(&self, node: usize) -> Peer {
-        let it = &self.nodes[node];
+        let described = &self.nodes[node];
         Peer {
-            node: it.id.unwrap_or(NodeId(node as u64)),
-            takes_contexts: it.takes_contexts,
-            shard: it.shard.clone(),
-            copies: it.copies.clone(),
+            node: described.id.unwrap_or(NodeId(node as u64)),
+            takes_contexts: described.takes_contexts,
+            shard: described.shard.clone(),
+            copies: described.copies.clone(),
             protocol: self.protocol,
-            ..peer(it.namesake)
+            ..peer(described.namesake)
         }
     }
 
@@ -311,12 +311,13 @@ impl Cluster {
         while let Some(output) = self.nodes[node].replica.poll_output() {
             match output {
                 Output::Persist { batch, identities, placement, .. } => {
-                    let it = &mut self.nodes[node];
-                    it.placement = placement.map(|save| save.bytes).or_else(|| it.placement.take());
+                    let writer = &mut self.nodes[node];
+                    writer.placement =
+                        placement.map(|save| save.bytes).or_else(|| writer.placement.take());
                     if identities.is_some() {
-                        it.identities = identities;
+                        writer.identities = identities;
                     }
-                    it.unpersisted.push_back(batch);
+                    writer.unpersisted.push_back(batch);
                     self.persist(node);
                 }
                 Output::Answer { request, answer } => {
@@ -426,8 +427,9 @@ impl Cluster {
     pub(crate) fn step(&mut self, end: Duration) -> bool {
         let arrival = self.wire.keys().next().map(|&(at, _)| at);
         let deadlines = self.nodes.iter().enumerate();
-        let due =
-            deadlines.filter_map(|(node, it)| Some((it.replica.next_deadline()?, node))).min();
+        let due = deadlines
+            .filter_map(|(node, tested)| Some((tested.replica.next_deadline()?, node)))
+            .min();
         match (arrival, due) {
             (Some(at), due) if due.is_none_or(|(due, _)| at <= due) && at <= end => {
                 self.now = self.now.max(at);

@@ -27,7 +27,7 @@ pub(crate) fn outcome(cluster: &mut Cluster, node: usize, writes: Writes) -> Res
     let request = cluster.write_all(node, writes);
     cluster.run_for(Duration::from_secs(1));
     match cluster.nodes[node].answers.remove(&request) {
-        Some(Answer::Write(Ok(it))) => it.outcomes[0].clone().map(|written| written.changed),
+        Some(Answer::Write(Ok(done))) => done.outcomes[0].clone().map(|written| written.changed),
         other => panic!("{other:?}"),
     }
 }

@@ -49,7 +49,7 @@ fn a_node_that_returns_takes_no_write_until_it_has_the_likes_that_it_missed() {
     cluster.run_for(SILENCE);
     assert_eq!([0, 2].map(|node| health(&cluster, node)), [Health::Current, Health::Unsure]);
     cluster.connect(2, 1);
-    cluster.run_until("zones", |it| it.nodes[2].replica.copy_status().reachable == 2);
+    cluster.run_until("zones", |cluster| cluster.nodes[2].replica.copy_status().reachable == 2);
     let unlike = || Writes::one(like("ann"), Action::Unlike, None);
     assert_eq!(cluster.commit(2, unlike()), Err(RequestError::TooFewCopies(Shortage::CatchingUp)));
     cluster.run_until("current", |cluster| health(cluster, 2) == Health::Current);

@@ -82,7 +82,7 @@ fn a_link_alone_does_not_share_the_likes_from_before_the_start() {
     cluster.run_for(START_TIME);
     assert!(!cluster.nodes[0].replica.own_changes().has_shared_older);
     cluster.resume_disk(1);
-    cluster.run_until("shared", |it| it.nodes[0].replica.own_changes().has_shared_older);
+    cluster.run_until("shared", |cluster| cluster.nodes[0].replica.own_changes().has_shared_older);
 }
 
 fn unshared(cluster: &Cluster) -> u64 {

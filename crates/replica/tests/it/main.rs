@@ -78,7 +78,7 @@ impl Harness {
             match output {
                 Output::Persist { batch, delta, .. } => self.persists.push((batch, delta)),
                 Output::Answer { request, answer: Answer::Write(result) } => {
-                    let earlier = self.answers.insert(request.0, result.map(|it| it.outcomes));
+                    let earlier = self.answers.insert(request.0, result.map(|done| done.outcomes));
                     assert!(earlier.is_none(), "a second response to one request");
                 }
                 output => panic!("{output:?}: the replica has no peers"),

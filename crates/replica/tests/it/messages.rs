@@ -125,7 +125,7 @@ fn all_messages() -> impl Iterator<Item = Message> {
 #[test]
 fn the_manual_lists_every_kind_of_message_and_every_query() {
     let mut kinds: Vec<(u8, String)> =
-        all_messages().map(|it| (it.encode()[0], it.name().to_owned())).collect();
+        all_messages().map(|message| (message.encode()[0], message.name().to_owned())).collect();
     kinds.sort();
     let queries = rows().map(|(tag, name, _)| (tag, name.replace("<'_>", "").replace("'_, ", "")));
     let rows = include_str!("../../../../docs/internals/protocol.md").lines().filter_map(|line| {

@@ -72,7 +72,7 @@ fn status(cluster: &Cluster, node: usize) -> MoveStatus {
 
 fn settle(cluster: &mut Cluster, map: &ShardMap) {
     cluster.run_until("settled", |cluster| {
-        (0..4).map(|node| status(cluster, node)).all(|it| it.map == *map && !it.is_moving())
+        (0..4).map(|node| status(cluster, node)).all(|at| at.map == *map && !at.is_moving())
     });
     cluster.run_for(Duration::from_secs(1));
 }
@@ -231,8 +231,8 @@ fn a_node_that_was_away_hands_over_what_only_it_has_and_serves_no_old_counts() {
     cluster.like(2, post, 2);
     cluster.start_in_shard(1, None);
     cluster.connect_to(1, [0, 2, 3]);
-    cluster.run_until("ready", |it| {
-        it.nodes[1].replica.has_caught_up() && !it.nodes[1].replica.is_starting()
+    cluster.run_until("ready", |cluster| {
+        cluster.nodes[1].replica.has_caught_up() && !cluster.nodes[1].replica.is_starting()
     });
     assert_eq!(status(&cluster, 1).outgoing, Slots::NONE);
     settle(&mut cluster, &grown());

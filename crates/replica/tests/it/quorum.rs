@@ -154,7 +154,7 @@ fn a_voter_reports_only_what_is_on_its_disk() {
     );
     cluster.resume_disk(0);
     for request in [write, read] {
-        cluster.run_until("answered", |it| it.nodes[2].answers.contains_key(&request));
+        cluster.run_until("answered", |cluster| cluster.nodes[2].answers.contains_key(&request));
     }
 }
 
@@ -199,7 +199,7 @@ fn replies_that_wait_for_a_stalled_disk_are_bounded() {
 fn concurrent_reads_of_a_post_share_rounds() {
     let mut cluster = Cluster::voting(4, 3);
     let readers: Vec<u64> = (0..50).map(|_| cluster.submit(3, count())).collect();
-    cluster.run_until("answered", |it| it.nodes[3].answers.len() == readers.len());
+    cluster.run_until("answered", |cluster| cluster.nodes[3].answers.len() == readers.len());
     let metrics = cluster.nodes[3].replica.quorum_status().unwrap().metrics;
     assert_eq!((metrics.rounds, metrics.reads), ([2, 0, 0, 0], 50));
 }
@@ -240,7 +240,7 @@ fn write_pauses_let_reads_of_a_busy_post_finish() {
     let paused: u64 = cluster
         .nodes
         .iter()
-        .map(|it| it.replica.quorum_status().unwrap().metrics.paused_writes)
+        .map(|node| node.replica.quorum_status().unwrap().metrics.paused_writes)
         .sum();
     assert!(paused > 0);
     cluster.run_until_equal();

@@ -190,7 +190,7 @@ fn an_empty_node_catches_up_by_bulk_transfer() {
     std::mem::swap(&mut cluster.nodes[1], &mut fresh.nodes[0]);
     cluster.connect(0, 1);
     assert!(!cluster.nodes[1].replica.has_caught_up());
-    cluster.run_until("caught up", |it| it.nodes[1].replica.has_caught_up());
+    cluster.run_until("caught up", |cluster| cluster.nodes[1].replica.has_caught_up());
     cluster.run_until_equal();
     cluster.assert_equal();
     assert!(cluster.nodes[0].replica.repair_metrics().transferred_slots > 0);
@@ -209,7 +209,7 @@ fn an_empty_node_has_caught_up_only_after_it_holds_all_entries() {
         assert!(!cluster.nodes[1].replica.has_caught_up());
         // The other node can send the missing entries only over this link.
         cluster.open(0, 1);
-        cluster.run_until("caught up", |it| it.nodes[1].replica.has_caught_up());
+        cluster.run_until("caught up", |cluster| cluster.nodes[1].replica.has_caught_up());
         cluster.assert_equal();
         assert_eq!(cluster.nodes[1].likes(), cluster.nodes[0].likes());
     }
@@ -231,7 +231,7 @@ fn entries_of_other_peers_do_not_count_towards_catching_up() {
     assert!(!cluster.nodes[1].replica.has_caught_up(), "the entries of node 0 are missing");
     // Node 0 can send its entries only over this link.
     cluster.open(0, 1);
-    cluster.run_until("caught up", |it| it.nodes[1].replica.has_caught_up());
+    cluster.run_until("caught up", |cluster| cluster.nodes[1].replica.has_caught_up());
     let held = |user: usize| {
         let (post, user) = (format!("post-{}", user / 10), format!("user-{user}"));
         cluster.nodes[1].state.length(Like::new(&post, "like", &user).unwrap()).liked()
@@ -264,7 +264,7 @@ fn only_one_peer_sends_a_bulk_transfer() {
             }
         }
         cluster.connect_to(empty, (0..5).filter(|&node| node != empty));
-        cluster.run_until("caught up", |it| it.nodes[empty].replica.has_caught_up());
+        cluster.run_until("caught up", |cluster| cluster.nodes[empty].replica.has_caught_up());
         cluster.assert_equal();
         let bytes = cluster.frame_bytes / 100_000;
         assert!(bytes < 20, "{bytes} bytes a like");

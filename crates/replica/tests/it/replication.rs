@@ -82,7 +82,7 @@ fn a_slow_peer_does_not_delay_others_or_lose_likes() {
             cluster.run_for(Duration::from_millis(1));
         }
     }
-    cluster.run_until("replicated to the fast peer", |it| it.nodes[2].likes() == 20_000);
+    cluster.run_until("replicated to the fast peer", |cluster| cluster.nodes[2].likes() == 20_000);
     cluster.run_for(Duration::from_millis(2));
     let views = cluster.nodes[0].replica.peers();
     assert!(views[0].outbox > 0 && views[0].lag > Duration::from_millis(100), "{views:?}");

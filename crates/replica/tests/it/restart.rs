@@ -50,8 +50,8 @@ fn like_until_caught_up(cluster: &mut Cluster, nodes: &[usize], node: usize) -> 
 fn kill(cluster: &mut Cluster, node: usize) {
     let others: Vec<usize> = (0..cluster.nodes.len()).filter(|&other| other != node).collect();
     others.iter().for_each(|&other| cluster.disconnect(node, other));
-    let it = &mut cluster.nodes[node];
-    it.replica = Replica::new(NodeId(node as u64), it.state.clone());
+    let killed = &mut cluster.nodes[node];
+    killed.replica = Replica::new(NodeId(node as u64), killed.state.clone());
     let members = others.iter().map(|&other| NodeId(other as u64)).collect();
     cluster.handle(node, Input::Members(members));
 }
@@ -60,7 +60,7 @@ fn kill(cluster: &mut Cluster, node: usize) {
 fn backlog_for(cluster: &mut Cluster, peer: usize) -> usize {
     cluster.open(0, peer);
     let peers = cluster.nodes[0].replica.peers();
-    peers.iter().find(|it| it.peer.node == NodeId(peer as u64)).unwrap().unacknowledged
+    peers.iter().find(|view| view.peer.node == NodeId(peer as u64)).unwrap().unacknowledged
 }
 
 #[test]
@@ -84,7 +84,7 @@ fn a_restart_under_load_sketches_no_slot() {
         like_for(&mut cluster, &all, 3 * SECOND);
         cluster.run_until_equal();
         assert_eq!(cluster.sketched_slots, 0, "node {restarted} of {nodes}");
-        assert!(cluster.nodes.iter().all(|it| it.replica.repair_metrics().entries_sent == 0));
+        assert!(cluster.nodes.iter().all(|node| node.replica.repair_metrics().entries_sent == 0));
     }
 }
 

@@ -59,12 +59,12 @@ impl Sharded {
 
     /// Two shards. The nodes of the second one are not ready, and have links only to node 0.
     fn starting() -> Self {
-        let mut it = Self::new(2, Bounds::default());
+        let mut world = Self::new(2, Bounds::default());
         for node in [2, 3] {
-            it.wipe(node);
-            it.cluster.connect(node, 0);
+            world.wipe(node);
+            world.cluster.connect(node, 0);
         }
-        it
+        world
     }
 
     /// Restarts a node without data and without links.
@@ -81,7 +81,7 @@ impl Sharded {
         let holder = |post: &String| self.shards.holder(state.slot(PostId::new(post).unwrap()));
         (0..)
             .map(|number| format!("post-{number}"))
-            .find(|it| *holder(it) == shard(number))
+            .find(|post| *holder(post) == shard(number))
             .unwrap()
     }
 
@@ -137,41 +137,41 @@ impl Sharded {
 
 #[test]
 fn any_node_takes_any_write_and_only_the_shard_of_the_post_keeps_it() {
-    let mut it = Sharded::new(3, Bounds::default());
+    let mut world = Sharded::new(3, Bounds::default());
     for (node, shard) in (0..6).flat_map(|node| (0..3).map(move |shard| (node, shard))) {
-        let post = it.post_of(shard);
-        let written = it.like(node, &post, &format!("user-{node}")).unwrap();
+        let post = world.post_of(shard);
+        let written = world.like(node, &post, &format!("user-{node}")).unwrap();
         assert_eq!((written.likes, written.is_new), (node as u64 + 1, true));
-        it.cluster.run_for(Duration::from_millis(50));
-        assert_eq!(it.count(5 - node, &post), Ok(node as u64 + 1));
+        world.cluster.run_for(Duration::from_millis(50));
+        assert_eq!(world.count(5 - node, &post), Ok(node as u64 + 1));
     }
-    for node in &it.cluster.nodes {
+    for node in &world.cluster.nodes {
         assert_eq!(node.likes(), 6, "of its own shard");
     }
-    assert!(it.cluster.closed.is_empty(), "{:?}", it.cluster.closed);
+    assert!(world.cluster.closed.is_empty(), "{:?}", world.cluster.closed);
 }
 
 #[test]
 fn one_request_can_write_to_all_shards_and_its_outcomes_are_in_order() {
-    let mut it = Sharded::new(3, Bounds::default());
-    let posts = [0, 2, 1, 0, 1].map(|shard| it.post_of(shard));
+    let mut world = Sharded::new(3, Bounds::default());
+    let posts = [0, 2, 1, 0, 1].map(|shard| world.post_of(shard));
     let mut writes = Writes::default();
     for (number, post) in posts.iter().enumerate() {
         let user = format!("user-{number}");
         let seen = CausalLength::new(2 * number as u64);
         writes.push(Like::new(post, "like", &user).unwrap(), Action::Like, seen, None);
     }
-    let outcomes = it.cluster.commit(4, writes).unwrap();
+    let outcomes = world.cluster.commit(4, writes).unwrap();
     let lengths = outcomes.iter().map(|outcome| outcome.as_ref().unwrap().value.length().value());
     assert_eq!(lengths.collect::<Vec<_>>(), [1, 3, 5, 7, 9]);
 }
 
 #[test]
 fn a_long_list_comes_from_another_thread() {
-    let mut it = Sharded::new(2, Bounds::default());
-    let post = it.post_of(1);
+    let mut world = Sharded::new(2, Bounds::default());
+    let post = world.post_of(1);
     for user in 0..1_001 {
-        let (user, state) = (format!("user-{user}"), &it.cluster.nodes);
+        let (user, state) = (format!("user-{user}"), &world.cluster.nodes);
         let like = Like::new(&post, "like", &user).unwrap();
         state[2..].iter().for_each(|node| {
             let _ = node.state.raise(like, |_| Some(CausalLength::LIKED_ONCE));
@@ -180,28 +180,30 @@ fn a_long_list_comes_from_another_thread() {
     let id = PostId::new(&post).unwrap();
     let after = Some(Listed { user: "user-1".to_owned(), ..Listed::default() });
     let page = PageRequest { after, ..PageRequest::first(Order::ById, 2) };
-    let likes = it.read(0, &PageOfPost { post: id, kinds: Kind::LIKE.into(), page }).unwrap();
+    let likes = world.read(0, &PageOfPost { post: id, kinds: Kind::LIKE.into(), page }).unwrap();
     assert_eq!(Vec::from_iter(likes.likes().map(|like| like.user)), ["user-10", "user-100"]);
 }
 
 #[test]
 fn when_a_link_breaks_only_what_may_be_done_twice_goes_to_another_node() {
-    let mut it = Sharded::new(2, Bounds::default());
-    let post = it.post_of(1);
-    it.like(0, &post, "ann").unwrap();
-    let [asked, other] = it.asked(0, 1);
-    let [with, without] = it.ask_hanging_disk(asked, &post);
-    it.cluster.run_for(Duration::from_millis(5));
-    it.cluster.disconnect(0, asked);
-    assert_eq!(it.cluster.answer(0, without), Answer::Write(Err(OutcomeUnknown(OTHER.into()))));
-    assert!(matches!(it.cluster.answer(0, with), Answer::Write(Ok(it)) if it.outcomes[0].is_ok()));
-    assert_eq!(it.asked(0, 1)[0], other);
-    it.cluster.disconnect(0, other);
-    assert_eq!(it.like(0, &post, "dan"), Err(ShardUnreachable(OTHER.into())));
-    assert_eq!(it.count(0, &post), Err(ShardUnreachable(OTHER.into())));
-    let own = it.post_of(0);
-    it.like(0, &own, "dan").unwrap();
-    let status = it.cluster.nodes[0].replica.other_shards()[&shard(1)];
+    let mut world = Sharded::new(2, Bounds::default());
+    let post = world.post_of(1);
+    world.like(0, &post, "ann").unwrap();
+    let [asked, other] = world.asked(0, 1);
+    let [with, without] = world.ask_hanging_disk(asked, &post);
+    world.cluster.run_for(Duration::from_millis(5));
+    world.cluster.disconnect(0, asked);
+    assert_eq!(world.cluster.answer(0, without), Answer::Write(Err(OutcomeUnknown(OTHER.into()))));
+    assert!(
+        matches!(world.cluster.answer(0, with), Answer::Write(Ok(done)) if done.outcomes[0].is_ok())
+    );
+    assert_eq!(world.asked(0, 1)[0], other);
+    world.cluster.disconnect(0, other);
+    assert_eq!(world.like(0, &post, "dan"), Err(ShardUnreachable(OTHER.into())));
+    assert_eq!(world.count(0, &post), Err(ShardUnreachable(OTHER.into())));
+    let own = world.post_of(0);
+    world.like(0, &own, "dan").unwrap();
+    let status = world.cluster.nodes[0].replica.other_shards()[&shard(1)];
     assert!(!status.is_reachable && status.answer_time > Duration::ZERO, "{status:?}");
     assert_eq!((status.waiting, status.answered), (0, 2));
     assert_eq!((status.unreachable, status.overloaded, status.outcome_unknown), (2, 0, 1));
@@ -209,50 +211,52 @@ fn when_a_link_breaks_only_what_may_be_done_twice_goes_to_another_node() {
 
 #[test]
 fn if_a_disk_hangs_writes_go_to_another_node() {
-    let mut it = Sharded::new(2, Bounds::default());
-    let post = it.post_of(1);
-    it.like(0, &post, "ann").unwrap();
-    it.cluster.run_for(Duration::from_secs(1));
-    let [asked, other] = it.asked(0, 1);
-    let [with, without] = it.ask_hanging_disk(asked, &post);
-    it.cluster.run_for(FORWARDED_WRITE_TIMEOUT / 2);
-    assert_eq!(it.count(0, &post), Ok(3), "reads don't wait for the disk");
-    assert_eq!(it.cluster.answer(0, without), Answer::Write(Err(OutcomeUnknown(OTHER.into()))));
-    assert!(matches!(it.cluster.answer(0, with), Answer::Write(Ok(it)) if it.outcomes[0].is_ok()));
-    assert_eq!(it.asked(0, 1)[0], other);
-    it.like(0, &post, "dan").unwrap();
+    let mut world = Sharded::new(2, Bounds::default());
+    let post = world.post_of(1);
+    world.like(0, &post, "ann").unwrap();
+    world.cluster.run_for(Duration::from_secs(1));
+    let [asked, other] = world.asked(0, 1);
+    let [with, without] = world.ask_hanging_disk(asked, &post);
+    world.cluster.run_for(FORWARDED_WRITE_TIMEOUT / 2);
+    assert_eq!(world.count(0, &post), Ok(3), "reads don't wait for the disk");
+    assert_eq!(world.cluster.answer(0, without), Answer::Write(Err(OutcomeUnknown(OTHER.into()))));
+    assert!(
+        matches!(world.cluster.answer(0, with), Answer::Write(Ok(done)) if done.outcomes[0].is_ok())
+    );
+    assert_eq!(world.asked(0, 1)[0], other);
+    world.like(0, &post, "dan").unwrap();
     // The late replies of the first node are not an error.
-    it.cluster.resume_disk(asked);
-    it.cluster.run_for(Duration::from_secs(1));
-    assert!(it.cluster.closed.is_empty(), "{:?}", it.cluster.closed);
-    assert_eq!(it.count(0, &post), Ok(4));
+    world.cluster.resume_disk(asked);
+    world.cluster.run_for(Duration::from_secs(1));
+    assert!(world.cluster.closed.is_empty(), "{:?}", world.cluster.closed);
+    assert_eq!(world.count(0, &post), Ok(4));
 }
 
 #[test]
 fn a_shard_that_can_not_write_answers_reads() {
-    let mut it = Sharded::new(2, Bounds::default());
-    let post = it.post_of(1);
-    it.like(0, &post, "ann").unwrap();
-    it.cluster.run_for(Duration::from_secs(1));
-    let [asked, other] = it.asked(0, 1);
-    it.cluster.handle(asked, Input::JournalFailed);
+    let mut world = Sharded::new(2, Bounds::default());
+    let post = world.post_of(1);
+    world.like(0, &post, "ann").unwrap();
+    world.cluster.run_for(Duration::from_secs(1));
+    let [asked, other] = world.asked(0, 1);
+    world.cluster.handle(asked, Input::JournalFailed);
     // The first node may have done it.
-    assert_eq!(it.like(0, &post, "bob"), Err(OutcomeUnknown(OTHER.into())));
-    it.like(0, &post, "bob").unwrap();
-    assert_eq!(it.asked(0, 1)[0], other);
-    it.cluster.run_for(Duration::from_secs(1));
-    it.cluster.handle(other, Input::JournalFailed);
+    assert_eq!(world.like(0, &post, "bob"), Err(OutcomeUnknown(OTHER.into())));
+    world.like(0, &post, "bob").unwrap();
+    assert_eq!(world.asked(0, 1)[0], other);
+    world.cluster.run_for(Duration::from_secs(1));
+    world.cluster.handle(other, Input::JournalFailed);
     for user in ["cid", "dan", "eve"] {
         let writes = Writes::one(
             Like::new(&post, "like", user).unwrap(),
             Action::Like,
             Some(CausalLength::UNTOUCHED),
         );
-        assert_eq!(it.cluster.commit(0, writes), Err(ShardReadOnly(OTHER.into())));
-        assert!(it.count(0, &post).is_ok());
+        assert_eq!(world.cluster.commit(0, writes), Err(ShardReadOnly(OTHER.into())));
+        assert!(world.count(0, &post).is_ok());
     }
     // The first like of bob and the like of cid had reached a node. The last two likes were never sent.
-    let status = it.cluster.nodes[0].replica.other_shards()[&shard(1)];
+    let status = world.cluster.nodes[0].replica.other_shards()[&shard(1)];
     assert_eq!((status.outcome_unknown, status.read_only, status.unreachable), (2, 2, 0));
 }
 
@@ -274,90 +278,91 @@ impl Query for Later {
 
 #[test]
 fn a_question_without_an_answer_fails_alone() {
-    let mut it = Sharded::new(2, Bounds::default());
-    let post = it.post_of(1);
-    let unknown = it.ask(0, &shard(1), &Later);
-    assert_eq!(it.cluster.answer(0, unknown), Answer::Query(Err(Unanswerable(OTHER.into()))));
+    let mut world = Sharded::new(2, Bounds::default());
+    let post = world.post_of(1);
+    let unknown = world.ask(0, &shard(1), &Later);
+    assert_eq!(world.cluster.answer(0, unknown), Answer::Query(Err(Unanswerable(OTHER.into()))));
 
     // The names of these users fill more than a frame.
     let users: Vec<String> = (0..10).map(|user| format!("{user:0>500}")).collect();
     for user in &users {
-        it.like(0, &post, user).unwrap();
+        world.like(0, &post, user).unwrap();
     }
     let posts = vec![PostId::new(&post).unwrap(); 1_000];
     let among = users.iter().map(|user| UserId::new(user).unwrap()).collect();
     let mut batch =
         PostBatch { posts, kind: Kind::LIKE, user: None, among: Some(among), names_max: 10 };
-    let too_long = it.ask(0, &shard(1), &batch);
-    assert_eq!(it.cluster.answer(0, too_long), Answer::Query(Err(Unanswerable(OTHER.into()))));
+    let too_long = world.ask(0, &shard(1), &batch);
+    assert_eq!(world.cluster.answer(0, too_long), Answer::Query(Err(Unanswerable(OTHER.into()))));
     batch.posts.truncate(AMONG_POSTS_MAX);
-    let longest = it.ask(0, &shard(1), &batch);
-    assert!(matches!(it.cluster.answer(0, longest), Answer::Query(Ok(_))));
-    let status = it.cluster.nodes[0].replica.other_shards()[&shard(1)];
+    let longest = world.ask(0, &shard(1), &batch);
+    assert!(matches!(world.cluster.answer(0, longest), Answer::Query(Ok(_))));
+    let status = world.cluster.nodes[0].replica.other_shards()[&shard(1)];
     assert_eq!((status.unanswerable, status.unreachable), (2, 0));
-    assert!(it.cluster.closed.is_empty(), "{:?}", it.cluster.closed);
+    assert!(world.cluster.closed.is_empty(), "{:?}", world.cluster.closed);
 }
 
 #[test]
 fn a_node_that_leaves_takes_no_more_questions() {
-    let mut it = Sharded::new(2, Bounds::default());
-    let post = it.post_of(1);
-    it.like(0, &post, "ann").unwrap();
-    let [asked, other] = it.asked(0, 1);
-    it.cluster.handle(asked, Input::Leaving);
+    let mut world = Sharded::new(2, Bounds::default());
+    let post = world.post_of(1);
+    world.like(0, &post, "ann").unwrap();
+    let [asked, other] = world.asked(0, 1);
+    world.cluster.handle(asked, Input::Leaving);
     // Without `seen`, which is safe because nothing was done.
-    it.like(0, &post, "bob").unwrap();
-    assert_eq!(it.asked(0, 1)[0], other);
-    it.cluster.handle(other, Input::Leaving);
-    assert_eq!(it.like(0, &post, "cid"), Err(ShardUnreachable(OTHER.into())));
-    assert!(!it.cluster.nodes[0].replica.other_shards()[&shard(1)].is_reachable);
+    world.like(0, &post, "bob").unwrap();
+    assert_eq!(world.asked(0, 1)[0], other);
+    world.cluster.handle(other, Input::Leaving);
+    assert_eq!(world.like(0, &post, "cid"), Err(ShardUnreachable(OTHER.into())));
+    assert!(!world.cluster.nodes[0].replica.other_shards()[&shard(1)].is_reachable);
 }
 
 #[test]
 fn too_many_questions_are_refused_and_the_others_answered() {
     let bounds = Bounds { forwarded: 3, ..Bounds::default() };
-    let mut it = Sharded::new(2, bounds);
-    let post = it.post_of(1);
+    let mut world = Sharded::new(2, bounds);
+    let post = world.post_of(1);
     let query = Count { post: PostId::new(&post).unwrap(), kind: Kind::LIKE };
-    let requests = [0; 5].map(|_| it.ask(0, &shard(1), &query));
-    let answers = requests.map(|request| it.cluster.answer(0, request));
-    let refused = answers.iter().filter(|it| matches!(it, Answer::Query(Err(ShardOverloaded(_)))));
+    let requests = [0; 5].map(|_| world.ask(0, &shard(1), &query));
+    let answers = requests.map(|request| world.cluster.answer(0, request));
+    let refused =
+        answers.iter().filter(|answer| matches!(answer, Answer::Query(Err(ShardOverloaded(_)))));
     assert_eq!(refused.count(), 2, "{answers:?}");
-    assert_eq!(it.count(0, &post), Ok(0));
+    assert_eq!(world.count(0, &post), Ok(0));
 }
 
 #[test]
 fn a_node_catches_up_only_with_its_own_shard() {
-    let mut it = Sharded::new(2, Bounds::default());
-    let post = it.post_of(1);
-    it.like(0, &post, "ann").unwrap();
-    it.cluster.run_for(Duration::from_secs(1));
-    it.wipe(3);
-    it.cluster.connect_to(3, [0, 1]);
-    it.cluster.run_for(Duration::from_secs(20));
-    let node = &it.cluster.nodes[3].replica;
+    let mut world = Sharded::new(2, Bounds::default());
+    let post = world.post_of(1);
+    world.like(0, &post, "ann").unwrap();
+    world.cluster.run_for(Duration::from_secs(1));
+    world.wipe(3);
+    world.cluster.connect_to(3, [0, 1]);
+    world.cluster.run_for(Duration::from_secs(20));
+    let node = &world.cluster.nodes[3].replica;
     assert!(!node.has_caught_up() && node.is_bootstrapped(NodeId(0)) == Some(false));
-    it.cluster.disconnect(0, 2);
+    world.cluster.disconnect(0, 2);
     assert_eq!(
-        it.count(0, &post),
+        world.count(0, &post),
         Err(ShardUnreachable(OTHER.into())),
         "an empty node answers nothing"
     );
-    it.cluster.connect(3, 2);
-    it.cluster.run_until("caught up", |cluster| cluster.nodes[3].replica.has_caught_up());
-    assert_eq!(it.count(0, &post), Ok(1));
+    world.cluster.connect(3, 2);
+    world.cluster.run_until("caught up", |cluster| cluster.nodes[3].replica.has_caught_up());
+    assert_eq!(world.count(0, &post), Ok(1));
 }
 
 #[test]
 fn a_shard_answers_as_soon_as_one_of_its_nodes_is_ready() {
     for ready in [2, 3] {
-        let mut it = Sharded::starting();
-        let post = it.post_of(1);
-        assert_eq!(it.like(0, &post, "ann"), Err(ShardUnreachable(OTHER.into())));
-        it.cluster.run_for(NOT_READY_TIME / 10);
-        it.cluster.handle(ready, Input::Alone);
-        assert_eq!(it.like(0, &post, "ann").map(|written| written.is_new), Ok(true));
-        assert_eq!(it.asked(0, 1)[0], ready);
+        let mut world = Sharded::starting();
+        let post = world.post_of(1);
+        assert_eq!(world.like(0, &post, "ann"), Err(ShardUnreachable(OTHER.into())));
+        world.cluster.run_for(NOT_READY_TIME / 10);
+        world.cluster.handle(ready, Input::Alone);
+        assert_eq!(world.like(0, &post, "ann").map(|written| written.is_new), Ok(true));
+        assert_eq!(world.asked(0, 1)[0], ready);
     }
 }
 
@@ -365,81 +370,84 @@ fn a_shard_answers_as_soon_as_one_of_its_nodes_is_ready() {
 #[test]
 fn a_node_takes_over_right_after_it_was_not_ready() {
     for (first, second) in [(2, 3), (3, 2)] {
-        let mut it = Sharded::starting();
-        let post = it.post_of(1);
-        it.cluster.handle(first, Input::Alone);
-        it.like(0, &post, "ann").unwrap();
-        it.cluster.handle(second, Input::Alone);
-        it.cluster.handle(first, Input::Leaving);
-        it.like(0, &post, "bob").unwrap();
-        assert_eq!(it.asked(0, 1)[0], second);
+        let mut world = Sharded::starting();
+        let post = world.post_of(1);
+        world.cluster.handle(first, Input::Alone);
+        world.like(0, &post, "ann").unwrap();
+        world.cluster.handle(second, Input::Alone);
+        world.cluster.handle(first, Input::Leaving);
+        world.like(0, &post, "bob").unwrap();
+        assert_eq!(world.asked(0, 1)[0], second);
     }
 }
 
 /// New questions make the node try the shard again and again. That must not keep the old ones waiting.
 #[test]
 fn questions_to_a_shard_that_is_not_ready_fail_quickly_under_load() {
-    let mut it = Sharded::starting();
-    let post = it.post_of(1);
+    let mut world = Sharded::starting();
+    let post = world.post_of(1);
     let query = Count { post: PostId::new(&post).unwrap(), kind: Kind::LIKE };
     let requests = [0; 500].map(|_| {
-        it.cluster.run_for(Duration::from_micros(300));
-        it.ask(0, &shard(1), &query)
+        world.cluster.run_for(Duration::from_micros(300));
+        world.ask(0, &shard(1), &query)
     });
     let unreachable = Answer::Query(Err(ShardUnreachable(OTHER.into())));
     for request in &requests[..450] {
-        assert_eq!(it.cluster.nodes[0].answers.get(request), Some(&unreachable));
+        assert_eq!(world.cluster.nodes[0].answers.get(request), Some(&unreachable));
     }
 }
 
 #[test]
 fn a_user_is_erased_in_all_shards_also_in_one_that_was_away() {
-    let mut it = Sharded::new(2, Bounds::default());
-    let posts = [0, 1].map(|shard| it.post_of(shard));
+    let mut world = Sharded::new(2, Bounds::default());
+    let posts = [0, 1].map(|shard| world.post_of(shard));
     for post in &posts {
-        it.like(0, post, "ann").unwrap();
+        world.like(0, post, "ann").unwrap();
     }
-    (0..2).for_each(|node| it.cluster.disconnect_from(node, 2..4));
-    assert_eq!(it.change(0, "ann", FloorChange::Close), Err(Refusal::OutcomeUnknown.into()));
+    (0..2).for_each(|node| world.cluster.disconnect_from(node, 2..4));
+    assert_eq!(world.change(0, "ann", FloorChange::Close), Err(Refusal::OutcomeUnknown.into()));
     let ann = UserId::new("ann").unwrap();
-    let erased =
-        |it: &Sharded| it.cluster.nodes.iter().filter(|it| it.state.is_erased(ann)).count();
-    it.cluster.run_for(Duration::from_secs(10));
-    assert_eq!(erased(&it), 2, "the others can't know of it");
-    it.cluster.connect(1, 3);
-    it.cluster.run_for(Duration::from_secs(20));
-    assert_eq!(erased(&it), 4);
-    assert!(it.cluster.nodes.iter().all(|node| node.likes() == 0));
-    it.cluster.connect(0, 2);
-    assert_eq!(it.like(0, &posts[1], "ann"), Err(Refusal::UserErased.into()));
+    let erased = |world: &Sharded| {
+        world.cluster.nodes.iter().filter(|node| node.state.is_erased(ann)).count()
+    };
+    world.cluster.run_for(Duration::from_secs(10));
+    assert_eq!(erased(&world), 2, "the others can't know of it");
+    world.cluster.connect(1, 3);
+    world.cluster.run_for(Duration::from_secs(20));
+    assert_eq!(erased(&world), 4);
+    assert!(world.cluster.nodes.iter().all(|node| node.likes() == 0));
+    world.cluster.connect(0, 2);
+    assert_eq!(world.like(0, &posts[1], "ann"), Err(Refusal::UserErased.into()));
 }
 
 /// One shard knows longer likes of the user, so its floor is higher.
 #[test]
 fn a_like_right_after_a_user_was_cleared_is_kept() {
-    let mut it = Sharded::new(2, Bounds::default());
-    let posts = [0, 1].map(|shard| it.post_of(shard));
+    let mut world = Sharded::new(2, Bounds::default());
+    let posts = [0, 1].map(|shard| world.post_of(shard));
     let like = Like::new(&posts[1], "like", "ann").unwrap();
     let mut writes = Writes::default();
     writes.push(like, Action::Like, CausalLength::new(900), None);
     writes.push(like, Action::Like, CausalLength::new(1_800), None);
-    assert!(it.cluster.commit(0, writes).unwrap().iter().all(|outcome| outcome.is_ok()));
-    assert_eq!(it.change(0, "ann", FloorChange::Clear).unwrap().likes, 1);
-    it.like(0, &posts[0], "ann").unwrap();
-    it.cluster.run_for(Duration::from_secs(10));
-    assert_eq!((it.count(0, &posts[0]), it.count(0, &posts[1])), (Ok(1), Ok(0)));
+    assert!(world.cluster.commit(0, writes).unwrap().iter().all(|outcome| outcome.is_ok()));
+    assert_eq!(world.change(0, "ann", FloorChange::Clear).unwrap().likes, 1);
+    world.like(0, &posts[0], "ann").unwrap();
+    world.cluster.run_for(Duration::from_secs(10));
+    assert_eq!((world.count(0, &posts[0]), world.count(0, &posts[1])), (Ok(1), Ok(0)));
 }
 
 #[test]
 fn a_client_merges_its_own_part_and_a_missing_shard_fails_only_the_other() {
-    let mut it = Sharded::starting();
+    let mut world = Sharded::starting();
     let mut writes = Writes::default();
-    for post in [1, 0].map(|shard| it.post_of(shard)) {
+    for post in [1, 0].map(|shard| world.post_of(shard)) {
         writes.push(Like::new(&post, "like", "ann").unwrap(), Action::Like, None, None);
     }
-    let merged = it.cluster.nodes[0].replica.shared_batch().unwrap().merge(&writes).unwrap();
-    assert_eq!(it.cluster.nodes[0].likes(), 1);
-    let request = it.cluster.request(0, |request| Input::Merged { request, merged });
-    let Answer::Write(Ok(done)) = it.cluster.answer(0, request) else { panic!("both have failed") };
+    let merged = world.cluster.nodes[0].replica.shared_batch().unwrap().merge(&writes).unwrap();
+    assert_eq!(world.cluster.nodes[0].likes(), 1);
+    let request = world.cluster.request(0, |request| Input::Merged { request, merged });
+    let Answer::Write(Ok(done)) = world.cluster.answer(0, request) else {
+        panic!("both have failed")
+    };
     assert!(matches!(done.outcomes[..], [Err(Refusal::ShardUnreachable), Ok(_)]), "{done:?}");
 }

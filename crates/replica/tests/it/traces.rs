@@ -76,12 +76,12 @@ fn quorum_writes_replicate_their_context() {
     cluster.run_until_active(0..3);
     let write = Writes::one(like("ann"), Action::Like, CausalLength::new(0)).traced(context(1));
     let request = cluster.write_all(0, by_majority(Level::Quorum, write));
-    assert!(matches!(cluster.answer(0, request), Answer::Write(Ok(it)) if it.rounds == 1));
+    assert!(matches!(cluster.answer(0, request), Answer::Write(Ok(done)) if done.rounds == 1));
     cluster.run_for(TICK_MIN * 4);
     assert_eq!([1, 2].map(|node| applied(&cluster, node)), [[context(1)], [context(1)]]);
     // A write without a target reads first, so it takes two rounds.
     let request = cluster.write_all(0, set("ann", Action::Unlike, None));
-    assert!(matches!(cluster.answer(0, request), Answer::Write(Ok(it)) if it.rounds == 2));
+    assert!(matches!(cluster.answer(0, request), Answer::Write(Ok(done)) if done.rounds == 2));
     let read = Operation::length(Level::Linearizable, like("ann"));
     assert_eq!(cluster.execute(0, read).unwrap().rounds, 1);
 }
@@ -94,7 +94,7 @@ fn contexts_beyond_the_limit_are_dropped_without_their_writes() {
     users.iter().for_each(|user| traced(&mut cluster, 0, user, 1));
     cluster.run_until_equal();
     assert_eq!(cluster.nodes[2].likes(), users.len() as u64);
-    let frames: Vec<usize> = cluster.nodes[2].applied.iter().map(|it| it.2.len()).collect();
+    let frames: Vec<usize> = cluster.nodes[2].applied.iter().map(|span| span.2.len()).collect();
     assert!(frames.iter().all(|&contexts| contexts <= CONTEXTS_MAX), "{frames:?}");
     assert!(frames.contains(&CONTEXTS_MAX), "{frames:?}");
     assert!(frames.iter().sum::<usize>() < users.len(), "{frames:?}");
@@ -168,7 +168,7 @@ fn contexts_precede_their_frame_and_are_sent_only_to_peers_that_accept_them() {
         replica
             .handle(Input::Write { request: RequestId(1), writes }, Duration::from_millis(1_900));
         let mut sent = outputs(&mut replica);
-        sent.sort_by_key(|it| !it.starts_with("Persist"));
+        sent.sort_by_key(|output| !output.starts_with("Persist"));
         assert_eq!(sent, expected);
     }
 }
@@ -190,7 +190,7 @@ fn excess_contexts_of_a_peer_are_dropped() {
     replica.handle(Input::Persisted { batch: BatchId(1) }, Duration::from_secs(3));
     let reported = outputs(&mut replica);
     assert_eq!(
-        reported.iter().filter(|it| *it == "Applied 1").count(),
+        reported.iter().filter(|output| *output == "Applied 1").count(),
         Bounds::default().frames_in_flight
     );
     assert_eq!(reported.last().unwrap(), "Ack");

@@ -56,7 +56,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         ],
     );
     let median = |figure: &dyn Fn(&[Turn; 3]) -> f64| {
-        median_by(Vec::from_iter(runs.iter().map(figure)), |it| *it)
+        median_by(Vec::from_iter(runs.iter().map(figure)), |value| *value)
     };
     for (at, (name, ..)) in clusters.iter().enumerate() {
         let ratio = |other: usize| {

@@ -47,7 +47,7 @@ impl CpuClock {
     pub(crate) fn read_thread(&mut self, name: &str) -> Duration {
         self.read();
         let has_name = |thread: &PathBuf| {
-            std::fs::read_to_string(thread.join("comm")).is_ok_and(|it| it.trim_end() == name)
+            std::fs::read_to_string(thread.join("comm")).is_ok_and(|comm| comm.trim_end() == name)
         };
         let named = self.nanoseconds_by_thread.iter().filter(|(thread, _)| has_name(thread));
         Duration::from_nanos(named.map(|(_, nanoseconds)| nanoseconds).sum())

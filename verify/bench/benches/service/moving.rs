@@ -72,7 +72,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         let (during, all, seconds) = measure(1, &|| _ = cluster.shard(&[change, shard, "--wait"]));
         let moved = all - usual / usual_seconds * seconds;
         let least = growth * least[share as usize - 2];
-        let [before, p99] = [&before, &during].map(|it| quantile(it, 0.99));
+        let [before, p99] = [&before, &during].map(|times| quantile(times, 0.99));
         let cells = [
             format!("{seconds:.1} s"),
             milliseconds(before),

@@ -80,8 +80,11 @@ pub(crate) fn run(folder: &Path, scale: crate::Scale) {
     );
     for (row, their_row) in ROWS {
         let cost = ours.median(row).expect("each step was measured");
-        let of_valkey = theirs.median(their_row).map(|it| {
-            [it.cpu, it.wall].map(seconds).into_iter().chain([format!("{:.2}", cost.cpu / it.cpu)])
+        let of_valkey = theirs.median(their_row).map(|other| {
+            [other.cpu, other.wall]
+                .map(seconds)
+                .into_iter()
+                .chain([format!("{:.2}", cost.cpu / other.cpu)])
         });
         let cells =
             [cost.cpu, cost.wall].map(seconds).into_iter().chain(of_valkey.into_iter().flatten());

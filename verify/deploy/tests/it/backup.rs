@@ -48,7 +48,7 @@ fn a_backup_to_s3_has_its_settings_secrets_and_ports() {
     assert_eq!(pod["serviceAccountName"], name(backup.the("ServiceAccount")));
     let container = &pod["containers"][0];
     assert_eq!(container["envFrom"], json!([{ "secretRef": { "name": "likes-s3" } }]));
-    let bundle = list(&container["env"]).find(|it| it["name"] == "AWS_CA_BUNDLE").unwrap();
+    let bundle = list(&container["env"]).find(|env| env["name"] == "AWS_CA_BUNDLE").unwrap();
     let files = [node.ca_file.unwrap(), node.token_file.unwrap(), text(&bundle["value"]).into()];
     let secrets = files.map(|file| {
         let folder = file.parent().unwrap().to_str().unwrap();
@@ -69,7 +69,7 @@ fn a_backup_to_a_volume_has_the_defaults_of_the_program_and_reaches_only_nodes()
         unreachable!("it is that command")
     };
     let [settings, default] =
-        [settings, default.settings].map(|it| [it.interval, it.full_every, it.keep, it.patience]);
+        [settings, default.settings].map(|of| [of.interval, of.full_every, of.keep, of.patience]);
     assert_eq!(settings, default);
     assert_eq!(node.url.split(',').count(), 6);
     for set in rendering("helm-shards").all("StatefulSet") {
@@ -93,7 +93,11 @@ fn policies_and_services_tell_the_backup_from_the_nodes() {
     assert!(matches(&policy["egress"][1]["to"][0]["podSelector"], node_labels(&nodes)));
     assert!(!nodes.all("Service").iter().any(|it| selects(&it["spec"]["selector"], labels)));
     let mut clients = list(&nodes.the("NetworkPolicy")["spec"]["ingress"][0]["from"]);
-    assert!(clients.any(|it| it["podSelector"].is_object() && matches(&it["podSelector"], labels)));
+    assert!(
+        clients
+            .any(|client| client["podSelector"].is_object()
+                && matches(&client["podSelector"], labels))
+    );
 }
 
 #[test]

@@ -191,7 +191,7 @@ fn rendered_secrets_contain_no_key() {
     // A comment in base64: see `.ci/manifests`.
     let comment = "IyBOb3QgYSBrZXk6IG1ha2Ugb25lIHdpdGggYGxpa2V3aXNlIGtleWdlbmAuCg==";
     let renderings = renderings();
-    let secrets: Vec<&Value> = renderings.iter().flat_map(|it| it.all("Secret")).collect();
+    let secrets: Vec<&Value> = renderings.iter().flat_map(|chart| chart.all("Secret")).collect();
     assert_eq!(secrets.len(), 4);
     for secret in secrets {
         assert_eq!(secret["data"], json!({ "cluster.key": comment }));

@@ -65,7 +65,7 @@ impl Rendering {
         }
         let of_shard = |wanted: &str| {
             let objects = self.objects.iter();
-            let objects = objects.filter(|object| shard(object).is_none_or(|it| it == wanted));
+            let objects = objects.filter(|object| shard(object).is_none_or(|name| name == wanted));
             Self { name: self.name.clone(), objects: objects.cloned().collect() }
         };
         shards.into_iter().map(of_shard).collect()
@@ -116,8 +116,8 @@ pub(crate) fn backup(name: &str) -> Rendering {
 
 fn part(name: &str, is_backup: bool) -> Rendering {
     let mut objects = documents(&format!("{}/{name}.yaml", *RENDERED));
-    objects.retain(|it| {
-        (it["metadata"]["labels"]["app.kubernetes.io/component"] == "backup") == is_backup
+    objects.retain(|object| {
+        (object["metadata"]["labels"]["app.kubernetes.io/component"] == "backup") == is_backup
     });
     Rendering { name: name.to_owned(), objects }
 }

@@ -27,9 +27,10 @@ pub(crate) fn violations(pod: &Value) -> Vec<&'static str> {
         "capabilities": { "drop": ["ALL"] },
     });
     require(pod["securityContext"] == pod_context, "securityContext of the pod");
-    require(["hostNetwork", "hostPID", "hostIPC"].iter().all(|it| pod[it].is_null()), "host");
+    require(["hostNetwork", "hostPID", "hostIPC"].iter().all(|key| pod[key].is_null()), "host");
     // The standard allows more kinds of volumes, but these pods don't need them.
-    let is_allowed = |it: &Value| it["secret"].is_object() || it["emptyDir"].is_object();
+    let is_allowed =
+        |volume: &Value| volume["secret"].is_object() || volume["emptyDir"].is_object();
     require(list(&pod["volumes"]).all(is_allowed), "volumes");
     require(pod["automountServiceAccountToken"] == false, "automountServiceAccountToken");
     require(pod["enableServiceLinks"] == false, "enableServiceLinks");
@@ -40,7 +41,7 @@ pub(crate) fn violations(pod: &Value) -> Vec<&'static str> {
         );
         require(list(&container["ports"]).all(|port| port["hostPort"].is_null()), "hostPort");
         let resources = |of: &str| -> Vec<&String> {
-            container["resources"][of].as_object().into_iter().flat_map(|it| it.keys()).collect()
+            container["resources"][of].as_object().into_iter().flat_map(|map| map.keys()).collect()
         };
         // A CPU limit would only throttle the node.
         require(resources("limits") == ["memory"], "limits");

@@ -27,7 +27,7 @@ fn the_stateful_set_selects_and_spreads_its_pods() {
         let labels = node_labels(&rendering);
         assert!(matches(&rendering.set()["selector"], labels), "{}", rendering.name);
         let spread = list(&rendering.pod()["topologySpreadConstraints"]);
-        let over: Vec<&str> = spread.clone().map(|it| text(&it["topologyKey"])).collect();
+        let over: Vec<&str> = spread.clone().map(|rule| text(&rule["topologyKey"])).collect();
         assert_eq!(over, ["topology.kubernetes.io/zone", "kubernetes.io/hostname"]);
         for spread in spread {
             assert!(matches(&spread["labelSelector"], labels), "{}", rendering.name);
@@ -183,8 +183,9 @@ fn the_ingress_and_the_monitor_name_existing_services_and_ports() {
         }
     }
     let monitor = &rendering.the("ServiceMonitor")["spec"];
-    let is_selected =
-        |it: &&&Value| selects(&monitor["selector"]["matchLabels"], &it["metadata"]["labels"]);
+    let is_selected = |service: &&&Value| {
+        selects(&monitor["selector"]["matchLabels"], &service["metadata"]["labels"])
+    };
     let selected: Vec<&&Value> = services.iter().filter(is_selected).collect();
     let [service] = selected[..] else { panic!("exactly one service must be monitored") };
     for endpoint in list(&monitor["endpoints"]) {

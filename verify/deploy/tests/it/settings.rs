@@ -152,8 +152,8 @@ fn copies_and_zones_are_set_only_on_request_and_then_bind_the_scheduler() {
         let zone = variables.get("LIKEWISE_ZONE").map(String::as_str);
         assert_eq!(zone, expected.map(|it| it.1), "{}", rendering.name);
         let required = list(&rendering.pod()["topologySpreadConstraints"])
-            .find(|it| it["whenUnsatisfiable"] == "DoNotSchedule");
-        let key = required.map(|it| text(&it["topologyKey"]));
+            .find(|rule| rule["whenUnsatisfiable"] == "DoNotSchedule");
+        let key = required.map(|rule| text(&rule["topologyKey"]));
         assert_eq!(key, expected.map(|it| it.2), "{}", rendering.name);
         assert_eq!(required.and_then(|it| it["minDomains"].as_u64()), copies, "{}", rendering.name);
     }

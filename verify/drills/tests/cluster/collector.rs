@@ -127,12 +127,12 @@ fn spans(export: ExportTraceServiceRequest) -> Vec<Span> {
 }
 
 fn attributes(all: &[KeyValue]) -> Vec<(String, String)> {
-    let text = |it: &KeyValue| match it.value.as_ref().and_then(|value| value.value.as_ref()) {
+    let text = |pair: &KeyValue| match pair.value.as_ref().and_then(|value| value.value.as_ref()) {
         Some(Value::StringValue(text)) => text.clone(),
         Some(Value::IntValue(number)) => number.to_string(),
         other => format!("{other:?}"),
     };
-    all.iter().map(|it| (it.key.clone(), text(it))).collect()
+    all.iter().map(|pair| (pair.key.clone(), text(pair))).collect()
 }
 
 fn hex(bytes: &[u8]) -> String {

@@ -63,7 +63,7 @@ impl Site {
 }
 
 fn files(folder: &Path) -> Vec<PathBuf> {
-    let mut files = Vec::from_iter(folder.read_dir().unwrap().map(|it| it.unwrap().path()));
+    let mut files = Vec::from_iter(folder.read_dir().unwrap().map(|file| file.unwrap().path()));
     files.sort();
     files
 }
@@ -72,7 +72,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 fn export(node: &Node) -> Vec<String> {
     let export = output(&node.url, &["export", "-"]);
     let mut lines =
-        Vec::from_iter(export.lines().filter(|it| !it.contains(TICKS)).map(String::from));
+        Vec::from_iter(export.lines().filter(|line| !line.contains(TICKS)).map(String::from));
     lines.sort();
     lines
 }

@@ -179,7 +179,7 @@ impl Drill {
 
     fn are_all_ready(&self) -> bool {
         let probe = |node: &Node| self.agent.get(format!("{}/readyz", node.url)).call();
-        self.nodes.iter().all(|node| probe(node).is_ok_and(|it| it.status() == 200))
+        self.nodes.iter().all(|node| probe(node).is_ok_and(|reply| reply.status() == 200))
     }
 
     fn write_probe(&mut self, node: usize) {
@@ -187,7 +187,7 @@ impl Drill {
         let path = format!("/v1/posts/probe-{}/likes/ann", self.probes_sent);
         let response =
             self.agent.put(format!("{}{path}?seen=0", self.nodes[node].url)).send_empty();
-        if response.is_ok_and(|it| it.status() == 200) {
+        if response.is_ok_and(|reply| reply.status() == 200) {
             self.probes.push((path, Instant::now()));
         }
     }
@@ -199,7 +199,7 @@ impl Drill {
         for node in self.nodes.iter().cycle().skip(sick).take(self.nodes.len()) {
             for (path, at) in &probes {
                 let response = self.agent.get(format!("{}{path}", node.url)).call();
-                let Some(mut response) = response.ok().filter(|it| it.status() == 200) else {
+                let Some(mut response) = response.ok().filter(|reply| reply.status() == 200) else {
                     self.reads[2] += 1;
                     break;
                 };

@@ -137,7 +137,7 @@ fn a_node_that_is_cut_off_keeps_serving_and_marks_its_answers() {
 
     follower.wait_for_log("may be missing", 1);
     let [success, written] =
-        ["last_success_timestamp_seconds", "written_bytes_total"].map(|it| follower.metric(it));
+        ["last_success_timestamp_seconds", "written_bytes_total"].map(|name| follower.metric(name));
     like(alone, "dan");
     wait_until("the follower stores the like", TIMEOUT, || {
         check(follower.metric("written_bytes_total") > written, || "nothing new".into())
@@ -155,7 +155,7 @@ fn a_node_that_returns_breaks_no_link_between_the_others() {
     let mut cluster = Cluster::start_with(3, &[FAULTS, "--min-copies", "2"]);
     let ids = Vec::from_iter(cluster.nodes.iter().map(Node::id));
     let refusals = |cluster: &Cluster| {
-        [0, 1].map(|it| cluster.nodes[it].count_log(|line| line.contains("writes are refused")))
+        [0, 1].map(|node| cluster.nodes[node].count_log(|line| line.contains("writes are refused")))
     };
     let before = refusals(&cluster);
     isolate_last(&mut cluster);
@@ -187,7 +187,7 @@ fn a_member_that_is_down_stays_known_and_keeps_an_erasure_unconfirmed() {
     let _erasing =
         Process::start(command.stdout(Stdio::null()).stderr(Stdio::piped()), &log).unwrap();
     let waits_for_c =
-        |lines: &[String]| lines.iter().any(|it| it.contains("c (can't reach")).then_some(());
+        |lines: &[String]| lines.iter().any(|line| line.contains("c (can't reach")).then_some(());
     assert!(log.wait_for(0, TIMEOUT, waits_for_c).is_some(), "the command does not wait for c");
 }
 

@@ -63,9 +63,9 @@ fn hold_move(cluster: &mut Growing) {
     assert!(output.status.success(), "{output:?}");
     wait_until("two shards serve the slots of b", TIMEOUT, || {
         let survey = cluster.survey()?;
-        let is_held = survey.holders().all(|it| match it.name.starts_with("0-") {
-            true => it.outgoing > 0 && it.stuck.is_some(),
-            false => it.held == survey.shards[1].slots,
+        let is_held = survey.holders().all(|node| match node.name.starts_with("0-") {
+            true => node.outgoing > 0 && node.stuck.is_some(),
+            false => node.held == survey.shards[1].slots,
         });
         check(is_held && survey.holders().count() == 3, || format!("{survey:?}"))
     });

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 /// The members as a list of names, shards and how they are.
 fn members(cluster: &Value) -> Value {
     let members = cluster["members"].as_array().unwrap().iter();
-    members.map(|it| json!([it["name"], it["shard"], it["sync"], it["equal"]])).collect()
+    members.map(|node| json!([node["name"], node["shard"], node["sync"], node["equal"]])).collect()
 }
 
 #[test]

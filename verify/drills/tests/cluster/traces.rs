@@ -36,7 +36,7 @@ fn cluster(names: &[&str], folder: &TempDir, collector: &Collector, more: &[&str
 
 fn put(node: &Node, path: &str, headers: &[(&str, &str)]) -> u16 {
     let request = agent(TIMEOUT).put(format!("{}{path}", node.url));
-    let request = headers.iter().fold(request, |it, (name, value)| it.header(*name, *value));
+    let request = headers.iter().fold(request, |put, (name, value)| put.header(*name, *value));
     request.send_empty().unwrap().status().as_u16()
 }
 

@@ -71,9 +71,9 @@ fn wait_until_the_others_have_moved(cluster: &Growing) {
     wait_until("the healthy nodes have moved the slots", TIMEOUT, || {
         let survey = cluster.survey()?;
         let owner = &survey.shards[0];
-        let is_taken = owner.nodes.iter().all(|it| it.held == owner.slots);
-        let has_given = |it: &Holder| it.name == FAULTY || it.outgoing + it.held == 0;
-        let is_given = survey.shards[1..].iter().flat_map(|it| &it.nodes).all(has_given);
+        let is_taken = owner.nodes.iter().all(|node| node.held == owner.slots);
+        let has_given = |node: &Holder| node.name == FAULTY || node.outgoing + node.held == 0;
+        let is_given = survey.shards[1..].iter().flat_map(|shard| &shard.nodes).all(has_given);
         check(survey.owners() == ["a"] && is_taken && is_given, || format!("{survey:?}"))
     });
 }

@@ -118,7 +118,7 @@ impl Drill {
     }
 
     fn restart_node(&mut self, node: usize) {
-        self.nodes[node].setup.joins = self.running().map(|it| it.address.clone()).collect();
+        self.nodes[node].setup.joins = self.running().map(|peer| peer.address.clone()).collect();
         self.nodes[node].restart();
         wait_until_formed(&Vec::from_iter(self.running()));
     }
@@ -208,8 +208,8 @@ impl Drill {
         self.send("PUT", &format!("posts/marker/likes/{}", self.written), "");
         wait_until("the nodes of each shard are equal", timeout, || {
             let digest = |node: &Node| node.view().map(|view| view.digest);
-            let mut shards = self.nodes.chunks(2).filter(|it| it.iter().all(Node::is_running));
-            shards.try_for_each(|it| check(digest(&it[0])? == digest(&it[1])?, String::new))
+            let mut shards = self.nodes.chunks(2).filter(|pair| pair.iter().all(Node::is_running));
+            shards.try_for_each(|pair| check(digest(&pair[0])? == digest(&pair[1])?, String::new))
         });
         let export =
             wait_until("the nodes export", timeout, || Contents::of_export(&self.nodes[0].url));

@@ -126,7 +126,7 @@ impl Drill {
 
     fn settle(&self, owners: &[&str]) {
         let survey = self.cluster.wait_until_settled(owners);
-        let entries = Vec::from_iter(survey.holders().map(|it| (&it.name, it.entries)));
+        let entries = Vec::from_iter(survey.holders().map(|node| (&node.name, node.entries)));
         self.tell(&format!("settled: {entries:?}"));
         self.cluster.wait_until_formed();
         self.wait_for_clicks();
@@ -152,7 +152,7 @@ impl Drill {
     /// Destroys a node, and starts it empty after some clicks. Returns the time in which it may have had the only copy of a click.
     fn lose_disk(&mut self, name: &str) -> Range<Instant> {
         let (node, asked) = (self.cluster.node_mut(name), Instant::now());
-        let lag_ms = node.view().unwrap().peers().map(|it| it.lag_ms).fold(0.0, f64::max);
+        let lag_ms = node.view().unwrap().peers().map(|peer| peer.lag_ms).fold(0.0, f64::max);
         node.kill();
         let killed = Instant::now();
         node.wipe();

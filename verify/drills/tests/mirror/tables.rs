@@ -25,7 +25,7 @@ fn each_sort_of_change_reaches_the_tables() {
         (&|| site.delete("users/bob"), &["p|like|1", "q|like|2"]),
         (&|| site.delete("users/carl/likes"), &["q|like|1"]),
         (
-            &|| ["posts/r", "posts/r/likes/ann"].iter().for_each(|it| site.put(it)),
+            &|| ["posts/r", "posts/r/likes/ann"].iter().for_each(|path| site.put(path)),
             &["q|like|1", "r|like|1"],
         ),
         (&|| site.delete("posts/q/likes"), &["r|like|1"]),
@@ -43,7 +43,7 @@ fn any_id_is_stored_in_any_encoding_and_under_any_name() {
     let site = Site::start();
     // Text that PostgreSQL can't compress much, for the limit of an index.
     let long = |bytes| {
-        String::from_iter((0..200u32).map(|it| format!("{:x}", it.wrapping_mul(2_654_435_761))))
+        String::from_iter((0..200u32).map(|n| format!("{:x}", n.wrapping_mul(2_654_435_761))))
             [..bytes]
             .to_owned()
     };

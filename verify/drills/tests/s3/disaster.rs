@@ -68,7 +68,8 @@ fn after_all_nodes_are_destroyed_a_restore_lacks_only_the_last_seconds() {
     s3.output(&["restore", TARGET, "--url", &nodes[1].url]);
     nodes.iter().for_each(Node::wait_until_replicated);
     let (restored, _) = export(&nodes[0].url);
-    let (noted, whole) = notes.iter().rfind(|(_, it)| missing(&restored, it).is_empty()).unwrap();
+    let (noted, whole) =
+        notes.iter().rfind(|(_, record)| missing(&restored, record).is_empty()).unwrap();
     let (loss, rate) = (destroyed - *noted, writes as f64 / (destroyed - started).as_secs_f64());
     let (lacking, likes) = (missing(&restored, &sent).len(), sent.likes.len());
     eprintln!(

@@ -83,7 +83,7 @@ fn a_seed_repeats_its_inputs_and_the_next_seed_has_new_ones() {
     let target = likewise_fuzz::TARGETS.iter().find(|target| target.name == "hello").unwrap();
     let mutations = |seed| {
         let inputs = Inputs::new(target, seed);
-        std::collections::BTreeSet::from_iter(inputs.mutations(200).map(|it| inputs.make(it)))
+        std::collections::BTreeSet::from_iter(inputs.mutations(200).map(|case| inputs.make(case)))
     };
     let tonight = mutations(1_798_564_000);
     assert_eq!(tonight, mutations(1_798_564_000));

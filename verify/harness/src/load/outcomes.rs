@@ -40,7 +40,7 @@ pub struct Click {
 impl Outcomes {
     /// Asserts that no request has failed, and that no response was stale.
     pub fn assert_undisturbed(&self) {
-        let [failures, stale] = [&self.failures, &self.stale].map(|it| summary(it));
+        let [failures, stale] = [&self.failures, &self.stale].map(|lines| summary(lines));
         assert!(
             self.failures.is_empty() && self.stale.is_empty(),
             "of {} requests\nfailed: {failures}\nstale: {stale}",
@@ -64,7 +64,7 @@ impl Outcomes {
         // The highest version of each like that was acknowledged outside of that time.
         let mut safe = Record::default();
         for Click { like, version, time } in &self.clicks {
-            if unreplicated.is_none_or(|it| time.end < it.start || time.start > it.end) {
+            if unreplicated.is_none_or(|risk| time.end < risk.start || time.start > risk.end) {
                 safe.acknowledged(*like, *version);
             }
         }

@@ -40,8 +40,8 @@ fn can_continue(records: &[Record], done: &mut Vec<bool>, lengths: &Lengths) -> 
 /// The number of completed operations in the shortest prefix that is not linearizable.
 fn shortest_violation(records: &[Record]) -> Option<usize> {
     let mut completed: Vec<usize> =
-        (0..records.len()).filter(|&it| records[it].end.is_some()).collect();
-    completed.sort_by_key(|&it| records[it].end.as_ref().map(|(at, _)| *at));
+        (0..records.len()).filter(|&index| records[index].end.is_some()).collect();
+    completed.sort_by_key(|&index| records[index].end.as_ref().map(|(at, _)| *at));
     (1..=completed.len()).find(|&count| {
         let mut known = records.to_vec();
         for &late in &completed[count..] {

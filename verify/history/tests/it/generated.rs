@@ -100,7 +100,7 @@ fn impossible_replies(records: &[Record], shape: Shape, read: &Record) -> Vec<Re
         (Call::List, Some((_, Reply::List(told)))) if shape.only_likes => {
             let (certain, possible) = certain_and_possible();
             let without =
-                certain.first().map(|gone| told.iter().copied().filter(move |it| it != gone));
+                certain.first().map(|gone| told.iter().copied().filter(move |user| user != gone));
             impossible.extend(without.map(|told| Reply::List(told.collect())));
             let early = (0..shape.users as usize).find(|user| !possible.contains(user));
             impossible.extend(

@@ -6,8 +6,11 @@ impl Model {
     /// The lengths that are on the disks of all machines which hold the slot of a like.
     pub(crate) fn common(&self, holds: impl Fn(usize, usize) -> bool) -> Lengths {
         let least = |key: &(usize, usize)| {
-            let holders =
-                self.durable.iter().enumerate().filter(|&(it, _)| holds(it, self.slot(key.0)));
+            let holders = self
+                .durable
+                .iter()
+                .enumerate()
+                .filter(|&(holder, _)| holds(holder, self.slot(key.0)));
             holders.map(|(_, durable)| durable.get(key).copied().unwrap_or(0)).min().unwrap_or(0)
         };
         self.requested.keys().map(|key| (*key, least(key))).collect()
@@ -34,11 +37,11 @@ impl Model {
     ) -> Result<(), Violation> {
         for (key, length) in entries {
             let has = |lengths: &Lengths| lengths.get(key) >= Some(length);
-            let had = owners.iter().filter(|&&it| has(&self.ever_durable[it])).count();
+            let had = owners.iter().filter(|&&owner| has(&self.ever_durable[owner])).count();
             if had < copies {
                 return Err(format!("{key:?} at {length} was on {had} of {copies} disks"));
             }
-            let mut others = self.durable.iter().enumerate().filter(|&(it, _)| it != machine);
+            let mut others = self.durable.iter().enumerate().filter(|&(other, _)| other != machine);
             if !others.any(|(_, durable)| has(durable)) && !has(&self.lost) {
                 return Err(format!("{key:?} at {length} was the last copy"));
             }

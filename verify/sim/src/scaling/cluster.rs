@@ -73,7 +73,7 @@ impl Cluster {
         let nodes = (0..wanted.len()).map(|node| {
             let replica = Replica::new(id(node), Arc::new(State::new(Keys::for_tests())));
             let shard: Shard =
-                list.as_ref().map(|it| it.names()[node % shards].into()).unwrap_or_default();
+                list.as_ref().map(|list| list.names()[node % shards].into()).unwrap_or_default();
             Node {
                 replica: match list.clone() {
                     Some(list) => replica.with_shard(
@@ -197,11 +197,11 @@ impl Cluster {
 
     /// A turn of the thread that owns a replica.
     fn take(&mut self, node: usize, input: Input) {
-        let it = &mut self.nodes[node];
-        for deferred in it.deferred.drain(..) {
-            it.replica.handle(deferred, self.now);
+        let host = &mut self.nodes[node];
+        for deferred in host.deferred.drain(..) {
+            host.replica.handle(deferred, self.now);
         }
-        it.replica.handle(input, self.now);
+        host.replica.handle(input, self.now);
         self.drive(node);
     }
 
@@ -209,11 +209,11 @@ impl Cluster {
         while let Some(output) = self.nodes[node].replica.poll_output() {
             self.execute(node, output);
         }
-        let it = &mut self.nodes[node];
-        let Some(deadline) = it.replica.next_deadline() else { return };
+        let host = &mut self.nodes[node];
+        let Some(deadline) = host.replica.next_deadline() else { return };
         let at = deadline.max(self.now + TURN);
-        if it.turn_at.is_none_or(|set| at < set) {
-            it.turn_at = Some(at);
+        if host.turn_at.is_none_or(|set| at < set) {
+            host.turn_at = Some(at);
             self.events.add(at, Event::Turn { node });
         }
     }
@@ -227,9 +227,9 @@ impl Cluster {
                     self.likes.merged(number, node, self.now);
                 }
                 let takes = self.rng.jitter(SYNC, 0.0);
-                let it = &mut self.nodes[node];
-                it.synced_at = it.synced_at.max(self.now) + takes;
-                self.events.add(it.synced_at, Event::Persisted { node, batch });
+                let host = &mut self.nodes[node];
+                host.synced_at = host.synced_at.max(self.now) + takes;
+                self.events.add(host.synced_at, Event::Persisted { node, batch });
             }
             Output::Send { link, message } => {
                 let (opener, other) = self.ends(node, link);

@@ -80,7 +80,7 @@ impl Memberships {
         for node in &self.nodes {
             let targets = node.membership.targets();
             let dialled = targets.iter().filter(|(_, target)| target.dial);
-            let mut others: Vec<usize> = dialled.map(|(it, _)| it.0 as usize - 1).collect();
+            let mut others: Vec<usize> = dialled.map(|(peer, _)| peer.0 as usize - 1).collect();
             // All are dialled at once, so the order in which they answer is random.
             for last in (1..others.len()).rev() {
                 others.swap(last, self.rng.below(last + 1));
@@ -131,10 +131,10 @@ impl Memberships {
         while let Some(output) = self.nodes[node].membership.poll_output() {
             self.execute(node, output);
         }
-        let it = &mut self.nodes[node];
-        let at = it.membership.next_deadline().max(self.now);
-        if it.wakes_at.is_none_or(|set| at < set) {
-            it.wakes_at = Some(at);
+        let host = &mut self.nodes[node];
+        let at = host.membership.next_deadline().max(self.now);
+        if host.wakes_at.is_none_or(|set| at < set) {
+            host.wakes_at = Some(at);
             self.events.add(at, Event::Wake { node });
         }
     }

@@ -83,7 +83,7 @@ impl Choices {
 
     /// A machine has dropped a slot, which may be that of the poll.
     pub(super) fn forget_shown(&mut self, machine: usize) {
-        self.shown.retain(|&(it, _), _| it != machine);
+        self.shown.retain(|&(shown_at, _), _| shown_at != machine);
     }
 
     fn next_write(
@@ -212,7 +212,7 @@ impl World {
                 }
             }
             Request::Clear { shown } if is_durable => {
-                shown.into_iter().for_each(|(like, it)| raise(&mut told.removed, like, it));
+                shown.into_iter().for_each(|(like, length)| raise(&mut told.removed, like, length));
             }
             Request::Clear { .. } => {}
         }
@@ -237,7 +237,7 @@ impl World {
                     .likers(like.post, like.kind, None, USERS.len())
                     .contains(&like.user.as_str().to_owned())
             };
-            let chosen = choices_of(like).filter(|&it| listed(it)).count();
+            let chosen = choices_of(like).filter(|&choice| listed(choice)).count();
             let must_have_choice =
                 like.user.as_str() == USERS[0] && !has_clears && versions[&like].value() > 0;
             if chosen > 1 || listed(like) != versions[&like].liked() {
@@ -264,8 +264,9 @@ impl World {
         let back = told.removed.iter().find(|&(&like, &version)| state.length(like) <= version);
         let broken =
             [("no acknowledged write is lost", lost), ("removed likes stay removed", back)];
-        let broken =
-            broken.into_iter().find_map(|(promise, it)| Some((promise, format!("{:?}", it?))));
+        let broken = broken
+            .into_iter()
+            .find_map(|(promise, breach)| Some((promise, format!("{:?}", breach?))));
         if let Some((promise, detail)) = broken {
             self.check(promise, machine, Err(detail));
         }

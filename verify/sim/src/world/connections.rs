@@ -117,19 +117,19 @@ impl World {
             let retry = self.network.retry();
             return self.after(retry, Event::Frame { connection, side });
         }
-        let it = &self.machines[machine];
-        if !end.is_open || !it.is_current(epoch) {
+        let host = &self.machines[machine];
+        if !end.is_open || !host.is_current(epoch) {
             // The process is gone. If the machine has power, it resets the connection.
-            if it.has_power {
+            if host.has_power {
                 self.reset(ConnectionEnd { connection, side: 1 - side });
             }
             return;
         }
-        let is_full = it.node.as_ref().is_some_and(|node| node.inbox.len() >= INBOX_MAX);
-        if it.is_paused() || is_full {
+        let is_full = host.node.as_ref().is_some_and(|node| node.inbox.len() >= INBOX_MAX);
+        if host.is_paused() || is_full {
             return self.after(RETRY_INTERVAL, Event::Frame { connection, side });
         }
-        let local = it.clock.shows(self.now);
+        let local = host.clock.shows(self.now);
         let end =
             &mut self.connections.get_mut(&connection).expect("the connection exists").ends[side];
         end.last_received = local;
@@ -151,14 +151,14 @@ impl World {
         else {
             return;
         };
-        let it = &self.machines[end.machine];
-        if !end.is_open || !it.is_current(end.epoch) {
+        let host = &self.machines[end.machine];
+        if !end.is_open || !host.is_current(end.epoch) {
             return;
         }
-        if it.is_paused() {
+        if host.is_paused() {
             return self.after(RETRY_INTERVAL, Event::KeepAlive { connection, side });
         }
-        let silence = it.clock.shows(self.now).saturating_sub(end.last_received);
+        let silence = host.clock.shows(self.now).saturating_sub(end.last_received);
         if silence > SILENCE_MAX {
             return self.close_end(ConnectionEnd { connection, side }, "no keep-alive");
         }

@@ -74,10 +74,10 @@ impl World {
             }
             Fault::Remove { machine } | Fault::Destroy { machine } => {
                 let stays = |&other: &usize| {
-                    let it = &self.machines[other];
+                    let host = &self.machines[other];
                     other != machine
-                        && it.durability == Some(Durability::Always)
-                        && it.node.as_ref().is_none_or(|node| node.leaving.is_none())
+                        && host.durability == Some(Durability::Always)
+                        && host.node.as_ref().is_none_or(|node| node.leaving.is_none())
                 };
                 let others = self.shard_machines(&self.shard_of(machine)).into_iter().filter(stays);
                 self.options.is_doomed(machine) && self.zones_of(others) >= copies.min_copies
@@ -103,8 +103,8 @@ impl World {
             return;
         }
         let like = Like::new(&names[0], &names[1], &names[2]).expect("a client has sent these ids");
-        let has_synced = |&it: &usize| {
-            self.machines[it].synced.as_ref().is_some_and(|it| it.length(like) >= version)
+        let has_synced = |&holder: &usize| {
+            self.machines[holder].synced.as_ref().is_some_and(|disk| disk.length(like) >= version)
         };
         let zones = self.zones_of((0..self.machines.len()).filter(has_synced));
         if zones < wanted {
@@ -126,11 +126,11 @@ impl World {
         let Some(copies) = self.options.copies else { return };
         for (&key, &length) in entries {
             let like = self.model.like(key);
-            let has_synced = |&it: &usize| {
-                self.machines[it]
+            let has_synced = |&holder: &usize| {
+                self.machines[holder]
                     .synced
                     .as_ref()
-                    .is_some_and(|it| it.length(like).value() >= length)
+                    .is_some_and(|disk| disk.length(like).value() >= length)
             };
             let zones = self.zones_of(owners.iter().copied().filter(has_synced));
             if zones < copies.min_copies {
@@ -158,9 +158,10 @@ impl World {
         let (Some(clicks), false) = (&mut self.clicks, self.is_recovering) else { return };
         let (now, may_mark) = (self.now, self.options.health.is_some());
         let before = now.saturating_sub(if may_mark { UNMARKED_TIME } else { SPREAD_TIME });
-        let claims_all = |it: &Machine| it.is_ready() && (!may_mark || it.answers_unmarked(now));
-        let ready = self.machines.iter().enumerate().filter(|(_, it)| claims_all(it));
-        let mut nodes = ready.filter_map(|(machine, it)| Some((machine, it.node.as_ref()?)));
+        let claims_all =
+            |host: &Machine| host.is_ready() && (!may_mark || host.answers_unmarked(now));
+        let ready = self.machines.iter().enumerate().filter(|(_, host)| claims_all(host));
+        let mut nodes = ready.filter_map(|(machine, host)| Some((machine, host.node.as_ref()?)));
         let incomplete = nodes.find_map(|(machine, node)| {
             let here = node.replica.directory().here();
             let answers_for = |slot| here.contains(slot) && node.replica.health() != Health::Behind;

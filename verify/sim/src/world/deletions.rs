@@ -125,8 +125,9 @@ impl Deletions {
             self.reopened.insert(floor);
         }
         let shown = covered_by(floor).map(|like| (like, state.length(like)));
-        let shown =
-            shown.filter(|(like, it)| it.liked() && here.contains(state.slot(like.post))).collect();
+        let shown = shown
+            .filter(|(like, value)| value.liked() && here.contains(state.slot(like.post)))
+            .collect();
         let mut writes = Writes::default();
         writes.push_floor(floor, change, Writes::NOW);
         (writes, Request::Change { floor, change, by_majority, shown })
@@ -142,8 +143,8 @@ impl World {
         let wait = rng.duration(Duration::from_millis(1)..Duration::from_millis(250));
         let by_majority = self.options.quorum.is_some() && rng.chance(0.4);
         let level = *rng.choose(&[Level::Quorum, Level::Linearizable]);
-        let it = &self.machines[machine];
-        if it.is_ready() || it.is_open() && self.options.has_old_deletions() {
+        let host = &self.machines[machine];
+        if host.is_ready() || host.is_open() && self.options.has_old_deletions() {
             let node = self.machines[machine].node.as_mut().expect("the node is open");
             let (mut writes, asked) =
                 deletions.next_request(&node.state, node.replica.directory().here(), by_majority);
@@ -229,7 +230,7 @@ impl World {
                 if !is_durable || !has_generations && !written.changed {
                     return;
                 }
-                shown.into_iter().for_each(|(like, it)| raise(&mut told.removed, like, it));
+                shown.into_iter().for_each(|(like, length)| raise(&mut told.removed, like, length));
                 if change == FloorChange::Close && has_generations {
                     told.deleted.insert(floor);
                     if by_majority && is_for_good(floor) {
@@ -243,7 +244,7 @@ impl World {
     /// Whether the answer of a node means that the writes are on a disk. Nodes of other shards may have answered it.
     pub(super) fn is_durable(&self, machine: usize) -> bool {
         if self.options.shards > 1 {
-            return self.machines.iter().all(|it| it.durability == Some(Durability::Always));
+            return self.machines.iter().all(|host| host.durability == Some(Durability::Always));
         }
         self.machines[machine].durability == Some(Durability::Always)
     }
@@ -256,7 +257,9 @@ impl World {
         let versions: Versions = all_likes().map(|like| (like, state.length(like))).collect();
         let node = self.machines[machine].node.as_mut().expect("the node runs");
         let before = std::mem::replace(&mut node.versions, versions.clone());
-        if let Some((like, version)) = before.iter().find(|&(like, it)| versions[like] < *it) {
+        if let Some((like, version)) =
+            before.iter().find(|&(like, earlier)| versions[like] < *earlier)
+        {
             self.fail("versions only grow", format!("n{machine}: {like:?} was at {version}"));
         }
         if !self.options.has_old_deletions() {
@@ -298,12 +301,12 @@ impl World {
         let (Some(told), false) = (&self.deletions, self.model.has_lost_disk) else { return };
         let holds = |post| self.owns(machine, state.slot(post));
         let mut broken = Vec::new();
-        for &floor in told.deleted.iter().filter(|it| it.post().is_none_or(holds)) {
+        for &floor in told.deleted.iter().filter(|floor| floor.post().is_none_or(holds)) {
             if is_for_good(floor) && !is_deleted(state, floor) {
                 broken.push(("only a reopening ends a deletion", format!("{floor:?}")));
             }
         }
-        let of_deleted = told.deleted.iter().filter_map(|it| told.before_reopening.get(it));
+        let of_deleted = told.deleted.iter().filter_map(|floor| told.before_reopening.get(floor));
         for (&like, &version) in of_deleted.chain([&told.removed]).flatten() {
             if holds(like.post) && state.length(like) <= version {
                 broken.push(("removed likes stay removed", format!("{like:?} at {version}")));
@@ -340,8 +343,9 @@ const fn owners(like: Like<'static>) -> [Floor<'static>; 2] {
 }
 
 fn covered_by(floor: Floor<'static>) -> impl Iterator<Item = Like<'static>> {
-    all_likes()
-        .filter(move |&it| owners(it).contains(&floor) || floor == Floor::Kind(it.post, it.kind))
+    all_likes().filter(move |&like| {
+        owners(like).contains(&floor) || floor == Floor::Kind(like.post, like.kind)
+    })
 }
 
 fn is_for_good(owner: Floor<'_>) -> bool {

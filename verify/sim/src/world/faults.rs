@@ -69,10 +69,11 @@ impl World {
                 self.inject_restart(machine, down, |world| _ = world.lose_disk(machine))
             }
             Fault::Rollback { machine, after, down } => {
-                let it = &mut self.machines[machine];
-                let has_one = it.durability.is_some() && it.node.is_some();
+                let host = &mut self.machines[machine];
+                let has_one = host.durability.is_some() && host.node.is_some();
                 if has_one {
-                    (it.image, it.image_ledger) = (Some(it.disk.image()), it.ledger.clone());
+                    (host.image, host.image_ledger) =
+                        (Some(host.disk.image()), host.ledger.clone());
                     let fault_end = FaultEnd::Image { machine, down, tries: IMAGE_TRIES };
                     self.after(after, Event::FaultEnd(fault_end));
                 }
@@ -142,11 +143,11 @@ impl World {
                 let has_disk = self.machines[machine].durability.is_some();
                 self.end_after(lasts, FaultEnd::FileLimit(machine)) && has_disk
             }
-            Fault::SyncFails { machine } => self.break_disk(machine, |it| {
-                it.sync = true;
-                it.sync_folder = true;
+            Fault::SyncFails { machine } => self.break_disk(machine, |disk| {
+                disk.sync = true;
+                disk.sync_folder = true;
             }),
-            Fault::WriteFails { machine } => self.break_disk(machine, |it| it.write = true),
+            Fault::WriteFails { machine } => self.break_disk(machine, |disk| disk.write = true),
             Fault::SlowDisk { machine, sync, lasts } => {
                 self.machines[machine].slow_sync = Some(sync);
                 self.end_after(lasts, FaultEnd::SlowDisk(machine))
@@ -260,11 +261,11 @@ impl World {
         let others = self.machines.iter().enumerate();
         let is_other =
             |number| number != machine && self.shard_of(number) == self.shard_of(machine);
-        let is_leaving = |it: &Machine| {
-            self.moves.is_some() && it.node.as_ref().is_some_and(|it| it.leaving.is_some())
+        let is_leaving = |host: &Machine| {
+            self.moves.is_some() && host.node.as_ref().is_some_and(|node| node.leaving.is_some())
         };
         let others = others
-            .filter(|&(number, it)| is_other(number) && !it.is_gone && !is_leaving(it))
+            .filter(|&(number, host)| is_other(number) && !host.is_gone && !is_leaving(host))
             .count();
         others >= self.copies() && self.machines[machine].node.is_some()
     }
@@ -274,9 +275,9 @@ impl World {
         machine: usize,
         breaks: impl FnOnce(&mut likewise_journal::disk::memory::Faults),
     ) -> bool {
-        let it = &mut self.machines[machine];
-        it.set_disk_faults(breaks);
-        let has_disk = it.durability.is_some();
+        let host = &mut self.machines[machine];
+        host.set_disk_faults(breaks);
+        let has_disk = host.durability.is_some();
         self.end_after(BROKEN, FaultEnd::BrokenDisk(machine)) && has_disk
     }
 
@@ -298,10 +299,10 @@ impl World {
     /// The address of a removed machine, or a new one.
     fn another_address(&mut self, machine: usize) -> SocketAddr {
         let is_taken = |address| {
-            let mut others = self.machines.iter().filter(|it| !it.is_gone);
-            others.any(|it| it.address == address)
+            let mut others = self.machines.iter().filter(|host| !host.is_gone);
+            others.any(|host| host.address == address)
         };
-        let left = self.machines.iter().filter(|it| it.is_gone).map(|it| it.address);
+        let left = self.machines.iter().filter(|host| host.is_gone).map(|host| host.address);
         let left = left.clone().find(|&address| !is_taken(address));
         let fresh = address(100 + machine + 10 * self.machines[machine].epoch as usize);
         left.unwrap_or(fresh)
@@ -326,8 +327,8 @@ impl World {
     pub(super) fn end_fault(&mut self, fault_end: FaultEnd) {
         match fault_end {
             FaultEnd::Pause(machine) => {
-                let it = &mut self.machines[machine];
-                it.pauses = it.pauses.saturating_sub(1);
+                let host = &mut self.machines[machine];
+                host.pauses = host.pauses.saturating_sub(1);
                 self.wake(machine);
             }
             FaultEnd::SlowProcess(machine) => self.machines[machine].slow_turn = None,
@@ -360,8 +361,8 @@ impl World {
             }),
             FaultEnd::SlowDisk(machine) => self.machines[machine].slow_sync = None,
             FaultEnd::HungDisk(machine) => {
-                let it = &mut self.machines[machine];
-                it.hangs = it.hangs.saturating_sub(1);
+                let host = &mut self.machines[machine];
+                host.hangs = host.hangs.saturating_sub(1);
             }
             FaultEnd::Firewall(pairs) => self.network.set_firewall(&pairs, false),
             FaultEnd::Alone { machine, voter, down, apart } => {
@@ -381,12 +382,12 @@ impl World {
 
     /// Continues after a pause or a clock jump.
     pub(super) fn wake(&mut self, machine: usize) {
-        let it = &mut self.machines[machine];
-        if it.is_paused() {
+        let host = &mut self.machines[machine];
+        if host.is_paused() {
             return;
         }
-        let epoch = it.epoch;
-        let Some(node) = &mut it.node else { return };
+        let epoch = host.epoch;
+        let Some(node) = &mut host.node else { return };
         node.turn_at = None;
         node.gossip_at = None;
         for input in std::mem::take(&mut node.deferred) {

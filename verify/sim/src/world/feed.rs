@@ -82,7 +82,7 @@ pub(crate) struct Asked {
 impl Feed {
     pub(super) fn of(options: &Options) -> Option<Self> {
         let mut rng = Rng::new(options.seed, "feed");
-        let is_durable = options.durability.iter().all(|it| *it == Some(Durability::Always));
+        let is_durable = options.durability.iter().all(|disk| *disk == Some(Durability::Always));
         let loses_no_records = is_durable && !options.may_roll_back();
         options.has_feed().then(|| Self {
             wanted: *rng.choose(&[
@@ -124,8 +124,8 @@ impl World {
         let is_first =
             feed.cursor.is_none() && self.machines[0].node.is_some() && !self.is_recovering;
         let machine = if is_first { 0 } else { feed.rng.below(self.machines.len()) };
-        let it = &self.machines[machine];
-        let Some(node) = it.node.as_ref().filter(|_| it.is_ready() && !it.is_paused()) else {
+        let host = &self.machines[machine];
+        let Some(node) = host.node.as_ref().filter(|_| host.is_ready() && !host.is_paused()) else {
             return self.after(Duration::from_millis(20), Event::Consume { attempts });
         };
         let layout = node.replica.directory().layout();
@@ -145,7 +145,7 @@ impl World {
             random: feed.rng.u64(),
         };
         let questions = Vec::from_iter((0..names.len()).map(|shard| request.question(shard)));
-        let (epoch, state, answers) = (it.epoch, node.state.clone(), BTreeMap::new());
+        let (epoch, state, answers) = (host.epoch, node.state.clone(), BTreeMap::new());
         feed.attempt =
             Some(Attempt { machine, epoch, state, request, shards: shards.clone(), answers });
         self.after(TIMEOUT, Event::Consume { attempts });
@@ -161,7 +161,7 @@ impl World {
     fn ask_for_changes(&mut self, machine: usize, asked: Asked, read: Read) {
         let node = self.machines[machine].node.as_mut().expect("the node has the request");
         let is_here = node.replica.directory().here().includes(&asked.slots);
-        match asked.node.map_or(is_here, |it| it.id == node.me.node.0) {
+        match asked.node.map_or(is_here, |followed| followed.id == node.me.node.0) {
             true if is_here => {
                 return self.read_changes(machine, &read, asked.slots, Asker::Consumer(asked));
             }
@@ -173,7 +173,7 @@ impl World {
             asked.slots,
         );
         let question =
-            asked.node.iter().fold(question.whole(), |question, it| question.to(NodeId(it.id)));
+            asked.node.iter().fold(question.whole(), |question, to| question.to(NodeId(to.id)));
         let request = node.next_request();
         node.waiting.insert(request.0, Waiting::Answer(asked));
         self.enqueue(machine, Input::Ask { request, question });
@@ -255,7 +255,7 @@ impl World {
         state: &State,
         slots: &Slots,
     ) {
-        let Some(feed) = self.feed.as_ref().filter(|it| it.settled.contains(&source)) else {
+        let Some(feed) = self.feed.as_ref().filter(|feed| feed.settled.contains(&source)) else {
             return;
         };
         let is_held =

@@ -49,8 +49,8 @@ impl World {
     }
 
     pub(super) fn read_changes(&mut self, machine: usize, read: &Read, slots: Slots, asker: Asker) {
-        let it = &self.machines[machine];
-        let node = it.node.as_ref().expect("the node runs");
+        let host = &self.machines[machine];
+        let node = host.node.as_ref().expect("the node runs");
         let tail = node.storage.as_ref().expect("nodes of such a run have journals").tail();
         let Ok(draft) = Draft::read(read, &tail, &node.state, &slots) else {
             return self.send_changes(machine, asker, None);
@@ -60,7 +60,7 @@ impl World {
             Some(TailError::Expired) => self.options.keep_changes() > self.now,
             lost => lost.is_some(),
         };
-        if is_needless && !it.may_have_lost_records && self.moves.is_none() {
+        if is_needless && !host.may_have_lost_records && self.moves.is_none() {
             return self
                 .fail("a restart causes no replay", format!("n{machine}: {:?}", draft.lost));
         }
@@ -123,11 +123,11 @@ impl World {
     }
 
     fn finish(&mut self, machine: usize, draft: Draft, slots: Slots, digest: u128) -> Changes {
-        let it = &self.machines[machine];
-        let node = it.node.as_ref().expect("the node has just answered");
+        let host = &self.machines[machine];
+        let node = host.node.as_ref().expect("the node has just answered");
         let (state, tail) = (node.state.clone(), node.storage.as_ref().expect("it has one").tail());
         let answer = draft.finish(&tail, Followed::new(node.me.node.0, &node.me.name));
-        let is_ahead = |item: &Item<'_>| matches!(*item, Item::Like { like, value, .. } if value.liked() && !it.ledger.has(&row(like, &state), value.length().value()));
+        let is_ahead = |item: &Item<'_>| matches!(*item, Item::Like { like, value, .. } if value.liked() && !host.ledger.has(&row(like, &state), value.length().value()));
         if let Some(item) = answer.items().find(is_ahead) {
             self.fail("a page has nothing that the journal lacks", format!("n{machine}: {item:?}"));
         }
@@ -150,7 +150,7 @@ impl World {
         match asker {
             Asker::Consumer(asked) => self.changes_answered(asked, answer),
             Asker::Node(request) => {
-                let answer = query::encode_answer(&answer.map(|it| it.encode()));
+                let answer = query::encode_answer(&answer.map(|page| page.encode()));
                 self.enqueue(machine, Input::Read { request, answer });
             }
         }

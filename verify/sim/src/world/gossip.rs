@@ -28,9 +28,9 @@ impl World {
 
     pub(super) fn handle_gossip(&mut self, machine: usize, epoch: u64, input: GossipInput) {
         let now = self.now;
-        let it = &mut self.machines[machine];
-        let (is_paused, local) = (it.is_paused(), it.clock.shows(now));
-        let Some(node) = it.node.as_mut().filter(|_| it.epoch == epoch) else { return };
+        let host = &mut self.machines[machine];
+        let (is_paused, local) = (host.is_paused(), host.clock.shows(now));
+        let Some(node) = host.node.as_mut().filter(|_| host.epoch == epoch) else { return };
         if is_paused {
             if node.deferred.len() < DEFERRED_MAX {
                 node.deferred.push_back(input);
@@ -52,9 +52,9 @@ impl World {
     }
 
     pub(super) fn gossip_is_due(&mut self, machine: usize, epoch: u64) {
-        let it = &mut self.machines[machine];
-        let is_paused = it.is_paused();
-        let Some(node) = it.node.as_mut().filter(|_| it.epoch == epoch) else { return };
+        let host = &mut self.machines[machine];
+        let is_paused = host.is_paused();
+        let Some(node) = host.node.as_mut().filter(|_| host.epoch == epoch) else { return };
         if node.gossip_at != Some(self.now) {
             return;
         }
@@ -68,9 +68,9 @@ impl World {
     /// Handles due timers, executes the outputs, and schedules the next wake-up.
     pub(super) fn drive_membership(&mut self, machine: usize) {
         let now = self.now;
-        let it = &mut self.machines[machine];
-        let local = it.clock.shows(now);
-        let Some(node) = &mut it.node else { return };
+        let host = &mut self.machines[machine];
+        let local = host.clock.shows(now);
+        let Some(node) = &mut host.node else { return };
         node.membership.tick(local);
         while let Some(output) = self.next_output(machine) {
             self.execute_gossip(machine, output);
@@ -86,10 +86,10 @@ impl World {
     }
 
     pub(super) fn schedule_gossip(&mut self, machine: usize) {
-        let it = &mut self.machines[machine];
-        let epoch = it.epoch;
-        let Some(node) = &mut it.node else { return };
-        let at = it.clock.when(node.membership.next_deadline(), self.now);
+        let host = &mut self.machines[machine];
+        let epoch = host.epoch;
+        let Some(node) = &mut host.node else { return };
+        let at = host.clock.when(node.membership.next_deadline(), self.now);
         if node.gossip_at.is_none_or(|set| at < set) {
             node.gossip_at = Some(at);
             self.at(at, Event::Gossip { machine, epoch });
@@ -165,16 +165,16 @@ impl World {
 
     /// The present addresses of the seeds, and the members that an earlier process knew.
     fn seeds(&self, machine: usize) -> Vec<SocketAddr> {
-        let there = self.machines.iter().filter(|it| !it.is_gone).take(SEEDS_MAX);
-        let mut seeds: Vec<SocketAddr> = there.map(|it| it.address).collect();
+        let there = self.machines.iter().filter(|host| !host.is_gone).take(SEEDS_MAX);
+        let mut seeds: Vec<SocketAddr> = there.map(|host| host.address).collect();
         seeds.extend(&self.machines[machine].known_addresses);
         seeds
     }
 
     fn check_join_timeout(&mut self, machine: usize) {
-        let it = &mut self.machines[machine];
-        let local = it.clock.shows(self.now);
-        let Some(node) = &mut it.node else { return };
+        let host = &mut self.machines[machine];
+        let local = host.clock.shows(self.now);
+        let Some(node) = &mut host.node else { return };
         let Some(join_timeout) = &mut node.join_timeout else { return };
         if node.replica.health_report().missing_peers > 0 {
             join_timeout.restart(local);

@@ -56,32 +56,35 @@ impl World {
     /// A node sends a message from this end of a connection.
     pub(super) fn trouble_handover(&mut self, from: ConnectionEnd, message: &Message) {
         let machines = self.machines.len();
-        let (Some(it), Message::Moving(message)) = (&mut self.handovers, message) else { return };
+        let (Some(handovers), Message::Moving(message)) = (&mut self.handovers, message) else {
+            return;
+        };
         let chance = match &**message {
             _ if self.is_recovering => return,
             MoveMessage::Holding { held, .. } if !held.paused.is_empty() => 1.0 / machines as f64,
             MoveMessage::Delivered { .. } | MoveMessage::Confirm { .. } => 0.5,
             _ => return,
         };
-        let (rng, mut events) = (&mut it.rng, Vec::new());
+        let (rng, mut events) = (&mut handovers.rng, Vec::new());
         // Most trouble is at the receiver, which acts on the message.
         let receiver =
-            self.connections.get(&from.connection).map(|it| it.ends[1 - from.side].machine);
+            self.connections.get(&from.connection).map(|link| link.ends[1 - from.side].machine);
         let choose = |rng: &mut Rng| {
             receiver.filter(|_| rng.chance(0.6)).unwrap_or_else(|| rng.below(machines))
         };
-        while Handovers::happens(rng, chance, &mut it.requests) {
+        while Handovers::happens(rng, chance, &mut handovers.requests) {
             let (client, machine) = (rng.below(self.clients.len()), choose(rng));
             let operation = self.clients[client].unawaited_operation(&mut self.model);
             events.push(Event::Request { client, operation, machine });
         }
-        if Handovers::happens(rng, chance / 4.0, &mut it.breaks) {
+        if Handovers::happens(rng, chance / 4.0, &mut handovers.breaks) {
             events.push(Event::Break(from));
         }
-        if Handovers::happens(rng, chance / 4.0, &mut it.changes) {
+        if Handovers::happens(rng, chance / 4.0, &mut handovers.changes) {
             events.push(Event::ChangeShards);
         }
-        let waits = Vec::from_iter(events.iter().map(|_| rng.duration(Duration::ZERO..it.step)));
+        let waits =
+            Vec::from_iter(events.iter().map(|_| rng.duration(Duration::ZERO..handovers.step)));
         if rng.chance(chance / 2.0) {
             let slow = choose(rng);
             for connection in self.connections.values_mut() {
@@ -96,10 +99,12 @@ impl World {
 
     /// A client reads what it has just written, at the same machine.
     pub(super) fn read_back(&mut self, machine: usize, key: Key) {
-        let Some(it) = self.handovers.as_mut().filter(|it| it.requests < REQUESTS_MAX) else {
+        let Some(handovers) =
+            self.handovers.as_mut().filter(|handovers| handovers.requests < REQUESTS_MAX)
+        else {
             return;
         };
-        let wait = it.rng.duration(Duration::ZERO..it.step);
+        let wait = handovers.rng.duration(Duration::ZERO..handovers.step);
         self.after(wait, Event::ReadBack { machine, key });
     }
 }

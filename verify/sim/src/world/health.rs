@@ -110,12 +110,12 @@ impl World {
 
     /// A node that has started leaves the load balancer only if it is stalled. Without copies, it also takes writes.
     fn check_service(&mut self, machine: usize) {
-        let it = &self.machines[machine];
-        let replica = &it.node.as_ref().expect("the node runs").replica;
+        let host = &self.machines[machine];
+        let replica = &host.node.as_ref().expect("the node runs").replica;
         let report = replica.health_report();
         let is_refusing = !report.health.is_readable()
             || self.options.copies.is_none() && replica.copy_status().shortage().is_some();
-        if !it.is_joining && report.health.has_caught_up() && !report.is_stalled && is_refusing {
+        if !host.is_joining && report.health.has_caught_up() && !report.is_stalled && is_refusing {
             self.fail(
                 "a node that is not stalled keeps serving",
                 format!("n{machine}: {report:?}"),
@@ -126,16 +126,20 @@ impl World {
     /// What keeps a node from being ready or current ends when its cause has ended.
     fn check_recovery(&mut self, machine: usize) {
         let shard = self.shard_machines(&self.shard_of(machine));
-        let runs = |&it: &usize| self.machines[it].node.is_some() && !self.machines[it].is_paused();
+        let runs =
+            |&peer: &usize| self.machines[peer].node.is_some() && !self.machines[peer].is_paused();
         let are_linked = shard.iter().all(runs) && !self.network.blocks_any_connection();
-        let report =
-            |it: usize| self.machines[it].node.as_ref().map(|node| node.replica.health_report());
-        let is_stalled = |&it: &usize| report(it).is_some_and(|it| it.is_stalled);
-        let has_disk =
-            |&it: &usize| self.machines[it].hangs == 0 && self.machines[it].slow_sync.is_none();
-        let is_fit =
-            |it: &usize| has_disk(it) && report(*it).is_some_and(|it| it.health.is_readable());
-        let are_new = shard.iter().all(|it| self.machines[*it].is_joining && has_disk(it));
+        let report = |peer: usize| {
+            self.machines[peer].node.as_ref().map(|node| node.replica.health_report())
+        };
+        let is_stalled = |&peer: &usize| report(peer).is_some_and(|report| report.is_stalled);
+        let has_disk = |&peer: &usize| {
+            self.machines[peer].hangs == 0 && self.machines[peer].slow_sync.is_none()
+        };
+        let is_fit = |peer: &usize| {
+            has_disk(peer) && report(*peer).is_some_and(|report| report.health.is_readable())
+        };
+        let are_new = shard.iter().all(|peer| self.machines[*peer].is_joining && has_disk(peer));
         let health = report(machine).expect("the node runs").health;
         // A new node finds its peers by gossip. If it gets its slots by a move, it also depends on the other shards.
         let finds_peers = !self.network.blocks_any_datagram() && self.moves.is_none();

@@ -30,7 +30,7 @@ impl World {
         let mut to_close = Vec::new();
         for member in gone {
             if let Some(Stage::Open { connection, .. }) =
-                node.dials.remove(&member).map(|it| it.stage)
+                node.dials.remove(&member).map(|dial| dial.stage)
             {
                 to_close.push(connection);
             }
@@ -76,11 +76,11 @@ impl World {
 
     /// Begins a connection attempt.
     pub(super) fn dial(&mut self, machine: usize, epoch: u64, member: NodeId, attempt: u64) {
-        let it = &mut self.machines[machine];
-        if it.is_paused() {
+        let host = &mut self.machines[machine];
+        if host.is_paused() {
             return self.after(RETRY_INTERVAL, Event::Dial { machine, epoch, member, attempt });
         }
-        let Some(node) = it.node.as_mut().filter(|_| it.epoch == epoch) else { return };
+        let Some(node) = host.node.as_mut().filter(|_| host.epoch == epoch) else { return };
         let Some(dial) = node.dials.get_mut(&member) else { return };
         let is_meant =
             dial.attempt == attempt && matches!(dial.stage, Stage::Idle | Stage::Resting);
@@ -106,16 +106,18 @@ impl World {
 
     /// The machine with this address, if it has power.
     pub(super) fn at_address(&self, address: std::net::SocketAddr) -> Option<usize> {
-        self.machines.iter().position(|it| it.address == address && it.has_power && !it.is_gone)
+        self.machines
+            .iter()
+            .position(|host| host.address == address && host.has_power && !host.is_gone)
     }
 
     /// The connection attempt has succeeded or failed.
     pub(super) fn dialled(&mut self, machine: usize, epoch: u64, member: NodeId, attempt: u64) {
-        let it = &self.machines[machine];
-        if it.is_paused() {
+        let host = &self.machines[machine];
+        if host.is_paused() {
             return self.after(RETRY_INTERVAL, Event::Dialled { machine, epoch, member, attempt });
         }
-        let Some(node) = it.node.as_ref().filter(|_| it.epoch == epoch) else { return };
+        let Some(node) = host.node.as_ref().filter(|_| host.epoch == epoch) else { return };
         let Some(dial) = node.dials.get(&member) else { return };
         if dial.attempt != attempt || dial.stage != Stage::Trying {
             return;
@@ -146,9 +148,9 @@ impl World {
         }
         let end = |side: usize| {
             let (machine, _) = sides[side];
-            let it = &self.machines[machine];
+            let host = &self.machines[machine];
             let peer = sides[1 - side].1.node;
-            End::new(machine, it.epoch, links[side], peer, it.clock.shows(now))
+            End::new(machine, host.epoch, links[side], peer, host.clock.shows(now))
         };
         self.connections.insert(connection, Connection { ends: [end(0), end(1)] });
         self.begin_keep_alives(connection);
@@ -190,9 +192,9 @@ impl World {
             format!("connection {} with {name}", end.connection)
         });
         let now = self.now;
-        let it = &mut self.machines[machine];
-        let local = it.clock.shows(now);
-        let node = it.node.as_mut().expect("the node runs");
+        let host = &mut self.machines[machine];
+        let local = host.clock.shows(now);
+        let node = host.node.as_mut().expect("the node runs");
         node.may_be_ready |= peer.shard == node.me.shard;
         node.links.insert(link, end);
         if end.side == 0
@@ -228,9 +230,9 @@ impl World {
 
     /// Schedules the next attempt.
     fn rest(&mut self, machine: usize, member: NodeId, lasted: Option<Duration>) {
-        let it = &mut self.machines[machine];
-        let epoch = it.epoch;
-        let Some(dial) = it.node.as_mut().and_then(|node| node.dials.get_mut(&member)) else {
+        let host = &mut self.machines[machine];
+        let epoch = host.epoch;
+        let Some(dial) = host.node.as_mut().and_then(|node| node.dials.get_mut(&member)) else {
             return;
         };
         if let Some(lasted) = lasted {

@@ -56,7 +56,7 @@ impl Moves {
             late_arrival: Duration::ZERO,
             kept: BTreeMap::new(),
             written: BTreeMap::new(),
-            may_serve_less: options.durability.iter().any(|it| *it != Some(Durability::Always)),
+            may_serve_less: options.durability.iter().any(|disk| *disk != Some(Durability::Always)),
         })
     }
 }
@@ -95,10 +95,10 @@ impl World {
         let machine = moves.rng.below(self.machines.len());
         let shard = self.machines[moves.rng.below(self.options.shards)].own.shard.clone();
         let copies_of_new = if moves.rng.chance(0.2) { 1 } else { copies };
-        let it = &self.machines[machine];
-        let knows_first = it.own.first_shards().is_some() || it.is_ready();
+        let host = &self.machines[machine];
+        let knows_first = host.own.first_shards().is_some() || host.is_ready();
         let Some(status) =
-            it.node.as_ref().filter(|_| knows_first).and_then(|it| it.replica.move_status())
+            host.node.as_ref().filter(|_| knows_first).and_then(|node| node.replica.move_status())
         else {
             return;
         };
@@ -109,9 +109,10 @@ impl World {
             false => map.opened(&shard, copies_of_new),
         };
         // A node may have all of a slot already, and begin to serve it when its disk has caught up, even under a later map.
-        let nodes = self.machines.iter().flat_map(|it| it.node.as_ref()?.replica.move_status());
+        let nodes = self.machines.iter().flat_map(|host| host.node.as_ref()?.replica.move_status());
         let earlier = Some(moves.incoming).filter(|&(_, at)| self.now < at + SAVING_TIME);
-        let incoming: Slots = nodes.map(|it| it.incoming).chain(earlier.map(|it| it.0)).collect();
+        let incoming: Slots =
+            nodes.map(|status| status.incoming).chain(earlier.map(|(slots, _)| slots)).collect();
         moves.incoming = (incoming, self.now);
         let holds =
             |machine: usize, slot| (self.machines[machine].serving - incoming).contains(slot);
@@ -133,14 +134,14 @@ impl World {
         if !std::mem::replace(&mut moves.is_disturbed, true) {
             self.machines
                 .iter_mut()
-                .flat_map(|it| &mut it.node)
-                .for_each(|it| it.shards.begin_anew());
+                .flat_map(|host| &mut host.node)
+                .for_each(|node| node.shards.begin_anew());
         }
     }
 
     /// A node hears that another one is not ready. If that is late news from the start, it asks two nodes for a moment.
     pub(super) fn note_not_ready(&mut self) {
-        let ready_at = self.moves.as_ref().and_then(|it| it.ready_at);
+        let ready_at = self.moves.as_ref().and_then(|moves| moves.ready_at);
         if ready_at.is_some_and(|at| self.now <= at + STARTING_TIME) {
             self.disturb(false);
         }
@@ -148,7 +149,7 @@ impl World {
 
     /// Whether slots move in this run, and nothing else has happened since all nodes were ready.
     pub(super) fn is_undisturbed(&self) -> bool {
-        self.moves.as_ref().is_some_and(|it| !it.is_disturbed && it.ready_at.is_some())
+        self.moves.as_ref().is_some_and(|moves| !moves.is_disturbed && moves.ready_at.is_some())
     }
 
     /// A message that is sent now arrives at this time.
@@ -169,34 +170,34 @@ impl World {
 
     /// Whether all nodes are ready, and each has a link to every other one.
     fn is_formed(&self) -> bool {
-        let linked = |node: &Node| node.replica.peers().iter().filter(|it| it.outgoing).count();
-        let mut nodes = self.machines.iter().flat_map(|it| &it.node);
-        self.machines.iter().all(|it| it.is_ready())
-            && nodes.all(|it| linked(it) + 1 == self.machines.len())
+        let linked = |node: &Node| node.replica.peers().iter().filter(|view| view.outgoing).count();
+        let mut nodes = self.machines.iter().flat_map(|host| &host.node);
+        self.machines.iter().all(|host| host.is_ready())
+            && nodes.all(|node| linked(node) + 1 == self.machines.len())
     }
 
     /// Checks what a node has begun to serve in a turn.
     pub(super) fn check_serving(&mut self, machine: usize) {
-        if self.moves.as_ref().is_some_and(|it| it.ready_at.is_none()) && self.is_formed() {
+        if self.moves.as_ref().is_some_and(|moves| moves.ready_at.is_none()) && self.is_formed() {
             let at = self.now.max(self.last_arrival());
             self.moves.iter_mut().for_each(|moves| moves.ready_at = Some(at));
         }
-        let it = &mut self.machines[machine];
-        let (Some(moves), Some(node)) = (&mut self.moves, &mut it.node) else { return };
+        let host = &mut self.machines[machine];
+        let (Some(moves), Some(node)) = (&mut self.moves, &mut host.node) else { return };
         let is_first = node.moves.is_none();
         if node.moves.replace(node.replica.moves()) == Some(node.replica.moves()) {
             return;
         }
         let status = node.replica.move_status().expect("it has no voters");
-        let before = std::mem::replace(&mut it.serving, status.held | status.outgoing);
-        *moves.kept.entry(machine).or_insert(Slots::ALL) &= it.serving;
+        let before = std::mem::replace(&mut host.serving, status.held | status.outgoing);
+        *moves.kept.entry(machine).or_insert(Slots::ALL) &= host.serving;
         let unasked = match status.incoming.is_empty() {
             true => Slots::NONE,
-            false => status.incoming - status.map.owners().slots(&it.own.shard),
+            false => status.incoming - status.map.owners().slots(&host.own.shard),
         };
         // A disk that was full may only now have saved a slot that was complete long ago.
         let is_late = node.storage.as_ref().is_some_and(|storage| storage.stalls > 0);
-        let begun = if is_first || is_late { Slots::NONE } else { it.serving - before };
+        let begun = if is_first || is_late { Slots::NONE } else { host.serving - before };
         let is_lacking = |&(&key, &length): &(&_, &u64)| {
             let (post, _) = key;
             begun.contains(self.model.slot(post))
@@ -217,7 +218,7 @@ impl World {
     pub(super) fn note_written(&mut self, machine: usize, key: Key, length: u64) {
         let may_overflow = self.options.bounds.outbox_entries < Bounds::default().outbox_entries;
         let Some(moves) = self.moves.as_mut().filter(|_| !may_overflow) else { return };
-        if moves.kept.get(&machine).is_some_and(|it| it.contains(self.model.slot(key.0))) {
+        if moves.kept.get(&machine).is_some_and(|slots| slots.contains(self.model.slot(key.0))) {
             moves.written.entry(machine).or_default().insert(key, length);
         }
     }
@@ -228,7 +229,7 @@ impl World {
         let node = self.machines[machine].node.as_ref();
         if !(self.is_undisturbed()
             && self.moves.as_ref().is_some_and(is_due)
-            && node.is_some_and(|it| it.replica.is_flushed()))
+            && node.is_some_and(|node| node.replica.is_flushed()))
         {
             return;
         }
@@ -251,14 +252,14 @@ impl World {
 
     /// The map in the file of a machine, and the slots that it serves by the file. `None` if it has no disk.
     fn saved(&self, machine: usize) -> Option<Saved> {
-        let (it, node) = (&self.machines[machine], self.machines[machine].node.as_ref()?);
+        let (host, node) = (&self.machines[machine], self.machines[machine].node.as_ref()?);
         let decode = |bytes| Saved::decode(bytes, &node.state).expect("the node has written it");
         Some(
             node.storage
                 .as_ref()?
                 .placement
                 .as_deref()
-                .map_or_else(|| Saved::first(&it.own), decode),
+                .map_or_else(|| Saved::first(&host.own), decode),
         )
     }
 
@@ -277,14 +278,15 @@ impl World {
         let Some(node) = &self.machines[machine].node else { return };
         let (status, peers) =
             (node.replica.move_status().expect("it has no voters"), node.replica.peers());
-        let have_disks = self.machines.iter().all(|it| it.durability.is_some());
+        let have_disks = self.machines.iter().all(|host| host.durability.is_some());
         for slot in slots.iter() {
             let (owner, entries) =
                 (status.owners.holder(slot), self.model.drop_slot(machine, slot));
             let owners = Vec::from_iter(
-                (0..self.machines.len()).filter(|&it| self.machines[it].own.shard == *owner),
+                (0..self.machines.len()).filter(|&other| self.machines[other].own.shard == *owner),
             );
-            let linked = peers.iter().filter(|it| it.outgoing && it.peer.shard == *owner).count();
+            let linked =
+                peers.iter().filter(|view| view.outgoing && view.peer.shard == *owner).count();
             let copies = status.map.copies(owner);
             let checked = match self.saved(machine) {
                 Some(saved) if saved.serving.contains(slot) => {

@@ -174,7 +174,8 @@ impl World {
         let replica = Replica::with_bounds(node, found.state.clone(), self.options.bounds)
             .with_copies(copies);
         let saved = found.storage.as_ref().and_then(|storage| storage.placement.as_deref());
-        let saved = saved.map(|it| Saved::decode(it, &found.state).expect("a node has written it"));
+        let saved =
+            saved.map(|bytes| Saved::decode(bytes, &found.state).expect("a node has written it"));
         match quorum_config {
             Some(config) => replica.with_voters(node, config),
             None => replica.with_shard(node, &self.machines[machine].own, saved),
@@ -182,8 +183,8 @@ impl World {
     }
 
     pub(super) fn start(&mut self, machine: usize, epoch: u64) {
-        let it = &self.machines[machine];
-        if it.epoch != epoch || it.node.is_some() || it.is_gone {
+        let host = &self.machines[machine];
+        if host.epoch != epoch || host.node.is_some() || host.is_gone {
             return;
         }
         self.machines[machine].has_power = true;
@@ -195,15 +196,15 @@ impl World {
         self.check("durable entries survive a restart", machine, recovered);
         self.stats.starts += 1;
         let has_seeds = self.options.machines > 1 || machine > 0;
-        let it = &mut self.machines[machine];
-        it.epoch += 1;
-        it.clock = Clock::new(self.now, it.rate);
+        let host = &mut self.machines[machine];
+        host.epoch += 1;
+        host.clock = Clock::new(self.now, host.rate);
         // The id 0 is reserved for an unknown node.
         let id = u64::from_le_bytes(*found.store.first_chunk().expect("an id has 16 bytes")).max(1);
-        let (node, incarnation, address) = (NodeId(id), found.incarnation, it.address);
+        let (node, incarnation, address) = (NodeId(id), found.incarnation, host.address);
         let identity = Identity { node, incarnation, address };
-        let remembered = it.remembered.clone();
-        let is_alone = !has_seeds && it.known_addresses.is_empty() && remembered.is_empty();
+        let remembered = host.remembered.clone();
+        let is_alone = !has_seeds && host.known_addresses.is_empty() && remembered.is_empty();
         let me = self.peer(machine, node, &found);
         let replica = self.new_replica(machine, node, &found);
         let seed = self.rng.u64();
@@ -262,12 +263,13 @@ impl World {
     /// The process ends without warning. If the machine has power, it resets the connections.
     pub(super) fn stop(&mut self, machine: usize, has_power: bool) -> Option<Node> {
         self.collect_stats(machine);
-        let it = &mut self.machines[machine];
-        it.has_power = has_power;
-        let node = it.node.take()?;
-        it.known_addresses = node.targets.values().map(|target| target.identity.address).collect();
-        if it.durability.is_some() {
-            it.remembered = node.membership.remembered(it.clock.shows(self.now));
+        let host = &mut self.machines[machine];
+        host.has_power = has_power;
+        let node = host.node.take()?;
+        host.known_addresses =
+            node.targets.values().map(|target| target.identity.address).collect();
+        if host.durability.is_some() {
+            host.remembered = node.membership.remembered(host.clock.shows(self.now));
         }
         for end in node.links.values() {
             self.end_is_gone(*end, has_power);
@@ -288,11 +290,11 @@ impl World {
         let Some(node) = self.stop(machine, false) else { return };
         self.interrupt(machine, node);
         let rng = &mut self.rng;
-        let it = &mut self.machines[machine];
-        let survived = it.disk.after_power_cut(|n| rng.below(n));
-        it.disk = survived;
-        it.may_have_lost_records |= it.durability != Some(Durability::Always);
-        it.set_disk_faults(|_| {});
+        let host = &mut self.machines[machine];
+        let survived = host.disk.after_power_cut(|n| rng.below(n));
+        host.disk = survived;
+        host.may_have_lost_records |= host.durability != Some(Durability::Always);
+        host.set_disk_faults(|_| {});
         self.lose_memory(machine);
     }
 
@@ -309,10 +311,10 @@ impl World {
     /// Empties the disk of a machine. Returns an acknowledged like that no other machine has, if there is any.
     pub(super) fn lose_disk(&mut self, machine: usize) -> Option<Key> {
         drop(self.stop(machine, true));
-        let it = &mut self.machines[machine];
-        (it.disk, it.has_fresh_image) = (MemoryDisk::default(), false);
-        (it.known_addresses, it.remembered, it.was_excused) = (Vec::new(), Vec::new(), false);
-        it.set_disk_faults(|_| {});
+        let host = &mut self.machines[machine];
+        (host.disk, host.has_fresh_image) = (MemoryDisk::default(), false);
+        (host.known_addresses, host.remembered, host.was_excused) = (Vec::new(), Vec::new(), false);
+        host.set_disk_faults(|_| {});
         self.lose(machine, None)
     }
 
@@ -331,10 +333,10 @@ impl World {
             );
             return false;
         }
-        let it = &mut self.machines[machine];
-        (it.disk, it.may_have_lost_records) = (image, true);
-        it.ledger = std::mem::take(&mut it.image_ledger);
-        it.set_disk_faults(|_| {});
+        let host = &mut self.machines[machine];
+        (host.disk, host.may_have_lost_records) = (image, true);
+        host.ledger = std::mem::take(&mut host.image_ledger);
+        host.set_disk_faults(|_| {});
         self.lose(machine, Some(&state));
         true
     }
@@ -386,7 +388,7 @@ impl World {
     /// If all peers have confirmed the handover, a leaving node may lose nothing. This holds only if all nodes have
     /// the same durability.
     fn check_handed_over(&mut self, machine: usize, is_handed_over: bool, lost: Option<Key>) {
-        let of = |durability| self.machines.iter().all(|it| it.durability == durability);
+        let of = |durability| self.machines.iter().all(|host| host.durability == durability);
         if let Some(lost) = lost.filter(|_| is_handed_over && self.moves.is_none())
             && (of(Some(Durability::Always)) || of(None))
         {
@@ -401,8 +403,8 @@ fn memories(machines: &[Machine], but: usize) -> Vec<&State> {
     let others = machines
         .iter()
         .enumerate()
-        .filter(|&(number, it)| number != but && it.durability != Some(Durability::Always));
-    others.filter_map(|(_, it)| Some(&*it.node.as_ref()?.state)).collect()
+        .filter(|&(number, host)| number != but && host.durability != Some(Durability::Always));
+    others.filter_map(|(_, host)| Some(&*host.node.as_ref()?.state)).collect()
 }
 
 pub(super) fn entries_in(from: &State, slots: &[usize]) -> Delta {

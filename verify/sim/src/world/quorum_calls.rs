@@ -108,9 +108,9 @@ impl World {
         let key = (clients.sessions[session].post, user);
         let length = node.state.length(self.model.like(key));
         let call_id = clients.patient(session, user, length, self.now);
-        let it = &clients.calls[call_id];
-        let (wait, outcome) = (it.timeout + SLACK, Outcome::Unknown);
-        if let Call::Raise { to, .. } = it.call {
+        let asked = &clients.calls[call_id];
+        let (wait, outcome) = (asked.timeout + SLACK, Outcome::Unknown);
+        if let Call::Raise { to, .. } = asked.call {
             self.model.request_from_voters(key, Some(to));
         }
         let attempt = self.attempt(call_id);
@@ -119,20 +119,21 @@ impl World {
     }
 
     fn attempt(&mut self, call_id: usize) -> CallAttempt {
-        let it = &mut self.quorum_clients.as_mut().expect("the run has voters").calls[call_id];
-        it.attempts += 1;
-        CallAttempt { call_id, attempt: it.attempts }
+        let asked = &mut self.quorum_clients.as_mut().expect("the run has voters").calls[call_id];
+        asked.attempts += 1;
+        CallAttempt { call_id, attempt: asked.attempts }
     }
 
     /// Sends a request to a machine; sometimes to two, if that is safe.
     fn send_attempt(&mut self, call_id: usize) {
         let attempt = self.attempt(call_id);
         let clients = self.quorum_clients.as_mut().expect("the run has voters");
-        let it = &mut clients.calls[call_id];
-        let (caller, session, call, is_local) = (it.caller, it.session, it.call, it.is_local);
-        let wait = it.timeout + SLACK;
+        let asked = &mut clients.calls[call_id];
+        let (caller, session, call, is_local) =
+            (asked.caller, asked.session, asked.call, asked.is_local);
+        let wait = asked.timeout + SLACK;
         let post = clients.sessions[session].post;
-        let is_clear = it.is_clear;
+        let is_clear = asked.is_clear;
         match call {
             Call::Raise { user, to } => self.model.request_from_voters((post, user), Some(to)),
             Call::Set { user, .. } => self.model.request_from_voters((post, user), None),
@@ -161,7 +162,7 @@ impl World {
     /// A machine that is up, in most cases.
     fn some_machine(&mut self, caller: usize) -> usize {
         let open: Vec<usize> =
-            (0..self.machines.len()).filter(|&it| self.machines[it].is_open()).collect();
+            (0..self.machines.len()).filter(|&number| self.machines[number].is_open()).collect();
         let rng = self.quorum_clients.as_mut().expect("the run has voters").rng(caller);
         if open.is_empty() || rng.chance(BLIND) {
             rng.below(self.machines.len())
@@ -184,23 +185,24 @@ impl World {
         let clients = self.quorum_clients.as_mut().expect("the run has voters");
         let clear_time =
             clients.calls[attempt.call_id].is_clear.then(|| clients.clear_time(attempt.call_id));
-        let it = &clients.calls[attempt.call_id];
-        let (call, timeout) = (it.call, it.timeout);
+        let asked = &clients.calls[attempt.call_id];
+        let (call, timeout) = (asked.call, asked.timeout);
         let node = self.machines[machine].node.as_mut().expect("the node accepts requests");
         let request = node.next_request();
         node.quorum_calls.insert(request.0, attempt);
-        let (level, post) = (clients.sessions[it.session].level, clients.sessions[it.session].post);
+        let (level, post) =
+            (clients.sessions[asked.session].level, clients.sessions[asked.session].post);
         let now = wall_clock(self.options.seed, machine, self.now);
         let majority = Consistency::Majority(level, timeout);
-        let consistency = if it.is_local { Consistency::Local } else { majority };
-        let input = match it.write {
+        let consistency = if asked.is_local { Consistency::Local } else { majority };
+        let input = match asked.write {
             _ if let Some(time) = clear_time => {
                 let mut writes = Writes::default();
                 writes.push_floor(self.model.floor(post), FloorChange::Clear, time);
                 Input::Write { request, writes: writes.with_consistency(consistency) }
             }
             Some((action, seen)) => {
-                let like = self.model.like((post, it.user()));
+                let like = self.model.like((post, asked.user()));
                 let writes = Writes::one(like, action, seen).made_at(now);
                 Input::Write { request, writes: writes.with_consistency(consistency) }
             }
@@ -209,7 +211,7 @@ impl World {
                 Input::Coordinate { request, operation, timeout }
             }
         };
-        let (caller, is_local) = (it.caller, it.is_local);
+        let (caller, is_local) = (asked.caller, asked.is_local);
         self.record(machine, "ask", attempt.call_id as u64, || {
             let level = match level {
                 _ if is_local => "local",
@@ -251,15 +253,15 @@ impl World {
             Ok(written) => written.value.length(),
             Err(error) => return self.call_failed(machine, attempt, &error),
         };
-        let it = self.call_of(attempt);
-        let reply = match it.call {
-            Call::Raise { to, .. } if it.is_local && length.value() >= to => {
+        let asked = self.call_of(attempt);
+        let reply = match asked.call {
+            Call::Raise { to, .. } if asked.is_local && length.value() >= to => {
                 return self.local_write_answered(machine, attempt, length.value());
             }
             Call::Raise { to, .. } if length.value() == to => Reply::Done,
             // A clear has made the target void, and the answer has the present version.
             Call::Raise { to, .. }
-                if !it.is_clear && length > CausalLength::FROZEN && length.value() > to =>
+                if !asked.is_clear && length > CausalLength::FROZEN && length.value() > to =>
             {
                 Reply::Done
             }
@@ -318,12 +320,14 @@ impl World {
         agreed: Agreed,
     ) -> Result<Outcome, String> {
         let clients = self.quorum_clients.as_ref().expect("the run has voters");
-        let it = &clients.calls[attempt.call_id];
-        let level = clients.sessions[it.session].level;
+        let asked = &clients.calls[attempt.call_id];
+        let level = clients.sessions[asked.session].level;
         let length = agreed.length.value();
         let likes = (level == Level::Linearizable).then_some(agreed.likes);
-        Ok(match it.call {
-            Call::Raise { .. } | Call::Set { .. } => return Err(format!("{} is no read", it.call)),
+        Ok(match asked.call {
+            Call::Raise { .. } | Call::Set { .. } => {
+                return Err(format!("{} is no read", asked.call));
+            }
             Call::Version { .. } => Outcome::Reply(Reply::Version(length), likes),
             Call::Count => Outcome::Reply(Reply::Count(agreed.likes), None),
             Call::List => {
@@ -340,26 +344,26 @@ impl World {
 
     fn local_write_answered(&mut self, machine: usize, attempt: CallAttempt, length: u64) {
         let clients = self.quorum_clients.as_ref().expect("the run has voters");
-        let it = &clients.calls[attempt.call_id];
-        let post = clients.sessions[it.session].post;
+        let asked = &clients.calls[attempt.call_id];
+        let post = clients.sessions[asked.session].post;
         if post >= self.model.cleared_from {
             return;
         }
         let node = self.machines[machine].node.as_ref().expect("the node has just answered");
         let is_durable = node.storage.as_ref().is_some_and(|storage| storage.is_durable());
-        let outcome = self.model.acknowledge(machine, (post, it.user()), length, is_durable);
+        let outcome = self.model.acknowledge(machine, (post, asked.user()), length, is_durable);
         self.check("an acknowledged write is durable", machine, outcome);
     }
 
     fn handle_outcome(&mut self, attempt: CallAttempt, outcome: Outcome) {
         let Some(clients) = &mut self.quorum_clients else { return };
-        let it = &clients.calls[attempt.call_id];
+        let asked = &clients.calls[attempt.call_id];
         let is_reply = matches!(outcome, Outcome::Reply(..));
         // An earlier attempt matters only if it has a reply.
-        if !it.is_open || !is_reply && it.attempts != attempt.attempt {
+        if !asked.is_open || !is_reply && asked.attempts != attempt.attempt {
             return;
         }
-        let (caller, session) = (it.caller, it.session);
+        let (caller, session) = (asked.caller, asked.session);
         let is_done = clients.handle_outcome(attempt.call_id, outcome, self.now);
         self.stats.quorum_replies += u64::from(is_reply);
         match clients.is_caller(caller) {
@@ -424,9 +428,9 @@ impl World {
     pub(super) fn check_histories(&mut self) {
         let Some(clients) = &self.quorum_clients else { return };
         let (count, first) = (clients.sessions.len(), clients.calls.iter());
-        let mut last = first.filter(|it| !clients.is_caller(it.caller));
-        if let Some(it) = last.find(|it| it.is_unread()) {
-            let (post, call) = (clients.sessions[it.session].post, it.call);
+        let mut last = first.filter(|call| !clients.is_caller(call.caller));
+        if let Some(unread) = last.find(|call| call.is_unread()) {
+            let (post, call) = (clients.sessions[unread.session].post, unread.call);
             let detail = format!("post {post}: {call}: no reply");
             self.fail("voters answer in the recovery phase", detail);
         }

@@ -89,21 +89,21 @@ impl World {
             client.left = client.left.min(LAST_REQUESTS);
         }
         for machine in 0..self.machines.len() {
-            let it = &mut self.machines[machine];
-            (it.pauses, it.hangs) = (0, 0);
-            it.slow_turn = None;
-            it.slow_sync = None;
-            it.set_disk_faults(|faults| *faults = Default::default());
-            let storage = it.node.as_ref().and_then(|node| node.storage.as_ref());
+            let host = &mut self.machines[machine];
+            (host.pauses, host.hangs) = (0, 0);
+            host.slow_turn = None;
+            host.slow_sync = None;
+            host.set_disk_faults(|faults| *faults = Default::default());
+            let storage = host.node.as_ref().and_then(|node| node.storage.as_ref());
             // A failed journal stays failed until the process restarts.
             if storage.is_some_and(|storage| storage.has_failed()) {
                 self.kill(machine);
             }
             self.set_memory(machine, Memory::Available);
             self.wake(machine);
-            let it = &self.machines[machine];
-            if it.node.is_none() && !it.is_gone {
-                let epoch = it.epoch;
+            let host = &self.machines[machine];
+            if host.node.is_none() && !host.is_gone {
+                let epoch = host.epoch;
                 self.after(CHECK_INTERVAL, Event::Start { machine, epoch });
             }
         }
@@ -144,7 +144,7 @@ impl World {
             self.check_current(machine, node)?;
             let members = || node.membership.members().filter(|member| member.state.is_active());
             // A member that was suspected in the fault phase may not have refuted it yet.
-            if let Some(suspect) = members().find(|it| it.state == MemberState::Suspect) {
+            if let Some(suspect) = members().find(|member| member.state == MemberState::Suspect) {
                 return Err(format!("n{machine} suspects {}", suspect.identity.node));
             }
             let mut known: BTreeSet<NodeId> = members().map(|it| it.identity.node).collect();

@@ -48,10 +48,10 @@ impl World {
 
     /// Makes a node that has just started wait for its peers, unless its data folder has a complete copy.
     pub(super) fn expect_nodes(&mut self, machine: usize) {
-        let it = &mut self.machines[machine];
-        let node = it.node.as_mut().expect("the node has just started");
-        it.is_joining |= node.me.started_empty && self.options.health.is_some();
-        if it.is_joining || it.has_fresh_image {
+        let host = &mut self.machines[machine];
+        let node = host.node.as_mut().expect("the node has just started");
+        host.is_joining |= node.me.started_empty && self.options.health.is_some();
+        if host.is_joining || host.has_fresh_image {
             let peers = self.options.health.map_or(0, |health| health.expect_nodes - 1);
             node.replica.handle(Input::Joining { peers }, Duration::ZERO);
         }
@@ -69,21 +69,21 @@ impl World {
 
     /// Checks, at the moment when a new node becomes ready, that its disk has what each peer had. A stalled peer is excused.
     pub(super) fn check_joined(&mut self, machine: usize) {
-        let it = &mut self.machines[machine];
-        let Some(node) = it.node.as_mut() else { return };
+        let host = &mut self.machines[machine];
+        let Some(node) = host.node.as_mut() else { return };
         let report = node.replica.health_report();
         if report.is_stalled {
             node.observed.stalled_at = Some(self.now);
         }
-        it.has_fresh_image &= !report.health.has_caught_up();
-        if !it.is_joining || !report.health.has_caught_up() {
+        host.has_fresh_image &= !report.health.has_caught_up();
+        if !host.is_joining || !report.health.has_caught_up() {
             return;
         }
-        it.is_joining = false;
+        host.is_joining = false;
         let here = node.replica.directory().here();
         for (peer, (lengths, since)) in std::mem::take(&mut node.observed.to_copy) {
             let stalled_at =
-                self.machines[peer].node.as_ref().and_then(|it| it.observed.stalled_at);
+                self.machines[peer].node.as_ref().and_then(|node| node.observed.stalled_at);
             if stalled_at >= Some(since) {
                 self.machines[peer].was_excused = true;
                 continue;

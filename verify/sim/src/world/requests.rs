@@ -26,10 +26,10 @@ const MERGED_LATE_MAX: Duration = Duration::from_millis(30);
 impl World {
     /// A client makes its next request.
     pub(super) fn next_request(&mut self, client: usize) {
-        let it = &mut self.clients[client];
-        if it.left > 0 {
-            it.left -= 1;
-            let operation = it.new_operation(&mut self.model);
+        let sender = &mut self.clients[client];
+        if sender.left > 0 {
+            sender.left -= 1;
+            let operation = sender.new_operation(&mut self.model);
             self.send_request(client, operation);
         }
     }
@@ -37,10 +37,10 @@ impl World {
     /// Sends a request to a machine, or copies of it to several, and waits for an answer.
     fn send_request(&mut self, client: usize, operation: usize) {
         let duplicates = if self.is_recovering { 0.0 } else { self.options.duplicates };
-        let it = &mut self.clients[client];
-        it.operations[operation].attempts += 1;
-        let attempt = it.operations[operation].attempts;
-        for late in it.copies(duplicates) {
+        let sender = &mut self.clients[client];
+        sender.operations[operation].attempts += 1;
+        let attempt = sender.operations[operation].attempts;
+        for late in sender.copies(duplicates) {
             let machine = self.clients[client].choose_machine(self.machines.len());
             let wait = late + self.network.one_way();
             self.after(wait, Event::Request { client, operation, machine });
@@ -78,9 +78,9 @@ impl World {
 
     /// A node writes: its replica merges the writes, or the thread of the client does, and the replica hears of it later.
     pub(super) fn write(&mut self, machine: usize, request: RequestId, writes: Writes) {
-        let it = &self.machines[machine];
-        let (epoch, is_running) = (it.epoch, !it.is_paused());
-        let shared = it.node.as_ref().and_then(|node| node.replica.shared_batch());
+        let host = &self.machines[machine];
+        let (epoch, is_running) = (host.epoch, !host.is_paused());
+        let shared = host.node.as_ref().and_then(|node| node.replica.shared_batch());
         let rng = &mut self.merge_rng;
         let shared = shared.filter(|_| is_running && rng.chance(self.options.merged));
         let Some(merged) = shared.and_then(|shared| shared.merge(&writes)) else {
@@ -230,12 +230,15 @@ impl World {
 
     /// A client receives an answer. Only the first one counts.
     pub(super) fn answered(&mut self, client: usize, operation: usize, lengths: &[u64]) {
-        let it = &mut self.clients[client];
-        let writes = it.operations[operation].writes.clone();
+        let sender = &mut self.clients[client];
+        let writes = sender.operations[operation].writes.clone();
         for (write, &length) in writes.iter().zip(lengths) {
-            it.observe(write.key, CausalLength::new(length).expect("an answer has a valid length"));
+            sender.observe(
+                write.key,
+                CausalLength::new(length).expect("an answer has a valid length"),
+            );
         }
-        if !std::mem::replace(&mut it.operations[operation].is_done, true) {
+        if !std::mem::replace(&mut sender.operations[operation].is_done, true) {
             self.pause_client(client);
         }
     }

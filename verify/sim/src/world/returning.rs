@@ -89,7 +89,7 @@ impl Returning {
             Side::Users => options.has_deletions() || options.shards > 1,
             Side::Posts => options.has_deletions(),
         };
-        let is_durable = options.durability.iter().all(|it| *it == Some(Durability::Always));
+        let is_durable = options.durability.iter().all(|disk| *disk == Some(Durability::Always));
         (has_owners && is_durable && !options.has_old_deletions()).then(|| Self {
             rng,
             side,
@@ -192,23 +192,24 @@ impl World {
         if !node.shards.returning.remove(&request.0) {
             return false;
         }
-        let it = self.returning.as_mut().expect("it has made the request");
-        let is_same = it.home.is_some_and(|(home, begun, _)| (home, begun) == (machine, epoch));
-        let open = it.open.take_if(|(open, _)| is_same && *open == request);
+        let returning = self.returning.as_mut().expect("it has made the request");
+        let is_same =
+            returning.home.is_some_and(|(home, begun, _)| (home, begun) == (machine, epoch));
+        let open = returning.open.take_if(|(open, _)| is_same && *open == request);
         // The owner may have been forgotten since.
         let Some((_, step)) = open else { return true };
         let is_done = outcomes.is_some_and(|outcomes| outcomes.iter().all(Result::is_ok));
-        if !is_done || it.home != Some((machine, epoch, choices)) {
-            it.begin_next(true);
+        if !is_done || returning.home != Some((machine, epoch, choices)) {
+            returning.begin_next(true);
             return true;
         }
         match step {
             Step::Write(other, action) => {
-                it.liked.insert((it.owner, other), action == Action::Like);
+                returning.liked.insert((returning.owner, other), action == Action::Like);
             }
             Step::Change(change) => {
-                it.is_deleted = change == FloorChange::Close;
-                for (_, is_liked) in it.liked.range_mut((it.owner, 0)..) {
+                returning.is_deleted = change == FloorChange::Close;
+                for (_, is_liked) in returning.liked.range_mut((returning.owner, 0)..) {
                     *is_liked = false;
                 }
             }
@@ -218,12 +219,12 @@ impl World {
 
     /// Checks that a machine holds what was acknowledged for these owners last.
     pub(super) fn check_returned(&self, machine: usize, state: &State) -> Result<(), Violation> {
-        let Some(it) = self.returning.as_ref().filter(|_| !self.model.has_lost_disk) else {
+        let Some(returning) = self.returning.as_ref().filter(|_| !self.model.has_lost_disk) else {
             return Ok(());
         };
-        let unclear = it.open.map(|_| it.owner);
-        for (&(owner, other), &is_liked) in &it.liked {
-            let (post, user) = it.side.ids(owner, other);
+        let unclear = returning.open.map(|_| returning.owner);
+        for (&(owner, other), &is_liked) in &returning.liked {
+            let (post, user) = returning.side.ids(owner, other);
             let like = like(post, &user);
             let is_held = self.owns(machine, state.slot(like.post));
             let length = state.length(like);

@@ -123,8 +123,8 @@ impl World {
 
     /// The same for a given like and machine.
     pub(super) fn read_like(&mut self, machine: usize, key: Key) {
-        let (it, slot) = (&self.machines[machine], self.model.slot(key.0));
-        let Some(node) = it.node.as_ref().filter(|_| it.is_open()) else { return };
+        let (host, slot) = (&self.machines[machine], self.model.slot(key.0));
+        let Some(node) = host.node.as_ref().filter(|_| host.is_open()) else { return };
         let least = node.shards.read.get(&key).copied().unwrap_or_default();
         if node.replica.directory().has(slot) {
             let length = node.state.length(self.model.like(key));
@@ -177,7 +177,7 @@ impl World {
         length: CausalLength,
     ) {
         let Some(node) =
-            self.machines[machine].node.as_mut().filter(|it| it.replica.has_caught_up())
+            self.machines[machine].node.as_mut().filter(|node| node.replica.has_caught_up())
         else {
             return;
         };
@@ -192,7 +192,7 @@ impl World {
     /// The nodes that answer for the slots with posts at a machine, as far as it has chosen any.
     pub(super) fn asked_nodes(&self, machine: usize) -> Vec<Option<NodeId>> {
         let node = self.machines[machine].node.as_ref().filter(|_| self.options.shards > 1);
-        let Some((node, directory)) = node.map(|it| (it, it.replica.directory())) else {
+        let Some((node, directory)) = node.map(|node| (node, node.replica.directory())) else {
             return Vec::new();
         };
         let asked = |&slot| {
@@ -206,7 +206,7 @@ impl World {
         let node = self.machines[machine].node.as_ref();
         // The node may have waited too long for the disk of the other one, or may review which nodes are current.
         let has_timeout =
-            || node.and_then(|it| it.replica.next_deadline()).is_some_and(|at| at <= local);
+            || node.and_then(|node| node.replica.next_deadline()).is_some_and(|at| at <= local);
         let is_reply =
             |message: &[u8]| matches!(Message::decode(message), Ok(Message::Forwarded { .. }));
         let has_changed = match input {

@@ -39,10 +39,10 @@ impl World {
 
     /// Schedules the next turn: at once if there are inputs, otherwise when the replica has a deadline.
     pub(super) fn schedule_turn(&mut self, machine: usize) {
-        let it = &mut self.machines[machine];
-        let (epoch, takes) = (it.epoch, it.slow_turn.unwrap_or(TURN));
-        let Some(node) = &mut it.node else { return };
-        let deadline = node.replica.next_deadline().map(|at| it.clock.when(at, self.now));
+        let host = &mut self.machines[machine];
+        let (epoch, takes) = (host.epoch, host.slow_turn.unwrap_or(TURN));
+        let Some(node) = &mut host.node else { return };
+        let deadline = node.replica.next_deadline().map(|at| host.clock.when(at, self.now));
         let soon = self.now + takes;
         let at = if node.inbox.is_empty() {
             let Some(deadline) = deadline else { return };
@@ -59,9 +59,9 @@ impl World {
     pub(super) fn turn(&mut self, machine: usize, epoch: u64) {
         let inputs = 1 + self.rng.below(TURN_INPUTS_MAX);
         let now = self.now;
-        let it = &mut self.machines[machine];
-        let (is_paused, local) = (it.is_paused(), it.clock.shows(now));
-        let Some(node) = it.node.as_mut().filter(|_| it.epoch == epoch) else { return };
+        let host = &mut self.machines[machine];
+        let (is_paused, local) = (host.is_paused(), host.clock.shows(now));
+        let Some(node) = host.node.as_mut().filter(|_| host.epoch == epoch) else { return };
         if node.turn_at != Some(now) {
             return;
         }
@@ -137,10 +137,10 @@ impl World {
             Output::Persist { batch, delta, removals, identities, placement } => {
                 match &mut node.storage {
                     Some(storage) => {
-                        let placement = placement.map(|it| PlacementFile {
-                            bytes: it.bytes,
-                            has_shrunk: it.has_shrunk,
-                            is_filling: it.is_filling,
+                        let placement = placement.map(|save| PlacementFile {
+                            bytes: save.bytes,
+                            has_shrunk: save.has_shrunk,
+                            is_filling: save.is_filling,
                         });
                         storage.submit(Batch { id: batch, delta, removals, identities, placement });
                         node.observed.persisting_since = Some(self.now);
@@ -185,9 +185,11 @@ impl World {
 
     /// Starts the work that the disk can do.
     pub(super) fn schedule_disk(&mut self, machine: usize) {
-        let it = &mut self.machines[machine];
-        let (epoch, slow) = (it.epoch, it.slow_sync);
-        let Some(storage) = it.node.as_mut().and_then(|node| node.storage.as_mut()) else { return };
+        let host = &mut self.machines[machine];
+        let (epoch, slow) = (host.epoch, host.slow_sync);
+        let Some(storage) = host.node.as_mut().and_then(|node| node.storage.as_mut()) else {
+            return;
+        };
         for (work, wait) in storage.begin() {
             let sync =
                 slow.unwrap_or_else(|| self.rng.jitter(self.options.sync, self.options.tail));
@@ -196,17 +198,17 @@ impl World {
     }
 
     pub(super) fn disk_works(&mut self, machine: usize, epoch: u64, work: Work) {
-        let it = &mut self.machines[machine];
-        if it.is_paused() {
+        let host = &mut self.machines[machine];
+        if host.is_paused() {
             return self.after(TURN * 100, Event::Disk { machine, epoch, work });
         }
-        let Some(node) = it.node.as_mut().filter(|_| it.epoch == epoch) else { return };
-        if it.hangs > 0 {
+        let Some(node) = host.node.as_mut().filter(|_| host.epoch == epoch) else { return };
+        if host.hangs > 0 {
             return self.after(HANG_RETRY, Event::Disk { machine, epoch, work });
         }
         let Some(storage) = &mut node.storage else { return };
         if work == Work::Commit {
-            storage.note_pending(&mut it.ledger, self.options.has_feed());
+            storage.note_pending(&mut host.ledger, self.options.has_feed());
         }
         let events = storage.work(work, self.now, &mut self.model, machine);
         let is_kept = work == Work::Publish && self.options.has_deletions();
@@ -250,7 +252,7 @@ impl World {
         let name = decoded.name();
         let mut entries = Lengths::new();
         if let Message::Delta { delta, .. } = &decoded {
-            let known = delta.likes().filter_map(|(it, to)| Some((self.model.key(it)?, to)));
+            let known = delta.likes().filter_map(|(like, to)| Some((self.model.key(like)?, to)));
             entries = known.map(|(key, to)| (key, to.length().value())).collect();
         }
         self.record(machine, "receive", number, || {
@@ -275,7 +277,7 @@ impl World {
         let end = node
             .links
             .get(&link)
-            .and_then(|it| Some(&self.connections.get(&it.connection)?.ends[it.side]));
+            .and_then(|end| Some(&self.connections.get(&end.connection)?.ends[end.side]));
         if let Some(end) = end {
             node.observed.heard.insert(end.peer, self.now);
         }
@@ -338,9 +340,9 @@ impl World {
             return;
         }
         let are_peers_running = self.are_peers_running(node);
-        let it = &mut self.machines[machine];
-        let local = it.clock.shows(now);
-        let Some(node) = &mut it.node else { return };
+        let host = &mut self.machines[machine];
+        let local = host.clock.shows(now);
+        let Some(node) = &mut host.node else { return };
         let Some(leaving) = &mut node.leaving else { return };
         if node.membership.has_left() {
             return self.has_left(machine);

@@ -85,7 +85,7 @@ impl World {
                 (Some(machine).into_iter().filter(runs).collect(), false)
             }
             Fault::Remove { machine } | Fault::Destroy { machine } => {
-                (Some(machine).into_iter().filter(|&it| self.may_lose(it)).collect(), true)
+                (Some(machine).into_iter().filter(|&voter| self.may_lose(voter)).collect(), true)
             }
             _ => return true,
         };
@@ -115,7 +115,8 @@ impl World {
         if machine == voter || !runs(machine) || !runs(voter) {
             return false;
         }
-        for other in (0..self.machines.len()).filter(|&it| it != machine && it != voter) {
+        for other in (0..self.machines.len()).filter(|&number| number != machine && number != voter)
+        {
             let pairs = vec![(voter, other), (other, voter)];
             self.network.cut(&pairs, true);
             let lasts = alone + self.rng.duration(Duration::ZERO..alone);
@@ -159,7 +160,7 @@ impl World {
             let fault_end = FaultEnd::Apart { machine, voter, until };
             return self.after(VOTER_CHECK_INTERVAL, Event::FaultEnd(fault_end));
         }
-        for other in (0..self.machines.len()).filter(|&it| it != machine) {
+        for other in (0..self.machines.len()).filter(|&number| number != machine) {
             let pairs = vec![(machine, other), (other, machine)];
             let wait = self.rng.duration(Duration::ZERO..RECONNECT_TIME);
             self.after(wait, Event::FaultEnd(FaultEnd::Cut(pairs)));

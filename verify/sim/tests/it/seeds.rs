@@ -144,34 +144,34 @@ fn voters_need_not_reply_while_streams_retransmit() {
 #[test]
 fn runs_pass_and_reach_each_kind_of_fault() {
     let sum = totals_of(Default, 1..RUNS + 1);
-    let it = sum.stats;
-    for (kind, times) in Kind::ALL.iter().zip(it.faults_by_kind) {
+    let stats = sum.stats;
+    for (kind, times) in Kind::ALL.iter().zip(stats.faults_by_kind) {
         assert!(times > 0, "no {kind:?} in {RUNS} runs");
     }
     let events = [
-        ("outbox overflow", it.overflows),
-        ("link overflow", it.links_overflowed),
-        ("rejected request", it.rejected),
-        ("request merged by its client", it.merged),
-        ("disk stall", it.stalls),
-        ("snapshot", it.snapshots),
-        ("repair with differences", it.repairs),
-        ("transferred slot", it.transferred_slots),
-        ("image of a peer", it.images),
-        ("member marked down", it.marked_down),
-        ("node that rejoined", it.rejoined),
-        ("quorum reply", it.quorum_replies),
-        ("read with two rounds", it.rounds[1]),
-        ("request that timed out", it.timed_out),
-        ("consumer that has caught up", it.pages_compared),
-        ("paused write", it.paused_writes),
-        ("voter without its data", it.voters_wiped),
-        ("voter with an old image", it.voters_rolled_back),
-        ("voter that became active again", it.voters_recovered),
+        ("outbox overflow", stats.overflows),
+        ("link overflow", stats.links_overflowed),
+        ("rejected request", stats.rejected),
+        ("request merged by its client", stats.merged),
+        ("disk stall", stats.stalls),
+        ("snapshot", stats.snapshots),
+        ("repair with differences", stats.repairs),
+        ("transferred slot", stats.transferred_slots),
+        ("image of a peer", stats.images),
+        ("member marked down", stats.marked_down),
+        ("node that rejoined", stats.rejoined),
+        ("quorum reply", stats.quorum_replies),
+        ("read with two rounds", stats.rounds[1]),
+        ("request that timed out", stats.timed_out),
+        ("consumer that has caught up", stats.pages_compared),
+        ("paused write", stats.paused_writes),
+        ("voter without its data", stats.voters_wiped),
+        ("voter with an old image", stats.voters_rolled_back),
+        ("voter that became active again", stats.voters_recovered),
     ];
     for (what, times) in events {
         assert!(times > 0, "no {what} in {RUNS} runs");
     }
-    assert!(it.histories > 5 * RUNS, "{} histories were checked", it.histories);
-    assert!(sum.is_decided(), "{} of {} histories are undecided", it.undecided, it.histories);
+    assert!(stats.histories > 5 * RUNS, "{} histories were checked", stats.histories);
+    assert!(sum.is_decided(), "{} of {} histories are undecided", stats.undecided, stats.histories);
 }

@@ -23,7 +23,7 @@ fn after_restart(ago: Duration) -> World {
 fn a_remembered_member_is_down_until_it_returns() {
     let mut world = after_restart(Duration::from_secs(20));
     assert_eq!(world.member(1, 3).unwrap().name.as_deref(), Some("third"));
-    assert_eq!([2, 3].map(|it| world.state(1, it)), [Some(MemberState::Down); 2]);
+    assert_eq!([2, 3].map(|of| world.state(1, of)), [Some(MemberState::Down); 2]);
     let membership = &world.nodes[&1].membership;
     assert_eq!(membership.shard_members(&Default::default()).len(), 2);
     assert!(membership.targets().values().all(|target| target.dial && target.is_down));
@@ -37,7 +37,7 @@ fn a_restart_does_not_prolong_the_time_for_which_a_member_is_remembered() {
     let mut world = after_restart(Duration::from_secs(120));
     let later = world.now + LOST_AFTER - Duration::from_secs(60);
     world.nodes.get_mut(&1).unwrap().membership.tick(later);
-    assert_eq!([2, 3].map(|it| world.state(1, it)), [Some(MemberState::Down), None]);
+    assert_eq!([2, 3].map(|of| world.state(1, of)), [Some(MemberState::Down), None]);
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn a_new_node_lists_and_remembers_a_member_that_is_down_but_does_not_count_it() 
     assert_eq!(world.member(4, 3).unwrap().name.as_deref(), Some("third"));
     assert_eq!(world.state(4, 3), Some(MemberState::Down));
     let membership = &world.nodes[&4].membership;
-    assert!(membership.remembered(world.now).iter().any(|it| it.identity.node == NodeId(3)));
+    assert!(membership.remembered(world.now).iter().any(|kept| kept.identity.node == NodeId(3)));
     assert!(!membership.shard_members(&Default::default()).contains(&NodeId(3)));
 }
 

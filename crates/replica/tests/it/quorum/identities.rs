@@ -209,7 +209,7 @@ fn replies_of_a_replaced_identity_do_not_count() {
     cluster.run_until_active([1]);
     assert_eq!(cluster.execute(1, count()).unwrap().likes, 0, "no other voter has the write");
     cluster.connect(3, 0);
-    cluster.run_until("answered", |it| it.nodes[3].answers.contains_key(&write));
+    cluster.run_until("answered", |cluster| cluster.nodes[3].answers.contains_key(&write));
     let answer = &cluster.nodes[3].answers[&write];
     let is_correct = match answer {
         Answer::Write(Ok(_)) => cluster.nodes[1].state.length(like("ann")).liked(),
@@ -265,7 +265,7 @@ fn a_late_reply_of_a_replaced_identity_does_not_count() {
     let answer = cluster.nodes[3].answers.get(&write);
     assert_eq!(answer, None, "only voter 0 has confirmed the write");
     cluster.connect(3, 4);
-    cluster.run_until("answered", |it| it.nodes[3].answers.contains_key(&write));
+    cluster.run_until("answered", |cluster| cluster.nodes[3].answers.contains_key(&write));
     assert!(cluster.nodes[4].state.length(like("ann")).liked());
 }
 

@@ -179,7 +179,7 @@ async fn attempt(
         let (line, count) = &abuse.lines;
         let mut lines = (number * count..(number + 1) * count).peekable();
         while lines.peek().is_some() {
-            let piece: String = lines.by_ref().take(100).map(|it| numbered(line, it)).collect();
+            let piece: String = lines.by_ref().take(100).map(|id| numbered(line, id)).collect();
             writer.write_all(piece.as_bytes()).await?;
         }
         Ok(())

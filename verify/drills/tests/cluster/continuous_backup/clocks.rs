@@ -16,7 +16,7 @@ fn redate(path: &Path, millennium: &str) -> PathBuf {
 /// Gives a series and its pieces the names that they would have got a thousand years later.
 fn postdate(series: &Path) -> PathBuf {
     let future = redate(series, "3");
-    for piece in files(&future).iter().filter(|it| it.extension().unwrap() != "partial") {
+    for piece in files(&future).iter().filter(|file| file.extension().unwrap() != "partial") {
         redate(piece, "3");
     }
     future

@@ -80,7 +80,7 @@ fn read(stream: &TcpStream) -> Option<Request> {
     let mut body = vec![0; length.map_or(0, |length| length.parse().unwrap())];
     reader.read_exact(&mut body).ok()?;
     let is_list = path.contains("list-type");
-    let prefix = path.split(['?', '&']).find_map(|it| it.strip_prefix("prefix="));
+    let prefix = path.split(['?', '&']).find_map(|part| part.strip_prefix("prefix="));
     let key = if is_list { prefix.unwrap_or_default() } else { path.trim_start_matches('/') };
     Some(Request {
         method: method.into(),
@@ -94,7 +94,7 @@ fn read(stream: &TcpStream) -> Option<Request> {
 fn serve(objects: &mut BTreeMap<String, Vec<u8>>, request: Request) -> (u16, Vec<u8>) {
     let Request { method, key, is_list, body, .. } = request;
     if is_list {
-        let below = objects.keys().filter_map(|it| it.strip_prefix(&key));
+        let below = objects.keys().filter_map(|name| name.strip_prefix(&key));
         let entries = BTreeSet::from_iter(below.map(|name| match name.split_once('/') {
             Some((folder, _)) => format!("<CommonPrefixes><Prefix>{key}{folder}/</Prefix></CommonPrefixes>"),
             None => format!(
@@ -136,8 +136,9 @@ fn a_store_may_allow_only_the_prefix_require_checksums_and_lack_bulk_deletion() 
 
 #[test]
 fn an_object_that_may_not_be_read_does_not_pass_for_a_missing_one() {
-    let bucket =
-        Bucket::start(|it| (it.method != "PUT" && !it.is_list).then_some((403, "AccessDenied")));
+    let bucket = Bucket::start(|request| {
+        (request.method != "PUT" && !request.is_list).then_some((403, "AccessDenied"))
+    });
     let node = Node::in_memory();
     bucket.assert_prints(&["backup", "--force", "s3://b/one", "--url", &node.url], 0, "0 likes");
     bucket.assert_prints(&["restore", "--check", "--if-exists", "s3://b/one"], 1, "can't look up");

@@ -35,13 +35,13 @@ pub(super) fn catch_up(world: &mut World, client: &Client, _: &Like) {
     for Like { post, kind, .. } in rows.into_keys() {
         *expected.entry((post, kind)).or_default() += 1;
     }
-    let counts = consumer.counts.iter().map(|(key, it)| (key.clone(), number(&it["likes"])));
+    let counts = consumer.counts.iter().map(|(key, item)| (key.clone(), number(&item["likes"])));
     assert_eq!(BTreeMap::from_iter(counts.filter(|(_, likes)| *likes > 0)), expected);
 }
 
 impl Consumer {
     fn apply(&mut self, item: &Value) {
-        let key = |it: &Value| (text(&it["post"]).to_owned(), text(&it["kind"]).to_owned());
+        let key = |row: &Value| (text(&row["post"]).to_owned(), text(&row["kind"]).to_owned());
         match text(&item["type"]) {
             "like" if item["liked"] == true => {
                 self.rows.insert(text(&item["id"]).to_owned(), item.clone());

@@ -31,7 +31,10 @@ fn a_cluster_without_shards_grows_and_shrinks_and_no_client_notices() {
     }
     users.wait_for_writes(CLICKS);
     let survey = cluster.survey().unwrap();
-    assert!(survey.holders().all(|it| it.name.starts_with("0-") || it.entries == 0), "{survey:?}");
+    assert!(
+        survey.holders().all(|node| node.name.starts_with("0-") || node.entries == 0),
+        "{survey:?}"
+    );
     let steps: [(_, _, &[&str]); 4] = [
         ("open", "b", &["0", "b"]),
         ("close", "0", &["b"]),
@@ -42,7 +45,7 @@ fn a_cluster_without_shards_grows_and_shrinks_and_no_client_notices() {
         cluster.shard(&[change, shard]);
         for shard in cluster.wait_until_settled(owners).shards {
             let is_owner = owners.contains(&shard.name.as_str());
-            assert!(shard.nodes.iter().all(|it| (it.entries > 0) == is_owner), "{shard:?}");
+            assert!(shard.nodes.iter().all(|node| (node.entries > 0) == is_owner), "{shard:?}");
         }
         users.wait_for_writes(CLICKS);
     }

@@ -58,7 +58,8 @@ fn assert_reads(node: &Node) {
     let mut liked: Vec<usize> = liked.iter().map(number).collect();
     liked.sort_unstable();
     assert_eq!(liked, Vec::from_iter(0..POSTS), "at {name}");
-    let top = (0..POSTS).rev().map(|it| json!({ "post": format!("fixed/{it}"), "likes": it + 1 }));
+    let top =
+        (0..POSTS).rev().map(|post| json!({ "post": format!("fixed/{post}"), "likes": post + 1 }));
     assert_eq!(list(node, "top?prefix=fixed/&", "posts"), Vec::from_iter(top), "at {name}");
 }
 
@@ -96,7 +97,7 @@ fn assert_restores(file: &Path, erased: usize) {
     let node = Node::start(&file.with_extension("restored"), &[]);
     let summary = copy("restore", file, &node);
     let [restored, changed, void] =
-        ["restored", "changed", "void"].map(|it| summary[it].as_u64().unwrap());
+        ["restored", "changed", "void"].map(|field| summary[field].as_u64().unwrap());
     // A backup has the erasures at its start and again at its end.
     assert!(restored <= changed + void + erased as u64, "{summary}");
     assert_reads(&node);
