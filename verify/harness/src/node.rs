@@ -99,6 +99,14 @@ impl Setup {
         self.more.iter().any(|word| word == flag)
     }
 
+    /// Copies the data folder, which has no subfolders. The node must not be running.
+    pub fn copy_data(&self, to: &Path) {
+        std::fs::create_dir_all(to).unwrap();
+        for file in std::fs::read_dir(&self.data).unwrap().map(Result::unwrap) {
+            std::fs::copy(file.path(), to.join(file.file_name())).unwrap();
+        }
+    }
+
     /// The command that starts this node.
     #[must_use]
     pub fn command(&self) -> Command {

@@ -13,8 +13,13 @@ use super::quorum::by_majority;
 use super::*;
 
 pub(crate) fn change(floor: Floor<'_>, change: FloorChange) -> Writes {
+    change_at(floor, change, 1_772_352_900_000_000)
+}
+
+/// A request that changes one floor, at a time in microseconds.
+pub(crate) fn change_at(floor: Floor<'_>, change: FloorChange, time: u64) -> Writes {
     let mut writes = Writes::default();
-    writes.push_floor(floor, change, 1_772_352_900_000_000);
+    writes.push_floor(floor, change, time);
     writes
 }
 
@@ -76,8 +81,7 @@ fn an_erased_user_is_gone_everywhere_and_refused_at_every_level() {
         cluster.write(0, like(user), Like);
     }
     cluster.run_until_equal();
-    let mut erase = Writes::default();
-    erase.push_floor(Floor::User(like("ann").user), FloorChange::Close, 1_000_000);
+    let erase = change_at(Floor::User(like("ann").user), FloorChange::Close, 1_000_000);
     assert_eq!(outcome(&mut cluster, 1, erase), Ok(true));
     cluster.run_until_equal();
     for node in 0..3 {
@@ -108,8 +112,7 @@ fn readers_find_no_like_once_a_majority_has_confirmed_a_deletion() {
         cluster.write(0, bob, Like);
         cluster.run_until_equal();
         cluster.disconnect(0, 2);
-        let mut writes = Writes::default();
-        writes.push_floor(floor, FloorChange::Clear, 1_000_000);
+        let writes = change_at(floor, FloorChange::Clear, 1_000_000);
         let writes = by_majority(Level::Quorum, writes);
         cluster.agree(0, writes.clone()).unwrap();
         let read = Operation::count(bob.post, bob.kind, Some(bob.user));
@@ -253,8 +256,7 @@ fn a_clear_by_majority_covers_likes_that_its_coordinator_has_not_received() {
     for voter in &cluster.nodes[..3] {
         let _ = voter.state.raise(ann, |_| CausalLength::new(901));
     }
-    let mut writes = Writes::default();
-    writes.push_floor(Floor::Post(ann.post), FloorChange::Clear, 100);
+    let writes = change_at(Floor::Post(ann.post), FloorChange::Clear, 100);
     assert_eq!(cluster.agree(3, by_majority(Level::Quorum, writes)), Ok(1_008));
     let cleared = cluster.nodes[..3].iter().filter(|voter| voter.likes() == 0);
     assert!(cleared.count() >= 2, "the client was answered before a majority had the floor");

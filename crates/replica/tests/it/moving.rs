@@ -20,6 +20,7 @@ use proptest::prelude::*;
 
 use super::cluster::Cluster;
 use super::copies::in_zone;
+use super::deletions::change_at;
 use super::*;
 
 const POSTS: usize = 200;
@@ -167,8 +168,8 @@ fn a_node_whose_disk_has_failed_is_behind_once_another_shard_takes_likes_for_its
 fn an_erasure_during_a_move_counts_each_like_once() {
     for node in [0, 2] {
         let mut cluster = stuck();
-        let mut writes = Writes::default();
-        writes.push_floor(Floor::User(UserId::new("user-0").unwrap()), FloorChange::Close, 1_000);
+        let writes =
+            change_at(Floor::User(UserId::new("user-0").unwrap()), FloorChange::Close, 1_000);
         let outcomes = cluster.commit(node, writes).unwrap();
         assert_eq!(outcomes[0].clone().unwrap().likes, POSTS as u64, "at node {node}");
     }

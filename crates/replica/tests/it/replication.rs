@@ -10,6 +10,7 @@ use likewise_state::id::PostId;
 use likewise_state::length::CausalLength;
 
 use super::cluster::Cluster;
+use super::deletions::change_at;
 use super::*;
 
 /// Within this time no repair runs, so entries arrive only by replication.
@@ -267,8 +268,7 @@ fn a_deletion_reaches_every_node_and_wins_over_what_a_lagging_one_brings() {
     cluster.disconnect(0, 2);
     cluster.disconnect(1, 2);
     let post = PostId::new("post-0").unwrap();
-    let mut writes = Writes::default();
-    writes.push_floor(Floor::Post(post), FloorChange::Close, 1_772_352_900_000_000);
+    let writes = change_at(Floor::Post(post), FloorChange::Close, 1_772_352_900_000_000);
     cluster.write_all(0, writes);
     cluster.like(2, 0, 1_000);
     cluster.run_for(Duration::from_secs(1));

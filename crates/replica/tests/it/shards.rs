@@ -25,6 +25,7 @@ use likewise_state::state::{Keys, State};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::Cluster;
+use crate::deletions::change_at;
 
 /// Nodes of each shard.
 const NODES: usize = 2;
@@ -96,8 +97,7 @@ impl Sharded {
     }
 
     fn change(&mut self, node: usize, user: &str, change: FloorChange) -> Result<Written> {
-        let mut writes = Writes::default();
-        writes.push_floor(Floor::User(UserId::new(user).unwrap()), change, 1_000);
+        let writes = change_at(Floor::User(UserId::new(user).unwrap()), change, 1_000);
         Ok(self.cluster.commit(node, writes)?.remove(0)?)
     }
 

@@ -96,7 +96,7 @@ fn measure(
 /// Measures another binary on a copy of the stopped node's folder. Without a cluster port, the copy meets no other node.
 fn baseline(binary: PathBuf, stopped: &Setup, data: Data, scale: Scale, table: &mut Table) {
     let copy = stopped.data.with_file_name("baseline");
-    files::copy_folder(&stopped.data, &copy);
+    stopped.copy_data(&copy);
     let setup = Setup { binary, name: stopped.name.clone(), ..Setup::single(&copy) };
     let mut node = Node::start(setup, Durability::Never);
     node.child.wait_until_ready();

@@ -130,11 +130,7 @@ fn a_copied_data_folder_is_detected() {
     cluster.nodes[1].kill();
     let mut copy = cluster.nodes[1].setup.clone();
     copy.data = cluster.folder().join("copy");
-    std::fs::create_dir(&copy.data).unwrap();
-    for entry in std::fs::read_dir(&cluster.nodes[1].setup.data).unwrap() {
-        let entry = entry.unwrap();
-        std::fs::copy(entry.path(), copy.data.join(entry.file_name())).unwrap();
-    }
+    cluster.nodes[1].setup.copy_data(&copy.data);
     cluster.nodes[1].restart();
     let copy = copy.start();
     assert_eq!(copy.id(), id);

@@ -92,29 +92,22 @@ impl Outsider {
     }
 
     /// Connects to a cluster port, sends `bytes`, and reads until the node closes the connection or a timeout passes.
-    /// Returns the number of received bytes.
-    pub(crate) fn send(&self, address: SocketAddr, bytes: &[u8]) -> usize {
+
+    pub(crate) fn send(&self, address: SocketAddr, bytes: &[u8]) {
         let stream = self.runtime.block_on(async {
             let socket = TcpSocket::new_v4().unwrap();
             socket.bind(OUTSIDER.parse().unwrap()).unwrap();
             socket.connect(address).await
         });
         // The node may have closed the connection already.
-        let Ok(stream) = stream else { return 0 };
+        let Ok(stream) = stream else { return };
         let mut stream: TcpStream = stream.into_std().unwrap();
         stream.set_nonblocking(false).unwrap();
         stream.set_read_timeout(Some(RESPONSE_TIMEOUT)).unwrap();
         if stream.write_all(bytes).is_err() {
-            return 0;
+            return;
         }
         let _ = stream.shutdown(std::net::Shutdown::Write);
-        let (mut answer, mut length) = ([0; 4096], 0);
-        while let Ok(more) = stream.read(&mut answer) {
-            length += more;
-            if more == 0 {
-                break;
-            }
-        }
-        length
+        let _ = stream.read_to_end(&mut Vec::new());
     }
 }

@@ -5,8 +5,7 @@ use super::*;
 #[test]
 fn a_member_that_leaves_is_not_marked_down() {
     let mut world = World::formed(5);
-    let now = world.now;
-    world.nodes.get_mut(&5).unwrap().membership.leave(now);
+    world.nodes.get_mut(&5).unwrap().membership.leave(world.now);
     let took = world
         .run_until("left", |world| (1..5).all(|n| world.state(n, 5) == Some(MemberState::Left)));
     assert!(took < Duration::from_millis(100), "{took:?}");
@@ -27,8 +26,7 @@ fn nodes_that_leave_together_stop_replying_to_each_other() {
         world.run_for(wait * Duration::from_millis(3));
         let before = world.sent;
         for number in 1..=3 {
-            let now = world.now;
-            world.nodes.get_mut(&number).unwrap().membership.leave(now);
+            world.nodes.get_mut(&number).unwrap().membership.leave(world.now);
             world.run_for(LATENCY);
         }
         world.run_until("left", |world| (1..4).all(|n| world.nodes[&n].membership.has_left()));

@@ -24,8 +24,12 @@ fn join(world: &mut World, number: u64, name: &str) {
 fn after_loss(ago: Duration) -> World {
     let mut world = World::formed(3);
     for (number, name) in [(2, "b0"), (3, "b1")] {
-        let now = world.now;
-        world.nodes.get_mut(&1).unwrap().membership.handle_introduction(&peer(number, name), now);
+        world
+            .nodes
+            .get_mut(&1)
+            .unwrap()
+            .membership
+            .handle_introduction(&peer(number, name), world.now);
         world.nodes.remove(&number);
     }
     world.run_for(ago);

@@ -41,14 +41,6 @@ pub(super) fn measure_size(data_folder: &Path, table: &mut Table) {
     table.add("size on disk: folder / one snapshot", sizes.map(megabytes).join(" / "));
 }
 
-/// Copies a data folder, which has no subfolders.
-pub(super) fn copy_folder(from: &Path, to: &Path) {
-    fs::create_dir_all(to).expect("the folder can be created");
-    for file in files(from) {
-        fs::copy(file.path(), to.join(file.file_name())).expect("the disk has room");
-    }
-}
-
 /// Sends likes at a steady rate for as long as a snapshot takes.
 pub(super) fn measure_snapshot(node: &Node, data: Data, table: &mut Table) {
     let data_folder = &node.child.setup.data;
