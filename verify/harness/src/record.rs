@@ -20,7 +20,8 @@ pub struct Lengths {
 }
 
 impl Lengths {
-    /// Whether it is correct that the post lists the user, or does not list it.
+    /// Whether the post may list the user, or leave the user out. If a request got no answer, that request may or may not have
+    /// taken effect, so both are correct.
     const fn allows(self, listed: bool) -> bool {
         self.attempted > self.acknowledged || listed == (self.acknowledged % 2 == 1)
     }
@@ -115,6 +116,7 @@ impl Record {
     pub fn assert_exactly(&self, nodes: &[&Node]) {
         let uncertain = self.likes.len() - self.certain();
         eprintln!("{} likes, {uncertain} of them with an unknown outcome", self.likes.len());
+        // A like with an unknown outcome passes any check, so a test with mostly such likes would prove nothing.
         assert!(self.certain() > uncertain, "too few likes have a known outcome");
         wait_until_equal(nodes);
         let held: Vec<_> = nodes.iter().map(|node| self.held_by(&node.url)).collect();

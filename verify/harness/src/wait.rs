@@ -27,6 +27,7 @@ pub fn wait_until<T>(
     let start = Instant::now();
     let [shortest, longest] = INTERVALS;
     loop {
+        // The time is read before the attempt. So the last attempt begins after the timeout, even on a machine that stalls.
         let attempted = start.elapsed();
         match condition() {
             Ok(found) => return found,

@@ -83,20 +83,20 @@ pub(crate) struct TestNode {
     pub(crate) unpersisted: VecDeque<BatchId>,
     requests: u64,
     has_recovered: bool,
-    /// Its id, if that is not its number, and the number of the node whose name it uses.
+    /// The node's id, if that differs from its number, and the number of the node whose name this node uses.
     id: Option<NodeId>,
     namesake: usize,
     /// The persisted voter identities.
     pub(crate) identities: Option<Vec<u8>>,
-    /// The placement that it has saved last.
+    /// The placement that the node has saved last.
     pub(crate) placement: Option<Vec<u8>>,
-    /// Whether it accepts trace contexts on links that are opened to it from now on.
+    /// Whether the node accepts trace contexts on links that peers open from now on.
     pub(crate) takes_contexts: bool,
-    /// The spans that it has reported: the sender of the writes, their duration, and their contexts.
+    /// The spans that the node has reported: the sender of the writes, their duration, and their contexts.
     pub(crate) applied: Vec<(String, Duration, Vec<TraceContext>)>,
-    /// Its shard, if there are several.
+    /// The node's shard, if there are several.
     pub(crate) shard: Shard,
-    /// What it tells its peers about its zone and its disk.
+    /// What the node tells its peers about its zone and its disk.
     pub(crate) copies: CopySettings,
 }
 
@@ -257,7 +257,8 @@ impl Cluster {
     pub(crate) fn open(&mut self, from: usize, to: usize) {
         for node in [from, to] {
             let TestNode { replica, state, has_recovered, .. } = &mut self.nodes[node];
-            // A replica reads its state only when it is created.
+            // A replica notices recovered likes only when it is created. So a node that got likes from `recover` needs a new
+            // replica, or it would tell its peer that it has started empty.
             if std::mem::take(has_recovered) && !replica.has_caught_up() {
                 let me = NodeId(node as u64);
                 *replica = Replica::with_bounds(me, state.clone(), self.bounds);
@@ -364,7 +365,7 @@ impl Cluster {
         self.wire.insert((self.now + self.latency, self.sent), Packet { to, link, message });
     }
 
-    /// Makes all batches of a node durable, unless its disk is paused.
+    /// Makes all batches of a node durable, unless its disk is paused. Confirming the newest batch confirms the earlier ones.
     pub(crate) fn persist(&mut self, node: usize) {
         if self.nodes[node].disk_is_paused {
             return;
@@ -424,6 +425,9 @@ impl Cluster {
     }
 
     /// Handles the next arrival or deadline. Returns false if there is none until `end`.
+    ///
+    /// Each step asks all replicas for their deadlines, because a test may have replaced a replica or merged a write on its own.
+    /// At equal times the message comes first, so a reply that arrives exactly at its timeout is in time.
     pub(crate) fn step(&mut self, end: Duration) -> bool {
         let arrival = self.wire.keys().next().map(|&(at, _)| at);
         let deadlines = self.nodes.iter().enumerate();

@@ -12,7 +12,7 @@ use super::tally::Tally;
 
 impl Tally {
     /// Audits a node under load: it must hold every like of `before` that was acknowledged, and none that was never
-    /// sent.
+    /// sent. The clients go on during the export, so `before` must be taken before the export, and `now` is called after it.
     pub(crate) fn audit(&mut self, url: &str, before: &Record, now: impl FnOnce() -> Record) {
         let held = self.export(url);
         self.compare(url, &held, before, &now());

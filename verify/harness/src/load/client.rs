@@ -99,6 +99,7 @@ impl Client {
     /// Raises a like to `version`, and returns whether a node has acknowledged that.
     fn click(&mut self, like: usize, version: u32) -> bool {
         let start = Instant::now();
+        // The attempt is recorded first. Otherwise an audit could find the version at a node, and report it as never sent.
         self.shared.outcomes().record.attempted(like, version);
         let method = if version % 2 == 1 { "PUT" } else { "DELETE" };
         let mut answer = None;
@@ -142,6 +143,7 @@ impl Client {
     /// Sends a request about a like or its post, and notes the outcome. Returns `None` if all attempts fail.
     fn send(&mut self, method: &str, like: usize, path: &str) -> Option<Answer> {
         let shared = Arc::clone(&self.shared);
+        // The lock is held until the response, so that `Load::set_targets` waits for the requests to the old targets.
         let targets = shared.targets.read().unwrap();
         let urls = self.choose(&targets);
         shared.outcomes().requests += 1;

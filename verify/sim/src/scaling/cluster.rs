@@ -128,7 +128,8 @@ impl Cluster {
         }
     }
 
-    /// The id that `node` uses for the link between `opener` and `other`.
+    /// The id that `node` uses for the link between `opener` and `other`. The id contains the peer and the direction, so
+    /// half a million links need no table.
     fn link(&self, node: usize, opener: usize, other: usize) -> LinkId {
         let number = if node == opener { other } else { self.nodes.len() + opener };
         LinkId(number as u64)
@@ -172,6 +173,7 @@ impl Cluster {
             }
             Event::Persisted { node, batch } => self.take(node, Input::Persisted { batch }),
             Event::Turn { node } => {
+                // The queue can't remove events, so a turn that an earlier one has replaced still arrives, and is ignored.
                 if self.nodes[node].turn_at == Some(self.now) {
                     self.nodes[node].turn_at = None;
                     self.take(node, Input::Tick);
@@ -211,6 +213,7 @@ impl Cluster {
         }
         let host = &mut self.nodes[node];
         let Some(deadline) = host.replica.next_deadline() else { return };
+        // A replica with more work is due at once. Without `TURN`, that work would take no simulated time.
         let at = deadline.max(self.now + TURN);
         if host.turn_at.is_none_or(|set| at < set) {
             host.turn_at = Some(at);
