@@ -4,8 +4,8 @@
 //! The cache belongs to one [`Verifier`](crate::jwt::Verifier), so it ends when the keys change. Only valid JWTs enter it.
 //!
 //! A JWT that finds room in the protected part of the cache stays there until its entry ends. Further JWTs go to the overflow,
-//! which is emptied when it is full. So an attacker with many valid JWTs can't evict the JWTs in the protected part. The cache does
-//! not prefer JWTs that are used often, because an attacker can use each JWT as often as a real client does.
+//! which is emptied when it is full. So an attacker with many valid JWTs can't evict the JWTs in the protected part.
+//! The cache does not prefer JWTs that are used often, because an attacker can use each JWT as often as a real client does.
 
 use std::collections::HashMap;
 use std::ops::RangeInclusive;

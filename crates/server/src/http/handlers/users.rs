@@ -33,8 +33,8 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     let query = CountOfUser(user, scope);
     let read = async { api.node.read_all(&query).await.map_err(ApiError::from) };
     let (likes, erased) = in_turn(visitor, read).await?;
-    // With shards, another node may have reported an erasure that this node has not received. Its files then still have
-    // the id.
+    // With shards, another node may have reported an erasure that this node has not received. The files of this node may
+    // then still have the id.
     let is_unheard = || !api.node.state().is_erased(user);
     let on_disk =
         erased.then(|| is_unheard() || api.node.has_on_disk(user) || api.cluster.has_newcomers());
