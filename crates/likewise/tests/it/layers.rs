@@ -142,8 +142,8 @@ fn shipped_code(text: &str) -> String {
 /// The names that code takes from a parent, whose path is `prefix`, such as `crate::` or `crate::backup::`. The file of
 /// the code is `depth` modules below the parent.
 fn imported_names(code: &str, prefix: &str, depth: usize) -> Vec<String> {
-    // `$crate` in a macro names what the user of the macro imports.
-    let code = code.replace("$crate::", "");
+    // In a macro, `$crate::` and `impl super::` name what the user of the macro imports.
+    let code = code.replace("$crate::", "").replace("impl super::", "");
     let code = code.replace(&"super::".repeat(depth), prefix);
     let mut names = Vec::new();
     for path in code.split(prefix).skip(1) {
