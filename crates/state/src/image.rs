@@ -208,12 +208,9 @@ impl<'a> ImageWriter<'a> {
                 bytes.extend_from_slice(if delta.is_empty() { &[] } else { delta.as_bytes() });
             }
             ImagePart::CleanSnapshots => {
-                user_floors
-                    .read()
-                    .clean
-                    .of_floors
-                    .iter()
-                    .for_each(|&number| put_varint(bytes, number));
+                for &snapshot in &user_floors.read().clean.of_floors {
+                    put_varint(bytes, snapshot);
+                }
             }
             ImagePart::OlderPosts(_) | ImagePart::OlderLinks(_) | ImagePart::OlderUsers(_) => {}
         }

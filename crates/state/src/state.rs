@@ -274,10 +274,10 @@ impl State {
     fn count_of(&self, kinds: Kinds<'_>, found: Found<'_>, posts: &Posts) -> u64 {
         match kinds.one() {
             Some(_) => found.likers.count(),
-            None => posts
-                .select(&self.store.ids, found.post, kinds)
-                .map(|kind| kind.likers.count())
-                .sum(),
+            None => {
+                let selected = posts.select(&self.store.ids, found.post, kinds);
+                selected.map(|kind| kind.likers.count()).sum()
+            }
         }
     }
 

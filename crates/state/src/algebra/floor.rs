@@ -109,7 +109,8 @@ impl Floors {
     #[must_use]
     #[inline]
     pub fn counts(self, length: CausalLength) -> bool {
-        // The usual case: neither the post nor the user of this entry was ever reopened, so the numbers can be compared as they are.
+        // The usual case: the entry is from before any reopening. Every deletion and every reopening is a larger number, so
+        // the numbers can be compared as they are.
         if !length.needs_generations() {
             return length > self.highest();
         }

@@ -170,9 +170,8 @@ impl LoadedImage<'_> {
         let (found, mut floors) = (found.into_inner(), state.user_floors.write());
         for ((entry, _), snapshot) in found.user_floors.entries().zip(found.clean_snapshots) {
             let Entry::Floor(Floor::Pseudonym(text, _)) = entry else { continue };
-            if let Some(floor) =
-                Pseudonym::parse(text.0.as_str()).and_then(|pseudonym| floors.find(pseudonym))
-            {
+            let Some(pseudonym) = Pseudonym::parse(text.0.as_str()) else { continue };
+            if let Some(floor) = floors.find(pseudonym) {
                 floors.clean.of_floors[floor as usize] = snapshot;
             }
         }

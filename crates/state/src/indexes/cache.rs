@@ -42,7 +42,7 @@ pub(crate) struct Cache<K, I> {
 #[derive(Default)]
 struct Kept<I> {
     index: Arc<I>,
-    // These two are kept beside the index, so that the cache never waits for a reader who has locked the index.
+    // These two are kept beside the index, so that the cache never waits for a reader that has locked the index.
     epoch: u64,
     bytes: usize,
 }

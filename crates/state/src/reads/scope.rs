@@ -217,13 +217,8 @@ impl State {
         posts.sort_unstable();
         for run in posts.chunk_by(|one, other| run_of(one) == run_of(other)) {
             let (first, slot) = (run_of(&run[0]), self.store.slots[run[0].slot()].read());
-            self.count_run(
-                &mut tally,
-                scope,
-                &slot.posts,
-                first,
-                run.iter().map(|post| post.number),
-            );
+            let numbers = run.iter().map(|post| post.number);
+            self.count_run(&mut tally, scope, &slot.posts, first, numbers);
         }
         tally
     }

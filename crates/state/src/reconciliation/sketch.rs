@@ -12,7 +12,7 @@
 //!    their entries.
 //!
 //! Two entries with the same element hide each other. The digests then still differ, and the next round of repair finds
-//! the entries, because each round hashes with a new random *salt*.
+//! the entries, because each round hashes with a new *salt*.
 //!
 //! | module | subject |
 //! |---|---|

@@ -286,8 +286,8 @@ impl State {
             let mut entries = floor_refs(slot, found);
             let kinds = Vec::from_iter(posts.select(&self.store.ids, found.post, kind.into()));
             let at = |kind: &Selected<'_>| PostRef::new(slot, kind.number);
-            if kinds.iter().map(|kind| kind.likers.entries_len()).sum::<u64>() <= entries_max as u64
-            {
+            let len: u64 = kinds.iter().map(|kind| kind.likers.entries_len()).sum();
+            if len <= entries_max as u64 {
                 for kind in &kinds {
                     kind.likers.for_each(|user, _| entries.push(EntryRef::new(at(kind), user)));
                 }

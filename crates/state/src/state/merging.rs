@@ -177,9 +177,8 @@ impl State {
         let mut first = (likers.entries_len() == 0 && are_distinct(entries))
             .then(|| (Vec::new(), Digests::default()));
         let mut target: Option<writer::OpenPost<'_>> = None;
-        let groups = entries
-            .chunks(GROUP_LEN)
-            .inspect(|group| ids.users.prefetch(group.iter().map(|entry| entry.0)));
+        let prefetch = |group: &&[UserEntry]| ids.users.prefetch(group.iter().map(|entry| entry.0));
+        let groups = entries.chunks(GROUP_LEN).inspect(prefetch);
         for &(user, after) in groups.flatten() {
             let Some(id) = ids.user(user, &mut buffer) else { continue };
             let user_floor = self.user_floor(id);

@@ -44,9 +44,8 @@ impl Posts {
             None => (post, post.map(|post| self.other_kinds(post))),
         };
         let numbers = first.into_iter().chain(others.into_iter().flatten());
-        numbers
-            .filter_map(|number| self.selected(number))
-            .filter(move |one| kinds.contains(one.kind))
+        let all = numbers.filter_map(|number| self.selected(number));
+        all.filter(move |selected| kinds.contains(selected.kind))
     }
 
     /// The kinds and groups of a post that were cleared after the post as a whole. O(kinds of the post).
@@ -95,9 +94,8 @@ impl Posts {
             && kinds.clone().nth(ids.users.links_len(user)).is_some()
         {
             let links = ids.users.links(user).into_iter().map(PostRef::from_link);
-            return links
-                .filter(|link| link.slot() == post.slot())
-                .find_map(|link| entry(link.number));
+            let mut in_slot = links.filter(|link| link.slot() == post.slot());
+            return in_slot.find_map(|link| entry(link.number));
         }
         kinds.find_map(entry)
     }

@@ -100,9 +100,8 @@ impl<'a> Likers<'a> {
     pub(crate) fn floors(self) -> Floors {
         let floor = |flag: u8, at: usize| {
             let bytes = (self.flags() & flag != 0).then(|| self.body[at..].first_chunk()).flatten();
-            bytes
-                .and_then(|&bytes| CausalLength::new(u64::from_le_bytes(bytes)))
-                .unwrap_or_default()
+            let floor = bytes.and_then(|&bytes| CausalLength::new(u64::from_le_bytes(bytes)));
+            floor.unwrap_or_default()
         };
         let kind = floor(HAS_KIND_FLOOR, digests_at(self.flags() & HAS_POST_FLOOR));
         Floors { post: floor(HAS_POST_FLOOR, EMPTY.len()), kind, ..Floors::default() }

@@ -210,10 +210,8 @@ impl Posts {
     /// The entries of a record, or none if it was removed. O(1).
     #[inline]
     pub(crate) fn likers(&self, number: u32) -> Likers<'_> {
-        self.table
-            .records
-            .get(number)
-            .map_or_else(Likers::default, |record| self.likers_in(number, record))
+        let record = self.table.records.get(number);
+        record.map_or_else(Likers::default, |record| self.likers_in(number, record))
     }
 
     #[inline]

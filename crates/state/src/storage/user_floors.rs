@@ -209,9 +209,8 @@ impl UserFloors {
     /// tells whether two pseudonyms stand for the same user, so any higher open floor is suspected.
     pub(crate) fn never_reopened(&self) -> impl Iterator<Item = (Pseudonym, CausalLength)> {
         let mut highest_open = BTreeMap::new();
-        for (pseudonym, floor) in
-            self.iter().filter(|&(_, floor)| is_open_in_first_generation(floor))
-        {
+        let open = self.iter().filter(|&(_, floor)| is_open_in_first_generation(floor));
+        for (pseudonym, floor) in open {
             let highest = highest_open.entry(pseudonym.key).or_insert(floor);
             *highest = floor.max(*highest);
         }

@@ -83,10 +83,8 @@ fn check(state: &State, entries: &[Entry]) {
             let (name, expected) = (choice(kind), version(kind, winner, floor));
             assert_eq!(state.length(Like::new("poll", &name, user).unwrap()).value(), expected);
             let shown = shown.kinds.iter().find(|one| one.kind == name);
-            assert_eq!(
-                shown.map_or(expected / 2 * 2, |kind| kind.value.length().value()),
-                expected
-            );
+            let length = shown.map_or(expected / 2 * 2, |kind| kind.value.length().value());
+            assert_eq!(length, expected);
             if expected % 2 == 1 {
                 *counts.entry(name).or_insert(0) += 1;
             }

@@ -90,10 +90,8 @@ fn apply(state: &mut State, step: &Step) {
             _ = floor(Floor::Post(PostId::new(&post(number)).unwrap()), change)
         }
         Step::ClearKind(number, cleared) => {
-            floor(
-                Floor::Kind(PostId::new(&post(number)).unwrap(), kind(cleared)),
-                FloorChange::Clear,
-            );
+            let post = post(number);
+            floor(Floor::Kind(PostId::new(&post).unwrap(), kind(cleared)), FloorChange::Clear);
         }
         Step::User(number, change) => {
             _ = floor(Floor::User(UserId::new(&user(number)).unwrap()), change)

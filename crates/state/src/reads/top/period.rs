@@ -114,9 +114,9 @@ impl State {
             for run in runs.drain(..) {
                 let posts = &store.slots[slot].read().posts;
                 run.clone().for_each(|number| posts.prefetch(number));
-                run.for_each(|number| {
-                    search.raise(tree, posts, PostRef::new(slot, number), &mut likes)
-                });
+                for number in run {
+                    search.raise(tree, posts, PostRef::new(slot, number), &mut likes);
+                }
             }
         }
     }
