@@ -334,6 +334,8 @@ impl Cluster {
                 shared.started() + member.since - member.gone_before_start.unwrap_or_default();
             let link = peers.remove(&member.identity.node);
             let sync = SyncState::of(member.state, verdict::age(since), link.as_ref(), own);
+            let is_stalled = link.as_ref().is_some_and(|link| link.is_stalled);
+            let health = link.as_ref().and_then(verdict::told_health);
             MemberView {
                 node: member.identity.node,
                 is_self: false,
@@ -349,11 +351,9 @@ impl Cluster {
                 copies: link.as_ref().map(|link| link.peer.copies.clone()).or(copies),
                 visitor_settings,
                 sync: sync.filter(|_| are_all_linked || link.is_some()),
-                is_stalled: link.as_ref().is_some_and(|link| link.is_stalled),
-                health: link.as_ref().and_then(verdict::told_health),
-                cause: link
-                    .as_ref()
-                    .and_then(|link| verdict::told_health(link)?.cause(link.is_stalled)),
+                is_stalled,
+                health,
+                cause: health.and_then(|health| health.cause(is_stalled)),
                 catch_up: link.as_ref().and_then(|link| link.catch_up),
                 link,
                 missing: missing.get(&member.identity.node).copied(),
@@ -361,10 +361,9 @@ impl Cluster {
         });
         let mut others: Vec<MemberView> = others.collect();
         let me = self.local_member();
-        let shard = |other: &MemberView| {
-            (other.shard.is_none(), other.shard != me.shard, other.shard.clone())
-        };
-        others.sort_by_cached_key(|member| (shard(member), member.name.clone(), member.node));
+        others.sort_by_cached_key(|MemberView { shard, name, node, .. }| {
+            (shard.is_none(), *shard != me.shard, shard.clone(), name.clone(), *node)
+        });
         [me].into_iter().chain(others).collect()
     }
 

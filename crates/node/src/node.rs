@@ -143,9 +143,7 @@ pub enum Role {
 impl Role {
     fn assign(self, replica: Replica, me: NodeId) -> (Replica, OwnShard) {
         match self {
-            Self::Shard(own, saved) => {
-                (replica.with_shard(me, &own, saved.map(|boxed| *boxed)), own)
-            }
+            Self::Shard(own, saved) => (replica.with_shard(me, &own, saved.map(|it| *it)), own),
             Self::WithVoters(config) => (replica.with_voters(me, config), OwnShard::default()),
         }
     }

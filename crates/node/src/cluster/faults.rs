@@ -130,10 +130,9 @@ impl PeerFaults {
 
     async fn until(&mut self, is_cut: bool) {
         let Self { cut, shared, peer } = self;
-        wait(cut, |cut| {
-            shared.address_of(*peer).is_some_and(|address| cut.contains(&address)) == is_cut
-        })
-        .await;
+        let has_peer =
+            |cut: &Addresses| shared.address_of(*peer).is_some_and(|at| cut.contains(&at));
+        wait(cut, |cut| has_peer(cut) == is_cut).await;
     }
 }
 

@@ -171,10 +171,10 @@ impl Cluster {
         // A node that has lost its disk is back under its name.
         let is_back =
             |old: &MemberView| members.iter().any(|new| new.link.is_some() && new.name == old.name);
-        let others = members[1..].iter().filter(|member| {
-            member.link.is_some() || member.state != MemberState::Left && !is_back(member)
-        });
-        for member in others {
+        for member in &members[1..] {
+            if member.link.is_none() && (member.state == MemberState::Left || is_back(member)) {
+                continue;
+            }
             let name = member.name.clone().unwrap_or_else(|| member.node.to_string());
             let (node, id, shard) =
                 (node.clone(), member.node, self.0.peer_metadata.of(member.node).shard);
@@ -224,10 +224,8 @@ impl Cluster {
             || Vec::from_iter(self.node().cluster().peers.into_iter().map(|link| link.peer));
         for _ in 0..PEER_POLLS_MAX {
             let listed = BTreeSet::from_iter(peers().iter().map(|peer| peer.node));
-            if survey.nodes[1..]
-                .iter()
-                .all(|node| node.report.is_none() || listed.contains(&node.id))
-            {
+            let mut answered = survey.nodes[1..].iter().filter(|node| node.report.is_some());
+            if answered.all(|node| listed.contains(&node.id)) {
                 break;
             }
             sleep(PEER_POLL_INTERVAL).await;
@@ -349,10 +347,8 @@ impl Survey {
         let (mut to_copy, mut to_drop) = (0, 0);
         for (shard, report) in self.reports() {
             let owned = self.owners.slots(shard);
-            let lacking = |slot| {
-                self.fullest(slot)
-                    .map_or(0, |fullest| entries(fullest, slot) - entries(report, slot))
-            };
+            let most = |slot| self.fullest(slot).map_or(0, |fullest| entries(fullest, slot));
+            let lacking = |slot| most(slot) - entries(report, slot);
             to_copy += (owned - served(report)).iter().map(lacking).sum::<u64>();
             to_drop += (Slots::ALL - owned).iter().map(|slot| entries(report, slot)).sum::<u64>();
         }
@@ -362,10 +358,8 @@ impl Survey {
     /// Whether each node that answers has the map, and holds exactly the slots of its shard.
     #[must_use]
     pub fn is_settled(&self) -> bool {
-        let is_done = |report: &CensusReport| {
-            report.status.owners == self.owners && !report.status.is_moving()
-        };
-        self.reports().all(|(_, report)| is_done(report))
+        let mut statuses = self.reports().map(|(_, report)| &report.status);
+        statuses.all(|status| status.owners == self.owners && !status.is_moving())
     }
 }
 

@@ -42,11 +42,11 @@ impl Node {
             writes = writes.traced(span.context());
         }
         // This thread merges the writes, unless the replica has more to decide.
-        let event =
-            |reply| match self.0.shared_batch.as_ref().and_then(|batch| batch.merge(&writes)) {
-                Some(merged) => Event::Merged { merged, reply },
-                None => Event::Write { writes, reply },
-            };
+        let shared_batch = self.0.shared_batch.as_ref();
+        let event = |reply| match shared_batch.and_then(|batch| batch.merge(&writes)) {
+            Some(merged) => Event::Merged { merged, reply },
+            None => Event::Write { writes, reply },
+        };
         let result = self.request(event).await;
         if let Some(span) = span {
             span.end(result.as_ref().map(|durable| durable.rounds));

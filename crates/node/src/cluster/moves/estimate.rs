@@ -63,9 +63,8 @@ impl<'a> Estimate<'a> {
         let footprints = Vec::from_iter(answering().filter_map(|node| estimate.footprint(node)));
         let hash_max = footprints.iter().map(|one| one.hash_max).min().unwrap_or(u64::MAX);
         estimate.hash_max = hash_max;
-        for user in
-            footprints.iter().flat_map(|one| &one.users).filter(|user| user.hash <= hash_max)
-        {
+        let sampled = footprints.iter().flat_map(|footprint| &footprint.users);
+        for user in sampled.filter(|user| user.hash <= hash_max) {
             estimate.users.entry(user.hash).or_insert(*user).slots |= user.slots;
         }
         // In the node that holds the most, buffers distort the scale the least.
@@ -122,7 +121,8 @@ impl<'a> Estimate<'a> {
 
     /// The hashes of the users in the sample of a node.
     fn users_at(&self, node: &Surveyed) -> BTreeSet<u64> {
-        self.footprint(node).into_iter().flat_map(|one| &one.users).map(|user| user.hash).collect()
+        let users = self.footprint(node).into_iter().flat_map(|footprint| &footprint.users);
+        users.map(|user| user.hash).collect()
     }
 
     /// The bytes of all users of a sort, as estimated from those in the sample.

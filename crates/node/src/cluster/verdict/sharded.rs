@@ -10,11 +10,8 @@ use crate::cluster::shards::ShardView;
 pub(super) fn verdict(members: &[MemberView], shards: &[ShardView]) -> Verdict {
     let (me, others) = members.split_first().expect("a node is a member of its cluster");
     let own = me.shard.as_deref().expect("each node is of a shard");
-    let lost: Vec<&str> = shards
-        .iter()
-        .filter(|shard| !shard.is_reachable)
-        .map(|shard| shard.name.as_str())
-        .collect();
+    let lost = shards.iter().filter(|shard| !shard.is_reachable);
+    let lost: Vec<&str> = lost.map(|shard| shard.name.as_str()).collect();
     let states = members.iter().filter_map(|member| member.sync);
     let sync = states.chain((!lost.is_empty()).then_some(SyncState::Unreachable)).max();
     let sync = sync.unwrap_or(SyncState::InSync);
