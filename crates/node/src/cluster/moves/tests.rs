@@ -61,7 +61,7 @@ fn two_shards(used: u64, likes: &[(String, String)]) -> Survey {
 
 /// Users with long ids, who like so many posts each.
 fn likes_of_users(users: usize, posts: usize) -> Vec<(String, String)> {
-    (0..users * posts).map(|n| (format!("p{it}"), format!("{:x<500}", n / posts))).collect()
+    (0..users * posts).map(|n| (format!("p{n}"), format!("{:x<500}", n / posts))).collect()
 }
 
 fn close_b(survey: &Survey) -> Result<Survey, ChangeError> {
@@ -115,7 +115,7 @@ fn the_reserve_of_a_popular_post_moves_with_it_also_from_a_node_that_tells_no_fo
     let slots = both_open(1).owners().slots(&b());
     let is_in_b =
         |post: &String| slots.contains(state.slot(Like::new(post, "like", "ann").unwrap().post));
-    let post = (0..).map(|n| format!("viral-{it}")).find(is_in_b).unwrap();
+    let post = (0..).map(|n| format!("viral-{n}")).find(is_in_b).unwrap();
     let likes = Vec::from_iter((0..100_000).map(|user| (post.clone(), user.to_string())));
     // Together the nodes use 38 of 64 MiB, but unpacking the post needs more than 100.
     let mut survey = two_shards(20, &likes);
