@@ -1,4 +1,4 @@
-//! Reads the entries of a backup from untrusted bytes, in pieces of any size.
+//! Reads the entries of a backup from untrusted bytes, which may arrive in chunks of any size.
 
 use likewise_state::codec;
 use likewise_state::delta::Delta;
@@ -12,14 +12,14 @@ use crate::format::{
 use crate::origin::Origin;
 use crate::sha256::Sha256;
 
-/// An incremental reader: [`Self::push`] each piece, then call [`Self::next_part`] until it returns
-/// `None`. Call [`Self::finish`] at the end. Holds one frame and the last piece in memory.
+/// An incremental reader: [`Self::push`] each chunk, then call [`Self::next_part`] until that returns `None`. Call
+/// [`Self::finish`] at the end. The reader holds one frame and the last chunk in memory.
 #[derive(Default)]
 pub struct Reader {
     bytes: Vec<u8>,
-    /// How many of them were returned.
+    /// How many of `bytes` were returned in parts.
     consumed: usize,
-    /// The position of the first of them in the backup.
+    /// The position of `bytes[0]` in the backup.
     offset: u64,
     stage: Stage,
     hash: Sha256,
@@ -79,14 +79,15 @@ impl Part {
 }
 
 impl Reader {
-    /// A reader for a backup that was checked before, and whose bytes are only passed on. Its blocks have no entries, so
-    /// it is several times as fast. It still compares all checksums, and so notices if the backup has changed.
+    /// A reader for a backup that was checked before, and whose bytes are only passed on. It returns blocks without
+    /// entries, and is therefore several times as fast. The reader still compares all checksums, and so notices if the
+    /// backup has changed.
     #[must_use]
     pub fn without_entries() -> Self {
         Self { skips_entries: true, ..Self::default() }
     }
 
-    /// Adds the next piece.
+    /// Adds the next chunk.
     pub fn push(&mut self, bytes: &[u8]) {
         self.bytes.drain(..self.consumed);
         self.offset += self.consumed as u64;
@@ -121,6 +122,8 @@ impl Reader {
             return Err(self.error(Cause::Checksum(kind)));
         }
         let content = self.content(kind, plain, payload)?;
+        // The checksum of a frame finds damage within the frame. Only the hash of the whole backup shows that intact
+        // frames were reordered or replaced.
         if kind != FrameKind::Footer {
             self.hash.update(&bytes);
         }
@@ -141,7 +144,7 @@ impl Reader {
         }
     }
 
-    /// Ends a sequence of blocks, with or without a footer.
+    /// Ends a sequence of blocks, with or without a footer. The requests of a restore have none.
     ///
     /// # Errors
     /// If the last block is incomplete.
@@ -192,6 +195,8 @@ impl Reader {
             return Err(self.error(Cause::Unexpected(kind)));
         }
         let (plain, stored) = (number(&head[1..5]), number(&head[5..9]));
+        // The limits are checked before the payload is awaited. Otherwise a damaged length could make the reader
+        // collect gigabytes.
         for (bytes, bytes_max) in [(plain, BLOCK_PLAIN_BYTES_MAX), (stored, STORED_BYTES_MAX)] {
             if bytes as usize > bytes_max {
                 return Err(self.error(Cause::TooLong { kind, bytes, bytes_max }));

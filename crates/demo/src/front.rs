@@ -8,9 +8,9 @@
 //! | `POST /playground/{pause,resume,kill,restart}` | `{"node":"node-1"}` |
 //! | `/nodes/{name}/…` | the HTTP API of that node |
 //!
-//! It can stop processes, so other machines and other web sites must not reach it. It listens on loopback only,
-//! refuses requests whose `Host` is another name (DNS rebinding), and accepts changes only from its own page or from
-//! clients that are not browsers.
+//! The server can stop processes, so other machines and other web sites must not reach the server. It listens on
+//! loopback only, refuses requests whose `Host` is another name (DNS rebinding), and accepts changes only from its own
+//! page or from clients that are not browsers.
 
 use std::net::{IpAddr, SocketAddr};
 use std::pin::pin;

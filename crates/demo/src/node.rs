@@ -32,9 +32,9 @@ const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 pub(crate) struct Launch {
     pub(crate) name: String,
     pub(crate) data: PathBuf,
-    /// The arguments that make it a voter, or a node of a shard.
+    /// The arguments that make the node a voter, or a node of a shard.
     pub(crate) role: Vec<String>,
-    /// Whether it accepts commands to cut links.
+    /// Whether the node accepts commands to cut links.
     pub(crate) has_faults: bool,
 }
 
@@ -42,11 +42,11 @@ pub(crate) struct Launch {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Condition {
-    /// It has started, but does not serve requests yet.
+    /// The process has started, but does not serve requests yet.
     Starting,
-    /// It runs.
+    /// The process runs.
     Running,
-    /// It is suspended by SIGSTOP.
+    /// The process is suspended by SIGSTOP.
     Paused,
     /// There is no process.
     Killed,
@@ -56,7 +56,7 @@ pub(crate) enum Condition {
 enum LogEvent {
     /// The node is ready, with its URL and its cluster address.
     Ready { url: String, address: String },
-    /// It has applied the change of its cut links with this number.
+    /// The node has applied the change of its cut links with this number.
     Applied(u64),
 }
 
@@ -74,7 +74,7 @@ struct Process {
 pub(crate) struct Node {
     launch: Launch,
     pub(crate) client: Client,
-    /// Its cluster address, which stays the same after a restart.
+    /// The cluster address, which stays the same after a restart.
     pub(crate) address: String,
     condition: Mutex<Condition>,
     process: Mutex<Option<Process>>,
@@ -99,12 +99,12 @@ impl Node {
         &self.launch.name
     }
 
-    /// Its HTTP address, as host and port.
+    /// The HTTP address, as host and port.
     pub(crate) fn authority(&self) -> &str {
         self.client.url().trim_start_matches("http://")
     }
 
-    /// Its current condition. A process may also have ended by itself.
+    /// The current condition of the node. A process may also have ended by itself.
     pub(crate) fn condition(&self) -> Condition {
         // If a command holds the lock, that command sets the condition.
         if let Some(mut process) = self.process.try_lock()
@@ -116,7 +116,8 @@ impl Node {
         *self.condition.lock()
     }
 
-    /// Cuts its links to exactly these `addresses`. If the node is not running, this happens when it runs again.
+    /// Cuts the node's links to exactly these `addresses`. If the node is not running, the links are cut when the node
+    /// runs again.
     pub(crate) fn cut_off(&self, addresses: &BTreeSet<String>) -> io::Result<()> {
         if self.condition() != Condition::Running {
             return Ok(());
@@ -137,6 +138,8 @@ impl Node {
 
     /// Resumes the process with SIGCONT. The links to these `addresses` are cut from the start.
     pub(crate) fn resume(&self, addresses: &BTreeSet<String>) -> io::Result<()> {
+        // A paused node reads the change only after SIGCONT. So the change is sent before the signal, and awaited after
+        // the signal.
         let mut is_changed = false;
         if let Some(process) = &mut *self.process.lock()
             && process.last_cut.1 != *addresses

@@ -61,6 +61,7 @@ impl Analysis {
         }
         let (plan, doubts) = plan_for(&pass).map_err(|doubts| refusal(&doubts, command))?;
         if tried.as_ref() != Some(&plan) {
+            // The memory of the first attempt is freed before the next pass needs as much again.
             drop(pass);
             pass = Pass::over(source, &layout, Some((&plan, now)), u64::MAX)?;
         }

@@ -55,7 +55,7 @@ pub(crate) struct Written {
 }
 
 impl Written {
-    /// Whether it is after `now`, beyond the error of a clock. A local time can be 14 hours ahead of UTC.
+    /// Whether the time is after `now`, beyond the error of a clock. A local time can be 14 hours ahead of UTC.
     pub(crate) fn is_future(self, now: Timestamp) -> bool {
         let slack = SignedDuration::from_mins(if self.has_zone { 10 } else { 14 * 60 + 10 });
         self.time.duration_since(now) > slack
@@ -96,7 +96,7 @@ pub(crate) fn read(text: &str, order: DateOrder) -> Result<Option<Written>, Stri
     Ok(Some(written.ok_or_else(invalid)?).filter(|written| written.time.as_second() > 0))
 }
 
-/// The same before the order of day and month is known.
+/// Like [`read`], before the order of day and month is known.
 pub(crate) fn read_in_any_order(text: &str) -> Result<Option<Written>, String> {
     read(text, DateOrder::DayFirst).or_else(|_| read(text, DateOrder::MonthFirst))
 }

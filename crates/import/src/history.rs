@@ -68,6 +68,8 @@ impl History {
     fn look_up_noted(&mut self) -> Result<(), Fault> {
         self.filter.prefetch(self.noted.iter().map(|&(hash, _)| hash));
         for (hash, needs_entry) in self.noted.drain(..) {
+            // The filter never misses a repeat. If the filter takes a new like for a repeat, that costs memory and
+            // time, but changes no version.
             let is_known = self.filter.add(hash);
             if is_known && self.compared.len() < COMPARED_MAX {
                 self.compared.insert(hash, Vec::new());
@@ -105,11 +107,16 @@ impl History {
         }
         let choice = if line.group() == line.kind() { 0 } else { hash_of(line.kind()) };
         let (is_liked, is_other) = (entry.version % 2 == 1, entry.choice != choice);
+        // `seen` is the version that the line builds on. A node raises the like to the first version from `seen` on
+        // that says what the line says: an odd version for a like, and an even version for an unlike.
         let seen = match line.liked {
+            // A switch to another choice skips the version in which the earlier choice is unliked.
             true if is_liked && is_other => entry.version + 1,
             // A repeated row is sent like the first one.
             true => entry.version - u32::from(is_liked),
+            // This unlike removes the first like, which the cluster may have from elsewhere.
             false if entry.version == 0 && plan.removes_likes => 1,
+            // No earlier row has given the like that this row would remove.
             false if entry.version == 0 || is_other => return None,
             false => entry.version,
         };

@@ -94,7 +94,7 @@ impl Plan {
         self.read_with(row, || self.time_of(row, now))
     }
 
-    /// The same without the time, so a row whose time is invalid gives a line too.
+    /// Like [`Self::read`] without the time, so a row whose time is invalid gives a line too.
     pub(crate) fn read_undated<'a>(&'a self, row: &'a Row) -> Result<Option<Line<'a>>, String> {
         self.read_with(row, || Ok(None))
     }

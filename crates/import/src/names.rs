@@ -30,7 +30,7 @@ pub(crate) type AreApart<'a> = &'a dyn Fn(&[usize]) -> bool;
 /// The columns of a file, and which of them have a use.
 pub(crate) struct Names<'a> {
     pub(crate) all: &'a [String],
-    /// The same, [simplified].
+    /// The names in `all`, [simplified].
     pub(crate) plain: Vec<String>,
     is_taken: Vec<bool>,
 }
@@ -143,7 +143,7 @@ impl<'a> Names<'a> {
         template.typed(|column| self.typed(column.0[0]))
     }
 
-    /// The same with one more column before it.
+    /// Like [`Self::flag`], with one more column before the template.
     pub(crate) fn prefixed(&self, column: &str, template: &Template) -> String {
         let typed = self.flag(template);
         match template.is_column() {

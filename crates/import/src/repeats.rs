@@ -1,7 +1,7 @@
 //! Compares the rows that would become one like. Where they differ, the plan may have missed what tells them apart.
 //!
-//! This needs no names of columns, so it works in any language. It takes one more pass, unless the
-//! [history](crate::history) knows that every like has only one row.
+//! The comparison needs no names of columns, so it works in any language. It takes one more pass over the file, unless
+//! the [history](crate::history) knows that every like has only one row.
 
 use std::ops::ControlFlow;
 
@@ -44,6 +44,8 @@ pub(crate) fn compare(analysis: &mut Analysis, source: &Source) -> Result<(), Fa
         let line = plan.read(row, *now).ok()??;
         let cells = columns.iter().map(|&column| history.digest(row.cell(column).value()));
         let state = history.digest((line.kind(), line.liked));
+        // The digests of a row are those of its `columns`, and then that of its kind and state. `before` is empty for
+        // the first row of a like, which has nothing to be compared with.
         let before = std::mem::replace(last, Vec::from_iter(cells.chain([state])));
         let is_repeat = *before.last()? == state;
         summary.repeated += u64::from(is_repeat);

@@ -40,9 +40,9 @@ pub(crate) struct Cell<'a> {
 /// A row. Readers fill the same one again and again, so that a row takes no allocation.
 #[derive(Debug, Default)]
 pub(crate) struct Row {
-    /// Its first line in the file, or its position in a JSON array, starting at 1.
+    /// The row's first line in the file, or its position in a JSON array, starting at 1.
     pub(crate) number: u64,
-    /// Why it is no like, whatever its columns mean.
+    /// Why the row is no like, whatever its columns mean.
     pub(crate) problem: Option<String>,
     text: String,
     /// The form, start and end of each cell.

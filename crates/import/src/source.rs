@@ -20,9 +20,10 @@ const BUFFER_BYTES: usize = 256 << 10;
 
 /// Where a text comes from.
 pub struct Source {
-    /// Its name for messages.
+    /// The name of the file, for messages.
     pub name: String,
-    /// Its size when it was opened. What is appended later is never read, because it would be written unchecked.
+    /// The size of the file when it was opened. Bytes that are appended later are never read, because their likes would
+    /// be written unchecked.
     pub(crate) bytes: u64,
     /// Shows how much of the present pass is done.
     pub bar: ProgressBar,

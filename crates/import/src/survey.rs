@@ -36,7 +36,7 @@ pub(crate) struct Profile {
     /// The rows that have the column, and those that have a value in it.
     pub(crate) present: u64,
     pub(crate) filled: u64,
-    /// Those of them whose value is no placeholder, such as 0.
+    /// The `filled` rows whose value is no placeholder, such as 0.
     pub(crate) set: u64,
     /// The date with which this column says "never", such as 1900-01-01. Comparing with it is faster than reading each date.
     never: Option<String>,
@@ -119,23 +119,25 @@ impl Profile {
         }
     }
 
-    /// Whether most of its values can be read as times. Numbers can be that by chance.
+    /// Whether most of the column's values can be read as times. Numbers can be that by chance.
     pub(crate) const fn may_hold_times(&self) -> bool {
         2 * self.times > self.tried
     }
 
-    /// Whether most of its values are written as dates, in whatever language.
+    /// Whether most of the column's values are written as dates, in whatever language.
     pub(crate) const fn holds_times(&self) -> bool {
         2 * self.written_times > self.tried
     }
 
-    /// The same, or nearly all its values are numbers of recent times, and its simplified name does not call them ids.
+    /// Whether the column [holds times](Self::holds_times), or nearly all its values are numbers of recent times.
+    /// Numbers count only if the simplified `name` does not call them ids.
     pub(crate) fn has_dates(&self, name: &str) -> bool {
         let is_number = NUMBER_ENDS.iter().any(|end| name.ends_with(end));
         self.holds_times() || (10 * self.recent_numbers > 9 * self.tried && !is_number)
     }
 
-    /// The same, or it has the rest of a time: the time of day, or the nanoseconds of Firestore.
+    /// Whether the column [has dates](Self::has_dates), or has the rest of a time: the time of day, or the nanoseconds
+    /// of Firestore.
     pub(crate) fn tells_time(&self, name: &str) -> bool {
         let is_clock = |value: &String| date::clock(&value.replace(' ', "")).is_some();
         let has_clocks = !self.values.is_empty() && self.values.iter().all(is_clock);
@@ -153,18 +155,18 @@ impl Profile {
         name.is_empty() || KEYS.contains(&name) || (is_unique && may_be_key)
     }
 
-    /// Whether it has only a few different values.
+    /// Whether the column has only a few different values.
     pub(crate) const fn has_codes(&self) -> bool {
         !self.has_more && !self.has_list && self.filled > 0 && self.values.len() <= CODES_MAX
     }
 
-    /// Its first values, for a message.
+    /// The first values of the column, for a message.
     pub(crate) fn shown(&self) -> String {
         let shown = Vec::from_iter(self.values.iter().take(CODES_MAX).map(|value| excerpt(value)));
         shown.join(", ") + if self.has_codes() { "" } else { " and more" }
     }
 
-    /// Whether it has values, and all pass a test.
+    /// Whether the column has values, and all pass a test. `false` if some values are not known.
     pub(crate) fn has_only(&self, test: impl Fn(&str) -> bool) -> bool {
         !self.has_more && self.filled > 0 && self.values.iter().all(|value| test(value))
     }
@@ -174,7 +176,7 @@ impl Profile {
         self.values.iter().any(|value| test(value))
     }
 
-    /// Whether it has different values.
+    /// Whether the column has different values.
     pub(crate) const fn varies(&self) -> bool {
         self.values.len() > 1 || self.has_more
     }

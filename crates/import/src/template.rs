@@ -59,7 +59,7 @@ impl<C> Template<C> {
         })
     }
 
-    /// Whether it is one column without any text.
+    /// Whether the template is one column without any text.
     pub(crate) fn is_column(&self) -> bool {
         matches!(self.0[..], [TemplatePart::Column(_)])
     }

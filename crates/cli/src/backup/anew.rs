@@ -73,7 +73,8 @@ impl<'a> Chosen<'a> {
         }
     }
 
-    /// Takes an entry of the backup, unless it is a like that is not chosen.
+    /// Takes an entry of the backup, unless the entry is a like that is not chosen. All floors are taken, because each
+    /// may remove chosen likes.
     pub(super) fn merge(&self, entry: Entry<'_>, value: Value) {
         if entry.like().is_none_or(|like| self.overruled(like).is_some()) {
             self.state.merge_entry(entry, value, |_, _, _| {});
@@ -116,9 +117,11 @@ impl<'a> Chosen<'a> {
     }
 
     fn give(&self, client: &Client, report: &mut Report) -> Result<(), ClientError> {
+        // A deleted post takes no likes, so each post is reopened first.
         for post in &self.posts {
             client.put(&format!("/v1/posts/{}", encoded(post)))?;
         }
+        // `anew` is a parameter of a whole request, so each of its values needs requests of its own.
         for anew in ["post", "user", "all"] {
             let mut lines = Vec::new();
             self.for_each_like(|like, value| {

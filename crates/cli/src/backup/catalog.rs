@@ -4,8 +4,9 @@
 //! such as production and a staging copy with the same settings. No follower touches the series of a rival, and only
 //! the user can choose between rivals.
 //!
-//! Times can't order two clusters if the first one ends in the future. The second one then begins a later era, and
-//! records that end. It *supersedes* the first one for as long as that one writes nothing more.
+//! Times can't order two clusters if the first cluster ends in the future. The second cluster then begins a later era,
+//! and records that end. The second cluster *supersedes* the first one for as long as the first one writes nothing
+//! more.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -34,12 +35,13 @@ pub(super) struct Catalog<'a> {
 pub(super) struct Cluster<'a> {
     pub(super) id: u64,
     pub(super) since: Timestamp,
-    /// The [start](Origin::since) that its last era records. It is after the ends of the clusters that it supersedes.
+    /// The [start](Origin::since) that the cluster's last era records. That time is after the ends of the clusters that
+    /// this cluster supersedes.
     recorded_since: Timestamp,
     nodes: BTreeSet<u64>,
     /// The names of the nodes that the followers have read from.
     names: BTreeSet<String>,
-    /// Each with its [era](Origin::era), ordered by name.
+    /// The series, each with its [era](Origin::era), ordered by name.
     pub(super) series: Vec<(u64, Series<'a>)>,
 }
 
@@ -65,6 +67,8 @@ impl<'a> Catalog<'a> {
         let begun = series.name.begun;
         let recorded_since =
             if origin.since == 0 { begun } else { millisecond(origin.since.cast_signed()) };
+        // The id of a cluster stays the same while its nodes are replaced. One common node shows the same cluster too,
+        // because the ids of nodes are random.
         let is_same = |old: &Cluster<'_>| old.id == origin.cluster || old.has_any(&origin.nodes);
         let index = self.clusters.iter().position(is_same).unwrap_or(self.clusters.len());
         if index == self.clusters.len() {
@@ -97,6 +101,8 @@ impl<'a> Catalog<'a> {
     /// The origin of a series that these nodes begin now.
     pub(super) fn next_origin(&self, members: &Members) -> Origin {
         let now = Timestamp::now().as_millisecond().cast_unsigned();
+        // Pieces with times of the future would look newer than all that is written from now on. A later era outranks
+        // them.
         let next_era = |(era, end): (u64, Timestamp)| era.saturating_add(is_future(end).into());
         let Some(own) = self.own(members) else {
             // Two followers that begin at once choose the same id.
@@ -151,6 +157,7 @@ impl<'a> Catalog<'a> {
             return Err(TargetError::Empty { target });
         };
         let rivals = Vec::from_iter(candidates.clone().filter(|other| other.is_rival(cluster)));
+        // The latest of several rivals is only the one whose follower wrote last, and may be a staging copy.
         if !rivals.is_empty() {
             let problem = "series of clusters that ran at the same time".to_owned();
             let choices = choices(rivals.into_iter().chain([cluster]));
@@ -209,16 +216,20 @@ impl<'a> Cluster<'a> {
         self.series.iter().map(|(era, series)| (*era, series.end())).max().unwrap_or_default()
     }
 
-    /// Whether it is later than `other`, whatever the times of their pieces are.
+    /// Whether this cluster is later than `other`, whatever the times of their pieces are.
+    ///
+    /// A later era alone is not enough. If `other` has written a piece after the end that this cluster has recorded,
+    /// `other` is still running, and its series must be kept.
     pub(super) fn supersedes(&self, other: &Cluster<'_>) -> bool {
         let (era, end) = other.end();
         era < self.end().0 && end < self.recorded_since
     }
 
-    fn is_superseded<'b>(&self, mut others: impl Iterator<Item = &'b Cluster<'b>>) -> bool {
+    fn is_superseded<'b, 'c: 'b>(&self, mut others: impl Iterator<Item = &'b Cluster<'c>>) -> bool {
         others.any(|other| other.supersedes(self))
     }
 
+    /// Whether the two clusters ran at the same time, so that neither has replaced the other.
     pub(super) fn is_rival(&self, other: &Cluster<'_>) -> bool {
         let overlaps = self.since <= other.end().1 && other.since <= self.end().1;
         self.id != other.id && overlaps && !self.supersedes(other) && !other.supersedes(self)

@@ -1,8 +1,8 @@
 //! `likewise backup --follow`: keeps a target current.
 //!
-//! One thread appends the changes to the current series. Another makes the next [`full`] backup, and takes its turn only
-//! once that is complete, so there is no gap between two series. All progress is in the target, and the process may be
-//! killed at any time.
+//! One thread appends the changes to the current series. Another thread makes the next [`full`] backup. The new series
+//! becomes the current one only when its full backup is complete, so there is no gap between two series. All progress
+//! is in the target, and the process may be killed at any time.
 
 use std::sync::mpsc::{self, Receiver};
 use std::sync::{Arc, Once};
@@ -37,7 +37,7 @@ use metrics::Metrics;
 /// How long a running follower repeats a request to S3. Then it logs and counts the failure, and begins again.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Runs until a signal stops it. It outlasts failures of the nodes and of the target.
+/// Runs until a signal comes. The follower outlasts failures of the nodes and of the target.
 ///
 /// # Errors
 /// If the target can't be read at the start, or the nodes refuse the requests for good, as they do with a wrong token.

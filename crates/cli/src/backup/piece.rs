@@ -5,8 +5,8 @@
 //! number    time                 entries  id           previous id      `point` or `part`
 //! ```
 //!
-//! A name depends on the content, so a piece is never overwritten by another one. And a list of names is enough to find
-//! a time, or a piece that is missing.
+//! A name depends on the content, so a piece is never overwritten by a different piece. A list of names is enough to
+//! find a time, or a piece that is missing.
 
 use std::fmt;
 
@@ -19,16 +19,17 @@ const CLOCK_DIFFERENCE_MAX: SignedDuration = SignedDuration::from_secs(10);
 /// What the name of a piece says. Pieces are ordered by time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Piece {
-    /// The follower's clock after it had read the pages, so the piece has no later change. It grows with the number.
+    /// The follower's clock after the follower had read the pages, so the piece has no later change. The time grows
+    /// with the number.
     pub(super) time: Timestamp,
-    /// How many pieces precede it.
+    /// How many pieces precede this one.
     pub(super) number: u64,
     pub(super) entries: u64,
     /// The result of [`id_of`].
     pub(super) id: u64,
-    /// The id of the piece whose cursor it continues, or 0 for the first one.
+    /// The id of the piece whose cursor this piece continues, or 0 for the first piece.
     pub(super) previous: u64,
-    /// Whether it is a restore point: the feed had caught up, so it completes the state of its time.
+    /// Whether the piece is a restore point: the feed had caught up, so the piece completes the state of its time.
     pub(super) is_point: bool,
 }
 

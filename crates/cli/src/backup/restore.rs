@@ -58,7 +58,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), ClientError> {
     }
 }
 
-/// Restores a single backup. Without a client, it only checks.
+/// Restores a single backup. Without a client, the backup is only checked.
 fn from_file(
     args: &RestoreArgs,
     client: Option<&Client>,
@@ -92,7 +92,7 @@ fn from_file(
     sender.report(args, json, &sentence)
 }
 
-/// Restores a continuous backup. Without a client, it only checks.
+/// Restores a continuous backup. Without a client, the backup is only checked.
 fn from_target(
     args: &RestoreArgs,
     client: Option<&Client>,
@@ -118,6 +118,7 @@ fn from_target(
         }
         return anew::run(args, client, &chosen);
     }
+    // This first pass reads and checks every piece, so that a damaged series fails before anything is sent.
     let mut anonymous = Anonymous::default();
     selection.for_each_entry(|entry, _| {
         anonymous.look_at(entry);

@@ -22,7 +22,7 @@ pub(super) struct Selection<'a> {
     state: Series<'a>,
     /// The time of the last restore point among them.
     point: Timestamp,
-    /// Pieces of the latest series, which have all later erasures.
+    /// Pieces of the latest series. A restore of an earlier state takes the erasures from them, and nothing else.
     later: Option<Series<'a>>,
     /// The id of the cluster, if the user has named one.
     cluster: Option<u64>,

@@ -1,7 +1,8 @@
-//! A series: one full backup and the changes after it, as a folder of pieces. It needs no other series.
+//! A series: one full backup and the changes after that backup, as a folder of pieces. A series needs no other series.
 //!
-//! Each piece names the one whose cursor it continues. Two followers, or a write that only seemed to fail, give a piece
-//! two successors. That needs no lock: a restore merges all branches, and each is complete by itself.
+//! Each piece names the piece whose cursor it continues. Two followers, or a write that only seemed to fail, give a
+//! piece two successors. Such branches need no lock: a restore merges all branches, and each branch is complete by
+//! itself.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -85,7 +86,8 @@ impl<'a> Series<'a> {
         if first.check(Timestamp::MAX).is_ok() {
             return Ok(first);
         }
-        // While a follower writes, a list can have a piece and lack an older one. The next list has that one.
+        // While a follower writes, a list can have a piece and lack an older piece. The second list has that older
+        // piece. The second list may have a gap of its own among newer pieces, so those are left out.
         let mut second = list()?;
         second.pieces.retain(|piece| piece.time <= first.end());
         Ok(second)
@@ -107,6 +109,9 @@ impl<'a> Series<'a> {
     }
 
     /// Fails if a piece is missing that may be from `until` or before.
+    ///
+    /// A missing piece is known only from the name of its successor, which does not tell the time of the missing piece.
+    /// So every time after the last piece with a lower number counts as affected.
     pub(super) fn check(&self, until: Timestamp) -> Result<(), TargetError> {
         let present = BTreeSet::from_iter(self.pieces.iter().map(|piece| (piece.number, piece.id)));
         let predecessor = |piece: &Piece| Some((piece.number.checked_sub(1)?, piece.previous));

@@ -7,7 +7,8 @@ use std::os::unix::fs::FileExt;
 use crate::error::ClientError;
 use crate::transfer::BLOCK_BYTES;
 
-/// Passes bytes to a receiver that may be slow. Without room for the file, it passes them on at once.
+/// Passes bytes to a receiver that may be slow. If the disk has no room for the file, the receiver gets all bytes at
+/// once, and each later chunk as it arrives.
 pub(super) struct Spool<F> {
     file: Option<File>,
     /// The bytes that the file has taken without an error.

@@ -79,7 +79,8 @@ fn to_standard_output(client: &Client) -> Result<(), ClientError> {
     output.flush().map_err(failed())
 }
 
-/// Checks a backup, and passes it to `write`, which may be slow.
+/// Checks a backup, and passes its bytes to `write`, which may be slow. If the [`Spool`] has no room, `write` gets
+/// bytes before the check has ended.
 fn download(
     client: &Client,
     write: impl FnMut(&[u8]) -> Result<(), ClientError>,

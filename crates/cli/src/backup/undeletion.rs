@@ -21,7 +21,7 @@ use crate::output::note;
 /// A deletion or a reopening of a post. A piece has only the reopening if both came within one interval.
 struct Deletion {
     floor: CausalLength,
-    /// The last restore point before it. `None` if it is older than the series.
+    /// The last restore point before the deletion. `None` if the deletion is older than the series.
     point: Option<Timestamp>,
 }
 
@@ -45,6 +45,8 @@ pub(super) fn read<'a>(
             ));
         }
     }
+    // A full backup that began after a deletion has none of the removed likes. So the search goes back one series at a
+    // time, until each deleted post has likes or no earlier series is left.
     let mut selection = latest;
     loop {
         let versions = version_of_each_post(chosen)?;

@@ -157,6 +157,7 @@ impl Erasure<'_> {
         };
         let answer = client.get(self.path)?;
         let user: UserAnswer<'_> = answer.read()?;
+        // The id is compared after the answer, because only the member itself can confirm what its disk has.
         Ok(if self.view(client)?.id != member.id {
             Some("another node answers at its address")
         } else if !user.erased {

@@ -44,6 +44,7 @@ pub(crate) fn run(args: &ChangesArgs) -> Result<(), ClientError> {
         if !output.deliver(&lines).map_err(failed())? {
             break;
         }
+        // The cursor is saved only after the lines are delivered. So a crash repeats lines, and never loses any.
         if let Some(file) = &file {
             file.save(&page.next)?;
         }

@@ -39,8 +39,8 @@ mod policies;
 mod tables;
 mod progress;
 
-/// The least time between two commits that only save the cursor. They keep it from expiring, renew the lease, tell monitoring
-/// that the mirror is alive, and notice changed tables and lost connections.
+/// The least time between two commits that only save the cursor. Such commits keep the cursor from expiring, renew the
+/// lease, tell monitoring that the mirror is alive, and notice changed tables and lost connections.
 const IDLE_COMMIT_INTERVAL: Duration = Duration::from_secs(9);
 
 /// How long a mirror that ends tries to release its lease. If that fails, the lease runs out.
@@ -54,7 +54,7 @@ struct Mirror<'a> {
     holder: String,
     /// The tables of the present session, once it has the lease.
     tables: Option<Tables>,
-    /// Each session has its own, because the request of a failed one may still wait for a change.
+    /// Each session has its own feed, because the request of a failed session may still wait for a change.
     feed: Arc<Mutex<Feed>>,
     retries: Retries,
     progress: Progress,

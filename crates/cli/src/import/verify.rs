@@ -1,6 +1,7 @@
 //! `likewise import --verify`: compares the likes of a file with those of the cluster.
 //!
-//! Both are divided among temporary files by a hash of post and user, and compared one file at a time.
+//! The likes of both sides are divided among temporary files by a hash of post and user. All lines about one like are
+//! then in the same file, so the comparison needs only one file in memory at a time.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -142,7 +143,7 @@ fn unwritten(source: io::Error) -> ClientError {
     ))(source)
 }
 
-/// The version that a line gives a like.
+/// The version that a line gives a like: `seen`, or the next one if the line changes the like. Odd versions are liked.
 fn version(line: &Line<'_>) -> u64 {
     let seen = line.seen.unwrap_or_default();
     seen.saturating_add(u64::from((seen % 2 == 1) != line.liked))

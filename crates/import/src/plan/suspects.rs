@@ -21,10 +21,11 @@ use crate::survey::Profile;
 use crate::template::Template;
 use crate::words::{flag, is_any, is_digits, is_negative};
 
-/// A free column.
+/// A column that the plan has no use for.
 struct Suspect<'a> {
-    /// Its simplified name, and its name in a flag.
+    /// The simplified name, which the rules compare with their words.
     name: &'a str,
+    /// The name or number with which a flag names the column.
     typed: String,
     values: &'a Profile,
 }
@@ -43,6 +44,7 @@ impl Planner<'_> {
             if column.values.filled == 0 || column.values.has_list {
                 continue;
             }
+            // The first rule that applies gives the doubt, so the order of the rules matters.
             let rules =
                 [Self::vote, Self::state, Self::removal, Self::thing, Self::comment, Self::time];
             let doubt = rules.iter().find_map(|rule| rule(self, &column));

@@ -27,7 +27,7 @@ use crate::error::target::TargetError;
 /// The entries that a request asks for, which is the most that a node allows.
 const PAGE_ENTRIES: usize = 10_000;
 
-/// A piece ends with the page that makes it this large. It is held in memory.
+/// A piece ends with the page that makes the piece this large. The whole piece is held in memory.
 const PIECE_BYTES: usize = 4 << 20;
 
 /// The longest cursor in bytes. A response with a longer one is not that of a node.
@@ -69,14 +69,14 @@ pub(super) struct Draft {
     bytes: Vec<u8>,
     entries: u64,
     anonymous: Anonymous,
-    /// When its last page had arrived.
+    /// When the last page of the piece had arrived.
     time: Timestamp,
-    /// The headers of its last page.
+    /// This field and the next three are headers of the last page.
     cursor: String,
     has_more: bool,
     is_replaying: bool,
     unavailable: String,
-    /// The node of its last page, if that node has said that the page may be old.
+    /// The node of the last page, if that node has said that the page may be old.
     stale_at: Option<String>,
 }
 
@@ -106,7 +106,8 @@ impl Appender {
         }
     }
 
-    /// Whether it has times of the future. Its further pieces must come after those, so their times are wrong too.
+    /// Whether the series has times of the future. Further pieces must come after those times, so their times would be
+    /// wrong too.
     pub(super) fn is_ahead(&self) -> bool {
         self.last.is_some_and(|last| is_future(last.time))
     }
@@ -126,6 +127,7 @@ impl Appender {
             let path =
                 format!("/v1/backup?after={after}&limit={PAGE_ENTRIES}&patience={patience}ms");
             let page = nodes.fetch(&path, Duration::ZERO).and_then(|page| {
+                // After a failover, another URL has answered, and that node may belong to another cluster.
                 if page.url != checked {
                     self.check_cluster(Members::ask(nodes)?)?;
                     checked.clone_from(&page.url);
@@ -209,6 +211,8 @@ impl Appender {
                 shards => format!("waiting for the shards {shards}; the others go on"),
             });
         }
+        // The cursor advances only after the write has succeeded. After a failure, the next fetch reads the same
+        // changes again.
         (self.cursor, self.unavailable) = (draft.cursor, draft.unavailable);
         Ok(match (draft.has_more, self.unavailable.is_empty()) {
             (true, _) => Duration::ZERO,

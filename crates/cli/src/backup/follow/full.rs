@@ -17,7 +17,7 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::error::target::TargetError;
 
-/// The longest time between two looks at whether a full backup is due.
+/// The longest time between two checks of whether a full backup is due.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The longest time between two comparisons with a cluster that lacks likes. Each reads pieces of the target.
@@ -36,11 +36,11 @@ pub(super) struct FullBackups {
     nodes: Client,
     /// The latest series of this cluster whose full backup is complete.
     complete: Option<SeriesName>,
-    /// Whether it has lost pieces.
+    /// Whether the series `complete` has lost pieces.
     is_broken: bool,
     /// The series whose full backup is being written.
     next: Option<Appender>,
-    /// The series whose likes the cluster must have for that one.
+    /// The series whose likes the cluster must have, or else `next` is not completed. See [`sample`].
     reference: Option<SeriesName>,
 }
 
@@ -135,6 +135,7 @@ impl FullBackups {
         sample::compare(follower, &self.nodes, self.reference)?;
         next.store(draft, follower)?;
         let series = next.series;
+        // The new series has caught up with the feed, so the old series can end here without a gap.
         *self.current.lock() = self.next.take();
         (self.complete, self.is_broken) = (Some(series), false);
         follower.metrics.complete_full_backup(Timestamp::now());
@@ -154,7 +155,7 @@ impl FullBackups {
     fn expire(&mut self) -> Result<(), ClientError> {
         let target = &self.follower.target;
         if self.follower.metrics.will_delete_other_cluster() {
-            // Its series may be gone by now, or its follower may be running again.
+            // The other cluster's series may be gone by now, or its follower may be running again.
             others::measure(&self.follower, &Catalog::read(target)?, &Members::ask(&self.nodes)?);
         }
         let Some(complete) = self.complete else { return Ok(()) };
@@ -167,6 +168,8 @@ impl FullBackups {
             return Ok(());
         };
         let keep = self.follower.settings.keep;
+        // A series that ends after the last point of `complete` may have changes that `complete` lacks, so such a
+        // series is kept.
         let (limit, complete) = (point.min(ago(keep)), complete.name);
         let next = self.next.as_ref().map(|next| next.series);
         let is_spare = |name| name != complete && Some(name) != next;
@@ -213,6 +216,7 @@ fn expired<'a>(
     clusters.flat_map(move |cluster| {
         let is_own = own.is_some_and(|own| own.id == cluster.id);
         let silent_since = ago(SILENCE_MIN);
+        // Another cluster that has written lately may be a rival whose next piece is not there yet.
         let has_ended = is_own || cluster.end().1 < silent_since;
         let is_superseded =
             own.is_some_and(|own| own.supersedes(cluster) && own.since < limit.min(silent_since));

@@ -117,7 +117,7 @@ fn judge_refusal(refusal: &DbError) -> (&'static str, Nature) {
     }
 }
 
-/// The same for an error that the server has not sent.
+/// The remedy and the nature of an error that the server has not sent.
 fn judge_failure(error: &Error) -> (&'static str, Nature) {
     if is_of_tls(error) {
         let remedy = "check sslmode, sslrootcert, and that the server's certificate names the host";

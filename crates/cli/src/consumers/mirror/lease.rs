@@ -1,7 +1,8 @@
 //! The row of the cursor table: where the tables are in the feed, and which mirror may write them.
 //!
-//! The right to write is a *lease* in that row. A lock of the connection would not work through a pooler, and a frozen mirror
-//! would keep it. Each page checks and renews the lease in its own transaction, so a mirror that has lost it writes nothing.
+//! The right to write is a *lease* in that row. A lock of the connection would not work through a pooler, and a frozen
+//! mirror would keep such a lock. Each page checks and renews the lease in its own transaction, so a mirror that has
+//! lost the lease writes nothing.
 //!
 //! The column `files` is `files;holder;backend;end` during a lease, and otherwise only `files`. A column of its own would need
 //! an `ALTER TABLE`, which only the owner of an existing table may run.
@@ -14,8 +15,8 @@ use tokio_postgres::types::Type;
 use crate::consumers::feed::FetchedPage;
 use crate::consumers::mirror::transaction::Transaction;
 
-/// Identifies the files of the tables named in `$1`. `TRUNCATE` and `DROP` change it, and a cursor is only valid with the files
-/// that it was saved with.
+/// Identifies the files of the tables named in `$1`. `TRUNCATE` and `DROP` change this value, and a cursor is only
+/// valid with the files that the cursor was saved with.
 const FILES: &str = "(
     SELECT string_agg(oid || '/' || relfilenode, ' ' ORDER BY oid) FROM pg_class
     WHERE oid = ANY (ARRAY(SELECT to_regclass(name)::oid FROM unnest($1) AS name))
@@ -41,7 +42,7 @@ pub(super) fn random_number() -> u64 {
 
 impl Lease {
     /// Keeps other mirrors from creating the tables or taking the lease, until the transaction ends. Returns `false` if
-    /// another one is at it. A mirror of release 0.3.0 holds the same lock for as long as it runs.
+    /// another mirror holds this lock. A mirror of release 0.3.0 holds the same lock for as long as that mirror runs.
     pub(super) async fn try_lock(&self, transaction: &Transaction<'_>) -> Result<bool, Error> {
         let hash = digest(&SHA256, self.table.as_bytes());
         let key = i64::from_be_bytes(*hash.as_ref().first_chunk().expect("the hash has 32 bytes"));
@@ -49,8 +50,8 @@ impl Lease {
         transaction.row(query, &[(&key, Type::INT8)]).await?.try_get(0)
     }
 
-    /// Whether another mirror has the lease. It ends early with the server process that has last renewed it, so without a
-    /// pooler, nobody waits for a mirror that was killed.
+    /// Whether another mirror has the lease. A lease ends early when the server process that has last renewed the lease
+    /// ends. So without a pooler, no mirror waits for a mirror that was killed.
     pub(super) async fn is_taken(&self, transaction: &Transaction<'_>) -> Result<bool, Error> {
         let query = format!(
             "SELECT EXISTS (
@@ -63,8 +64,8 @@ impl Lease {
         transaction.row(&query, &[(&self.holder, Type::TEXT)]).await?.try_get(0)
     }
 
-    /// Takes the lease. Returns the saved cursor, if the tables still hold what it stands for. Otherwise a replay makes them
-    /// right.
+    /// Takes the lease. Returns the saved cursor, unless a table was truncated or replaced since the cursor was saved.
+    /// Without a cursor, a replay makes the tables right.
     pub(super) async fn take(
         &self,
         transaction: &Transaction<'_>,

@@ -168,8 +168,8 @@ impl Tables {
         })
     }
 
-    /// Takes the lease if it is free. It creates only missing tables, so that a user without that privilege can use existing
-    /// ones.
+    /// Takes the lease if the lease is free. Only missing tables are created, so that a user who may not create tables
+    /// can use existing ones.
     async fn claim(&mut self) -> Result<Claim, Failure> {
         let Self { connection, counts, likes, lease, .. } = self;
         let transaction = connection.begin(Waits::Never).await?;
@@ -242,6 +242,8 @@ impl Tables {
     ) -> Result<(), Failure> {
         let checks_policies = self.connection.policies == Policies::Checked;
         let transaction = self.connection.begin(waits).await?;
+        // This update comes first, because it locks the row of the lease. A second mirror then can't take over before
+        // this transaction ends.
         if !self.lease.advance(&transaction, self.cursor.as_deref(), page).await? {
             let problem = "another client has taken over, changed the cursor, or replaced a table";
             let (remedy, nature) = ("start again", Nature::Passing);

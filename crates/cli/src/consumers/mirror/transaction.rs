@@ -75,7 +75,7 @@ pub(super) enum Policies {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Waits {
     Never,
-    /// It waits at first, and a statement that takes longer than that fails.
+    /// The transaction waits for locks during its first moments, and a statement that runs beyond that time fails.
     Briefly,
 }
 
