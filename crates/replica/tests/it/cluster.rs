@@ -258,7 +258,7 @@ impl Cluster {
         for node in [from, to] {
             let TestNode { replica, state, has_recovered, .. } = &mut self.nodes[node];
             // A replica notices recovered likes only when it is created. So a node that got likes from `recover` needs a new
-            // replica, or it would tell its peer that it has started empty.
+            // replica, or it would behave like a node that has started empty.
             if std::mem::take(has_recovered) && !replica.has_caught_up() {
                 let me = NodeId(node as u64);
                 *replica = Replica::with_bounds(me, state.clone(), self.bounds);

@@ -92,7 +92,6 @@ impl Outsider {
     }
 
     /// Connects to a cluster port, sends `bytes`, and reads until the node closes the connection or a timeout passes.
-
     pub(crate) fn send(&self, address: SocketAddr, bytes: &[u8]) {
         let stream = self.runtime.block_on(async {
             let socket = TcpSocket::new_v4().unwrap();

@@ -141,7 +141,7 @@ fn the_mirror_waits_less_than_the_deadlock_timeout_of_any_role() {
 #[test]
 fn a_mirror_that_freezes_in_a_transaction_soon_releases_the_posts() {
     let site = Site::start();
-    let mut mirror = site.follow_until_caught_up(&[]);
+    let mirror = site.follow_until_caught_up(&[]);
     add_counter_column(&site);
     site.postgres.query(
         "CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
