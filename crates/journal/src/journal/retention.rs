@@ -98,7 +98,7 @@ impl<D: Disk> Journal<D> {
     fn retained(&self) -> Vec<Segment> {
         let oldest =
             self.snapshots.first().filter(|first| first.number == self.stats.oldest_snapshot);
-        mistake!("only the newest snapshot keeps its segments" => let oldest = oldest.and(self.snapshots.last()));
+        mistake!("only the newest snapshot keeps its segments" => let oldest = oldest.and_then(|_| self.snapshots.last()));
         let first_needed = oldest.map_or(0, |snapshot| snapshot.first_segment);
         let extent = self.extent.lock();
         extent
