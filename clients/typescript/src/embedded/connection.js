@@ -236,10 +236,22 @@ export class Connection {
     else if (response.ok) this.rotation.succeeded(node);
     const isMisled = response.redirected && !(await isIntendedResponse(response, method, url, path));
     if (response.ok && !isMisled) return { response, failed };
-    const error = isMisled || isRedirect(response) ? redirectError(response, url) : await errorOf(response);
+    const error = isMisled || isRedirect(response) ? redirectError(response, url) : await this.errorOf(response);
     // A rate limit is no reason to spread the load over the other nodes.
     if (error.isTemporary && error.status !== 429) failOver();
     throw error;
+  }
+
+  /** @param {Response} response */
+  async errorOf(response) {
+    const { status, headers } = response;
+    // A proxy's error has another body.
+    const body = await response.json().catch(() => null);
+    const problem = typeof body?.type === "string" ? body : null;
+    // Seconds, or a date.
+    const after = headers.get("Retry-After") ?? "";
+    const retryAfter = /^\d+$/.test(after) ? 1000 * Number(after) : Math.max(0, Date.parse(after) - Date.now() || 0);
+    return new LikewiseError(problem?.detail ?? `status ${status}`, { status, problem, retryAfter });
   }
 
   /**
@@ -470,18 +482,6 @@ function redirectError(response, url) {
   const error = new LikewiseError(message, { status: response.status });
   error.isTemporary = false;
   return error;
-}
-
-/** @param {Response} response */
-async function errorOf(response) {
-  const { status, headers } = response;
-  // A proxy's error has another body.
-  const body = await response.json().catch(() => null);
-  const problem = typeof body?.type === "string" ? body : null;
-  // Seconds, or a date.
-  const after = headers.get("Retry-After") ?? "";
-  const retryAfter = /^\d+$/.test(after) ? 1000 * Number(after) : Math.max(0, Date.parse(after) - Date.now() || 0);
-  return new LikewiseError(problem?.detail ?? `status ${status}`, { status, problem, retryAfter });
 }
 
 /**

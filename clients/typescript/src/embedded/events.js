@@ -1,6 +1,6 @@
 // Server-Sent Events over fetch, because EventSource can't send a token.
 /** @import { StreamEvent } from "../api.js" */
-/** @import { Connection } from "./connection.js" */
+/** @import { Connection, Request } from "./connection.js" */
 import { Deadline, LikewiseError, pause } from "./connection.js";
 import { readRecords } from "./records.js";
 
@@ -13,20 +13,24 @@ const RECONNECT_MS_MAX = 20_000;
  * the last event.
  * @param {Connection} connection
  * @param {object} options
- * @param {Record<string, unknown>} options.query
+ * @param {Record<string, unknown>} [options.query]
  * @param {string} [options.after] the id of the last event of an earlier stream
  * @param {AbortSignal} [options.signal]
  * @param {(error: LikewiseError | undefined, failures: number) => void} options.onBreak called when a connection has
  *   ended or failed; ends the stream by throwing
+ * @param {string} [options.path] of another stream, for the pages of a node
+ * @param {Record<string, string>} [options.headers] replace the header with which the stream resumes
+ * @param {typeof parseEvent} [options.parse] reads the events of that other stream
  * @returns {AsyncGenerator<StreamEvent, void, undefined>}
  */
-export async function* streamEvents(connection, { query, after, signal, onBreak }) {
+export async function* streamEvents(connection, { after, onBreak, parse = parseEvent, ...request }) {
+  const { signal } = request;
   const position = { id: after };
   let failures = 0;
   while (!signal?.aborted) {
     let error;
     try {
-      for await (const event of readEvents(connection, query, position, signal)) {
+      for await (const event of readEvents(connection, request, position, parse)) {
         if (event.type !== "open") failures = 0;
         yield event;
       }
@@ -43,24 +47,23 @@ export async function* streamEvents(connection, { query, after, signal, onBreak 
 /**
  * The events of one connection.
  * @param {Connection} connection
- * @param {Record<string, unknown>} query
+ * @param {Partial<Request>} request
  * @param {{ id?: string }} position is moved along, also by the node's heartbeats
- * @param {AbortSignal} [signal]
+ * @param {typeof parseEvent} parse
  * @returns {AsyncGenerator<StreamEvent, void, undefined>}
  */
-async function* readEvents(connection, query, position, signal) {
-  const deadline = new Deadline(signal);
+async function* readEvents(connection, request, position, parse) {
+  const deadline = new Deadline(request.signal);
   try {
     deadline.start(connection.timeout);
     const headers = position.id ? { "Last-Event-ID": position.id } : undefined;
-    const request = { method: "GET", path: "v1/events", query, headers, signal };
-    const { response, failed } = await connection.send(request, deadline.signal);
+    const { response, failed } = await connection.send({ method: "GET", path: "v1/events", headers, ...request }, deadline.signal);
     deadline.stop();
     const isStream = response.headers.get("Content-Type")?.startsWith("text/event-stream");
     if (!isStream || !response.body) throw failed("the response is not an event stream");
     yield { type: "open", id: position.id };
     for await (const block of readRecords(response.body, /\r?\n\r?\n/, deadline, failed)) {
-      const event = parseEvent(block, position, failed);
+      const event = parse(block, position, failed);
       if (event) yield event;
     }
   } finally {
@@ -78,17 +81,22 @@ async function* readEvents(connection, query, position, signal) {
  * @returns {StreamEvent | undefined}
  */
 function parseEvent(block, position, failed) {
-  const lines = block.split(/\r?\n/);
-  const field = (/** @type {string} */ name) =>
-    lines.find((line) => line.startsWith(`${name}:`))?.slice(name.length + 1).trimStart();
-  const type = field("event");
+  const type = fieldOf(block, "event");
   let event;
   try {
-    if (type === "count" || type === "change") event = { type, kind: "like", ...JSON.parse(field("data") ?? "") };
-    if (type === "gap") event = { type, ...JSON.parse(field("data") ?? "") };
+    if (type === "count" || type === "change") event = { type, kind: "like", ...JSON.parse(fieldOf(block, "data") ?? "") };
+    if (type === "gap") event = { type, ...JSON.parse(fieldOf(block, "data") ?? "") };
   } catch (cause) {
     throw failed(cause);
   }
-  position.id = field("id") ?? position.id;
+  position.id = fieldOf(block, "id") ?? position.id;
   return event && { ...event, id: position.id };
+}
+
+/**
+ * @param {string} block the lines of an event
+ * @param {string} name
+ */
+export function fieldOf(block, name) {
+  return block.split(/\r?\n/).find((line) => line.startsWith(`${name}:`))?.slice(name.length + 1).trimStart();
 }
