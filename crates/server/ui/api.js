@@ -1,6 +1,8 @@
 // Requests to the node that served the page. All paths are relative to it ("v1/cluster"), so that pages also work
 // behind a proxy that adds a path prefix.
 
+import { Connection, LikewiseError } from "./client.js";
+
 /** URL of the node, with a slash at the end. This file is served from its folder ui/. */
 export const base = new URL("../", import.meta.url);
 
@@ -9,22 +11,12 @@ const TOKEN = "likewise-token";
 /** Milliseconds that an answer may take. After that the node counts as unreachable. */
 const TIMEOUT = 10_000;
 
-/** A problem as in RFC 9457. `status` is 0 if there was no answer. */
-export class Problem extends Error {
-  constructor(status, title, detail, type = "") {
-    super(detail || title);
-    this.name = "Problem";
-    this.status = status;
-    this.title = title;
-    this.detail = detail;
-    this.type = type;
-  }
+/** How often `node.retry` sends a request. */
+const ATTEMPTS_MAX = 4;
 
-  /** Whether the same request may succeed later. */
-  get isTemporary() {
-    return [0, 408, 429].includes(this.status) || this.status >= 500;
-  }
-}
+/** The first and the longest wait before a retry or a reconnection, in milliseconds. */
+const BACKOFF_MIN = 1_000;
+const BACKOFF_MAX = 10_000;
 
 /** Reads or writes an entry of the browser's storage. If cookies are forbidden, even reading throws. */
 export function keep(storage, key, text) {
@@ -51,38 +43,36 @@ export function setToken(text) {
   keep("sessionStorage", TOKEN, current);
 }
 
-/** The headers of every request. */
-export function headers(more = {}) {
-  const bearer = token();
-  return bearer ? { ...more, Authorization: `Bearer ${bearer}` } : more;
-}
-
 /** An id as a path segment. */
 export function segment(id) {
   return encodeURIComponent(id);
 }
 
-/** The problem that a response describes. */
-export async function problemOf(response) {
-  const document = await response.json().catch(() => ({}));
-  return new Problem(response.status, document.title ?? `Status ${response.status}`, document.detail ?? "", document.type);
+class NodeConnection extends Connection {
+  backoff(failures, error) {
+    return super.backoff(failures, error, BACKOFF_MIN, BACKOFF_MAX);
+  }
+
+  /** The client reads only problems that have a type, and those of the playground have none. */
+  async errorOf(response) {
+    const problem = await response.clone().json().catch(() => null);
+    const error = await super.errorOf(response);
+    error.message = problem?.detail || problem?.title || `Status ${response.status}`;
+    return error;
+  }
 }
 
+export const node = new NodeConnection([base.href], { token, timeout: TIMEOUT, attempts: ATTEMPTS_MAX });
+
+/** Sends a request once, and returns the text of the answer. Throws an error with the status 0 if there is no answer. */
 async function request(method, path, body) {
-  /** @type {RequestInit} */
-  const options = { method, headers: headers(), cache: "no-store", signal: AbortSignal.timeout(TIMEOUT) };
-  if (body !== undefined) {
-    options.headers = { ...options.headers, "Content-Type": "application/json" };
-    options.body = JSON.stringify(body);
-  }
+  const signal = AbortSignal.timeout(TIMEOUT);
   try {
-    const response = await fetch(new URL(path, base), options);
-    if (!response.ok) throw await problemOf(response);
+    const { response } = await node.send({ method, path, body, cache: "no-store" }, signal);
     return await response.text();
   } catch (error) {
-    if (error instanceof Problem) throw error;
-    const isLate = error.name === "TimeoutError";
-    throw new Problem(0, "No answer", isLate ? "this node did not answer in time" : "can’t reach this node");
+    if (error.status) throw error;
+    throw new LikewiseError(signal.aborted ? "this node did not answer in time" : "can’t reach this node");
   }
 }
 

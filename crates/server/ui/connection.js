@@ -12,7 +12,7 @@ import { age, sentence } from "./format.js";
 export function connection({ badge, place, retry }) {
   let updated = Date.now();
   let next = 0;
-  /** @type {import("./api.js").Problem | null} */
+  /** @type {import("./client.js").LikewiseError | null} */
   let problem = null;
   let countdown = 0;
 

@@ -1,9 +1,10 @@
 // The top of the page of a post: its counts, a button for each kind, and the name of the user who presses them.
 
 import { keep } from "./api.js";
+import { groupOf } from "./client.js";
 import { byId, find, h, list, mark, say } from "./dom.js";
 import { count, counted, sentence } from "./format.js";
-import { KINDS_MAX, chip, groupOf, isSeveral, ranked, selects } from "./kinds.js";
+import { KINDS_MAX, chip, isSeveral, ranked, selects } from "./kinds.js";
 import { ownLikes } from "./own.js";
 
 const USER = "likewise-user";

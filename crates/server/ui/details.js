@@ -49,7 +49,7 @@ export function details(place, source, onAct) {
 
     const lengths = view.opened?.lengths ?? [];
     const [sent, versions] = [find("messages", place), find("lengths", place)];
-    /** @type {HTMLElement} */ (sent.closest(".pair")).hidden = !view.opened;
+    sent.closest(".pair")?.toggleAttribute("hidden", !view.opened);
     list(versions, lengths, {
       key: ([user]) => user,
       make: () => h("li"),

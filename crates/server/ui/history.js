@@ -37,7 +37,7 @@ export function history({ request, total = () => 0, onChange, onDrawn = () => {}
     try {
       return await request({ since, step: STEPS[since].step, tz: zone });
     } catch (error) {
-      if (error.type !== "/problems/invalid-parameter" || !zone) throw error;
+      if (error.type !== "invalid-parameter" || !zone) throw error;
       zone = "";
       return ask(since);
     }
@@ -57,7 +57,7 @@ export function history({ request, total = () => 0, onChange, onDrawn = () => {}
       reveal(filled.length > 0);
       onDrawn(steps);
     },
-    /** @param {import("./api.js").Problem} problem */
+    /** @param {import("./client.js").LikewiseError} problem */
     fail({ type, message }) {
       say(byId("history-words"), sentence(message));
       // The page is live while only a shard is missing, so an old plot would look current.

@@ -1,12 +1,10 @@
 // Kinds of likes. A selector is a kind, a group of exclusive kinds such as "vote:", or "*" for all kinds.
 
+import { groupOf } from "./client.js";
 import { h, list } from "./dom.js";
 
 /** Kinds in a menu or a row of buttons. Users can invent any number of them. */
 export const KINDS_MAX = 200;
-
-/** The group of a kind, or undefined. @param {string} kind */
-export const groupOf = (kind) => /^[a-z0-9_-]{1,32}:/.exec(kind)?.[0];
 
 /** Whether a selector names several kinds. @param {string} selector */
 export const isSeveral = (selector) => selector === "*" || selector === groupOf(selector);

@@ -1,14 +1,8 @@
 // The likes of one user on one post: their versions, and the writes that build on them.
 
-import { Problem, del, post as send, put, segment } from "./api.js";
-import { groupOf } from "./kinds.js";
+import { del, node, post as send, put, segment } from "./api.js";
+import { endOfRound, groupOf, isCleared } from "./client.js";
 import { query } from "./subject.js";
-
-/** How often a write is sent if there is no answer. The waits double, starting with one second. */
-const ATTEMPTS_MAX = 4;
-
-/** A version that is further ahead of a write comes from a clear or a reopening, and not from the user's clicks. */
-const CLICKS_AHEAD_MAX = 100;
 
 /**
  * Returns the post as a feed has it, with the user's like of each kind.
@@ -31,7 +25,7 @@ export function ownLikes(post, user) {
 
   /** The even version that ends the latest round of a group, from which any choice wins. @param {string} group */
   const roundEnd = (group) =>
-    Math.max(0, ...[...versions].map(([kind, version]) => (groupOf(kind) === group ? version + (version % 2) : 0)));
+    Math.max(0, ...[...versions].map(([kind, version]) => (groupOf(kind) === group ? endOfRound(version) : 0)));
 
   /** @param {string} kind */
   function likes(kind) {
@@ -61,36 +55,25 @@ export function ownLikes(post, user) {
    * Saves a like or unlike, and returns the node's answer.
    * @param {string} kind
    * @param {boolean} liked
-   * @param {(problem: Problem) => void} onRetry
+   * @param {(problem: Error) => void} onRetry
    */
   async function write(kind, liked, onRetry) {
     if (base === null) await load();
     const group = groupOf(kind);
     const seen = Math.max(versions.get(kind) ?? base ?? 0, liked && group ? roundEnd(group) : 0);
     const path = `v1/posts/${segment(post)}/likes/${segment(user)}`;
-    const save = (seen) => retry(() => (liked ? put : del)(`${path}${query({ kind, seen })}`), onRetry);
+    const attempt = (seen) => (liked ? put : del)(`${path}${query({ kind, seen })}`).catch((error) => {
+      if (error.isTemporary) onRetry(error);
+      throw error;
+    });
+    // All attempts have the same `seen`, which makes it safe to repeat the write.
+    const save = (seen) => node.retry(() => attempt(seen));
     let saved = await save(seen);
     // A clear has made the version void, but the click still stands.
-    if (saved.liked !== liked && saved.version > seen + CLICKS_AHEAD_MAX) saved = await save(saved.version);
+    if (saved.liked !== liked && isCleared(saved.version, seen)) saved = await save(saved.version);
     update(saved);
     return saved;
   }
 
   return { user, likes, update, load, write };
-}
-
-/**
- * Repeats a write. All attempts have the same `seen`, which makes that safe.
- * @type {(write: () => Promise<any>, onRetry: (problem: Problem) => void) => Promise<any>}
- */
-async function retry(write, onRetry) {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await write();
-    } catch (error) {
-      if (!(error instanceof Problem) || !error.isTemporary || attempt === ATTEMPTS_MAX) throw error;
-      onRetry(error);
-      await new Promise((resolve) => setTimeout(resolve, 500 * 2 ** attempt));
-    }
-  }
 }

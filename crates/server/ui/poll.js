@@ -1,6 +1,6 @@
 // Polling: one request at a time, none while the page is hidden, and exponential backoff after failures.
 
-import { Problem } from "./api.js";
+import { LikewiseError } from "./client.js";
 
 /** The longest wait after a failure, in milliseconds. */
 const BACKOFF_MAX = 10_000;
@@ -10,7 +10,7 @@ const BACKOFF_MAX = 10_000;
  * is called after each success, `onLost(error, milliseconds)` after each failure, with the time until the next
  * attempt. Returns `{now(), stop()}`.
  * @param {() => Promise<number | void>} request
- * @param {{ interval: number, onLive?: () => void, onLost?: (error: Problem, milliseconds: number) => void }} options
+ * @param {{ interval: number, onLive?: () => void, onLost?: (error: LikewiseError, milliseconds: number) => void }} options
  */
 export function poll(request, { interval, onLive = () => {}, onLost = () => {} }) {
   let timer = 0;
@@ -29,7 +29,7 @@ export function poll(request, { interval, onLive = () => {}, onLost = () => {} }
       if (!stopped) onLive();
     } catch (error) {
       // Any other error is a bug in the page.
-      if (!(error instanceof Problem)) console.error(error);
+      if (!(error instanceof LikewiseError)) console.error(error);
       failures += 1;
       wait = Math.min(1_000 * 2 ** (failures - 1), BACKOFF_MAX);
       if (!stopped) onLost(error, wait);

@@ -1,6 +1,7 @@
 // The nodes of `likewise demo --playground`, which are processes. The demo reports their state and carries out commands.
 
-import { Problem, base, del, get, headers, problemOf, put, segment } from "./api.js";
+import { del, get, node as demo, put, segment } from "./api.js";
+import { LikewiseError } from "./client.js";
 
 /** Milliseconds between two requests for the state of the nodes. */
 const INTERVAL = 400;
@@ -41,7 +42,7 @@ export function processes(post, onState) {
       latest = now;
       onState(null);
     } catch (error) {
-      if (!(error instanceof Problem)) throw error;
+      if (!(error instanceof LikewiseError)) throw error;
       onState(error);
     }
   }
@@ -74,15 +75,10 @@ export function processes(post, onState) {
         origins.set(user, detail.node);
         return refresh();
       }
-      const response = await fetch(new URL(`playground/${action}`, base), {
-        method: "POST",
-        headers: headers({ "Content-Type": "application/json", "Likewise-Playground": "1" }),
-        body: JSON.stringify(detail),
-        signal: AbortSignal.timeout(TIMEOUT),
-      }).catch(() => {
-        throw new Problem(0, "No answer", "can’t reach the demo: check that it is still running");
+      const command = { method: "POST", path: `playground/${action}`, headers: { "Likewise-Playground": "1" }, body: detail };
+      await demo.send(command, AbortSignal.timeout(TIMEOUT)).catch((error) => {
+        throw error.status ? error : new LikewiseError("can’t reach the demo: check that it is still running");
       });
-      if (!response.ok) throw await problemOf(response);
       return refresh();
     },
   };

@@ -48,6 +48,7 @@ fn files_are_complete_and_have_a_content_security_policy() {
         ("/ui/index.html?any=query", "text/html; charset=utf-8", "<!doctype html>"),
         ("/ui/base.css", "text/css; charset=utf-8", ":root"),
         ("/ui/api.js", "text/javascript; charset=utf-8", "export const base"),
+        ("/ui/client.js", "text/javascript; charset=utf-8", "\nclass Connection {"),
         ("/ui/icon.svg", "image/svg+xml", "<svg"),
     ] {
         let answer = ask(&served, path, &[]);

@@ -1,4 +1,4 @@
-//! The web pages: the files of the folder `ui`, compiled into the binary as they are, and the script of the [`elements`].
+//! The web pages: the files of the folder `ui`, compiled into the binary, and the script of the [`elements`].
 //!
 //! Nodes and the playground of `likewise demo` serve them. The files refer to each other by relative paths only, so
 //! they also work behind a proxy that adds a path prefix. This module does not depend on the node.
@@ -30,7 +30,7 @@ pub(crate) const INDEX: &str = "index.html";
 /// One file.
 struct Asset {
     name: &'static str,
-    text: &'static str,
+    text: String,
     /// A hash of the text, for entity tags.
     hash: String,
     /// The text in gzip, once a client has asked for that.
@@ -53,6 +53,7 @@ assets! {
     "button.html"
     "button.js"
     "choice.js"
+    "client.js"
     "connection.js"
     "counter.js"
     "dashboard.css"
@@ -97,14 +98,28 @@ assets! {
 }
 
 static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
-    let asset = |&(name, text): &(&'static str, &'static str)| {
-        let digest = Sha256::digest(text);
+    let asset = |(name, text): (&'static str, String)| {
+        let digest = Sha256::digest(&text);
         let hash =
             digest[..16].iter().fold(String::new(), |hash, byte| format!("{hash}{byte:02x}"));
         Asset { name, text, hash, compressed: OnceLock::new() }
     };
-    TEXTS.iter().chain([&(elements::FILE, elements::script())]).map(asset).collect()
+    let files = TEXTS.iter().map(|&(name, source)| (name, served_text(name, source)));
+    files.chain([(elements::FILE, elements::script())]).map(asset).collect()
 });
+
+/// What browsers get of a file. Scripts lose their comments, which would slow down every page. The lines of the comments
+/// stay, empty, so that an error in the browser's console has the line number of the source.
+fn served_text(name: &str, source: &str) -> String {
+    if name == elements::CLIENT_FILE {
+        return elements::client(source);
+    }
+    if !name.ends_with(".js") {
+        return source.to_owned();
+    }
+    let lines = source.lines().map(|line| if elements::is_comment(line) { "" } else { line });
+    lines.flat_map(|line| [line, "\n"]).collect()
+}
 
 /// The media type of a file, by its extension.
 fn media_type(name: &str) -> &'static str {
@@ -130,12 +145,12 @@ pub fn answer(name: &str, request: &HeaderMap) -> Option<Response> {
         *response.status_mut() = StatusCode::NOT_MODIFIED;
         response
     } else if is_compressed {
-        let bytes = asset.compressed.get_or_init(|| gzip(asset.text, Compression::default()));
+        let bytes = asset.compressed.get_or_init(|| gzip(&asset.text, Compression::default()));
         let mut response = Response::new(Body::from(bytes.as_slice()));
         response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
         response
     } else {
-        Response::new(Body::from(asset.text))
+        Response::new(Body::from(asset.text.as_str()))
     };
     let headers = response.headers_mut();
     let tag = HeaderValue::from_str(&tag).expect("a tag is printable ASCII");
@@ -199,19 +214,18 @@ mod tests {
 
     #[test]
     fn every_page_is_small_including_the_files_that_it_loads() {
-        let size = |is_counted: &dyn Fn(&str) -> bool| -> usize {
-            ASSETS.iter().filter(|asset| is_counted(asset.name)).map(|asset| asset.text.len()).sum()
-        };
         let dashboard = loads(INDEX);
-        for name in ["base.css", "dashboard.js", "member.js", "api.js", "icon.svg"] {
+        for name in ["base.css", "dashboard.js", "member.js", "client.js", "icon.svg"] {
             assert!(dashboard.contains(name), "{dashboard:?}");
         }
         for (page, _) in TEXTS.iter().filter(|(name, _)| name.ends_with(".html")) {
             let loaded = loads(page);
-            let bytes = size(&|name| loaded.contains(name));
+            let assets = ASSETS.iter().filter(|asset| loaded.contains(asset.name));
+            let bytes: usize = assets.map(|asset| asset.text.len()).sum();
             assert!(bytes < PAGE_BYTES_MAX, "{page} loads {bytes} bytes: {loaded:?}");
         }
-        let bytes = size(&|_| true);
+        let sources: usize = TEXTS.iter().map(|(_, source)| source.len()).sum();
+        let bytes = sources + elements::script().len();
         assert!(bytes < BYTES_MAX, "{bytes} bytes");
     }
 

@@ -2,11 +2,17 @@
 //!
 //! One file needs one request and no further route for other origins, and a site can keep a copy of it. Joining the
 //! modules here keeps Node.js out of the build. The folder `elements` is a link into `clients/typescript`.
-
-use std::sync::LazyLock;
+//!
+//! The node's own pages use a few of the same modules, which are joined in the same way into `ui/client.js`.
 
 /// The name of the script.
 pub(crate) const FILE: &str = "like-button.js";
+
+/// The name of the file through which the pages import modules.
+pub(super) const CLIENT_FILE: &str = "client.js";
+
+/// The number of modules, from the start of the table, that the pages need.
+const CLIENT_MODULES: usize = 4;
 
 macro_rules! modules {
     ($($name:literal)*) => {
@@ -47,30 +53,36 @@ const HEADER: &str = concat!(
 );
 
 /// The text of the script.
-pub(super) fn script() -> &'static str {
-    static SCRIPT: LazyLock<String> = LazyLock::new(|| {
-        let mut script = HEADER.to_owned();
-        // The only texts of several lines are styles, in which indentation means nothing either.
-        for line in lines().map(str::trim_start).filter(|line| !line.is_empty()) {
-            script.push_str(line);
-            script.push('\n');
-        }
-        script
-    });
-    &SCRIPT
+pub(super) fn script() -> String {
+    HEADER.to_owned() + &join(MODULES)
 }
 
-/// The lines of code of all modules.
-fn lines() -> impl Iterator<Item = &'static str> {
-    MODULES.iter().flat_map(|(_, text)| text.lines()).filter_map(joined)
+/// The text of [`CLIENT_FILE`]: the modules that the file imports, and then the file's own `source`.
+pub(super) fn client(source: &str) -> String {
+    join(&MODULES[..CLIENT_MODULES]) + &join(&[(CLIENT_FILE, source)])
+}
+
+fn join(modules: &[(&str, &str)]) -> String {
+    // The only texts of several lines are styles, in which indentation means nothing either.
+    let code = lines(modules).map(str::trim_start).filter(|line| !line.is_empty());
+    code.flat_map(|line| [line, "\n"]).collect()
+}
+
+/// The lines of code of these modules.
+fn lines<'a>(modules: &[(&str, &'a str)]) -> impl Iterator<Item = &'a str> {
+    modules.iter().flat_map(|&(_, text)| text.lines()).filter_map(joined)
+}
+
+/// Whether a line of JavaScript is a comment, or a part of a `/** … */` comment.
+pub(super) fn is_comment(line: &str) -> bool {
+    let code = line.trim_start();
+    code == "*" || ["//", "/**", "* ", "*/"].iter().any(|start| code.starts_with(start))
 }
 
 /// What is left of a line in the script. Only `export { … }` still exports. Comments go, because with the types in them
 /// they are a third of the modules.
 fn joined(line: &str) -> Option<&str> {
-    let code = line.trim_start();
-    let is_comment = ["//", "/**", "* ", "*/"].iter().any(|start| code.starts_with(start));
-    if is_comment || code == "*" || line.starts_with("import ") {
+    if is_comment(line) || line.starts_with("import ") {
         return None;
     }
     if line.starts_with("export {") {
@@ -85,6 +97,7 @@ mod tests {
     use std::path::Path;
 
     use super::*;
+    use crate::http::assets::TEXTS;
 
     #[test]
     fn the_table_lists_exactly_the_modules_of_the_folder() {
@@ -107,8 +120,17 @@ mod tests {
     }
 
     #[test]
+    fn the_client_of_the_pages_contains_the_modules_that_it_imports() {
+        let (_, source) = TEXTS.iter().find(|(name, _)| *name == CLIENT_FILE).unwrap();
+        for line in source.lines().filter(|line| line.starts_with("import ")) {
+            let is_from = |(from, _): &(&str, &str)| line.ends_with(&format!("/{from}\";"));
+            assert!(MODULES[..CLIENT_MODULES].iter().any(is_from), "raise CLIENT_MODULES: {line}");
+        }
+    }
+
+    #[test]
     fn no_code_is_dropped_with_a_comment() {
-        for (name, text) in MODULES {
+        for (name, text) in MODULES.iter().chain(TEXTS).filter(|(name, _)| name.ends_with(".js")) {
             for line in text.lines().filter(|line| joined(line).is_none()) {
                 let after = line.split_once("*/").map_or("", |(_, after)| after);
                 assert!(after.is_empty(), "{name}: put the comment on its own line: {line}");
@@ -122,7 +144,7 @@ mod tests {
         let keywords =
             ["const ", "let ", "class ", "function ", "async function ", "async function* "];
         let mut names = BTreeSet::new();
-        for line in lines() {
+        for line in lines(MODULES) {
             let Some(rest) = keywords.iter().find_map(|word| line.strip_prefix(word)) else {
                 continue;
             };
@@ -134,7 +156,8 @@ mod tests {
 
     #[test]
     fn the_script_exports_only_the_elements() {
-        let exports = Vec::from_iter(script().lines().filter(|line| line.starts_with("export")));
+        let script = script();
+        let exports = Vec::from_iter(script.lines().filter(|line| line.starts_with("export")));
         assert_eq!(exports, ["export { LikeButton, LikeReactions };"]);
     }
 }
