@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::tidy::{assert_none, files};
 
-/// The crates whose `lib.rs` lists the parts from the lowest to the highest. The other crates list them in reading order.
-const ORDERED_CRATES: [&str; 3] = ["state", "replica", "cli"];
+/// The crates and modules that declare their parts from the lowest to the highest. The others use the reading order.
+const ORDERED: [&str; 5] = ["state", "replica", "cli", "cli/backup", "cli/backup/follow"];
 
 /// The modules whose inside is checked too: each of these modules, and each module below it, is treated like a crate.
 const NESTED_MODULES: [&str; 1] = ["crates/cli/src/backup"];
@@ -223,7 +223,7 @@ fn no_crate_has_a_new_cycle() {
 #[test]
 fn the_parts_of_an_ordered_crate_import_only_from_those_above_them() {
     let mut offenders = Vec::new();
-    let is_ordered = |parent: &Parent| ORDERED_CRATES.contains(&parent.name.as_str());
+    let is_ordered = |parent: &Parent| ORDERED.contains(&parent.name.as_str());
     for ordered in Parent::all().into_iter().filter(is_ordered) {
         let rank = |name: &str| ordered.parts.iter().position(|part| part == name);
         for Import { file, part, target } in &ordered.imports {
@@ -232,5 +232,5 @@ fn the_parts_of_an_ordered_crate_import_only_from_those_above_them() {
             }
         }
     }
-    assert_none("name the part, and import only from the parts above it in lib.rs", &offenders);
+    assert_none("name the part, and import only from the parts declared above it", &offenders);
 }
