@@ -7,7 +7,7 @@ use std::thread;
 
 use clap::Parser;
 use clap::builder::PossibleValuesParser;
-use likewise_sim::mistakes::MISTAKES;
+use likewise_sim::mistakes;
 use likewise_sim::options::Options;
 use likewise_sim::run::{RunSpec, Totals, run, shrink};
 use likewise_sim::scenario::Scenario;
@@ -110,7 +110,7 @@ fn names() -> PossibleValuesParser {
 }
 
 fn mistakes() -> PossibleValuesParser {
-    PossibleValuesParser::new(MISTAKES.iter().map(|mistake| mistake.name))
+    PossibleValuesParser::new(mistakes::all().map(|mistake| mistake.name))
 }
 
 fn main() -> ExitCode {

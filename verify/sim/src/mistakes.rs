@@ -2,6 +2,7 @@
 
 use crate::scenario::Scenario::{self, Copies, Default, Health, Moving};
 
+mod asserted;
 mod variants;
 
 pub use variants::VARIANTS;
@@ -12,7 +13,7 @@ pub struct Mistake {
     pub name: &'static str,
     /// The scenario and the seed that found it last.
     pub run: (Scenario, u64),
-    /// The possible checks that find it, by the start of their names.
+    /// The possible checks that find it, by the start of their names, or the whole message of an assertion.
     pub found_by: &'static [&'static str],
 }
 
@@ -51,7 +52,12 @@ const JOURNALED: &[&str] = &[
 ];
 
 /// All planted mistakes.
-pub const MISTAKES: &[Mistake] = &[
+pub fn all() -> impl Iterator<Item = &'static Mistake> {
+    CHECKED.iter().chain(asserted::ASSERTED)
+}
+
+/// The mistakes that a check of the simulator finds.
+const CHECKED: &[Mistake] = &[
     // Replication, membership, storage and state.
     Mistake {
         name: "chunks are not merged",

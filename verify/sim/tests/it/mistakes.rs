@@ -10,7 +10,7 @@ use std::process::Command;
 use std::sync::Mutex;
 use std::thread;
 
-use likewise_sim::mistakes::{MISTAKES, Mistake, VARIANTS};
+use likewise_sim::mistakes::{self, Mistake, VARIANTS};
 
 const SIMULATOR: &str = env!("CARGO_BIN_EXE_likewise-sim");
 
@@ -24,8 +24,8 @@ const SHRINK_RUNS: &str = "4";
 fn the_points_in_the_sources_are_the_listed_mistakes() {
     let mut points = BTreeSet::new();
     collect_points(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crates"), &mut points);
-    let listed: BTreeSet<String> = MISTAKES.iter().map(|mistake| mistake.name.into()).collect();
-    assert_eq!(listed.len(), MISTAKES.len(), "a mistake is listed twice");
+    let listed: BTreeSet<String> = mistakes::all().map(|mistake| mistake.name.into()).collect();
+    assert_eq!(listed.len(), mistakes::all().count(), "a mistake is listed twice");
     let unlisted = &points - &listed;
     assert!(unlisted.is_empty(), "add {unlisted:?} to verify/sim/src/mistakes.rs");
     let unplanted = &listed - &points;
@@ -69,7 +69,7 @@ fn an_unknown_mistake_is_refused() {
 
 #[test]
 fn each_planted_mistake_is_found() {
-    let remaining = Mutex::new(MISTAKES.iter());
+    let remaining = Mutex::new(mistakes::all());
     let missed = Mutex::new(Vec::new());
     let work = || {
         loop {
@@ -138,7 +138,8 @@ fn search_in(mistake: &Mistake, runs: &[&str]) -> Result<String, String> {
         return Err(format!("{name}: not found in {RUNS} runs"));
     }
     let found = text.lines().find_map(|line| line.split_once(" FAILED: ")).unwrap_or_default();
-    if !mistake.found_by.iter().any(|check| found.1.starts_with(check)) {
+    let assertion = found.1.split_once(" s: ").unwrap_or_default().1;
+    if !mistake.found_by.iter().any(|&check| found.1.starts_with(check) || assertion == check) {
         return Err(format!("{name}: found by an unexpected check: {}", found.1));
     }
     // The shrunk run must fail again.
