@@ -44,7 +44,7 @@ impl Replica {
     /// Goes on with writes that the thread of the client has merged, as far as this node answers for their posts.
     pub(super) fn merged(&mut self, request: RequestId, mut merged: Merged) {
         let min_copies = self.replication.peers.copy_settings.min_copies;
-        debug_assert!(min_copies <= 1, "only the replica merges writes that wait for copies");
+        assert!(min_copies <= 1, "only the replica merges writes that wait for copies");
         match merged.division.take() {
             Some(divided) if self.role.forwarding().is_some() => {
                 self.continue_division(request, *divided, merged)
