@@ -61,7 +61,7 @@ export function history({ request, total = () => 0, onChange, onDrawn = () => {}
     fail({ type, message }) {
       say(byId("history-words"), sentence(message));
       // The page is live while only a shard is missing, so an old plot would look current.
-      if (type === "/problems/shard-unreachable") reveal(false);
+      if (type === "shard-unreachable") reveal(false);
     },
   };
 }

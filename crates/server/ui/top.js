@@ -70,7 +70,7 @@ export function top({ onPosts, onScope }) {
     interval: INTERVAL,
     onLost({ type, message }) {
       // The posts of the other shards would look like all. After any other problem, the last answer stays.
-      if (type !== "/problems/shard-unreachable") return;
+      if (type !== "shard-unreachable") return;
       show([]);
       say(byId("nothing-new"), sentence(message));
       byId("nothing").hidden = true;
