@@ -183,7 +183,7 @@ impl Changes {
         };
         // The value is read before the floors. Floors only rise, so if the entry counts now, no floor had replaced the value.
         let (value, likes) = state.value_and_count(like);
-        let counts = state.floors_of(like).counts(named.length());
+        let counts = state.floors_of(like).keeps(named.length());
         mistake!("the feed sends the values in the journal" => let value = named);
         mistake!("the feed sends the values in the journal" => let counts = true);
         if wanted == WantedItems::Likes && is_replay && !(counts && value.liked()) {

@@ -281,7 +281,7 @@ pub fn redact<'a>(entry: Entry<'a>, value: Value, state: &State) -> Entry<'a> {
     match entry {
         Entry::Like(like) => {
             let floors = Floors { user: state.user_floor(like.user), ..Floors::default() };
-            let is_kept = floors.counts(value.length()) && floors.deleted().is_none();
+            let is_kept = floors.keeps(value.length()) && floors.deleted().is_none();
             if is_kept { entry } else { Floor::Kind(like.post, like.kind).into() }
         }
         Entry::Floor(Floor::Pseudonym(pseudonym, _)) => Floor::Pseudonym(pseudonym, None).into(),

@@ -114,7 +114,7 @@ pub const TICK_MIN: Duration = Duration::from_millis(5);
 pub const TICK_MAX: Duration = Duration::from_millis(100);
 
 /// Time between two messages that tell peers the digest of this node's state.
-pub const STATUS_INTERVAL: Duration = Duration::from_secs(1);
+pub const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A node that has not heard a status of a peer for this long no longer counts on the peer, and must catch up with it again.
 /// This is longer than it takes to notice a broken link and to open a new one.

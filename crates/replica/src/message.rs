@@ -112,7 +112,7 @@ pub enum Message {
         /// The digest of the whole state.
         root: Digest,
         /// The mark of each group of slots.
-        marks: Box<[u8; GROUPS]>,
+        fingerprints: Box<[u8; GROUPS]>,
     },
     /// The states are equal.
     Equal {
@@ -254,10 +254,10 @@ impl Message {
             Self::Ack { frame } => put_varint(&mut bytes, *frame),
             Self::Status { root } => bytes.extend_from_slice(&root.to_bytes()),
             Self::CatchUp(pass) => bytes.extend([u8::from(pass.is_copying), pass.percent]),
-            Self::Compare { salt, root, marks } => {
+            Self::Compare { salt, root, fingerprints } => {
                 bytes.extend_from_slice(&salt.to_le_bytes());
                 bytes.extend_from_slice(&root.to_bytes());
-                bytes.extend_from_slice(marks.as_slice());
+                bytes.extend_from_slice(fingerprints.as_slice());
             }
             Self::Equal { bootstrapped } => bytes.push(u8::from(*bootstrapped)),
             Self::Busy => {}

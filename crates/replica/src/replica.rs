@@ -174,7 +174,7 @@ impl Replica {
         }
         match input {
             Input::Write { request, writes } => self.write(request, writes),
-            Input::Merged { request, merged } => self.merged(request, merged),
+            Input::Merged { request, merged } => self.accept_merged(request, merged),
             Input::Coordinate { request, operation, timeout } => {
                 self.coordinate(request, operation, timeout);
             }
@@ -189,8 +189,8 @@ impl Replica {
             Input::Received { link, message } => self.received(link, &message),
             Input::LinkClosed { link } => self.link_closed(link),
             Input::Tick => {}
-            Input::Alone => self.replication.peers.set_caught_up(),
-            Input::Joining { peers } => self.replication.peers.readiness.expect(peers),
+            Input::Alone => self.replication.peers.end_first_catch_up(),
+            Input::Joining { peers } => self.replication.peers.readiness.start_as_new(peers),
             Input::ShardPeerAbsent => self.replication.peers.readiness.await_shard_peer(),
             Input::ShardMembers(members) => self.replication.peers.set_shard_members(&members),
             Input::Members(members) => self.replication.set_members(members),
@@ -219,7 +219,7 @@ impl Replica {
         self.review_health();
         self.with_quorum(Quorum::poll);
         if !mistake!("changes of clients are taken after the batch was closed") {
-            self.replication.send_merged();
+            self.replication.fill_outboxes();
         }
         // 3. The parts of a divided request leave before replication does. If the floor of a user reached another shard
         //    by replication first, that shard would report that its part has changed nothing.
@@ -272,7 +272,7 @@ impl Replica {
         self.replication.review();
         if let Some(forwarding) = self.role.forwarding_mut() {
             let peers = &self.replication.peers;
-            forwarding.asking.routes.review(|node| peers.says_current(node), peers.now);
+            forwarding.asking.routes.review(|node| peers.is_peer_fit(node), peers.now);
         }
     }
 

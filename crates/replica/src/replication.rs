@@ -172,7 +172,7 @@ impl Replication {
         for (entry, value) in entries.entries() {
             state.merge_entry(entry, value, |entry, value, at| self.changed(entry, value, at));
         }
-        state.begin_search(SWEEP_STEP);
+        state.begin_erased_user_search(SWEEP_STEP);
     }
 
     /// Takes what a client has changed to the disk and to every peer.

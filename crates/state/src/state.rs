@@ -1,7 +1,7 @@
 //! All likes that a node knows, and the rules by which they change.
 //!
 //! Threads can share the state. The lock of the floors of users may be taken while a slot is locked, but never the
-//! reverse. [`State::keep_user_floors`] comes before all locks.
+//! reverse. [`State::try_lock_user_floors`] comes before all locks.
 //!
 //! | modules | subject |
 //! |---|---|

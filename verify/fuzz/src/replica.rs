@@ -83,7 +83,7 @@ fn message_seeds() -> Vec<Vec<u8>> {
         Message::Ack { frame: 127 },
         Message::Status { root },
         Message::CatchUp(CatchUp { is_copying: true, percent: 40 }),
-        Message::Compare { salt: 7, root, marks: Box::new([3; 128]) },
+        Message::Compare { salt: 7, root, fingerprints: Box::new([3; 128]) },
         Message::Equal { bootstrapped: true },
         Message::Busy,
         Message::Slots { bootstrapped: false, groups },

@@ -62,7 +62,7 @@ impl Node {
             let _ = state.raise(like(user), |_| Some(value));
         }
         let list = Shards::new(["a", "b"].map(str::to_owned)).expect("the names differ");
-        let [own, other] = match list.holder(state.slot(like("al").post)).name() {
+        let [own, other] = match list.owner(state.slot(like("al").post)).name() {
             "a" => ["a", "b"],
             _ => ["b", "a"],
         };

@@ -131,7 +131,7 @@ pub fn delta(data: &[u8]) {
     let state = State::new(Keys::for_tests());
     state.merge_delta(&delta);
     for (like, value) in delta.likes() {
-        assert!(state.value(like) >= value || !state.floors_of(like).counts(value.length()));
+        assert!(state.value(like) >= value || !state.floors_of(like).keeps(value.length()));
     }
     let root = state.root_digest();
     assert_eq!(state.merge_delta(&read), 0, "the second merge of a delta changed something");

@@ -127,7 +127,7 @@ impl<'a> Selection<'a> {
 /// not bring back personal data.
 const fn is_erasure(entry: Entry<'_>, value: Value) -> bool {
     let is_of_user = matches!(entry, Entry::Floor(Floor::User(_) | Floor::Pseudonym(..)));
-    is_of_user && (is_closed(value.length()) || value.length().needs_generations())
+    is_of_user && (is_closed(value.length()) || value.length().is_past_first_generation())
 }
 
 fn read(

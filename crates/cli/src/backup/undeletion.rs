@@ -131,9 +131,8 @@ fn version_of_each_post(
 
 /// Says which likes a post gets. `version` is that of one of the likes, and `end` is the last point of the backup.
 fn report(post: &str, version: CausalLength, deletions: &[Deletion], end: Timestamp) -> String {
-    let removes_likes = |deletion: &&Deletion| {
-        !Floors { post: deletion.floor, ..Floors::default() }.counts(version)
-    };
+    let removes_likes =
+        |deletion: &&Deletion| !Floors { post: deletion.floor, ..Floors::default() }.keeps(version);
     if let Some(deletion) = deletions.iter().find(removes_likes) {
         let point = deletion.point.unwrap_or(end);
         return format!(

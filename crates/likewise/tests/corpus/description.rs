@@ -36,7 +36,7 @@ impl Side {
             }
             Message::Ack { frame } => format!("frame {frame}"),
             Message::Status { root } => format!("root {}", digest_hex(root)),
-            Message::Compare { salt, root, marks } => {
+            Message::Compare { salt, root, fingerprints: marks } => {
                 format!("salt {salt:016x}, root {}, marks {}", digest_hex(root), hex(&marks[..]))
             }
             Message::Equal { bootstrapped } => format!("settled {bootstrapped}"),

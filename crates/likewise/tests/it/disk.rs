@@ -70,7 +70,7 @@ async fn a_full_disk_refuses_writes_and_serves_reads_until_there_is_space() {
     let (acknowledged, error) = like_until_refused(&node).await;
     assert!(matches!(error, RequestError::ReadOnly(_)), "{error}");
     assert!(acknowledged > 100, "{acknowledged}");
-    assert!(!node.status().ready);
+    assert!(!node.status().ready_for_writes);
     assert!(node.metrics().read_only);
     assert!(
         node.state().totals().likes >= acknowledged as u64,
@@ -97,7 +97,7 @@ async fn after_a_failed_sync_nothing_is_acknowledged_until_a_restart() {
     assert!(matches!(like(&node, 1).await, Err(RequestError::ReadOnly(_))));
     disk.set_faults(Faults::default());
     assert!(like(&node, 0).await.is_err(), "a repeated write must fail too");
-    assert!(!node.status().ready);
+    assert!(!node.status().ready_for_writes);
     assert!(thread.stop().is_err());
     assert_eq!(likes_after_a_power_cut(&disk), 1);
 }

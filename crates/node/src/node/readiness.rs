@@ -6,7 +6,7 @@
 //! | probe | field | the node is ready if |
 //! |---|---|---|
 //! | `/readyz/reads` | [`Status::readable`] | it is not shutting down, and its health is *current* or *unsure* |
-//! | `/readyz` | [`Status::ready`] | it is readable, and its disk takes writes; with `--min-copies` above 1, it must also reach enough zones, and its disk must not be slow |
+//! | `/readyz` | [`Status::ready_for_writes`] | it is readable, and its disk takes writes; with `--min-copies` above 1, it must also reach enough zones, and its disk must not be slow |
 //!
 //! A full memory appears in the detail, but does not by itself make a node unready.
 //!
@@ -45,7 +45,7 @@ pub struct Status {
     /// Whether the likes of the node are current.
     pub health: Health,
     /// Whether the node is ready for reads, its disk takes writes, and it reaches the zones that must store them.
-    pub ready: bool,
+    pub ready_for_writes: bool,
     /// Whether load balancers should send reads here.
     pub readable: bool,
     /// Whether the disk takes writes.
@@ -87,15 +87,15 @@ pub(super) struct Readiness {
     /// The index of the health in [`Health::ALL`].
     health: AtomicU8,
     /// The second of the replica's clock from which answers are marked as stale. 0 marks all answers, and `u64::MAX` none.
-    unmarked_until: AtomicU64,
+    stale_from_second: AtomicU64,
 }
 
 impl Readiness {
     pub(super) fn new(decided: Decided) -> Self {
-        let (draining, health, unmarked_until) = Default::default();
+        let (draining, health, stale_from_second) = Default::default();
         let started = Instant::now();
         let readiness =
-            Self { draining, decided: Mutex::new(decided), started, health, unmarked_until };
+            Self { draining, decided: Mutex::new(decided), started, health, stale_from_second };
         readiness.set(decided);
         readiness
     }
@@ -107,7 +107,7 @@ impl Readiness {
             Some(review) => (review + REVIEW_LATE_MAX).as_secs() + 1,
             None => u64::MAX,
         };
-        self.unmarked_until.store(until, Ordering::Relaxed);
+        self.stale_from_second.store(until, Ordering::Relaxed);
         self.health.store(decided.report.health as u8, Ordering::Relaxed);
     }
 }
@@ -131,7 +131,7 @@ impl Node {
     #[inline]
     pub fn is_stale(&self, now: Instant) -> bool {
         let readiness = &self.0.readiness;
-        let until = readiness.unmarked_until.load(Ordering::Relaxed);
+        let until = readiness.stale_from_second.load(Ordering::Relaxed);
         until != u64::MAX && now.duration_since(readiness.started).as_secs() >= until
     }
 
@@ -146,7 +146,7 @@ impl Node {
         // Only a write that waits for copies has a deadline. Any other write is merely slow.
         let slow = (writable && copies.wanted > 1).then(|| self.0.persisting.slowness()).flatten();
         let shortage = copies.shortage().map(|shortage| shortage.to_string());
-        let ready = readable && writable && slow.is_none() && shortage.is_none();
+        let ready_for_writes = readable && writable && slow.is_none() && shortage.is_none();
         let full = self.memory().and_then(|(level, usage)| memory::problem(level, usage));
         let problems = [draining.or_else(|| self.explain(report)), read_only, slow, shortage, full];
         let problems: Vec<String> = problems.into_iter().flatten().collect();
@@ -155,7 +155,7 @@ impl Node {
         } else {
             problems.join("; ")
         };
-        Status { health: report.health, ready, readable, writable, detail }
+        Status { health: report.health, ready_for_writes, readable, writable, detail }
     }
 
     /// Why this node is not current, if it is not.

@@ -118,7 +118,7 @@ impl Node {
         let slots = Vec::from_iter(batch.posts.iter().map(|&post| self.state().slot(post)));
         let mut by_shard: BTreeMap<&Shard, Vec<usize>> = BTreeMap::new();
         for (index, &slot) in slots.iter().enumerate() {
-            by_shard.entry(layout.shards.holder(slot)).or_default().push(index);
+            by_shard.entry(layout.shards.owner(slot)).or_default().push(index);
         }
         // The answer of another node must fit a frame, and the names of friends make it long.
         let is_limited = batch.among.is_some() && !self.has_all_slots();

@@ -42,6 +42,6 @@ impl Node {
 
     /// The name of the shard that answers for the first of these slots.
     pub(super) fn shard_name(&self, slots: Slots) -> String {
-        self.layout().shards.holder(slots.iter().next().unwrap_or(0)).to_string()
+        self.layout().shards.owner(slots.iter().next().unwrap_or(0)).to_string()
     }
 }

@@ -33,6 +33,6 @@ fn a_node_that_catches_up_reports_what_it_waits_for() {
     }
     node.start_alone();
     until_status(&node, "recovered and writable");
-    assert!(node.status().ready);
+    assert!(node.status().ready_for_writes);
     thread.stop().unwrap();
 }

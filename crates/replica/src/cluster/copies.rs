@@ -76,7 +76,7 @@ pub struct CopyStatus {
     /// are linked, and have recently said that they have caught up and take changes. Only nodes that sync count.
     pub reachable: usize,
     /// False while a node that waits for copies has started or returned, and has not caught up with a peer yet.
-    pub has_caught_up: bool,
+    pub is_in_touch: bool,
     /// Whether a linked peer of the shard does not count because its memory or its disk takes no changes.
     pub has_stalled_peer: bool,
     /// The lowest `min_copies` of this node and of the linked nodes of all shards. Whichever of these nodes has
@@ -89,7 +89,7 @@ impl Default for CopyStatus {
         Self {
             wanted: 1,
             reachable: 1,
-            has_caught_up: true,
+            is_in_touch: true,
             has_stalled_peer: false,
             lowest_wanted: 1,
         }
@@ -100,12 +100,12 @@ impl CopyStatus {
     /// Why the node refuses writes, if it does so for lack of copies.
     #[must_use]
     pub const fn shortage(self) -> Option<Shortage> {
-        let Self { wanted, reachable, has_caught_up, has_stalled_peer, .. } = self;
+        let Self { wanted, reachable, is_in_touch, has_stalled_peer, .. } = self;
         // One copy is always there, also on a node that does not sync.
         if wanted > 1 && reachable < wanted {
             return Some(Shortage::Zones { wanted, reachable, has_stalled_peer });
         }
-        if has_caught_up { None } else { Some(Shortage::CatchingUp) }
+        if is_in_touch { None } else { Some(Shortage::CatchingUp) }
     }
 }
 

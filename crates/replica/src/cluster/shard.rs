@@ -181,7 +181,7 @@ impl Shards {
 
     /// The shard that has a slot. O(shards).
     #[must_use]
-    pub fn holder(&self, slot: usize) -> &Shard {
+    pub fn owner(&self, slot: usize) -> &Shard {
         self.0.iter().find(|(_, slots)| slots.contains(slot)).expect("each slot has a shard").0
     }
 
@@ -215,10 +215,10 @@ mod tests {
     fn the_division_never_changes() {
         let shards = shards(&["c", "a", "b"]).unwrap();
         assert_eq!(shards.names(), ["a", "b", "c"]);
-        let first: Vec<&str> = (0..16).map(|slot| shards.holder(slot).name()).collect();
+        let first: Vec<&str> = (0..16).map(|slot| shards.owner(slot).name()).collect();
         assert_eq!(first.concat(), "bbabaaacbbacbcca");
         let mut hasher = SipHasher13::new();
-        let number = |slot| u16::from(shards.holder(slot).name().as_bytes()[0] - b'a');
+        let number = |slot| u16::from(shards.owner(slot).name().as_bytes()[0] - b'a');
         (0..SLOTS).for_each(|slot| hasher.write_u16(number(slot).to_le()));
         let hashes = (hasher.finish(), shards.hash());
         assert_eq!(hashes, (1_032_237_829_240_558_511, 15_111_333_897_746_442_922));
@@ -239,7 +239,7 @@ mod tests {
     fn a_new_shard_takes_little_more_than_its_share() {
         for count in [2, 3, 9, 32] {
             let (before, after) = (numbered(count), numbered(count + 1));
-            let moved = (0..SLOTS).filter(|&slot| before.holder(slot) != after.holder(slot));
+            let moved = (0..SLOTS).filter(|&slot| before.owner(slot) != after.owner(slot));
             assert!(moved.count() < SLOTS * 3 / (count + 1) / 2, "{count}");
         }
     }

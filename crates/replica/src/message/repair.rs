@@ -34,7 +34,7 @@ pub(super) fn ascending(reader: &mut Reader<'_>) -> Result<Vec<u16>, DecodeError
 pub(super) fn compare(reader: &mut Reader<'_>) -> Result<Message, DecodeError> {
     let salt = u64::from_le_bytes(reader.array()?);
     let root = Digest::from_bytes(reader.array()?);
-    Ok(Message::Compare { salt, root, marks: Box::new(reader.array()?) })
+    Ok(Message::Compare { salt, root, fingerprints: Box::new(reader.array()?) })
 }
 
 pub(super) fn put_slots(
@@ -43,9 +43,9 @@ pub(super) fn put_slots(
     groups: &[(u8, [u8; GROUP_SLOTS])],
 ) {
     bytes.push(u8::from(bootstrapped));
-    for (number, marks) in groups {
+    for (number, fingerprints) in groups {
         bytes.push(*number);
-        bytes.extend_from_slice(marks);
+        bytes.extend_from_slice(fingerprints);
     }
 }
 

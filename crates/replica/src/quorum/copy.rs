@@ -46,7 +46,7 @@ impl Quorum {
             remote.knows == identity
                 && known.of(remote.number) == remote.identity
                 && peers.is_sending_on(link)
-                && (peers.readiness.has_likes_of_a_peer() || !remote.is_active)
+                && (peers.readiness.is_first_catch_up_over() || !remote.is_active)
         });
         let links: BTreeMap<usize, LinkId> =
             able.clone().map(|(&link, remote)| (remote.number, link)).collect();

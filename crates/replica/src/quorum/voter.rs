@@ -113,7 +113,7 @@ impl Quorum {
         // like that no reader finds. So the coordinator gets the floors instead, and decides again.
         let mut likes = entries.likes();
         if let Some((like, _)) =
-            likes.find(|(like, value)| !state.floors_of(*like).counts(value.length()))
+            likes.find(|(like, value)| !state.floors_of(*like).keeps(value.length()))
         {
             state.search_ahead(like.post, like.kind);
             let PostSummary { likes, digest } = state.post(like.post, like.kind);

@@ -70,7 +70,7 @@ impl Replica {
         self.divide(request, &divided.rest);
         if let Some(part) = divided.merged {
             let origin = self.divisions.begin_part(request, part);
-            self.replication.merged(origin, merged);
+            self.replication.accept_merged(origin, merged);
         }
     }
 

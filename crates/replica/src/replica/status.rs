@@ -54,7 +54,9 @@ impl Replica {
     #[must_use]
     pub fn is_flushed(&self) -> bool {
         let forwarded = self.role.forwarding().map_or(0, |forwarding| forwarding.serving.len());
-        self.replication.commit.is_sent() && self.replication.peers.is_flushed() && forwarded == 0
+        self.replication.commit.is_all_in_outboxes()
+            && self.replication.peers.is_flushed()
+            && forwarded == 0
     }
 
     /// Whether a peer is bootstrapped, as far as it has said: see [`PeerStatus::bootstrapped`].

@@ -42,14 +42,14 @@ impl Replica {
     }
 
     /// Goes on with writes that the thread of the client has merged, as far as this node answers for their posts.
-    pub(super) fn merged(&mut self, request: RequestId, mut merged: Merged) {
+    pub(super) fn accept_merged(&mut self, request: RequestId, mut merged: Merged) {
         let min_copies = self.replication.peers.copy_settings.min_copies;
         assert!(min_copies <= 1, "only the replica merges writes that wait for copies");
         match merged.division.take() {
             Some(divided) if self.role.forwarding().is_some() => {
                 self.continue_division(request, *divided, merged)
             }
-            _ => self.replication.merged(Origin::Client(request), merged),
+            _ => self.replication.accept_merged(Origin::Client(request), merged),
         }
     }
 

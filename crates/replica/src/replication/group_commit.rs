@@ -143,14 +143,14 @@ impl GroupCommit {
     }
 
     /// Takes over the changes of clients, and returns the entries that no outbox has yet.
-    pub(crate) fn take_unsent(&mut self) -> Vec<EntryRef> {
+    pub(crate) fn take_for_outboxes(&mut self) -> Vec<EntryRef> {
         self.take_shared(self.next());
         std::mem::take(&mut self.unsent)
     }
 
     /// Whether the outboxes have all entries.
     #[inline]
-    pub(crate) fn is_sent(&self) -> bool {
+    pub(crate) fn is_all_in_outboxes(&self) -> bool {
         self.unsent.is_empty() && !self.has_shared_changes()
     }
 

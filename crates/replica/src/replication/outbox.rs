@@ -30,8 +30,8 @@ pub(crate) struct Outbox {
     bounds: Bounds,
     entries: VecDeque<EntryRef>,
     /// How many of the first entries come from the backlog, and the last frame that had such entries.
-    backlog: usize,
-    backlog_frame: u64,
+    backlog_len: usize,
+    last_backlog_frame: u64,
     /// Since when the oldest of the entries waits.
     waiting_since: Option<Duration>,
     /// The trace contexts of the entries, for a peer that takes them.
@@ -64,7 +64,7 @@ pub(crate) struct Mark(u64);
 struct SentFrame {
     number: u64,
     /// How many entries had been taken before the first entry of this frame. `None` for a chunk.
-    after: Option<u64>,
+    start: Option<u64>,
     entries: Vec<EntryRef>,
     bytes: usize,
     since: Duration,
@@ -76,7 +76,7 @@ impl Outbox {
         assert!(backlog.len() <= bounds.outbox_entries, "a backlog fits into an outbox");
         Self {
             bounds,
-            backlog: backlog.len(),
+            backlog_len: backlog.len(),
             waiting_since: (!backlog.is_empty()).then_some(now),
             entries: backlog.into(),
             ..Self::default()
@@ -89,7 +89,7 @@ impl Outbox {
     }
 
     /// Marks the present end of the outbox. The entries before the mark are sent without waiting for the tick.
-    pub(crate) fn mark(&mut self) -> Mark {
+    pub(crate) fn flush_and_mark(&mut self) -> Mark {
         self.due = Duration::ZERO;
         Mark(self.taken + self.entries.len() as u64)
     }
@@ -98,7 +98,7 @@ impl Outbox {
     /// without sending them, so the caller must not rely on a mark from before an overflow.
     pub(crate) fn has_delivered(&self, Mark(mark): Mark) -> bool {
         // `None` is less than every mark, so an unacknowledged chunk never counts as a later frame.
-        let are_later = self.in_flight.iter().all(|frame| frame.after >= Some(mark));
+        let are_later = self.in_flight.iter().all(|frame| frame.start >= Some(mark));
         self.taken >= mark && are_later && !self.is_transferring()
     }
 
@@ -116,7 +116,7 @@ impl Outbox {
             return true;
         }
         self.entries = VecDeque::new();
-        self.backlog = 0;
+        self.backlog_len = 0;
         self.contexts.clear();
         self.waiting_since = None;
         false
@@ -183,7 +183,10 @@ impl Outbox {
         if !self.may_send() && !mistake!("an outbox sends beyond its window") {
             return None;
         }
-        debug_assert!(self.backlog <= self.entries.len(), "the backlog is a part of the entries");
+        debug_assert!(
+            self.backlog_len <= self.entries.len(),
+            "the backlog is a part of the entries"
+        );
         let is_due = self.entries.len() >= self.bounds.frame_entries || now >= self.due;
         if !self.entries.is_empty() && is_due {
             self.due = now + tick;
@@ -197,9 +200,9 @@ impl Outbox {
             let delta = state.delta_of(&entries);
             let frame = self.next_frame(Some(self.taken), entries, delta.as_bytes().len(), since);
             self.taken += taken as u64;
-            if self.backlog > 0 {
-                self.backlog = self.backlog.saturating_sub(taken);
-                self.backlog_frame = frame;
+            if self.backlog_len > 0 {
+                self.backlog_len = self.backlog_len.saturating_sub(taken);
+                self.last_backlog_frame = frame;
             }
             let (contexts, delta) = (self.contexts.take(taken), Message::Delta { frame, delta });
             if contexts.is_empty() {
@@ -232,7 +235,7 @@ impl Outbox {
     /// Adds a frame to the window, and returns its number.
     fn next_frame(
         &mut self,
-        after: Option<u64>,
+        start: Option<u64>,
         entries: Vec<EntryRef>,
         bytes: usize,
         since: Duration,
@@ -241,7 +244,7 @@ impl Outbox {
         self.in_flight_bytes += bytes;
         self.last_frame += 1;
         let number = self.last_frame;
-        self.in_flight.push_back(SentFrame { number, after, entries, bytes, since });
+        self.in_flight.push_back(SentFrame { number, start, entries, bytes, since });
         number
     }
 
@@ -281,7 +284,7 @@ impl Outbox {
 
     /// Whether a part of the backlog has not been acknowledged.
     pub(crate) fn has_backlog(&self) -> bool {
-        self.backlog > 0 || !self.has_acknowledged(self.backlog_frame)
+        self.backlog_len > 0 || !self.has_acknowledged(self.last_backlog_frame)
     }
 
     /// The number of the last frame that was sent.

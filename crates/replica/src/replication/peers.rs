@@ -10,7 +10,7 @@
 //! | `spreading` | which peers get a change |
 //! | `resuming` | a new link begins with the changes that the last link did not deliver |
 //! | `schedule`, `missing`, `transfer` | when repair runs, and how its findings are sent and received |
-//! | `copying` | which peers confirm writes before clients are answered |
+//! | `write_sets` | which peers confirm writes before clients are answered |
 //! | `heartbeat`, `contacts` | the status that nodes tell each other, and the record that this node keeps of each peer |
 //! | `catching_up` | when this node has what one peer has |
 //! | `readiness` | when this node is ready, with a table of the terms for that |
@@ -43,7 +43,7 @@ pub(crate) mod view;
 pub(crate) mod spreading;
 pub(crate) mod catching_up;
 mod contacts;
-mod copying;
+mod write_sets;
 mod heartbeat;
 pub(crate) mod schedule;
 mod missing;
@@ -56,7 +56,6 @@ mod transfer;
 
 use catching_up::Delivery;
 use contacts::{Contact, Contacts};
-use copying::Copying;
 use passes::Pass;
 use progress::PeerProgress;
 use readiness::Readiness;
@@ -65,6 +64,7 @@ use spreading::WantedSlots;
 pub use status::{OwnChanges, PeerStatus, RepairMetrics};
 use transfer::Transfer;
 use view::View;
+use write_sets::WriteSetProgress;
 
 /// Everything that a replica knows of its peers. Other modules read some of the fields, and only methods change them.
 pub(crate) struct Peers {
@@ -111,11 +111,11 @@ pub(crate) struct Receiver {
     keeps_entries: bool,
     wanted: WantedSlots,
     pub(crate) outbox: Outbox,
-    copying: Copying,
+    write_sets: WriteSetProgress,
     /// How often the peer has turned out to lack changes that are not in its outbox. A move must then start over.
     pub(crate) outbox_gaps: u64,
     /// Until when the status waits for the backlog. `None` once the backlog has arrived.
-    first_status_due: Option<Duration>,
+    first_heartbeat_due: Option<Duration>,
     pub(crate) overflows: u64,
     /// The rounds of repair that are still needed. At 0, this node is sure that the peer lacks only what is in the outbox.
     pending_rounds: u32,
@@ -143,7 +143,7 @@ pub(crate) struct Link {
     /// Frames that have come in and have not been acknowledged.
     frames: usize,
     /// Whether a status has come in on the link.
-    has_told_status: bool,
+    has_sent_heartbeat: bool,
     /// The progress of a long repair that the peer has reported with its last status.
     catch_up: Option<CatchUp>,
 }
@@ -224,7 +224,7 @@ impl Peers {
 
     pub(crate) fn opened(&mut self, link: LinkId, peer: Peer, direction: Direction) {
         let is_same_shard = peer.shard == self.shard;
-        let view = View { slots: WantedSlots::all_if(is_same_shard).own };
+        let view = View { slots: WantedSlots::without_moves(is_same_shard).of_clients };
         if direction == Direction::Outgoing {
             let is_known = self.receivers.contains_key(&peer.node);
             if !is_known && self.receivers.len() >= PEERS_MAX {
@@ -246,7 +246,7 @@ impl Peers {
             chunks: None,
             traced: VecDeque::new(),
             frames: 0,
-            has_told_status: false,
+            has_sent_heartbeat: false,
             catch_up: None,
         };
         self.links.insert(link, opened);
@@ -272,11 +272,11 @@ impl Peers {
             link,
             is_same_shard,
             keeps_entries: peer.copies.can_replace(&self.copy_settings),
-            wanted: WantedSlots::all_if(is_same_shard),
+            wanted: WantedSlots::without_moves(is_same_shard),
             outbox,
-            copying: Copying::default(),
+            write_sets: WriteSetProgress::default(),
             outbox_gaps: 0,
-            first_status_due: Some(self.now + BACKLOG_TIMEOUT),
+            first_heartbeat_due: Some(self.now + BACKLOG_TIMEOUT),
             overflows: 0,
             // Also with a backlog: the peer may have lost entries that it had acknowledged.
             pending_rounds: PENDING_REPAIR_ROUNDS,
@@ -334,14 +334,14 @@ impl Peers {
     }
 
     /// A frame has been merged: `missing` of its entries may have been missing here, `new` really were.
-    pub(crate) fn merged(&mut self, link: LinkId, missing: u64, new: u64) {
+    pub(crate) fn frame_merged(&mut self, link: LinkId, awaited: u64, new: u64) {
         self.metrics.merged += new;
         if new > 0 {
             self.last_change = self.now;
             self.progress.merged(new);
         }
         if let Some(known) = self.links.get(&link) {
-            self.arrived(known.peer.node, missing);
+            self.arrived(known.peer.node, awaited);
         }
     }
 
@@ -354,14 +354,14 @@ impl Peers {
                 if let Some(receiver) = self.receivers.get_mut(&node)
                     && receiver.link == link
                 {
-                    receiver.copying.acknowledged(frame);
+                    receiver.write_sets.acknowledged(frame);
                     self.with_outbox(node, |outbox| outbox.acknowledged(frame));
                     self.note_shared(node);
                     self.end_backlog(node);
                     self.follow_delivery(node);
                 }
             }
-            (Direction::Incoming, Message::Status { root }) => self.status_received(link, root),
+            (Direction::Incoming, Message::Status { root }) => self.heartbeat_received(link, root),
             (Direction::Incoming, Message::CatchUp(catch_up)) => known.catch_up = Some(catch_up),
             (Direction::Incoming, Message::Contexts { frame, contexts }) => {
                 // A peer that sends contexts without their frames loses them, and nothing else.

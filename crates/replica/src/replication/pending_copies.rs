@@ -7,7 +7,7 @@
 //!
 //! The *write set* of a request is a delta of the entries that its answer rests on. A peer that has acknowledged the
 //! write set has the write on disk, or a later version of it. [`peers`](super::peers) sends the write sets in its module
-//! `copying`, and counts the zones that have acknowledged them.
+//! `write_sets`, and counts the zones that have acknowledged them.
 //!
 //! The changes also travel through the outboxes. But the acknowledgement of an outbox can't prove a copy:
 //!
@@ -45,14 +45,14 @@ pub(super) fn write_set_of(writes: &Writes, outcomes: &[Outcome], state: &State)
             Write::Entry(floor @ Entry::Floor(Floor::Pseudonym(_, None)), value) => {
                 write_set.push(floor, value)
             }
-            _ => add_found(write.entry(), state, &mut write_set),
+            _ => add_deciding_entries(write.entry(), state, &mut write_set),
         }
     }
     write_set
 }
 
 /// Adds the entries that decide the value of a like or a floor on this node.
-fn add_found(entry: Entry<'_>, state: &State, write_set: &mut Delta) {
+fn add_deciding_entries(entry: Entry<'_>, state: &State, write_set: &mut Delta) {
     // The floor of a user comes with the id while the node remembers it. Otherwise each peer would search all users.
     if !mistake!("a write set lacks the floors") {
         write_set.append(&mut state.floor_entries(entry));

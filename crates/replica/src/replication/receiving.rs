@@ -41,12 +41,12 @@ impl Replication {
     pub(crate) fn merge(&mut self, entries: &Delta) {
         let state = self.state.clone();
         for (entry, value) in state.prefetch(entries.entries()) {
-            state.merge_entry(entry, value, |entry, value, at| {
-                self.commit_entry(entry, value, at);
-                self.peers.changed_by_peer(at);
+            state.merge_entry(entry, value, |entry, value, entry_ref| {
+                self.commit_entry(entry, value, entry_ref);
+                self.peers.changed_by_peer(entry_ref);
             });
         }
-        state.begin_search(SWEEP_STEP);
+        state.begin_erased_user_search(SWEEP_STEP);
     }
 
     /// A peer has sent a frame. Frames of a link are merged in order.
@@ -130,7 +130,7 @@ impl Replication {
             return;
         }
         let before = self.commit.pushed();
-        let merged = match frame.entries {
+        let delta_len = match frame.entries {
             Entries::Delta(delta, _) => {
                 self.merge(&delta);
                 Ok(Some(delta.len()))
@@ -141,15 +141,15 @@ impl Replication {
         // A node that catches up counts the entries that it awaits from repair. All entries of a delta count, even if
         // another peer has brought them meanwhile. A chunk also has entries that were never missing, so only its
         // new entries count.
-        let missing = merged.as_ref().map_or(0, |entries| entries.unwrap_or(new));
-        self.peers.merged(link, missing as u64, new as u64);
+        let awaited = delta_len.as_ref().map_or(0, |len| len.unwrap_or(new));
+        self.peers.frame_merged(link, awaited as u64, new as u64);
         mistake!("frames are acknowledged before the sync" => return self.peers.acknowledge(link, frame.number));
         let waiter = Waiter::Peer(link, frame.number);
         // No client waits for a chunk of a slot that moves here, so the chunk can share the sync of the next write. But
         // the peer must not run out of frames that it may send.
-        let has_time = self.commit.waiting() < self.bounds().frames_in_flight / 2;
-        match merged {
-            Ok(None) if has_time && !self.peers.is_same_shard(link) => {
+        let window_has_room = self.commit.waiting() < self.bounds().frames_in_flight / 2;
+        match delta_len {
+            Ok(None) if window_has_room && !self.peers.is_same_shard(link) => {
                 self.commit.wait_for_later_sync(waiter, self.now() + MOVED_CHUNK_SYNC_DELAY);
             }
             Ok(_) => self.commit.wait(waiter),
@@ -178,7 +178,7 @@ impl Replication {
         let loaded = loader.load_with(&self.state, chunk, on_change);
         self.peers.changed_in_bulk(&slots);
         first_slot.into_iter().for_each(|slot| self.peers.reached_slot(link, slot, true));
-        self.state.begin_search(SWEEP_STEP);
+        self.state.begin_erased_user_search(SWEEP_STEP);
         loaded.map(drop).map_err(|error| error.to_string())
     }
 

@@ -89,7 +89,7 @@ struct Round {
     suspected: Option<Vec<u16>>,
     comparisons: u32,
     /// Slots that are still to be sketched.
-    batches: VecDeque<Vec<u16>>,
+    portions: VecDeque<Vec<u16>>,
     /// Whether the round is a regular turn, which nothing in particular has caused.
     is_regular: bool,
     /// Whether the other side has answered a sketch.
@@ -101,12 +101,12 @@ struct Round {
     /// How many differences a slot is likely to have, before any is known.
     differences_per_slot: f64,
     /// Whether other nodes can catch up with the other side.
-    bootstrapped: bool,
+    is_peer_bootstrapped: bool,
     /// Entries that are missing here, as far as the other side has said.
     missing: u64,
     /// What the two nodes served when the round began.
     view: View,
-    last_heard: Duration,
+    last_message_at: Duration,
     /// When this node sent the request that was answered last.
     asked_at: Duration,
     /// Set in a round for slots that move.
@@ -132,16 +132,16 @@ impl Round {
             is_quiet: peers.quiet_time() > REPAIR_RETRY_INTERVAL,
             suspected: None,
             comparisons: 0,
-            batches: VecDeque::new(),
+            portions: VecDeque::new(),
             is_regular: false,
             is_accepted: false,
             found: 0,
             entries_done: 0,
             differences_per_slot: 0.0,
-            bootstrapped: false,
+            is_peer_bootstrapped: false,
             missing: 0,
             view: peers.view(link),
-            last_heard: peers.now,
+            last_message_at: peers.now,
             asked_at: peers.now,
             push_repair: None,
         }
@@ -149,21 +149,21 @@ impl Round {
 
     fn send_compare(&self, peers: &mut Peers) {
         let view = peers.view(self.link);
-        let mut marks = Box::new([0; GROUPS]);
+        let mut fingerprints = Box::new([0; GROUPS]);
         let mut root = Digest::default();
-        for (number, group) in marks.iter_mut().enumerate() {
+        for (number, group) in fingerprints.iter_mut().enumerate() {
             let digest = group_digest(&peers.state, &view, number);
             root += digest;
-            *group = mark(digest, self.salt);
+            *group = fingerprint(digest, self.salt);
         }
-        peers.send(self.link, &Message::Compare { salt: self.salt, root, marks });
+        peers.send(self.link, &Message::Compare { salt: self.salt, root, fingerprints });
     }
 
     /// What the round says about whether this node has caught up.
     fn compared(&self, peers: &Peers) -> Compared {
         let has_all_slots =
             peers.serves_all_to_copy(self.link) && self.view == peers.view(self.link);
-        Compared { at: self.asked_at, is_bootstrapped: self.bootstrapped, has_all_slots }
+        Compared { at: self.asked_at, is_bootstrapped: self.is_peer_bootstrapped, has_all_slots }
     }
 
     /// Ends a round whose missing entries are all on their way, and plans the next round with the same peer.
@@ -175,7 +175,7 @@ impl Round {
         if self.is_regular {
             peers.rest_after_sketching(self.entries_done);
         }
-        if peers.catches_up_on(self.link) {
+        if peers.needs_another_round(self.link) {
             peers.await_missing(self.node, self.compared(peers), self.missing);
             peers.repair_again(self.node, REPAIR_RETRY_INTERVAL);
         } else if peers.is_repair_pending(self.node) {
@@ -204,7 +204,7 @@ impl Round {
         match self.stage {
             Stage::Confirming(at) => at,
             Stage::Sketching(..) => Duration::ZERO,
-            Stage::Comparing | Stage::Sent(_) => self.last_heard + REPAIR_TIMEOUT,
+            Stage::Comparing | Stage::Sent(_) => self.last_message_at + REPAIR_TIMEOUT,
         }
     }
 
@@ -233,25 +233,25 @@ fn group_digest(state: &State, view: &View, group: usize) -> Digest {
 
 /// The byte of a digest that a comparison sends. Another salt makes another byte, so that a difference that one
 /// comparison overlooks is found by the next one.
-fn mark(digest: Digest, salt: u64) -> u8 {
+fn fingerprint(digest: Digest, salt: u64) -> u8 {
     salted(digest.low(), salt) as u8
 }
 
 /// Divides slots into batches of a bounded number of entries.
-fn batches(peers: &Peers, view: View, slots: Vec<u16>) -> VecDeque<Vec<u16>> {
-    let mut batches = VecDeque::new();
-    let (mut batch, mut entries) = (Vec::new(), 0);
+fn portions(peers: &Peers, view: View, slots: Vec<u16>) -> VecDeque<Vec<u16>> {
+    let mut portions = VecDeque::new();
+    let (mut portion, mut entries) = (Vec::new(), 0);
     for slot in slots {
         let more = view.entries_in(&peers.state, slot);
-        if !batch.is_empty() && entries + more > peers.bounds.sketch_entries {
-            batches.push_back(std::mem::take(&mut batch));
+        if !portion.is_empty() && entries + more > peers.bounds.sketch_entries {
+            portions.push_back(std::mem::take(&mut portion));
             entries = 0;
         }
-        batch.push(slot);
+        portion.push(slot);
         entries += more;
     }
-    batches.extend((!batch.is_empty()).then_some(batch));
-    batches
+    portions.extend((!portion.is_empty()).then_some(portion));
+    portions
 }
 
 impl Repair {
@@ -260,7 +260,9 @@ impl Repair {
         let Some(known) = peers.links.get(&link) else { return };
         match message {
             reply if known.direction == Direction::Outgoing => self.replied(link, reply, peers),
-            Message::Compare { salt, root, marks } => compare(link, salt, root, &marks, peers),
+            Message::Compare { salt, root, fingerprints } => {
+                compare(link, salt, root, &fingerprints, peers)
+            }
             Message::SketchSlots { salt, slots, entries } => {
                 let request = RepairRequest { salt, slots, entries, is_push: false };
                 self.begin_response(link, request, peers);
@@ -328,7 +330,7 @@ impl Repair {
         match round.stage {
             Stage::Confirming(_) => {
                 round.stage = Stage::Comparing;
-                round.last_heard = peers.now;
+                round.last_message_at = peers.now;
                 round.send_compare(peers);
             }
             Stage::Sketching(..) => {}
@@ -347,7 +349,7 @@ impl Repair {
         // Without a round on this link, the reply belongs to a round that was given up.
         let Some(mut round) = self.round.take_if(|round| round.link == link) else { return };
         // The reply describes the peer at some moment after the request. Only the time of the request is certain.
-        round.asked_at = std::mem::replace(&mut round.last_heard, peers.now);
+        round.asked_at = std::mem::replace(&mut round.last_message_at, peers.now);
         let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
         round.is_accepted |= matches!(stage, Stage::Sketching(..) | Stage::Sent(_));
         match (stage, reply) {
@@ -360,43 +362,45 @@ impl Repair {
             }
             (Stage::Comparing, Message::Equal { bootstrapped }) => {
                 self.metrics.equal += 1;
-                round.bootstrapped = bootstrapped;
+                round.is_peer_bootstrapped = bootstrapped;
                 peers.caught_up_with(round.node, round.compared(peers));
                 peers.round_done(round.node);
                 peers.found_equal(round.node);
                 peers.heard_bootstrapped(round.node, bootstrapped);
-                if peers.catches_up_on(link) {
+                if peers.needs_another_round(link) {
                     peers.repair_again(round.node, REPAIR_RETRY_INTERVAL);
                 }
             }
             (Stage::Comparing, Message::Slots { bootstrapped, groups }) => {
-                round.bootstrapped = bootstrapped;
+                round.is_peer_bootstrapped = bootstrapped;
                 peers.heard_bootstrapped(round.node, bootstrapped);
                 self.compare_slots(round, &groups, peers);
             }
-            (Stage::Sent(batch), Message::More { until }) if until > batch.sketch.size() as u64 => {
-                round.stage = Stage::Sketching(batch, (until as usize).min(SYMBOLS_MAX));
+            (Stage::Sent(slot_sketch), Message::More { until })
+                if until > slot_sketch.sketch.size() as u64 =>
+            {
+                round.stage = Stage::Sketching(slot_sketch, (until as usize).min(SYMBOLS_MAX));
                 self.round = Some(round);
             }
-            (Stage::Sent(batch), Message::Want { elements, missing }) => {
+            (Stage::Sent(slot_sketch), Message::Want { elements, missing }) => {
                 round.found =
                     round.found.saturating_add(elements.len() as u64).saturating_add(missing);
-                round.entries_done += batch.len();
+                round.entries_done += slot_sketch.len();
                 // The other side has sent the elements that it lacks. Only this node knows which entries they stand for.
-                let found = batch.sketch.find(elements).into_iter().map(|(_, entry)| entry);
+                let found = slot_sketch.sketch.find(elements).into_iter().map(|(_, entry)| entry);
                 match &mut round.push_repair {
-                    Some(push_repair) => push_repair.add(batch.set(), found),
+                    Some(push_repair) => push_repair.add(slot_sketch.set(), found),
                     None => peers.send_missing(round.node, found.collect()),
                 }
                 round.missing = round.missing.saturating_add(missing);
-                self.next_batch(round, peers);
+                self.next_portion(round, peers);
             }
             (
-                Stage::Sent(sketch) | Stage::Sketching(sketch, _),
+                Stage::Sent(slot_sketch) | Stage::Sketching(slot_sketch, _),
                 Message::TransferSlots { missing },
             ) => {
-                round.transfer(&sketch, missing, peers);
-                self.next_batch(round, peers);
+                round.transfer(&slot_sketch, missing, peers);
+                self.next_portion(round, peers);
             }
             (_, reply) => {
                 self.metrics.failed += 1;
@@ -414,11 +418,12 @@ impl Repair {
         peers: &mut Peers,
     ) {
         let (mut differing, view) = (Vec::new(), peers.view(round.link));
-        for (group, marks) in groups {
+        for (group, fingerprints) in groups {
             let first = usize::from(*group) * GROUP_SLOTS;
-            let slots = (first..).zip(marks);
+            let slots = (first..).zip(fingerprints);
             let digest = |slot| view.slot_digest(&peers.state, slot);
-            let other = slots.filter(|&(slot, &theirs)| mark(digest(slot), round.salt) != theirs);
+            let other =
+                slots.filter(|&(slot, &theirs)| fingerprint(digest(slot), round.salt) != theirs);
             differing.extend(other.map(|(slot, _)| slot as u16));
         }
         // A change in transit makes a slot differ for a moment, and a lost change makes it differ for good. So only the
@@ -447,15 +452,15 @@ impl Repair {
             return;
         }
         round.differences_per_slot = differences_per_slot(differing.len());
-        round.batches = batches(peers, view, differing);
-        self.next_batch(round, peers);
+        round.portions = portions(peers, view, differing);
+        self.next_portion(round, peers);
     }
 
     /// Begins the sketch of the next batch of slots, or ends the round after the last batch.
-    fn next_batch(&mut self, mut round: Round, peers: &mut Peers) {
+    fn next_portion(&mut self, mut round: Round, peers: &mut Peers) {
         assert!(self.round.is_none(), "a node runs one round of repair at a time");
         let is_push = round.push_repair.is_some();
-        let Some(slots) = round.batches.pop_front() else {
+        let Some(slots) = round.portions.pop_front() else {
             if is_push {
                 self.finished_push = round.push_repair;
                 return;
@@ -465,10 +470,13 @@ impl Repair {
         };
         // Slots may have grown since they were divided, and the other side refuses too many entries at once.
         let view = view_of(peers, round.link, is_push);
-        let mut parts = batches(peers, view, slots);
-        let slots = parts.pop_front().expect("no batch is empty");
-        debug_assert!(slots.is_sorted(), "the slots of a batch ascend, as their encoding requires");
-        parts.into_iter().rev().for_each(|part| round.batches.push_front(part));
+        let mut parts = portions(peers, view, slots);
+        let slots = parts.pop_front().expect("no portion is empty");
+        debug_assert!(
+            slots.is_sorted(),
+            "the slots of a portion ascend, as their encoding requires"
+        );
+        parts.into_iter().rev().for_each(|part| round.portions.push_front(part));
         if round.entries_done > 0 {
             peers.reached_slot(round.link, slots[0].into(), false);
         }
@@ -481,27 +489,27 @@ impl Repair {
         };
         // The request leaves before the sketch is made, so that both nodes hash their entries at the same time.
         peers.send(round.link, &request);
-        let batch = SlotSketch::new(slots, salt, is_push, round.link, peers);
-        let size = batch.sketch.size_for(differences).min(SYMBOLS_MAX);
-        round.stage = Stage::Sketching(batch, size);
+        let slot_sketch = SlotSketch::new(slots, salt, is_push, round.link, peers);
+        let size = slot_sketch.sketch.size_for(differences).min(SYMBOLS_MAX);
+        round.stage = Stage::Sketching(slot_sketch, size);
         self.round = Some(round);
     }
 
     /// Does a part of the work on a sketch, and sends its symbols after the last part.
     fn advance_sketch(&mut self, peers: &mut Peers) {
         let Some(round) = &mut self.round else { return };
-        let Stage::Sketching(batch, size) = &mut round.stage else { return };
+        let Stage::Sketching(slot_sketch, size) = &mut round.stage else { return };
         self.user_hashes_until = Some(peers.now + USER_HASHES_TIME);
-        if !batch.advance(&peers.state, &mut self.user_hashes, Some(*size)) {
+        if !slot_sketch.advance(&peers.state, &mut self.user_hashes, Some(*size)) {
             return;
         }
-        let first = batch.sketch.first() as u64;
-        let message = Message::Sketch { first, symbols: batch.sketch.take_symbols() };
+        let first = slot_sketch.sketch.first_symbol() as u64;
+        let message = Message::Sketch { first, symbols: slot_sketch.sketch.take_symbols() };
         let link = round.link;
-        round.last_heard = peers.now;
+        round.last_message_at = peers.now;
         let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
-        if let Stage::Sketching(sketch, _) = stage {
-            round.stage = Stage::Sent(sketch);
+        if let Stage::Sketching(slot_sketch, _) = stage {
+            round.stage = Stage::Sent(slot_sketch);
         }
         peers.send(link, &message);
     }

@@ -13,7 +13,7 @@
 //! the replica hears of its request later still. When the replica closes a batch, it takes all changes. So the change is
 //! in the batch that the request waits for, or in an earlier one.
 //!
-//! A thread looks up which slots are here while it [keeps the floors of users](State::keep_user_floors). So once the replica has
+//! A thread looks up which slots are here while it [keeps the floors of users](State::try_lock_user_floors). So once the replica has
 //! taken a slot away and has [waited for writers](State::wait_for_writers), all changes of that slot are here.
 //!
 //! The replica may have taken the changes of a request before it hears of it. So the request brings the number of the
@@ -112,7 +112,7 @@ impl SharedBatch {
             return None;
         }
         // A handover also waits for this guard, so it must cover both the check of the directory and the merge.
-        let _floors = self.state.keep_user_floors()?;
+        let _floors = self.state.try_lock_user_floors()?;
         match self.directory.epoch().is_for_all() {
             true => self.merge_here(writes),
             false => self.merge_part(writes),

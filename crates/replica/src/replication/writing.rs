@@ -8,7 +8,7 @@
 //! | 4. With `min_copies` above 1, also wait until enough zones have the [write set](super::pending_copies). | `answer_copied` |
 //!
 //! Most clients do the first two steps [on their own threads](super::shared_batch). The replica then fills the outboxes in
-//! `send_merged`, and goes on with step 3 in `merged`.
+//! `fill_outboxes`, and goes on with step 3 in `merged`.
 //!
 //! The outboxes give every write its further copies, in the background. The client waits for a copy only in step 4.
 
@@ -65,12 +65,12 @@ impl Replication {
         let state = self.state.clone();
         let memory = self.peers.readiness.memory();
         let mut last_changed = None;
-        let (outcomes, trace) = writes.merge(&state, memory, |entry, value, at| {
-            last_changed = Some(at);
-            self.changed(entry, value, at);
+        let (outcomes, trace) = writes.merge(&state, memory, |entry, value, entry_ref| {
+            last_changed = Some(entry_ref);
+            self.changed(entry, value, entry_ref);
         });
         // The floor of a user takes effect at once, but the state must search for the likes under it.
-        state.begin_search(SWEEP_STEP);
+        state.begin_erased_user_search(SWEEP_STEP);
         let needs_copies =
             self.peers.copy_settings.min_copies > 1 && !mistake!("one disk is enough");
         let write_set = needs_copies.then(|| Box::new(write_set_of(writes, &outcomes, &state)));
@@ -113,12 +113,12 @@ impl Replication {
     #[inline]
     pub(crate) fn sweep(&mut self) {
         for (origin, merged) in self.sweeping.advance(&self.state, self.peers.now) {
-            self.merged(origin, merged);
+            self.accept_merged(origin, merged);
         }
     }
 
     /// A client has merged its writes on its own thread.
-    pub(crate) fn merged(&mut self, origin: Origin, merged: Merged) {
+    pub(crate) fn accept_merged(&mut self, origin: Origin, merged: Merged) {
         if !self.commit.is_writable() && !self.commit.is_durable(merged.batch) {
             return self.answer(origin, Answer::Write(Err(RequestError::ReadOnly(None))));
         }
@@ -134,7 +134,7 @@ impl Replication {
         }
         if let Some(context) = trace {
             // The trace context must follow its changes in the outboxes.
-            self.send_merged();
+            self.fill_outboxes();
             self.peers.trace(context);
         }
         // An empty write set means that the answer rests on no entry, as with an unlike of a like that never existed.
@@ -189,9 +189,9 @@ impl Replication {
 
     /// Takes the changes that clients have merged on their own threads, and puts them into the outboxes.
     #[inline]
-    pub(crate) fn send_merged(&mut self) {
-        if !self.commit.is_sent() {
-            self.commit.take_unsent().into_iter().for_each(|entry| self.peers.changed(entry));
+    pub(crate) fn fill_outboxes(&mut self) {
+        if !self.commit.is_all_in_outboxes() {
+            self.commit.take_for_outboxes().into_iter().for_each(|entry| self.peers.changed(entry));
         }
     }
 
@@ -203,7 +203,7 @@ impl Replication {
         trace: Option<TraceContext>,
     ) {
         let state = self.state.clone();
-        let on_change = |entry: Entry<'_>, value, at| self.changed(entry, value, at);
+        let on_change = |entry: Entry<'_>, value, entry_ref| self.changed(entry, value, entry_ref);
         if state.merge_entry(like.into(), target, on_change).changed() {
             trace.into_iter().for_each(|context| self.peers.trace(context));
         }

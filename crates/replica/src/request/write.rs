@@ -55,7 +55,7 @@ impl<'a> Write<'a> {
             | Self::Entry(Entry::Floor(_), _)
             | Self::Like(_, Change::Anew { .. }) => true,
             // A like of a later generation proves that its post or user was reopened.
-            Self::Entry(Entry::Like(_), value) => value.length().needs_generations(),
+            Self::Entry(Entry::Like(_), value) => value.length().is_past_first_generation(),
             Self::Like(..) => false,
         }
     }
@@ -363,7 +363,7 @@ impl Writes {
         // The user may have made another choice in the same group since the clear. A like that is written anew could get
         // the same version as that choice, and then the names of the two kinds would decide. The newer choice must stay.
         let is_superseded = is_anew
-            && state.rival_entry(like).likes().any(|(_, rival)| floors.counts(rival.length()));
+            && state.rival_entry(like).likes().any(|(_, rival)| floors.keeps(rival.length()));
         let mut refusal = None;
         let target = |held| {
             if is_superseded {

@@ -108,7 +108,7 @@ pub(crate) struct Moving {
     peer_placements: BTreeMap<LinkId, PeerPlacement>,
     /// The last `Holding` that this node has sent: the hash of its map, and its slots. `None` in a cluster that has never
     /// had a move. There, the slots of each node follow from its `--shard` and `--shards`, and this state machine is idle.
-    told: Option<(u64, Held)>,
+    last_holding: Option<(u64, Held)>,
     /// The conversations in which this node is the source, by their destinations.
     migrations: BTreeMap<NodeId, Migration>,
     /// How many requests the migrations have made. Each request has its own number.
@@ -148,7 +148,7 @@ impl Moving {
         let placement = Placement::new(own, saved);
         Self {
             starting: placement.needs_telling().then(|| Starting::new(placement.serving)),
-            told: placement.needs_telling().then(Default::default),
+            last_holding: placement.needs_telling().then(Default::default),
             placement,
             peer_placements: BTreeMap::new(),
             migrations: BTreeMap::new(),
@@ -216,7 +216,7 @@ impl Moving {
             self.start_over(&replication.peers);
         }
         self.placement.merge(map);
-        self.told.get_or_insert_default();
+        self.last_holding.get_or_insert_default();
         // Offers and confirmations count only under the map that they name (see `dropping`), so all migrations start over.
         // Dropping stops too, because the new map may give the half-dropped slot back to this shard.
         self.as_destination.delivered.clear();
@@ -267,7 +267,7 @@ impl Moving {
             migration.reset_backoff();
         }
         peer.held = held;
-        self.told.get_or_insert_default();
+        self.last_holding.get_or_insert_default();
         self.changed();
     }
 
@@ -296,7 +296,7 @@ impl Moving {
     /// requests follow, and call this function again.
     #[inline]
     pub(crate) fn advance(&mut self, replication: &mut Replication) -> bool {
-        let is_idle = self.told.is_none() && !self.has_changed;
+        let is_idle = self.last_holding.is_none() && !self.has_changed;
         if is_idle {
             return false;
         }
@@ -334,7 +334,7 @@ impl Moving {
 
     /// Sends `Holding` to all peers if its content has changed, and otherwise to the peers that have not got one yet.
     fn tell(&mut self, peers: &mut Peers) {
-        let Some(told) = self.told else { return };
+        let Some(last_holding) = self.last_holding else { return };
         let (map, hash) = self.placement.told_map();
         let mut held = Held {
             serving: self.placement.serving,
@@ -344,12 +344,12 @@ impl Moving {
             is_stalled: peers.readiness.is_stalled(),
         };
         // Each dropped slot changes the set of orphans, up to a thousand times in a row. The peers get one `Holding` at the end.
-        let (_, told_held) = told;
+        let (_, told_held) = last_holding;
         if self.dropping.next_step.is_some() && told_held.orphans.includes(&held.orphans) {
             held.orphans = told_held.orphans;
         }
-        let is_news = told != (hash, held);
-        self.told = Some((hash, held));
+        let is_news = last_holding != (hash, held);
+        self.last_holding = Some((hash, held));
         if !is_news && !self.has_changed {
             return;
         }
@@ -388,11 +388,11 @@ impl Moving {
         let (ours, theirs) = (self.placement.serving, peer.held.serving);
         // The peer gets the changes of the slots that it serves, whatever the map says: an old node still answers reads
         // until its handover. The peer also gets the changes of the slots that it owns, once this node has saved the map.
-        let mut own = theirs;
-        if self.placement.saved_hash().is_some() {
-            own |= self.placement.owners.slots(&peer.shard);
+        let mut of_clients = theirs;
+        if self.placement.map_hash_if_saved().is_some() {
+            of_clients |= self.placement.owners.slots(&peer.shard);
         }
-        mistake!("replication follows the map only" => own = self.placement.owners.slots(&peer.shard));
+        mistake!("replication follows the map only" => of_clients = self.placement.owners.slots(&peer.shard));
         let relayed =
             self.migrations.get(&peer.node).map_or(Slots::NONE, |migration| migration.slots);
         let is_apart = peer.shard != self.placement.shard && !ours.intersects(&theirs);
@@ -400,13 +400,13 @@ impl Moving {
         // that shares no slots with this node needs no replication of such floors. There are two exceptions. Nothing is
         // forwarded to a peer that serves nothing, and a destination must get the floors with the likes that they cover.
         let user_floors = !is_apart || theirs.is_empty() || !relayed.is_empty();
-        peers.set_wanted(peer.node, WantedSlots { own, relayed, user_floors, is_apart });
+        peers.set_wanted(peer.node, WantedSlots { of_clients, relayed, user_floors, is_apart });
     }
 
     /// When [`Self::advance`] has something to do, if nothing else happens before.
     #[inline]
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
-        self.told.as_ref()?;
+        self.last_holding.as_ref()?;
         Some(self.dropping.next_step.unwrap_or(Duration::MAX).min(self.next_poll))
     }
 }

@@ -2,7 +2,7 @@
 
 use likewise_replica::cluster::copies::Shortage;
 use likewise_replica::limits::{
-    Bounds, CONTACT_TIMEOUT, DOUBT_TIME, NEW_MEMBER_TIME, STATUS_INTERVAL, ZONE_RETURN_TIME,
+    Bounds, CONTACT_TIMEOUT, DOUBT_TIME, HEARTBEAT_INTERVAL, NEW_MEMBER_TIME, ZONE_RETURN_TIME,
 };
 use likewise_replica::shards::forwarding::Question;
 use likewise_state::query::posts::ValueOf;
@@ -13,7 +13,7 @@ use super::copies::{in_zone, start};
 use super::*;
 
 /// Long enough to notice a silent peer.
-const SILENCE: Duration = CONTACT_TIMEOUT.saturating_add(STATUS_INTERVAL);
+const SILENCE: Duration = CONTACT_TIMEOUT.saturating_add(HEARTBEAT_INTERVAL);
 
 /// Three nodes in three zones for each of these shards, which know their members. They belong to the shards in turn.
 fn recipe(shards: &[&str]) -> Cluster {
@@ -24,7 +24,7 @@ fn recipe(shards: &[&str]) -> Cluster {
         let others = (node % shards.len()..nodes).step_by(shards.len()).filter(|&it| it != node);
         cluster.handle(node, Input::ShardMembers(others.map(|it| NodeId(it as u64)).collect()));
     }
-    cluster.run_for(2 * STATUS_INTERVAL);
+    cluster.run_for(2 * HEARTBEAT_INTERVAL);
     cluster
 }
 
@@ -61,7 +61,7 @@ fn a_member_that_has_just_appeared_is_no_reason_for_doubt() {
     let mut cluster = Cluster::connected(1);
     cluster.handle(0, Input::ShardMembers([NodeId(1)].into()));
     assert_eq!(health(&cluster, 0), Health::Current);
-    cluster.run_for(NEW_MEMBER_TIME + STATUS_INTERVAL);
+    cluster.run_for(NEW_MEMBER_TIME + HEARTBEAT_INTERVAL);
     assert_eq!(health(&cluster, 0), Health::Unsure);
 }
 
@@ -70,7 +70,7 @@ fn another_shard_leaves_an_unsure_node_and_marks_its_answers_if_no_other_is_left
     let mut cluster = recipe(&["a", "b"]);
     assert_eq!(asked(&mut cluster), 1);
     cluster.disconnect_from(1, [3, 5]);
-    cluster.run_for(SILENCE + DOUBT_TIME + STATUS_INTERVAL);
+    cluster.run_for(SILENCE + DOUBT_TIME + HEARTBEAT_INTERVAL);
     assert_ne!(asked(&mut cluster), 1);
     assert!(!cluster.nodes[0].replica.health_report().is_stale);
     cluster.disconnect_from(0, [3, 5]);
@@ -85,8 +85,8 @@ fn forwarded_reads_return_to_their_zone_once_its_node_has_been_current_for_a_whi
     cluster.disconnect(0, 1);
     let other = asked(&mut cluster);
     cluster.connect(0, 1);
-    cluster.run_for(ZONE_RETURN_TIME - STATUS_INTERVAL);
+    cluster.run_for(ZONE_RETURN_TIME - HEARTBEAT_INTERVAL);
     assert_eq!(asked(&mut cluster), other);
-    cluster.run_for(3 * STATUS_INTERVAL);
+    cluster.run_for(3 * HEARTBEAT_INTERVAL);
     assert_eq!(asked(&mut cluster), 1);
 }

@@ -36,7 +36,11 @@ fn every_message() -> Vec<Message> {
         Message::Chunk { frame: 1, first: true, chunk: vec![1, 0] },
         Message::Ack { frame: 127 },
         Message::Status { root },
-        Message::Compare { salt: 7, root, marks: Box::new(std::array::from_fn(|at| at as u8)) },
+        Message::Compare {
+            salt: 7,
+            root,
+            fingerprints: Box::new(std::array::from_fn(|at| at as u8)),
+        },
         Message::Equal { bootstrapped: true },
         Message::Busy,
         Message::Slots {

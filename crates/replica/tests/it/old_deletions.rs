@@ -36,7 +36,7 @@ fn parted() -> Cluster {
 }
 
 fn follows_todays_rule(cluster: &Cluster, node: usize) -> bool {
-    cluster.nodes[node].state.floors_of(like("ann")).post.needs_generations()
+    cluster.nodes[node].state.floors_of(like("ann")).post.is_past_first_generation()
 }
 
 #[test]

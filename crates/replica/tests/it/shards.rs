@@ -79,7 +79,7 @@ impl Sharded {
     /// A post of a shard.
     fn post_of(&self, number: usize) -> String {
         let state = &self.cluster.nodes[0].state;
-        let holder = |post: &String| self.shards.holder(state.slot(PostId::new(post).unwrap()));
+        let holder = |post: &String| self.shards.owner(state.slot(PostId::new(post).unwrap()));
         (0..)
             .map(|number| format!("post-{number}"))
             .find(|post| *holder(post) == shard(number))
@@ -107,7 +107,7 @@ impl Sharded {
     }
 
     fn read<Q: PostQuery + Tagged>(&mut self, node: usize, query: &Q) -> Result<Q::Answer> {
-        let shard = self.shards.holder(self.cluster.nodes[0].state.slot(query.post())).clone();
+        let shard = self.shards.owner(self.cluster.nodes[0].state.slot(query.post())).clone();
         if shard == self.cluster.nodes[node].shard {
             return Ok(query.answer(&self.cluster.nodes[node].state));
         }

@@ -34,7 +34,11 @@ impl Collector for NodeCollector {
         let help = "Users with a like or an unlike; with shards, in this node's shard";
         lines.gauge("users", help, totals.users)?;
         let status = node.status();
-        lines.gauge("ready", "1 while the node is ready for requests", status.ready.into())?;
+        lines.gauge(
+            "ready",
+            "1 while the node is ready for requests",
+            status.ready_for_writes.into(),
+        )?;
         lines.gauge(
             "writable",
             "1 while the disk of the node takes writes",

@@ -17,7 +17,7 @@
 //! Node A deletes a post, and node B takes a like of that post before B hears of the deletion. The like has a length in the
 //! same generation, and no like can reach the end of a generation. So the like is void, in either order of arrival:
 //!
-//! - A has the floor first. When the like arrives, [`Floors::counts`] rejects the like (`state/merging.rs`).
+//! - A has the floor first. When the like arrives, [`Floors::keeps`] rejects the like (`state/merging.rs`).
 //! - B has the like first. When the floor arrives, B drops all entries under the floor (`state/deletion.rs`, or
 //!   `state/erasure.rs` for the floor of a user). From then on, B refuses the writes of its clients as [`Deleted`].
 //!
@@ -34,7 +34,9 @@
 //! - Two sides of a partition clear, at 12:00 and at 12:05. New likes on the first side stay just above 12:00. When the
 //!   partition ends, the floor of 12:05 covers all of them, even those that were given after 12:05.
 
-use crate::algebra::generation::{CLOCK_MAX, END, LAST_GENERATION, LIMIT, LengthParts, STEP};
+use crate::algebra::generation::{
+    CLOCK_MAX, END, LAST_GENERATION, LIKE_MAX, LengthParts, POSITIONS_PER_STEP,
+};
 use crate::algebra::id::{Kind, PostId, UserId};
 use crate::algebra::length::CausalLength;
 use crate::mistake;
@@ -48,10 +50,10 @@ pub const CLICKS_AHEAD_MAX: u64 = 100;
 
 /// A clear raises the versions that it covers by at least this much, whatever the clock shows. The step is no larger,
 /// because many clears in a row then move the floor ahead of the clock.
-const CLEAR_STEP_MIN: u64 = CLICKS_AHEAD_MAX + 4;
+const CLEAR_RISE_MIN: u64 = CLICKS_AHEAD_MAX + 4;
 
-/// The same minimum as a difference of positions after a reopening, where one unit of a length is [`STEP`] positions.
-pub(crate) const CLEAR_POSITIONS_MAX: u64 = CLEAR_STEP_MIN * STEP;
+/// The same minimum as a difference of positions after a reopening, where one unit of a length is [`POSITIONS_PER_STEP`] positions.
+pub(crate) const CLEAR_RISE_MIN_REOPENED: u64 = CLEAR_RISE_MIN * POSITIONS_PER_STEP;
 
 /// Names a floor by the likes that it covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -108,17 +110,17 @@ impl Floors {
     /// So the entry counts under several floors exactly if it counts under each alone, and floors can arrive in any order.
     #[must_use]
     #[inline]
-    pub fn counts(self, length: CausalLength) -> bool {
+    pub fn keeps(self, length: CausalLength) -> bool {
         // The usual case: the entry is from before any reopening. Every deletion and every reopening is a larger number, so
         // the numbers can be compared as they are.
-        if !length.needs_generations() {
+        if !length.is_past_first_generation() {
             return length > self.highest();
         }
         let parts = length.parts();
         let post = self.post.max(parts.start_of_post());
         let user = self.user.max(parts.start_of_user());
-        // Only a deletion may be beyond `LIMIT`. An entry there could beat a deletion, so it never counts.
-        parts.position <= LIMIT && length > Self { post, user, ..self }.length()
+        // Only a deletion may be beyond `LIKE_MAX`. An entry there could beat a deletion, so it never counts.
+        parts.position <= LIKE_MAX && length > Self { post, user, ..self }.length()
     }
 
     /// The length of the like while it has no entry: the generations of the post and the user, at the higher position.
@@ -128,7 +130,7 @@ impl Floors {
     #[must_use]
     #[inline]
     pub fn length(self) -> CausalLength {
-        if !self.highest().needs_generations()
+        if !self.highest().is_past_first_generation()
             || mistake!("the floor of a like is the highest floor")
         {
             return self.highest();
@@ -187,7 +189,7 @@ pub enum Rule {
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Known {
     /// The present floor of the post or the user. For the floor of one kind, this is the floor of the post.
-    pub(crate) owner: CausalLength,
+    pub(crate) present: CausalLength,
     /// The highest position of the likes and floors that are to be covered.
     pub(crate) position: u64,
 }
@@ -222,53 +224,56 @@ impl FloorChange {
     /// maximum. So the result must be above every like that the change is meant to remove, even one that this node has not seen.
     fn target(self, floor: Floor<'_>, known: Known, now: u64, rule: Rule) -> Option<CausalLength> {
         mistake!("a deletion is a floor at the clock" => let rule = Rule::Clock);
-        let owner = known.owner.parts();
+        let present = known.present.parts();
         let is_of_user = floor.post().is_none();
         // No generation follows the last one, so a deletion at its end could never be reopened.
         let can_end_generation = rule == Rule::Generations
-            && owner.post_generation.max(owner.user_generation) < LAST_GENERATION;
-        let highest_known = owner.position.max(known.position);
-        let clear_step =
-            if known.owner.needs_generations() { CLEAR_POSITIONS_MAX } else { CLEAR_STEP_MIN };
+            && present.post_generation.max(present.user_generation) < LAST_GENERATION;
+        let highest_known = present.position.max(known.position);
+        let clear_rise = if known.present.is_past_first_generation() {
+            CLEAR_RISE_MIN_REOPENED
+        } else {
+            CLEAR_RISE_MIN
+        };
         // The next open floor above the clock and above the known likes. The clock covers the likes that this node has not seen.
         // The known likes count too, because an earlier clear by a faster clock may have lifted them above this clock.
-        let floor_above = |clock: u64, step: u64| {
-            let highest = clock.min(CLOCK_MAX).max(highest_known + step);
+        let floor_above = |clock: u64, rise: u64| {
+            let highest = clock.min(CLOCK_MAX).max(highest_known + rise);
             let next_multiple_of_4 = highest / 4 * 4 + 4;
-            LengthParts { position: next_multiple_of_4.min(LIMIT), ..owner }.floor()
+            LengthParts { position: next_multiple_of_4.min(LIKE_MAX), ..present }.floor()
         };
-        match (self, is_closed(known.owner)) {
+        match (self, is_closed(known.present)) {
             // A clear must not reopen what is deleted, and what is open needs no reopening.
             //
             // A node that has missed a reopening still sees a deleted post, and so ignores a clear. A deletion on that node only
             // ends the old generation again. In both cases the reopening wins when it arrives.
             (Self::Clear, true) | (Self::Open, false) => None,
             (Self::Clear, false) if rule == Rule::Clock => Some(floor_above(now, 0)),
-            (Self::Clear, false) => Some(floor_above(now, clear_step)),
+            (Self::Clear, false) => Some(floor_above(now, clear_rise)),
             // One kind of a post can be cleared, but not deleted or reopened.
             _ if matches!(floor, Floor::Kind(..)) => None,
 
-            // The usual deletion. No like and no clear of this generation can pass `LIMIT`, and `END` is above `LIMIT`. So the
+            // The usual deletion. No like and no clear of this generation can pass `LIKE_MAX`, and `END` is above `LIKE_MAX`. So the
             // deletion needs neither the clock nor the known likes to beat all of them.
             (Self::Close, _) if can_end_generation => {
-                Some(LengthParts { position: END, ..owner }.floor())
+                Some(LengthParts { position: END, ..present }.floor())
             }
             // The usual reopening. The next generation begins above the end of this one, so the old likes stay void.
             (Self::Open, true) if can_end_generation => {
-                let post_generation = owner.post_generation + 1;
-                let user_generation = owner.user_generation + 1;
+                let post_generation = present.post_generation + 1;
+                let user_generation = present.user_generation + 1;
                 let next = LengthParts { post_generation, user_generation, position: 0 };
                 Some(if is_of_user { next.start_of_user() } else { next.start_of_post() })
             }
 
             // The other arms follow `Rule::Clock`, where adding 2 turns an open floor into a closed one, and back. A like can beat
             // such a deletion. Deleting again removes that like, and does nothing if there is none.
-            (Self::Close, true) if known.position <= owner.position => None,
+            (Self::Close, true) if known.position <= present.position => None,
             (Self::Close, _) => {
                 let clock = if is_of_user { now.saturating_add(CLOCKS_AHEAD) } else { now };
                 CausalLength::new(floor_above(clock, 0).value() + 2)
             }
-            (Self::Open, true) => CausalLength::new(known.owner.value() + 2),
+            (Self::Open, true) => CausalLength::new(known.present.value() + 2),
         }
     }
 }
@@ -282,7 +287,7 @@ pub const fn is_closed(floor: CausalLength) -> bool {
 /// Whether a deletion or a reopening has made this floor of a post or a user. Otherwise a clear has made it.
 #[must_use]
 pub const fn is_deletion_or_reopening(floor: CausalLength) -> bool {
-    is_closed(floor) || (floor.needs_generations() && floor.parts().position == 0)
+    is_closed(floor) || (floor.is_past_first_generation() && floor.parts().position == 0)
 }
 
 #[cfg(test)]
@@ -296,7 +301,7 @@ mod tests {
         for post_generation in [0, 1, LAST_GENERATION] {
             let first = LengthParts { post_generation, user_generation: 0, position: now }.floor();
             let liked = CausalLength::new(first.value() + 1).unwrap();
-            let known = Known { owner: first, position: liked.parts().position };
+            let known = Known { present: first, position: liked.parts().position };
             for clock in [now - 120_000_000, now, now + 50] {
                 let second = Clear.target(post, known, clock, Rule::Generations).unwrap();
                 assert!(
@@ -309,8 +314,8 @@ mod tests {
 
     #[test]
     fn the_rule_of_the_clock_makes_the_floors_of_release_0_2() {
-        let target = |change: FloorChange, floor, owner, position, now| {
-            let known = Known { owner: CausalLength::new(owner).unwrap(), position };
+        let target = |change: FloorChange, floor, present, position, now| {
+            let known = Known { present: CausalLength::new(present).unwrap(), position };
             change.target(floor, known, now, Rule::Clock).map(CausalLength::value)
         };
         let post = Floor::Post(PostId::new("p").unwrap());

@@ -12,7 +12,7 @@
 //! one generation:
 //!
 //! ```text
-//! 0              a clear: the clock in microseconds         CLOCK_MAX            LIMIT       END
+//! 0              a clear: the clock in microseconds         CLOCK_MAX            LIKE_MAX       END
 //! ├─ likes ──────────────┼─ likes ──────────────────────────────┼──── reserve ─────┼──────────┤ a deletion
 //! ```
 //!
@@ -32,7 +32,7 @@ const LATER_GENERATIONS: u64 = 1 << 52;
 pub(crate) const END: u64 = LATER_GENERATIONS - 2;
 
 /// The highest position of a like or a clear.
-pub(crate) const LIMIT: u64 = LATER_GENERATIONS - (1 << 20);
+pub(crate) const LIKE_MAX: u64 = LATER_GENERATIONS - (1 << 20);
 
 /// The highest position that a clock or a client can ask for, in the year 2103. Positions above it are reached only one
 /// change at a time, so a wrong clock can't use up a generation.
@@ -40,10 +40,10 @@ pub(crate) const CLOCK_MAX: u64 = LATER_GENERATIONS - (1 << 48);
 
 const POST_SHIFT: u32 = 46;
 const USER_SHIFT: u32 = 40;
-const STEPS: u64 = 1 << USER_SHIFT;
+const STEPS_PER_GENERATION: u64 = 1 << USER_SHIFT;
 
 /// The positions in one step.
-pub(crate) const STEP: u64 = LATER_GENERATIONS / STEPS;
+pub(crate) const POSITIONS_PER_STEP: u64 = LATER_GENERATIONS / STEPS_PER_GENERATION;
 
 /// The parts of a causal length.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -54,17 +54,19 @@ pub(crate) struct LengthParts {
 }
 
 impl LengthParts {
-    /// The floor at this position. A position beyond [`LIMIT`] gives the end of the generation.
+    /// The floor at this position. A position beyond [`LIKE_MAX`] gives the end of the generation.
     ///
     /// After a reopening, the floor is rounded up to four steps, because a floor modulo 4 tells whether it is closed. Four steps
     /// are about 16 ms of the clock, so two nodes that clear within that time can make the same floor.
     pub(crate) fn floor(self) -> CausalLength {
         let generations = self.post_generation << POST_SHIFT | self.user_generation << USER_SHIFT;
         let length = match (generations, self.position) {
-            (0, ..=LIMIT) => self.position,
+            (0, ..=LIKE_MAX) => self.position,
             (0, _) => END,
-            (_, ..=LIMIT) => LATER_GENERATIONS + generations + self.position.div_ceil(4 * STEP) * 4,
-            (_, _) => LATER_GENERATIONS + generations + STEPS - 2,
+            (_, ..=LIKE_MAX) => {
+                LATER_GENERATIONS + generations + self.position.div_ceil(4 * POSITIONS_PER_STEP) * 4
+            }
+            (_, _) => LATER_GENERATIONS + generations + STEPS_PER_GENERATION - 2,
         };
         CausalLength::new(length).expect("no generation is beyond the last one")
     }
@@ -83,20 +85,20 @@ impl LengthParts {
 impl CausalLength {
     pub(crate) const fn parts(self) -> LengthParts {
         let length = self.value();
-        if length < LATER_GENERATIONS + STEPS {
+        if length < LATER_GENERATIONS + STEPS_PER_GENERATION {
             return LengthParts { post_generation: 0, user_generation: 0, position: length };
         }
         LengthParts {
             post_generation: length >> POST_SHIFT & LAST_GENERATION,
             user_generation: length >> USER_SHIFT & LAST_GENERATION,
-            position: length % STEPS * STEP,
+            position: length % STEPS_PER_GENERATION * POSITIONS_PER_STEP,
         }
     }
 
     /// Whether this length is a deletion, or comes after a reopening. Releases before 0.3.0 would misread such a length.
     #[must_use]
-    pub const fn needs_generations(self) -> bool {
-        self.value() > LIMIT
+    pub const fn is_past_first_generation(self) -> bool {
+        self.value() > LIKE_MAX
     }
 
     /// Whether the post or the user is in a later generation than at `other`. The order of the lengths does not tell: a
@@ -116,7 +118,7 @@ impl CausalLength {
             return true;
         }
         // One like or unlike may enter the reserve. A jump may not, or a client could use up the generation with one request.
-        let bound = if target.value() - self.value() <= 2 { LIMIT } else { CLOCK_MAX };
+        let bound = if target.value() - self.value() <= 2 { LIKE_MAX } else { CLOCK_MAX };
         target < LengthParts { position: bound, ..self.parts() }.floor()
     }
 
@@ -124,7 +126,7 @@ impl CausalLength {
     /// generations, if it showed the year 2112 or later. Such lengths move into the reserve, and keep their order within
     /// each period of 4.4 years.
     pub(crate) fn renumbered(self) -> Self {
-        if !self.needs_generations() {
+        if !self.is_past_first_generation() {
             return self;
         }
         let length = CLOCK_MAX + (1 << 46) + self.value() % (1 << 47);
@@ -162,7 +164,7 @@ mod tests {
             assert!(at(0).allows(plus(at(0), 1_000)));
             assert!(at(CLOCK_MAX).allows(plus(at(CLOCK_MAX), 1)));
             assert!(!at(CLOCK_MAX).allows(plus(at(CLOCK_MAX), 1_000)));
-            assert!(!at(LIMIT).allows(plus(at(LIMIT), 1)));
+            assert!(!at(LIKE_MAX).allows(plus(at(LIKE_MAX), 1)));
             assert!(!at(END).allows(plus(at(END), 2)));
         }
     }

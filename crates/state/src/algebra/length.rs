@@ -61,7 +61,7 @@ impl CausalLength {
     }
 
     /// The length of a like that has changed so often since this [floor](crate::algebra::floor).
-    pub(crate) const fn above(self, floor: Self) -> Self {
+    pub(crate) const fn plus_floor(self, floor: Self) -> Self {
         Self(self.0 + floor.0)
     }
 
@@ -73,7 +73,7 @@ impl CausalLength {
 
     /// The length after the first like, or after its removal if this one is even.
     #[must_use]
-    pub const fn first_alike(self) -> Self {
+    pub const fn one_or_two(self) -> Self {
         Self(2 - self.0 % 2)
     }
 

@@ -7,7 +7,7 @@
 //! and backups.
 
 use crate::algebra::entry::Entry;
-use crate::algebra::generation::LIMIT;
+use crate::algebra::generation::LIKE_MAX;
 use crate::algebra::id::Like;
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
@@ -78,7 +78,7 @@ impl Delta {
     ) -> Result<Self, DecodeError> {
         let mut has_large_lengths = false;
         let is_length = |number| {
-            has_large_lengths |= number > LIMIT;
+            has_large_lengths |= number > LIKE_MAX;
             number >= 1 && CausalLength::new(number).map(&mut on_length).is_some()
         };
         let mut delta = Self(Packed::decode(bytes, is_length)?);

@@ -38,7 +38,7 @@ pub use element::{element, salted};
 pub use hashes::UserHashes;
 
 /// How entries become symbols, and symbols become elements again. Each version of the protocol has its own code.
-trait Code: Send {
+trait Scheme: Send {
     /// Appends the hash of each entry of a block. An entry whose post or user was removed may get any hash.
     fn hash(&self, block: Block<'_>, users: &mut UserHashes, hashes: &mut Vec<u64>);
 
@@ -47,7 +47,7 @@ trait Code: Send {
 
     /// The number of the first symbol to send after a sketch of this size has failed. A code either starts again at 0, or
     /// appends symbols.
-    fn first_after(&self, size: usize) -> usize;
+    fn first_symbol_after(&self, size: usize) -> usize;
 
     /// Adds the elements with these indexes to `symbols`, which are those from the number `first` on.
     fn add(&mut self, elements: &[u64], indexes: Range<usize>, first: usize, symbols: &mut [u64]);
@@ -90,7 +90,7 @@ impl SlotReader {
 
 /// The sketch of one node. All work on it can be done in steps: first [`Self::read`], then [`Self::encode`].
 pub struct Sketch {
-    code: Box<dyn Code>,
+    scheme: Box<dyn Scheme>,
     salt: u64,
     /// The entries, and the element of each one at the same index.
     entries: Vec<EntryRef>,
@@ -107,12 +107,12 @@ impl Sketch {
     /// An empty sketch. Both nodes must use the same salt.
     #[must_use]
     pub fn new(salt: u64) -> Self {
-        Self::with_code(Box::new(table::Table), salt)
+        Self::with_scheme(Box::new(table::Table), salt)
     }
 
-    fn with_code(code: Box<dyn Code>, salt: u64) -> Self {
+    fn with_scheme(scheme: Box<dyn Scheme>, salt: u64) -> Self {
         let (entries, elements, block, symbols) = Default::default();
-        Self { code, salt, entries, elements, block, size: 0, symbols, added: 0 }
+        Self { scheme, salt, entries, elements, block, size: 0, symbols, added: 0 }
     }
 
     /// Makes room for so many entries, which is cheaper than growing.
@@ -142,7 +142,7 @@ impl Sketch {
             && scan.read(posts, max.min(BLOCK_ENTRIES), &mut self.block)
         {
             let block = Block { state, posts, entries: &self.block };
-            self.code.hash(block, users, &mut self.elements);
+            self.scheme.hash(block, users, &mut self.elements);
             let reference =
                 |entry: &Numbered| EntryRef::new(PostRef::new(*slot, entry.post), entry.user);
             self.entries.extend(self.block.iter().map(reference));
@@ -163,7 +163,7 @@ impl Sketch {
     /// The size, in symbols, that is likely to reveal so many differences.
     #[must_use]
     pub fn size_for(&self, differences: f64) -> usize {
-        self.code.size_for(differences)
+        self.scheme.size_for(differences)
     }
 
     /// The size of the last attempt, in symbols, or 0 before the first one.
@@ -174,24 +174,24 @@ impl Sketch {
 
     /// The number of the first symbol that the next attempt sends.
     #[must_use]
-    pub fn first(&self) -> usize {
-        self.code.first_after(self.size)
+    pub fn first_symbol(&self) -> usize {
+        self.scheme.first_symbol_after(self.size)
     }
 
     /// Adds up to `max` elements to the symbols for a sketch of this size. Returns whether the symbols are complete.
     /// The size must stay the same until the symbols are taken.
     pub fn encode(&mut self, size: usize, max: usize) -> bool {
-        let first = self.first();
+        let first = self.first_symbol();
         self.symbols.resize(size.saturating_sub(first), 0);
         let end = self.elements.len().min(self.added.saturating_add(max));
-        self.code.add(&self.elements, self.added..end, first, &mut self.symbols);
+        self.scheme.add(&self.elements, self.added..end, first, &mut self.symbols);
         self.added = end;
         end == self.elements.len()
     }
 
     /// Takes the symbols that [`Self::encode`] has completed, for the other node.
     pub fn take_symbols(&mut self) -> Vec<u64> {
-        self.size = self.first() + self.symbols.len();
+        self.size = self.first_symbol() + self.symbols.len();
         self.added = 0;
         std::mem::take(&mut self.symbols)
     }
@@ -204,7 +204,7 @@ impl Sketch {
     pub fn decode(&mut self, theirs: &[u64]) -> Result<Vec<u64>, usize> {
         let mut symbols = self.take_symbols();
         symbols.iter_mut().zip(theirs).for_each(|(ours, theirs)| *ours ^= theirs);
-        self.code.decode(symbols)
+        self.scheme.decode(symbols)
     }
 
     /// Finds the entries of this node whose elements have one of these values as their lower 32 bits. Returns each element

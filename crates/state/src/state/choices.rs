@@ -60,7 +60,7 @@ impl State {
         if writer.posts().has_many_kinds(rival.post) {
             writer.remove_unused(rival.number);
         }
-        if !floors.counts(rival.entry.length()) {
+        if !floors.keeps(rival.entry.length()) {
             // The erasure that would have noted it won't find it any more.
             self.note_removed(Like { kind, ..like }, rival.entry);
         } else if rival.entry.liked() {

@@ -110,13 +110,15 @@ impl State {
     ) -> Raised {
         let is_of_post = matches!(floor, Floor::Post(_));
         let mut writer = self.store.write(self.slot(post));
-        let Found { post: default, number, floors, .. } = writer.find(post, kind);
+        let Found { post: default_record, number, floors, .. } = writer.find(post, kind);
         let own = if is_of_post { floors.post } else { floors.kind };
         // The other records that the floor covers: all kinds of the post, or the choices of the group. Each has a copy of the floor.
-        let others: Vec<u32> = match default {
-            Some(default) if is_of_post => writer.posts().other_kinds(default).collect(),
+        let others: Vec<u32> = match default_record {
+            Some(default_record) if is_of_post => {
+                writer.posts().other_kinds(default_record).collect()
+            }
             _ if kind.is_group() => {
-                let choices = writer.posts().select(&self.store.ids, default, kind.into());
+                let choices = writer.posts().select(&self.store.ids, default_record, kind.into());
                 choices.map(|choice| choice.number).collect()
             }
             _ => Vec::new(),
@@ -125,7 +127,7 @@ impl State {
             let covered = number.iter().chain(&others).map(|&number| writer.posts().likers(number));
             let of_floors = own.max(floors.post).parts().position;
             let position = covered.map(highest_position).fold(of_floors, u64::max);
-            Known { owner: floors.post, position }
+            Known { present: floors.post, position }
         };
         // Floors merge by the maximum, like all lengths. So an old floor that arrives late changes nothing.
         let to = target.length(floor, known).filter(|&to| to > own);
@@ -134,7 +136,7 @@ impl State {
         let Some(to) = to else { return Raised::unchanged(own.into(), 0) };
         self.seen_floors.add(to);
         writer.replace_floor(floor, own, to);
-        let holder = writer.target(post, kind, [default, number]);
+        let holder = writer.target(post, kind, [default_record, number]);
         let raise =
             |old| if is_of_post { Floors { post: to, ..old } } else { Floors { kind: to, ..old } };
         let cut = writer.cut(&holder, raise(floors)).inspect(|cut| self.note_cut(post, kind, cut));
@@ -144,7 +146,7 @@ impl State {
                 continue;
             };
             let floors = raise(writer.posts().likers(other).floors());
-            let target = writer.target(post, kind, [default, Some(other)]);
+            let target = writer.target(post, kind, [default_record, Some(other)]);
             cuts.extend(writer.cut(&target, floors).inspect(|cut| self.note_cut(post, kind, cut)));
         }
         let emptied = others.iter().map(|&other| PostRef::new(holder.at.slot(), other));
@@ -160,7 +162,7 @@ impl State {
 /// The highest position of the entries and floors of one kind of a post. O(entries that have changed more than once).
 fn highest_position(likers: Likers<'_>) -> u64 {
     let first = if likers.count() > 0 { CausalLength::LIKED_ONCE } else { CausalLength::UNTOUCHED };
-    let mut highest = first.above(likers.base()).parts().position;
+    let mut highest = first.plus_floor(likers.base()).parts().position;
     likers.changed(|length| {
         highest = highest.max(length.parts().position);
         false

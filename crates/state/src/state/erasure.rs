@@ -4,7 +4,7 @@
 //! the floor is rejected. Then the thread lists the user's posts, and drops the likes in them one by one.
 //!
 //! Another thread could check a like against the old floor, and add the like after that list was made. To prevent that, a
-//! thread that writes while another one may raise floors must first call [`State::keep_user_floors`]. A recovery doesn't:
+//! thread that writes while another one may raise floors must first call [`State::try_lock_user_floors`]. A recovery doesn't:
 //! it merges on all threads, and calls [`State::settle`] afterwards.
 //!
 //! Each floor of a user has a *clean snapshot*: the first snapshot that has nothing from under the floor, nor has the
@@ -15,7 +15,7 @@ use std::sync::atomic::Ordering;
 
 use parking_lot::RwLockReadGuard;
 
-use crate::algebra::floor::{CLEAR_POSITIONS_MAX, Floor, FloorTarget, Known, is_closed};
+use crate::algebra::floor::{CLEAR_RISE_MIN_REOPENED, Floor, FloorTarget, Known, is_closed};
 use crate::algebra::generation::CLOCK_MAX;
 use crate::algebra::id::UserId;
 use crate::algebra::length::CausalLength;
@@ -33,18 +33,18 @@ pub const USER_FLOORS_SLOT: usize = 0;
 
 /// As long as this guard exists, no floor of a user is raised.
 #[must_use]
-pub struct KeptUserFloors<'a> {
+pub struct UserFloorsGuard<'a> {
     _guard: RwLockReadGuard<'a, ()>,
 }
 
 impl State {
     /// Keeps the floors of users as they are, so that this thread can write likes. It must not raise a floor meanwhile.
     /// Several threads can do this at once. `None` if a floor is being raised. Never waits.
-    pub fn keep_user_floors(&self) -> Option<KeptUserFloors<'_>> {
-        Some(KeptUserFloors { _guard: self.user_floors_change.try_read()? })
+    pub fn try_lock_user_floors(&self) -> Option<UserFloorsGuard<'_>> {
+        Some(UserFloorsGuard { _guard: self.user_floors_change.try_read()? })
     }
 
-    /// Waits until the threads that [keep the floors](Self::keep_user_floors) now have written their likes. The handover
+    /// Waits until the threads that [keep the floors](Self::try_lock_user_floors) now have written their likes. The handover
     /// of a slot relies on this too: afterwards, no thread writes to a slot that the node has just stopped answering for.
     pub fn wait_for_writers(&self) {
         // The write lock is granted only after all those threads have released their read locks.
@@ -94,12 +94,12 @@ impl State {
         // A clear goes above the clock anyway, so only positions near the clock or above it matter.
         let least = match target {
             FloorTarget::Change(_, now, _) if !is_closed(before) => {
-                now.min(CLOCK_MAX).saturating_sub(CLEAR_POSITIONS_MAX)
+                now.min(CLOCK_MAX).saturating_sub(CLEAR_RISE_MIN_REOPENED)
             }
             _ => 0,
         };
         let position = || number_of_user.map_or(0, |user| self.highest_position(user, least));
-        let known = || Known { owner: before, position: position() };
+        let known = || Known { present: before, position: position() };
         let Some(to) = target.length(floor, known).filter(|&to| to > before) else {
             return raised;
         };
@@ -148,7 +148,7 @@ impl State {
         is_settled: bool,
     ) -> Option<u32> {
         let mut floors = self.user_floors.write();
-        let ends_suspicion = to.needs_generations() && floors.is_suspected(pseudonym);
+        let ends_suspicion = to.is_past_first_generation() && floors.is_suspected(pseudonym);
         let number = floors.raise(pseudonym, to, &self.keys.digest)?;
         if ends_suspicion {
             self.seen_floors.see_old_deletions_again();

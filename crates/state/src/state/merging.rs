@@ -35,7 +35,7 @@ impl State {
         value: Value,
         mut on_change: impl OnChange,
     ) -> Raised {
-        if value.length().needs_generations()
+        if value.length().is_past_first_generation()
             && !mistake!("an entry does not prove its generations")
         {
             self.begin_generations(entry, value.length(), &mut on_change);
@@ -119,7 +119,7 @@ impl State {
             _ => None,
         };
         let floors = Floors { user: user_floor, ..floors };
-        // A client is told that its write was refused. A peer needs no answer: its void entry fails `Floors::counts` below.
+        // A client is told that its write was refused. A peer needs no answer: its void entry fails `Floors::keeps` below.
         let deleted = if is_from_client { floors.deleted() } else { None };
         mistake!("an entry under a floor is merged" => let floors = Floors::default());
         let held = entry.or_else(|| rival.map(|rival| rival.implied));
@@ -129,23 +129,23 @@ impl State {
         let after = if deleted.is_some() { None } else { target(before) };
         let is_new =
             |&new: &Value| new > before || mistake!("the later write wins") && new != before;
-        let counts = |new: &Value| is_new(new) && floors.counts(new.length());
-        let Some(after) = after.map(Into::into).filter(counts) else {
+        let is_kept = |new: &Value| is_new(new) && floors.keeps(new.length());
+        let Some(after) = after.map(Into::into).filter(is_kept) else {
             return Raised { deleted, ..Raised::unchanged(before, likers.count()) };
         };
-        let target = writer.target(like.post, like.kind, [post, number]);
+        let record = writer.target(like.post, like.kind, [post, number]);
         let user =
-            known.filter(|_| entry.is_some()).unwrap_or_else(|| writer.link(&target, &key, known));
+            known.filter(|_| entry.is_some()).unwrap_or_else(|| writer.link(&record, &key, known));
         let id = like.user.as_str().as_bytes();
         let likes =
-            writer.set(&target, EntryChange { user, id, before: entry, after: Some(after) });
+            writer.set(&record, EntryChange { user, id, before: entry, after: Some(after) });
         self.note_closed(user.number, user_floor);
         if let Some(rival) = rival {
             self.displace(&mut writer, rival, (like, user.number, after), floors, &mut on_change);
         }
-        let entry = EntryRef::new(target.at, user.number);
-        on_change(like.into(), after, entry);
-        Raised { before, after, likes, entry: Some(entry), deleted }
+        let entry_ref = EntryRef::new(record.at, user.number);
+        on_change(like.into(), after, entry_ref);
+        Raised { before, after, likes, entry: Some(entry_ref), deleted }
     }
 
     /// Merges entries of one post whose users have numbers, and calls `on_new` for each entry that has changed the state.
@@ -162,8 +162,8 @@ impl State {
         let is_floor = kind == Kind::USER_FLOOR || kind == Kind::LIKE_FLOOR;
         // A floor, a choice and a like of a later generation can change other records too, so each takes the way of a single entry.
         let is_special = is_floor || kind.group().is_some();
-        for (user, value) in
-            entries.extract_if(.., |entry| is_special || entry.1.length().needs_generations())
+        for (user, value) in entries
+            .extract_if(.., |entry| is_special || entry.1.length().is_past_first_generation())
         {
             if let Some(user) = ids.user(user, &mut buffer).filter(|_| !is_floor) {
                 let entry = Entry::decode(post, kind, user);
@@ -171,7 +171,7 @@ impl State {
             }
         }
         let mut writer = self.store.write(self.slot(post));
-        let Found { post: default, number, likers, floors } = writer.find(post, kind);
+        let Found { post: default_record, number, likers, floors } = writer.find(post, kind);
         // When a node joins, nearly all posts are new. `first` collects the entries of such a post and their digests, because
         // writing them together is much faster.
         let mut first = (likers.entries_len() == 0 && are_distinct(entries))
@@ -188,12 +188,13 @@ impl State {
                 target.as_ref().map(|open| open.at.number).or(number).filter(|_| first.is_none());
             let before = held.and_then(|number| writer.posts().likers(number).get(user));
             if Some(after) <= before
-                || !(Floors { user: user_floor, ..floors }).counts(after.length())
+                || !(Floors { user: user_floor, ..floors }).keeps(after.length())
             {
                 self.note_if_void(Like { post, kind, user: id }, after);
                 continue;
             }
-            let target = target.get_or_insert_with(|| writer.target(post, kind, [default, number]));
+            let target =
+                target.get_or_insert_with(|| writer.target(post, kind, [default_record, number]));
             let linked = before.map(|_| Named { number: user, has_many: true });
             let Some(user) = linked.or_else(|| writer.link_number(target, user)) else { continue };
             let (like, id) = (Like { post, kind, user: id }, id.as_str().as_bytes());

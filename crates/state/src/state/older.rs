@@ -24,7 +24,7 @@ pub(crate) struct SeenFloors {
 impl SeenFloors {
     pub(crate) fn add(&self, floor: CausalLength) {
         self.any.store(true, Ordering::Relaxed);
-        if !floor.needs_generations() && floor.value() > CLOCK_MAX {
+        if !floor.is_past_first_generation() && floor.value() > CLOCK_MAX {
             self.far_future.store(true, Ordering::Relaxed);
         }
         if is_old_deletion(floor) {
@@ -41,7 +41,7 @@ impl SeenFloors {
 }
 
 const fn is_old_deletion(floor: CausalLength) -> bool {
-    is_closed(floor) && !floor.needs_generations()
+    is_closed(floor) && !floor.is_past_first_generation()
 }
 
 impl State {

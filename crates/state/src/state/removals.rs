@@ -90,7 +90,7 @@ impl State {
     #[inline]
     pub(super) fn note_if_void(&self, like: Like<'_>, value: Value) {
         let floors = || Floors { user: self.user_floor(like.user), ..Floors::default() };
-        if self.pending.is_recovering.load(Ordering::Relaxed) && !floors().counts(value.length()) {
+        if self.pending.is_recovering.load(Ordering::Relaxed) && !floors().keeps(value.length()) {
             self.note_removed(like, value);
         }
     }

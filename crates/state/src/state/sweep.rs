@@ -198,7 +198,7 @@ impl State {
     /// Begins to search for the users of floors that have just come without an id, as far as a step of so many entries goes.
     /// In a small state that is all there is to do. O(1) if there is no such floor, or if a search has begun before.
     #[inline]
-    pub fn begin_search(&self, entries: usize) {
+    pub fn begin_erased_user_search(&self, entries: usize) {
         let is_new = |queues: &Queues| !queues.has_search && !queues.floors.is_empty();
         let is_due = self.sweep_tasks.are_left() && is_new(&self.sweep_tasks.queues.lock());
         if is_due {
@@ -224,7 +224,7 @@ impl State {
         };
         for (user, value) in entries {
             let is_void =
-                |floor| !Floors { user: floor, ..Floors::default() }.counts(value.length());
+                |floor| !Floors { user: floor, ..Floors::default() }.keeps(value.length());
             if let Some((entry, floor)) = self.floor_of(user, |_| true)
                 && is_void(floor)
                 && !self.sweep_tasks.has_erasure_of(user)
@@ -354,7 +354,7 @@ impl State {
         let floors = Floors { user: erasure.floor, ..Floors::default() };
         let value = writer.posts().likers(at.number).get(erasure.user);
         // After a clear or a reopening, the user may have liked the post again. That like is above the floor, and stays.
-        let Some(value) = value.filter(|value| !floors.counts(value.length())) else { return };
+        let Some(value) = value.filter(|value| !floors.keeps(value.length())) else { return };
         let (ids, mut post, mut user) = (&self.store.ids, Vec::new(), Vec::new());
         let Some((post, kind)) = writer.posts().ids(ids, at.number, &mut post) else { return };
         let user = ids.user(erasure.user, &mut user);

@@ -134,7 +134,7 @@ impl<'a> Likers<'a> {
     #[inline]
     pub(crate) fn length(self, user: u32) -> Option<CausalLength> {
         match self.large {
-            Some(large) => large.length(user).map(|length| length.above(self.base())),
+            Some(large) => large.length(user).map(|length| length.plus_floor(self.base())),
             None => self.get(user).map(Value::length),
         }
     }
@@ -176,12 +176,12 @@ impl<'a> Likers<'a> {
     pub(crate) fn changed(self, mut is_wanted: impl FnMut(CausalLength) -> bool) -> Vec<UserEntry> {
         let base = self.base();
         let Some(large) = self.large else {
-            let first = CausalLength::LIKED_ONCE.above(base);
+            let first = CausalLength::LIKED_ONCE.plus_floor(base);
             let mut entries = self.entries();
             entries.retain(|(_, value)| value.length() > first && is_wanted(value.length()));
             return entries;
         };
-        let wanted = large.longer.iter().filter(|(_, length)| is_wanted(length.above(base)));
+        let wanted = large.longer.iter().filter(|(_, length)| is_wanted(length.plus_floor(base)));
         wanted.filter_map(|(&user, _)| Some((user, self.get(user)?))).collect()
     }
 
@@ -281,5 +281,5 @@ impl<'a> Likers<'a> {
 
 #[inline]
 fn above(value: Value, base: CausalLength) -> Value {
-    Value::new(value.length().above(base), value.at())
+    Value::new(value.length().plus_floor(base), value.at())
 }

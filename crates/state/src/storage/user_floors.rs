@@ -239,5 +239,5 @@ impl UserFloors {
 }
 
 const fn is_open_in_first_generation(floor: CausalLength) -> bool {
-    !is_closed(floor) && !floor.needs_generations()
+    !is_closed(floor) && !floor.is_past_first_generation()
 }

@@ -20,7 +20,7 @@ pub(crate) struct Cut {
 impl Cut {
     /// Whether an entry with this length stays in its post.
     pub(super) fn keeps(floor: CausalLength, length: CausalLength) -> bool {
-        Floors { post: floor, ..Floors::default() }.counts(length)
+        Floors { post: floor, ..Floors::default() }.keeps(length)
     }
 
     /// The entries that were cut although their length is above the floor: those of reopened users.

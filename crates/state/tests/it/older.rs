@@ -34,7 +34,7 @@ fn repeating_an_old_deletion_removes_the_likes_that_have_beaten_it() {
         assert!(repeat_old_deletions(&state) > 0);
         assert_eq!(state.totals().likes, 0);
         let floors = state.floors_of(ann());
-        assert!(floors.post.max(floors.user).needs_generations());
+        assert!(floors.post.max(floors.user).is_past_first_generation());
         assert_eq!(repeat_old_deletions(&state), 0);
     }
 }

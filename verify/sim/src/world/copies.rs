@@ -147,7 +147,7 @@ impl World {
         let Some(clicks) = &mut self.clicks else { return };
         let shard = &self.machines[machine].own.shard;
         if let Some(detail) =
-            clicks.missing(self.now, state, |slot| self.owners.holder(slot) == shard)
+            clicks.missing(self.now, state, |slot| self.owners.owner(slot) == shard)
         {
             self.fail("an acknowledged click stands", format!("n{machine}: {detail}"));
         }

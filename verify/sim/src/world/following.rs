@@ -65,7 +65,7 @@ impl World {
                 .fail("a restart causes no replay", format!("n{machine}: {:?}", draft.lost));
         }
         let answer = draft.clone().finish(&tail, Followed::new(0, ""));
-        let is_void = |item: &Item<'_>| matches!(*item, Item::Like { like, value, .. } if !state.floors_of(like).counts(value.length()));
+        let is_void = |item: &Item<'_>| matches!(*item, Item::Like { like, value, .. } if !state.floors_of(like).keeps(value.length()));
         if let Some(item) = answer.items().find(is_void) {
             return self.fail("no removed like leaves a node", format!("n{machine}: {item:?}"));
         }

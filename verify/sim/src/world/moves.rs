@@ -280,8 +280,7 @@ impl World {
             (node.replica.move_status().expect("it has no voters"), node.replica.peers());
         let have_disks = self.machines.iter().all(|host| host.durability.is_some());
         for slot in slots.iter() {
-            let (owner, entries) =
-                (status.owners.holder(slot), self.model.drop_slot(machine, slot));
+            let (owner, entries) = (status.owners.owner(slot), self.model.drop_slot(machine, slot));
             let owners = Vec::from_iter(
                 (0..self.machines.len()).filter(|&other| self.machines[other].own.shard == *owner),
             );

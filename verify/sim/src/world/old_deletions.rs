@@ -22,7 +22,7 @@ pub(super) fn old_change(
     scratch.merge_delta(&state.floor_entries(floor));
     scratch.change_floor_with(floor, change, now, Rule::Clock, |entry, value, _| {
         // Release 0.2.0 never saw a floor that today's rule has made.
-        if !value.length().needs_generations() {
+        if !value.length().is_past_first_generation() {
             writes.push_entry(entry, value);
         }
     });

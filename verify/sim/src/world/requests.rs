@@ -216,7 +216,7 @@ impl World {
         }
         let machines = match self.moves {
             Some(_) => self.running().collect(),
-            None => self.shard_machines(self.owners.holder(slot)),
+            None => self.shard_machines(self.owners.owner(slot)),
         };
         self.model.acknowledge_of_shard(&machines, key, length, is_durable)
     }

@@ -74,7 +74,7 @@ impl World {
 
     /// Whether the shard of a machine owns a slot.
     pub(super) fn owns(&self, machine: usize, slot: usize) -> bool {
-        *self.owners.holder(slot) == self.machines[machine].own.shard
+        *self.owners.owner(slot) == self.machines[machine].own.shard
     }
 
     /// Checks that a write which must not be done twice is sent again only after a reply. `is_sent` tells whether the

@@ -22,7 +22,7 @@ impl Survey {
         }
         let served: Slots = self.reports().map(|(_, report)| served(report)).collect();
         match (moved - served).iter().next() {
-            Some(slot) => Err(ChangeError::NoSource(before.holder(slot).clone())),
+            Some(slot) => Err(ChangeError::NoSource(before.owner(slot).clone())),
             None => Ok(()),
         }
     }

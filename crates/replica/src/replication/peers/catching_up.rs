@@ -55,22 +55,22 @@ pub(super) enum Delivery {
 
 impl Peers {
     /// Whether the last round on this link should be followed by another one soon, so that this node catches up.
-    pub(crate) fn catches_up_on(&self, link: LinkId) -> bool {
+    pub(crate) fn needs_another_round(&self, link: LinkId) -> bool {
         let Some(known) = self.links.get(&link).filter(|known| known.is_same_shard) else {
             return false;
         };
         let contact = &self.contacts[&known.peer.node];
-        let needs_copy = !self.readiness.has_caught_up() && !contact.is_copied;
+        let needs_copy = !self.readiness.has_caught_up() && !contact.was_copied_from;
         // A peer that tells no status sends no changes either. Further rounds would only cost it time.
         let needs_contact = contact.is_fit(self.now) && !contact.is_in_touch(self.now);
-        !self.readiness.has_likes_of_a_peer() || needs_copy || needs_contact
+        !self.readiness.is_first_catch_up_over() || needs_copy || needs_contact
     }
 
     /// Whether one of the two nodes on a link waits for repair before it is ready or current.
     pub(crate) fn is_repair_urgent(&self, link: LinkId) -> bool {
         let known = self.links.get(&link).filter(|known| known.is_same_shard);
-        let status = known.and_then(|known| self.status_of(known.peer.node));
-        self.catches_up_on(link) || status == Some(Heartbeat::CatchingUp)
+        let heartbeat = known.and_then(|known| self.heartbeat_of(known.peer.node));
+        self.needs_another_round(link) || heartbeat == Some(Heartbeat::CatchingUp)
     }
 
     /// Whether this node serves all slots that it must get from the peer on a link. After a move, a new node begins with none.
@@ -96,7 +96,7 @@ impl Peers {
         let round = *round;
         contact.rounds.awaited = None;
         contact.rounds.completed += 1;
-        let has_sent_all = match contact.status(self.now) {
+        let has_sent_all = match contact.heartbeat(self.now) {
             Some(Heartbeat::Fit(_)) => true,
             // Another new node never confirms, because it has not caught up itself. Two new nodes must
             // not wait for each other.
@@ -112,13 +112,13 @@ impl Peers {
     /// This node has all that a peer had at the time of a round.
     pub(crate) fn caught_up_with(&mut self, node: NodeId, round: Compared) {
         let contact = self.contact(node);
-        contact.is_copied |= round.has_all_slots;
+        contact.was_copied_from |= round.has_all_slots;
         // To hold what another new node holds says nothing about the likes of the shard.
         if round.is_bootstrapped {
             // The time must not be later than the peer's last status. A peer that tells no status sends no changes either,
             // so its next like would be missing here.
             contact.synced_at = contact.synced_at.max(Some(round.at.min(contact.heard_at)));
-            self.set_caught_up();
+            self.end_first_catch_up();
         }
         self.readiness.review_soon();
     }
@@ -138,7 +138,7 @@ impl Peers {
     /// Whether this node should wait to catch up with a peer, or `None` if the peer has not said yet. A stalled peer
     /// repairs nothing, so a node that has data of its own goes on without that peer.
     pub(crate) fn can_catch_up_with(&self, node: NodeId) -> Option<bool> {
-        if self.readiness.is_restarting() && self.status_of(node) == Some(Heartbeat::Stalled) {
+        if self.readiness.is_restarting() && self.heartbeat_of(node) == Some(Heartbeat::Stalled) {
             return Some(false);
         }
         self.receivers.get(&node)?.bootstrapped
@@ -149,7 +149,7 @@ impl Peers {
     pub(super) fn follow_delivery(&mut self, node: NodeId) {
         let Some(receiver) = self.receivers.get_mut(&node) else { return };
         if matches!(receiver.delivery, Delivery::Repairing) && receiver.pending_rounds == 0 {
-            receiver.delivery = Delivery::Sending(receiver.outbox.mark());
+            receiver.delivery = Delivery::Sending(receiver.outbox.flush_and_mark());
             self.frames_due = self.frames_due.min(receiver.outbox.next_deadline());
         }
         if let Delivery::Sending(mark) = receiver.delivery
@@ -161,7 +161,7 @@ impl Peers {
                 if receiver.keeps_entries {
                     self.progress.delivered_to(node);
                 }
-                self.send_status_to(node);
+                self.send_heartbeat_to(node);
             }
         }
     }
@@ -174,12 +174,12 @@ impl Peers {
         {
             receiver.pending_rounds = PENDING_REPAIR_ROUNDS;
             receiver.delivery = Delivery::Repairing;
-            self.repair_soon(node);
+            self.repair_unless_planned(node);
         }
     }
 
     /// Whether a peer has said that it is catching up, or has said nothing.
     pub(super) fn may_be_catching_up(&self, node: NodeId) -> bool {
-        matches!(self.status_of(node), None | Some(Heartbeat::CatchingUp))
+        matches!(self.heartbeat_of(node), None | Some(Heartbeat::CatchingUp))
     }
 }

@@ -20,7 +20,7 @@ pub(super) type Contacts = BTreeMap<NodeId, Contact>;
 #[derive(Default)]
 pub(super) struct Contact {
     /// The last status of the peer's present incarnation.
-    pub(super) last_status: Option<Heartbeat>,
+    pub(super) last_heartbeat: Option<Heartbeat>,
     /// When that status arrived, or else when this incarnation last opened a link to this node.
     pub(super) heard_at: Duration,
     /// The highest incarnation that the peer has opened a link with.
@@ -33,26 +33,26 @@ pub(super) struct Contact {
     /// How far this node has come in catching up with the peer.
     pub(super) rounds: Rounds,
     /// Whether this node has ever had all that the peer had. A new node needs that of several peers, even of empty ones.
-    pub(super) is_copied: bool,
+    pub(super) was_copied_from: bool,
     /// Whether the peer is a member of this shard that has not left.
     pub(super) is_member: bool,
     /// Until when the member is assumed to have no likes that this node lacks, because the member has just appeared or is
     /// catching up.
-    pub(super) spared_until: Duration,
+    pub(super) uncounted_until: Duration,
     /// The slots that both nodes served, if the peer was fit and had other likes after this node had stalled. This stays
     /// while the peer is down, because this node still lacks the likes.
-    pub(super) ahead: Option<Slots>,
+    pub(super) slots_ahead: Option<Slots>,
 }
 
 impl Contact {
     /// The last status, unless it is too old to rely on.
-    pub(super) fn status(&self, now: Duration) -> Option<Heartbeat> {
-        self.last_status.filter(|_| now < self.heard_at + CONTACT_TIMEOUT)
+    pub(super) fn heartbeat(&self, now: Duration) -> Option<Heartbeat> {
+        self.last_heartbeat.filter(|_| now < self.heard_at + CONTACT_TIMEOUT)
     }
 
     /// Whether the peer has recently said that it has caught up and takes changes.
     pub(super) fn is_fit(&self, now: Duration) -> bool {
-        matches!(self.status(now), Some(Heartbeat::Fit(_) | Heartbeat::StillSending))
+        matches!(self.heartbeat(now), Some(Heartbeat::Fit(_) | Heartbeat::StillSending))
     }
 
     /// Whether this node has caught up with the peer, and has heard from it ever since.
@@ -61,18 +61,18 @@ impl Contact {
     }
 
     /// Whether this node is in touch with the peer, and the peer still serves these slots.
-    pub(super) fn is_source_of(&self, slots: &Slots, now: Duration) -> bool {
+    pub(super) fn is_in_touch_for(&self, slots: &Slots, now: Duration) -> bool {
         self.is_in_touch(now) && self.common.includes(slots)
     }
 
     /// Whether the peer counts when this node checks that it is in touch with a majority of its shard.
     pub(super) fn is_counted(&self, now: Duration) -> bool {
-        self.is_member && (now >= self.spared_until || self.is_in_touch(now))
+        self.is_member && (now >= self.uncounted_until || self.is_in_touch(now))
     }
 
     /// Whether the record says anything once the peer has no link.
     pub(super) fn matters_without_link(&self, now: Duration) -> bool {
-        self.is_member || self.ahead.is_some() || self.is_in_touch(now)
+        self.is_member || self.slots_ahead.is_some() || self.is_in_touch(now)
     }
 
     /// A link to or from the peer has opened, in this incarnation of the peer.
@@ -82,10 +82,10 @@ impl Contact {
         if incarnation > self.incarnation {
             // The peer may have restarted, and then its last status no longer holds.
             self.incarnation = incarnation;
-            self.last_status = None;
+            self.last_heartbeat = None;
         }
         // Only a link that the peer has opened brings its changes.
-        if direction == Direction::Incoming && self.last_status.is_none() {
+        if direction == Direction::Incoming && self.last_heartbeat.is_none() {
             self.heard_at = now;
         }
     }

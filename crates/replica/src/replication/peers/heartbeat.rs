@@ -41,52 +41,52 @@ const RESERVED: [(Heartbeat, u8); 4] = [
 impl Heartbeat {
     fn decode(digest: Digest) -> Self {
         let reserved = RESERVED.iter().find(|(_, byte)| digest.to_bytes() == [*byte; 16]);
-        reserved.map_or(Self::Fit(digest), |&(status, _)| status)
+        reserved.map_or(Self::Fit(digest), |&(heartbeat, _)| heartbeat)
     }
 
     fn encode(self) -> Digest {
         if let Self::Fit(digest) = self {
             return digest;
         }
-        let reserved = RESERVED.iter().find(|(status, _)| *status == self);
-        let (_, byte) = reserved.expect("every other status has a reserved digest");
+        let reserved = RESERVED.iter().find(|(heartbeat, _)| *heartbeat == self);
+        let (_, byte) = reserved.expect("every other heartbeat has a reserved digest");
         Digest::from_bytes([*byte; 16])
     }
 }
 
 impl Peers {
     /// The last status of a peer, unless it is too old to rely on.
-    pub(super) fn status_of(&self, node: NodeId) -> Option<Heartbeat> {
-        self.contacts.get(&node)?.status(self.now)
+    pub(super) fn heartbeat_of(&self, node: NodeId) -> Option<Heartbeat> {
+        self.contacts.get(&node)?.heartbeat(self.now)
     }
 
     /// Whether a peer has recently told a status that gives no reason to doubt its answers.
-    pub(crate) fn says_current(&self, node: NodeId) -> bool {
+    pub(crate) fn is_peer_fit(&self, node: NodeId) -> bool {
         self.contacts.get(&node).is_some_and(|contact| contact.is_fit(self.now))
     }
 
     /// Tells all peers the status of this node.
-    pub(super) fn send_statuses(&mut self) {
+    pub(super) fn send_heartbeats(&mut self) {
         let state = self.state.clone();
         let mut root = root_digests(&state);
         for node in Vec::from_iter(self.receivers.keys().copied()) {
-            self.send_status_with(node, &mut root);
+            self.send_heartbeat_with(node, &mut root);
         }
     }
 
     /// Tells one peer the status of this node.
-    pub(super) fn send_status_to(&mut self, node: NodeId) {
+    pub(super) fn send_heartbeat_to(&mut self, node: NodeId) {
         let state = self.state.clone();
-        self.send_status_with(node, |view| view.root_digest(&state));
+        self.send_heartbeat_with(node, |view| view.root_digest(&state));
     }
 
     /// `root` computes the digest of a view.
-    fn send_status_with(&mut self, node: NodeId, root: impl FnOnce(View) -> Digest) {
+    fn send_heartbeat_with(&mut self, node: NodeId, root: impl FnOnce(View) -> Digest) {
         let Some(receiver) = self.receivers.get(&node) else { return };
-        if self.withholds_status(node) {
+        if self.withholds_heartbeat(node) {
             return;
         }
-        let status = if self.readiness.is_stalled() {
+        let heartbeat = if self.readiness.is_stalled() {
             Heartbeat::Stalled
         } else if !self.readiness.has_caught_up() {
             Heartbeat::CatchingUp
@@ -101,7 +101,7 @@ impl Peers {
             Heartbeat::Fit(root(self.view(receiver.link)))
         };
         let link = receiver.link;
-        self.send(link, &Message::Status { root: status.encode() });
+        self.send(link, &Message::Status { root: heartbeat.encode() });
         if let Some(catch_up) = self.readiness.catch_up
             && self.links.get(&link).is_some_and(|known| !known.peer.speaks_version_3())
         {
@@ -110,24 +110,24 @@ impl Peers {
     }
 
     /// A peer has told its status.
-    pub(super) fn status_received(&mut self, link: LinkId, root: Digest) {
+    pub(super) fn heartbeat_received(&mut self, link: LinkId, root: Digest) {
         let Some(known) = self.links.get_mut(&link) else { return };
-        (known.has_told_status, known.catch_up) = (true, None);
+        (known.has_sent_heartbeat, known.catch_up) = (true, None);
         let (node, is_same_shard) = (known.peer.node, known.is_same_shard);
-        let (status, now) = (Heartbeat::decode(root), self.now);
-        let before = self.status_of(node);
+        let (heartbeat, now) = (Heartbeat::decode(root), self.now);
+        let before = self.heartbeat_of(node);
         let contact = self.contact(node);
-        (contact.last_status, contact.heard_at) = (Some(status), now);
-        if !matches!((before, status), (Some(Heartbeat::Fit(_)), Heartbeat::Fit(_))) {
+        (contact.last_heartbeat, contact.heard_at) = (Some(heartbeat), now);
+        if !matches!((before, heartbeat), (Some(Heartbeat::Fit(_)), Heartbeat::Fit(_))) {
             self.readiness.review_soon();
         }
         if self.readiness.is_stalled() {
-            self.note_whether_ahead(link, status);
+            self.note_whether_ahead(link, heartbeat);
         } else if is_same_shard {
-            self.renew_contact(link, before, status);
+            self.renew_contact(link, before, heartbeat);
         }
-        if is_same_shard && status == Heartbeat::CatchingUp {
-            self.spare_while_catching_up(node);
+        if is_same_shard && heartbeat == Heartbeat::CatchingUp {
+            self.leave_out_of_majority(node);
         }
         if !is_same_shard {
             self.compare_if_different(link, root);
@@ -136,13 +136,13 @@ impl Peers {
 
     /// This node is stalled. Notes whether the peer on a link has gone on, so that clients should read there. The changes of
     /// the peer have to wait, so only an equal digest keeps this node in touch.
-    fn note_whether_ahead(&mut self, link: LinkId, status: Heartbeat) {
+    fn note_whether_ahead(&mut self, link: LinkId, heartbeat: Heartbeat) {
         let known = &self.links[&link];
         let (node, view) = (known.peer.node, known.view);
         // During a move, a peer of another shard may serve the same slots.
         let can_take_over = !view.slots.is_empty();
         mistake!("a stalled node looks only at its own shard" => let can_take_over = known.is_same_shard);
-        let is_ahead = match status {
+        let is_ahead = match heartbeat {
             // If all nodes are stalled, none is behind, and reads go on.
             Heartbeat::Stalled => false,
             Heartbeat::Fit(root) => root != view.root_digest(&self.state),
@@ -151,15 +151,15 @@ impl Peers {
         };
         let now = self.now;
         let contact = self.contact(node);
-        contact.ahead = (can_take_over && is_ahead).then_some(view.slots);
-        if !is_ahead && status != Heartbeat::Stalled && contact.is_in_touch(now) {
+        contact.slots_ahead = (can_take_over && is_ahead).then_some(view.slots);
+        if !is_ahead && heartbeat != Heartbeat::Stalled && contact.is_in_touch(now) {
             contact.synced_at = Some(now);
         }
         self.readiness.review_soon();
     }
 
     /// Keeps this node in touch with the peer on a link, or else makes this node catch up with the peer.
-    fn renew_contact(&mut self, link: LinkId, before: Option<Heartbeat>, status: Heartbeat) {
+    fn renew_contact(&mut self, link: LinkId, before: Option<Heartbeat>, heartbeat: Heartbeat) {
         let (known, now) = (&self.links[&link], self.now);
         let (node, view) = (known.peer.node, known.view);
         let contact = self.contact(node);
@@ -173,21 +173,21 @@ impl Peers {
             && !matches!(before, Some(Heartbeat::Fit(_) | Heartbeat::StillSending));
         if was_silent || has_become_fit {
             contact.rounds = Rounds::default();
-            self.repair_soon(node);
+            self.repair_unless_planned(node);
         }
         // A comparison of equal states costs one message, so it need not wait for its turn.
-        if status == Heartbeat::Fit(view.root_digest(&self.state)) {
-            self.repair_now(node);
+        if heartbeat == Heartbeat::Fit(view.root_digest(&self.state)) {
+            self.hasten_planned_repair(node);
         }
     }
 
     /// A member that is catching up takes few writes or none, so its absence is no reason for doubt. But if this node is in
     /// doubt already, the likes that the member had before its restart may be those that this node lacks.
-    fn spare_while_catching_up(&mut self, node: NodeId) {
+    fn leave_out_of_majority(&mut self, node: NodeId) {
         let is_empty =
             self.receivers.get(&node).is_some_and(|peer| peer.bootstrapped == Some(false));
         if is_empty || self.readiness.health() == Health::Current {
-            self.contact(node).spared_until = self.now + CONTACT_TIMEOUT;
+            self.contact(node).uncounted_until = self.now + CONTACT_TIMEOUT;
         }
     }
 }
@@ -197,10 +197,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_status_has_its_own_digest() {
+    fn each_heartbeat_has_its_own_digest() {
         let fit = [Digest::default(), Digest::from_bytes([7; 16])].map(Heartbeat::Fit);
-        for status in RESERVED.map(|(status, _)| status).into_iter().chain(fit) {
-            assert_eq!(Heartbeat::decode(status.encode()), status);
+        for heartbeat in RESERVED.map(|(heartbeat, _)| heartbeat).into_iter().chain(fit) {
+            assert_eq!(Heartbeat::decode(heartbeat.encode()), heartbeat);
         }
     }
 }

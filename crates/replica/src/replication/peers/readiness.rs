@@ -38,7 +38,7 @@ use super::Peers;
 use super::heartbeat::Heartbeat;
 use crate::cluster::health::{CatchUp, Facts, Health, HealthReport};
 use crate::cluster::member::NodeId;
-use crate::limits::{NEW_MEMBER_TIME, STATUS_INTERVAL};
+use crate::limits::{HEARTBEAT_INTERVAL, NEW_MEMBER_TIME};
 use crate::request::memory::Memory;
 
 /// Whether this node has caught up with its shard, and whether it has room to keep up.
@@ -46,7 +46,7 @@ pub(crate) struct Readiness {
     /// Whether this node had any entries when it started. The entries of an unfinished join don't count.
     came_with_data: bool,
     /// Whether step 1 is done: this node has caught up with a bootstrapped peer, or has found no such peer.
-    has_likes_of_a_peer: bool,
+    is_first_catch_up_over: bool,
     /// How many peers of its shard a new node must copy from.
     expected_peers: usize,
     join: Join,
@@ -67,7 +67,7 @@ pub(crate) struct Readiness {
     /// When the next review is due: at the next regular one, or at once.
     next_review: Duration,
     /// When the peers get the next regular status.
-    next_status: Duration,
+    next_heartbeat: Duration,
     /// What the last status was based on: the health, whether this node was stalled, and whether it had caught up.
     last_told: Option<(Health, bool, bool)>,
 }
@@ -89,7 +89,7 @@ impl Readiness {
     pub(super) const fn new(came_with_data: bool) -> Self {
         Self {
             came_with_data,
-            has_likes_of_a_peer: false,
+            is_first_catch_up_over: false,
             expected_peers: 0,
             join: Join::Done,
             awaits_shard_peer: false,
@@ -101,7 +101,7 @@ impl Readiness {
             health: Health::Starting,
             catch_up: None,
             next_review: Duration::ZERO,
-            next_status: Duration::ZERO,
+            next_heartbeat: Duration::ZERO,
             last_told: None,
         }
     }
@@ -132,7 +132,7 @@ impl Readiness {
     }
 
     /// This node has never caught up, whatever it holds, and must copy from so many peers first.
-    pub(crate) const fn expect(&mut self, peers: usize) {
+    pub(crate) const fn start_as_new(&mut self, peers: usize) {
         self.came_with_data = false;
         self.expected_peers = peers;
         if peers > 0 {
@@ -164,11 +164,11 @@ impl Readiness {
 
     /// Whether this node has the likes of one peer, and has ended its join if it is new.
     pub(crate) fn has_caught_up(&self) -> bool {
-        self.has_likes_of_a_peer && self.join == Join::Done
+        self.is_first_catch_up_over && self.join == Join::Done
     }
 
-    pub(crate) const fn has_likes_of_a_peer(&self) -> bool {
-        self.has_likes_of_a_peer
+    pub(crate) const fn is_first_catch_up_over(&self) -> bool {
+        self.is_first_catch_up_over
     }
 
     /// Whether other nodes can catch up with this one.
@@ -178,7 +178,7 @@ impl Readiness {
 
     /// Whether this node has started with data of its own, and has not caught up yet.
     pub(super) const fn is_restarting(&self) -> bool {
-        self.came_with_data && !self.has_likes_of_a_peer
+        self.came_with_data && !self.is_first_catch_up_over
     }
 
     pub(crate) const fn is_writable(&self) -> bool {
@@ -207,8 +207,8 @@ impl Readiness {
 
 impl Peers {
     /// Ends step 1: this node has caught up with a bootstrapped peer, or has no peer to catch up with.
-    pub(crate) fn set_caught_up(&mut self) {
-        self.readiness.has_likes_of_a_peer = true;
+    pub(crate) fn end_first_catch_up(&mut self) {
+        self.readiness.is_first_catch_up_over = true;
         self.readiness.review_soon();
         self.backlogs.end_restart();
     }
@@ -220,7 +220,7 @@ impl Peers {
         self.readiness.knows_slots = is_final;
         for contact in self.contacts.values_mut() {
             // This node is not behind with slots that it has handed over.
-            contact.ahead.take_if(|slots| !slots.intersects(&serving));
+            contact.slots_ahead.take_if(|slots| !slots.intersects(&serving));
         }
         self.readiness.review_soon();
     }
@@ -229,7 +229,7 @@ impl Peers {
     pub(crate) fn set_shard_members(&mut self, members: &BTreeSet<NodeId>) {
         // A new member needs a moment to open its link. A current node must not become unsure for that moment.
         let is_current = self.readiness.health == Health::Current;
-        let spared_until = if is_current { self.now + NEW_MEMBER_TIME } else { Duration::ZERO };
+        let uncounted_until = if is_current { self.now + NEW_MEMBER_TIME } else { Duration::ZERO };
         for (node, contact) in &mut self.contacts {
             contact.is_member &= members.contains(node);
         }
@@ -237,7 +237,7 @@ impl Peers {
             let contact = self.contact(node);
             if !contact.is_member {
                 contact.is_member = true;
-                contact.spared_until = contact.spared_until.max(spared_until);
+                contact.uncounted_until = contact.uncounted_until.max(uncounted_until);
             }
         }
         self.readiness.review_soon();
@@ -260,32 +260,33 @@ impl Peers {
         let linked = BTreeSet::from_iter(self.links.values().map(|link| link.peer.node));
         self.contacts.retain(|node, contact| {
             // Only a stalled node is behind. Once the node takes changes again, outboxes and repair bring what it lacks.
-            contact.ahead.take_if(|_| !is_stalled);
+            contact.slots_ahead.take_if(|_| !is_stalled);
             linked.contains(node) || contact.matters_without_link(now)
         });
         self.review_join();
         // A peer in touch counts towards the majority only if it still serves the slots whose changes must come from it.
-        let unrelayed = self.unrelayed_slots();
+        let needed_slots = self.slots_only_from_own_shard();
         let counted = self.contacts.values().filter(|contact| contact.is_counted(now));
         let in_touch = counted.clone().filter(|contact| contact.is_in_touch(now));
-        let sources = in_touch.clone().filter(|peer| peer.is_source_of(&unrelayed, now)).count();
-        self.readiness.has_missed_move = sources < in_touch.count();
+        let still_serving =
+            in_touch.clone().filter(|peer| peer.is_in_touch_for(&needed_slots, now)).count();
+        self.readiness.has_missed_move = still_serving < in_touch.count();
         let readiness = &self.readiness;
         let health = Health::of(Facts {
             is_new: readiness.expected_peers > 0 || readiness.awaits_shard_peer,
             has_caught_up: readiness.has_caught_up() && readiness.knows_slots,
-            has_peer_ahead: self.contacts.values().any(|contact| contact.ahead.is_some()),
+            has_peer_ahead: self.contacts.values().any(|contact| contact.slots_ahead.is_some()),
             peers: counted.count(),
-            peers_in_touch: sources,
+            peers_in_touch: still_serving,
         });
         let has_gone_back = readiness.health.has_caught_up() && !health.has_caught_up();
         debug_assert!(!has_gone_back, "a node that has caught up never starts again");
         self.readiness.health = health;
         self.readiness.catch_up = self.catch_up();
-        self.count_copies();
-        self.send_statuses_if_due();
+        self.update_copy_status();
+        self.send_heartbeats_if_due();
         self.readiness.next_review =
-            if self.contacts.is_empty() { Duration::MAX } else { self.readiness.next_status };
+            if self.contacts.is_empty() { Duration::MAX } else { self.readiness.next_heartbeat };
     }
 
     /// The outgoing slots whose likes this node can get only from its own shard. A peer that has handed them over has none
@@ -293,11 +294,11 @@ impl Peers {
     ///
     /// A node of the new owner sends its changes too, so its slots are left out. But that node does not make up for the
     /// changes that this node has missed, so this applies only while this node is current.
-    pub(super) fn unrelayed_slots(&self) -> Slots {
+    pub(super) fn slots_only_from_own_shard(&self) -> Slots {
         let mut slots = self.readiness.outgoing;
         if !slots.is_empty() && self.readiness.health == Health::Current {
             let of_other_shards = self.links.values().filter(|link| !link.is_same_shard);
-            for link in of_other_shards.filter(|link| self.says_current(link.peer.node)) {
+            for link in of_other_shards.filter(|link| self.is_peer_fit(link.peer.node)) {
                 slots -= link.view.slots;
             }
         }
@@ -307,33 +308,33 @@ impl Peers {
     /// Counts the peers that a new node has copied from.
     fn review_join(&mut self) {
         let Join::Copying(_) = self.readiness.join else { return };
-        let copied = self.contacts.values().filter(|contact| contact.is_copied);
+        let copied = self.contacts.values().filter(|contact| contact.was_copied_from);
         // A stalled peer takes part in no repair, so the join skips it once another peer has given its likes. Otherwise one
         // hung disk would block every replacement of a node, and so all writes.
         let has_source = copied.clone().any(|contact| contact.synced_at.is_some());
-        let is_excused = |node| has_source && self.status_of(node) == Some(Heartbeat::Stalled);
+        let is_excused = |node| has_source && self.heartbeat_of(node) == Some(Heartbeat::Stalled);
         let excused = self.of_this_shard().filter(|&node| {
-            mistake!("a new node is ready with the likes of one peer" => return !self.contacts[&node].is_copied);
-            !self.contacts[&node].is_copied && is_excused(node)
+            mistake!("a new node is ready with the likes of one peer" => return !self.contacts[&node].was_copied_from);
+            !self.contacts[&node].was_copied_from && is_excused(node)
         });
         let missing =
             self.readiness.expected_peers.saturating_sub(copied.count() + excused.count());
-        let is_complete = missing == 0 && self.readiness.has_likes_of_a_peer;
+        let is_complete = missing == 0 && self.readiness.is_first_catch_up_over;
         self.readiness.join = if is_complete { Join::Copied } else { Join::Copying(missing) };
     }
 
     /// The peers get a status regularly, and at once when it changes.
-    fn send_statuses_if_due(&mut self) {
+    fn send_heartbeats_if_due(&mut self) {
         let readiness = &mut self.readiness;
         let told = Some((readiness.health, readiness.is_stalled(), readiness.has_caught_up()));
-        if self.now < readiness.next_status && told == readiness.last_told {
+        if self.now < readiness.next_heartbeat && told == readiness.last_told {
             return;
         }
-        readiness.next_status = self.now + STATUS_INTERVAL;
+        readiness.next_heartbeat = self.now + HEARTBEAT_INTERVAL;
         readiness.last_told = told;
         // The next two steps must run about once a second, so they share the timer of the status.
         self.note_progress();
         self.end_transfers();
-        self.send_statuses();
+        self.send_heartbeats();
     }
 }

@@ -44,7 +44,7 @@ impl Peers {
         }
         awaited.extend(self.links.values().map(|link| link.peer.node));
         for link in self.links.values() {
-            if link.has_told_status || !link.is_same_shard {
+            if link.has_sent_heartbeat || !link.is_same_shard {
                 awaited.remove(&link.peer.node);
             }
         }
@@ -54,17 +54,17 @@ impl Peers {
     /// Sends the first status of a link if the backlog has arrived, so that the peer need not wait for the regular one.
     pub(super) fn end_backlog(&mut self, node: NodeId) {
         let Some(receiver) = self.receivers.get_mut(&node) else { return };
-        if receiver.first_status_due.is_some() && !receiver.outbox.has_backlog() {
-            receiver.first_status_due = None;
-            self.send_status_to(node);
+        if receiver.first_heartbeat_due.is_some() && !receiver.outbox.has_backlog() {
+            receiver.first_heartbeat_due = None;
+            self.send_heartbeat_to(node);
         }
     }
 
     /// Whether the status for a peer waits for the backlog. If either node is stalled, readiness depends on the status.
-    pub(super) fn withholds_status(&self, node: NodeId) -> bool {
-        let due = self.receivers.get(&node).and_then(|receiver| receiver.first_status_due);
+    pub(super) fn withholds_heartbeat(&self, node: NodeId) -> bool {
+        let due = self.receivers.get(&node).and_then(|receiver| receiver.first_heartbeat_due);
         due.is_some_and(|due| self.now < due)
             && !self.readiness.is_stalled()
-            && self.status_of(node) != Some(Heartbeat::Stalled)
+            && self.heartbeat_of(node) != Some(Heartbeat::Stalled)
     }
 }

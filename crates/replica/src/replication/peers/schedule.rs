@@ -121,14 +121,14 @@ impl Peers {
     }
 
     /// Compares states with a peer ahead of its turn, if this node sends to it.
-    pub(crate) fn repair_soon(&mut self, node: NodeId) {
+    pub(crate) fn repair_unless_planned(&mut self, node: NodeId) {
         if self.receivers.contains_key(&node) {
             self.schedule.due.entry(node).or_insert(self.now);
         }
     }
 
     /// If a comparison with a peer is planned for later, makes it due now.
-    pub(super) fn repair_now(&mut self, node: NodeId) {
+    pub(super) fn hasten_planned_repair(&mut self, node: NodeId) {
         if let Some(due) = self.schedule.due.get_mut(&node) {
             *due = self.now.min(*due);
         }

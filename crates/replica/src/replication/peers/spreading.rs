@@ -14,7 +14,7 @@ use crate::replication::outbox::Mark;
 #[derive(Clone, Copy, Default)]
 pub(crate) struct WantedSlots {
     /// The slots whose changes go to the peer when a client of this node makes them.
-    pub(crate) own: Slots,
+    pub(crate) of_clients: Slots,
     /// The slots whose changes also go to the peer when another node has sent them here.
     pub(crate) relayed: Slots,
     /// Whether the floors of users go to the peer. If not, the peer gets them with the divided request, or by repair.
@@ -25,9 +25,14 @@ pub(crate) struct WantedSlots {
 
 impl WantedSlots {
     /// For a peer that holds the same as this node, or nothing of it.
-    pub(super) fn all_if(is_same_shard: bool) -> Self {
-        let own = if is_same_shard { Slots::ALL } else { Slots::NONE };
-        Self { own, relayed: Slots::NONE, user_floors: is_same_shard, is_apart: !is_same_shard }
+    pub(super) fn without_moves(is_same_shard: bool) -> Self {
+        let of_clients = if is_same_shard { Slots::ALL } else { Slots::NONE };
+        Self {
+            of_clients,
+            relayed: Slots::NONE,
+            user_floors: is_same_shard,
+            is_apart: !is_same_shard,
+        }
     }
 }
 
@@ -59,7 +64,7 @@ impl Peers {
         self.backlogs.push(entry);
         self.push(entry, |wanted| match entry.is_of_user_floor() {
             true => wanted.user_floors,
-            false => wanted.own.contains(entry.slot()),
+            false => wanted.of_clients.contains(entry.slot()),
         });
     }
 
@@ -109,9 +114,9 @@ impl Peers {
     }
 
     /// Marks all that is in the outbox of a peer.
-    pub(crate) fn mark(&mut self, node: NodeId) -> Option<Mark> {
+    pub(crate) fn flush_and_mark(&mut self, node: NodeId) -> Option<Mark> {
         let mut mark = None;
-        self.with_outbox(node, |outbox| mark = Some(outbox.mark()));
+        self.with_outbox(node, |outbox| mark = Some(outbox.flush_and_mark()));
         mark
     }
 

@@ -125,7 +125,7 @@ impl Peers {
             let unknown = || PeerStatus::new(link.peer.clone());
             let status = statuses.entry(link.peer.node).or_insert_with(unknown);
             status.incoming |= link.direction == Direction::Incoming;
-            let told = self.status_of(link.peer.node).filter(|_| link.has_told_status);
+            let told = self.heartbeat_of(link.peer.node).filter(|_| link.has_sent_heartbeat);
             let Some(told) = told else { continue };
             status.is_stalled = told == Heartbeat::Stalled;
             status.is_unsure = told == Heartbeat::Unsure;

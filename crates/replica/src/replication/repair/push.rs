@@ -7,7 +7,7 @@ use likewise_state::sketch::salted;
 use likewise_state::slot::Slots;
 use likewise_state::state::entry_ref::EntryRef;
 
-use super::{Repair, Round, batches};
+use super::{Repair, Round, portions};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::MOVED_SKETCH_STEP;
 use crate::replication::peers::Peers;
@@ -62,8 +62,8 @@ impl Repair {
         });
         round.differences_per_slot = 1.0;
         let slots = slots.iter().map(|slot| slot as u16).collect();
-        round.batches = batches(peers, view_of(peers, link, true), slots);
-        self.next_batch(round, peers);
+        round.portions = portions(peers, view_of(peers, link, true), slots);
+        self.next_portion(round, peers);
         true
     }
 

@@ -8,7 +8,7 @@ use likewise_state::state::entry_ref::EntryRef;
 
 use super::push::view_of;
 use super::sketch::SlotSketch;
-use super::{Repair, Stage, group_digest, mark};
+use super::{Repair, Stage, fingerprint, group_digest};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{REPAIR_TIMEOUT, SYMBOLS_MAX, USER_HASHES_TIME};
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
@@ -26,7 +26,7 @@ pub(super) struct RepairRequest {
 /// A batch of slots that is being compared. A node answers one batch at a time, because a sketch takes memory for each entry.
 pub(super) struct Response {
     pub(super) link: LinkId,
-    batch: SlotSketch,
+    slot_sketch: SlotSketch,
     /// How many entries the other side has in these slots.
     theirs: u64,
     is_push: bool,
@@ -38,7 +38,7 @@ pub(super) struct Response {
 impl Response {
     /// Whether there is something to do before anything else arrives.
     pub(super) fn has_work(&self) -> bool {
-        !self.batch.is_read() || self.received.is_some()
+        !self.slot_sketch.is_read() || self.received.is_some()
     }
 }
 
@@ -64,12 +64,12 @@ pub(super) fn compare(
     }
     let numbered = (0u8..).zip(theirs);
     let differing = numbered.filter(|&(number, &theirs)| {
-        mark(group_digest(&peers.state, &view, usize::from(number)), salt) != theirs
+        fingerprint(group_digest(&peers.state, &view, usize::from(number)), salt) != theirs
     });
     let groups = differing.map(|(number, _)| {
         let first = usize::from(number) * GROUP_SLOTS;
         let digest = |slot| view.slot_digest(&peers.state, first + slot);
-        (number, std::array::from_fn(|slot| mark(digest(slot), salt)))
+        (number, std::array::from_fn(|slot| fingerprint(digest(slot), salt)))
     });
     let (bootstrapped, groups) = (peers.helps_to_catch_up(link), groups.collect());
     peers.send(link, &Message::Slots { bootstrapped, groups });
@@ -106,7 +106,8 @@ impl Repair {
             false => peers.has_backlog_for(node) || peers.is_busy_for(link),
         };
         let is_new_round = self.answered_round != Some((link, salt));
-        if is_taken || is_busy || !is_push && is_new_round && self.sketches_for_both(node, peers) {
+        if is_taken || is_busy || (!is_push && is_new_round && self.is_repairing_with(node, peers))
+        {
             return peers.send(link, &Message::Busy);
         }
         self.response = None;
@@ -132,7 +133,7 @@ impl Repair {
         }
         self.response = Some(Response {
             link,
-            batch: SlotSketch::new(slots, salt, is_push, link, peers),
+            slot_sketch: SlotSketch::new(slots, salt, is_push, link, peers),
             theirs,
             is_push,
             received: None,
@@ -142,7 +143,7 @@ impl Repair {
 
     /// Whether the round of this node makes a new round of the same peer needless. A round repairs both nodes, so two at
     /// once would only double the work. If both rounds begin at the same time, that of the smaller id goes on.
-    fn sketches_for_both(&self, node: NodeId, peers: &Peers) -> bool {
+    fn is_repairing_with(&self, node: NodeId, peers: &Peers) -> bool {
         self.round.as_ref().is_some_and(|round| {
             let is_sketching = matches!(round.stage, Stage::Sketching(..) | Stage::Sent(_));
             let goes_first = round.is_accepted || peers.me() < node;
@@ -161,7 +162,8 @@ impl Repair {
         let response = self.response.as_mut().filter(|response| response.link == link);
         // Without a response, this node has replied `TransferSlots` or `Busy` while the symbols were on their way.
         let Some(response) = response else { return };
-        if response.received.is_some() || response.batch.sketch.first() as u64 != first {
+        if response.received.is_some() || response.slot_sketch.sketch.first_symbol() as u64 != first
+        {
             self.response = None;
             let reason = "symbols of a sketch out of order".to_owned();
             return peers.close(link, reason);
@@ -175,10 +177,13 @@ impl Repair {
         let Some(response) = self.response.as_mut().filter(|open| open.has_work()) else {
             return;
         };
-        let size =
-            response.received.as_ref().map(|theirs| response.batch.sketch.first() + theirs.len());
+        let size = response
+            .received
+            .as_ref()
+            .map(|theirs| response.slot_sketch.sketch.first_symbol() + theirs.len());
         self.user_hashes_until = Some(peers.now + USER_HASHES_TIME);
-        if response.batch.advance(&peers.state, &mut self.user_hashes, size) && size.is_some() {
+        if response.slot_sketch.advance(&peers.state, &mut self.user_hashes, size) && size.is_some()
+        {
             let response = self.response.take();
             self.compare_symbols(response.expect("the response has just been used"), peers);
         }
@@ -186,16 +191,19 @@ impl Repair {
 
     /// Replies with the difference if the symbols show it, or else asks for more of them.
     fn compare_symbols(&mut self, mut response: Response, peers: &mut Peers) {
-        assert!(response.batch.is_read(), "a sketch is compared only when it has all its slots");
-        let (link, ours) = (response.link, response.batch.len() as u64);
-        let sketch = &mut response.batch.sketch;
+        assert!(
+            response.slot_sketch.is_read(),
+            "a sketch is compared only when it has all its slots"
+        );
+        let (link, ours) = (response.link, response.slot_sketch.len() as u64);
+        let sketch = &mut response.slot_sketch.sketch;
         let found = match sketch.decode(&response.received.take().unwrap_or_default()) {
             Ok(found) => found,
             Err(next) => {
                 let size = next.max(sketch.size_for(ours.abs_diff(response.theirs) as f64));
                 if is_transfer_cheaper(ours, response.theirs, size) {
                     let sent = if response.is_push { 0 } else { ours };
-                    return exchange_slots(link, response.batch.slots(), sent, peers);
+                    return exchange_slots(link, response.slot_sketch.slots(), sent, peers);
                 }
                 self.response = Some(response);
                 return peers.send(link, &Message::More { until: size as u64 });
@@ -204,12 +212,12 @@ impl Repair {
         // `found` has the elements that only one of the two nodes has. If an element belongs to an entry here, the peer
         // lacks that entry. Every other element belongs to an entry of the peer, and this node asks for it.
         // `find` matches only the lower half of an element, so the result is checked against the whole elements.
-        let mut own = sketch.find(found.iter().map(|&element| element as u32).collect());
-        own.retain(|(element, _)| found.binary_search(element).is_ok());
-        let (mut ours, entries): (Vec<u64>, Vec<EntryRef>) = own.into_iter().unzip();
-        ours.sort_unstable();
-        let theirs = found.iter().filter(|element| ours.binary_search(element).is_err());
-        let elements = theirs.map(|&element| element as u32).collect();
+        let mut matches = sketch.find(found.iter().map(|&element| element as u32).collect());
+        matches.retain(|(element, _)| found.binary_search(element).is_ok());
+        let (mut own_elements, entries): (Vec<u64>, Vec<EntryRef>) = matches.into_iter().unzip();
+        own_elements.sort_unstable();
+        let wanted = found.iter().filter(|element| own_elements.binary_search(element).is_err());
+        let elements = wanted.map(|&element| element as u32).collect();
         let entries = if response.is_push { Vec::new() } else { entries };
         let missing = entries.len() as u64;
         peers.send_missing(peers.links[&link].peer.node, entries);
@@ -220,6 +228,6 @@ impl Repair {
 /// Whether it costs less to send slots as a whole than to go on with a sketch of so many symbols. A sketch takes some 41
 /// bytes for each difference, symbols and entry together; a transfer some 14 bytes for each entry, in both directions.
 const fn is_transfer_cheaper(ours: u64, theirs: u64, symbols: usize) -> bool {
-    let enough = ours.saturating_add(theirs) / 2 + 64;
-    symbols as u64 > enough || symbols >= SYMBOLS_MAX
+    let break_even = ours.saturating_add(theirs) / 2 + 64;
+    symbols as u64 > break_even || symbols >= SYMBOLS_MAX
 }

@@ -108,11 +108,11 @@ mod tests {
         let slots: Vec<u16> = (0..SLOTS as u16).collect();
         let sketch_in_steps_of = |step| {
             let (view, slots, mut users) = (View::ALL, slots.clone(), UserHashes::default());
-            let mut batch =
+            let mut slot_sketch =
                 SlotSketch { view, step, slots, read: 0, reader: None, sketch: Sketch::new(7) };
-            let steps = (1..).find(|_| batch.advance(&state, &mut users, Some(100)));
-            assert_eq!(batch.len(), 3 * STEP);
-            (steps, batch.sketch.take_symbols())
+            let steps = (1..).find(|_| slot_sketch.advance(&state, &mut users, Some(100)));
+            assert_eq!(slot_sketch.len(), 3 * STEP);
+            (steps, slot_sketch.sketch.take_symbols())
         };
         let ((steps, in_steps), (_, at_once)) =
             (sketch_in_steps_of(STEP), sketch_in_steps_of(usize::MAX));

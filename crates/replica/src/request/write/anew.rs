@@ -35,14 +35,14 @@ impl Anew {
     pub(super) fn seen(self, seen: CausalLength, floors: Floors) -> Option<CausalLength> {
         // To undo the deletion of a post must not bring back the likes of a user who was erased too, and vice versa.
         let is_kept = match self {
-            Self::Post => Floors { user: floors.user, ..Floors::default() }.counts(seen),
-            Self::User => Floors { user: CausalLength::UNTOUCHED, ..floors }.counts(seen),
+            Self::Post => Floors { user: floors.user, ..Floors::default() }.keeps(seen),
+            Self::User => Floors { user: CausalLength::UNTOUCHED, ..floors }.keeps(seen),
             Self::All => true,
         };
         // A version from a backup, or one above `FROZEN`, may include an earlier floor, and so is no number of changes.
         // Only its parity is kept: a like becomes the first change above the floor, and an unlike the second.
         let counts_from_zero = self == Self::All && seen <= CausalLength::FROZEN;
-        let changes = if counts_from_zero { seen } else { seen.first_alike() };
+        let changes = if counts_from_zero { seen } else { seen.one_or_two() };
         if is_kept { CausalLength::new(floors.length().value() + changes.value()) } else { None }
     }
 }

@@ -171,7 +171,7 @@ impl Asking {
     pub(crate) fn ask(&mut self, origin: Origin, question: Question, now: Duration) {
         let layout = self.routes.directory.layout();
         let first = question.slots.iter().next();
-        let shard = first.map_or(&self.routes.own, |slot| layout.shards.holder(slot)).clone();
+        let shard = first.map_or(&self.routes.own, |slot| layout.shards.owner(slot)).clone();
         let status = self.by_shard.entry(shard.clone()).or_default();
         let is_overloaded = question.is_counted() && status.waiting >= self.open_max;
         status.waiting += usize::from(question.is_counted());

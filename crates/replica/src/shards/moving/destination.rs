@@ -67,7 +67,7 @@ impl Moving {
         // Until the transfer of one source has ended, a second source would send the same entries.
         let source = peers.links[&link].peer.node;
         let is_busy = peers.readiness.is_stalled() || peers.has_other_transfer(source);
-        if is_busy || self.placement.saved_hash() != Some(map) {
+        if is_busy || self.placement.map_hash_if_saved() != Some(map) {
             return MoveMessage::Refusal { number };
         }
         let mut equal = Slots::NONE;
@@ -91,7 +91,7 @@ impl Moving {
     ) {
         // Maps only grow. If this node still has the map of the offer, it has owned the slots all the time since, so it
         // has dropped nothing of them.
-        if self.placement.saved_hash() != Some(request.map) {
+        if self.placement.map_hash_if_saved() != Some(request.map) {
             return send(peers, link, MoveMessage::Refusal { number: request.number });
         }
         peers.end_transfer_from(peers.links[&link].peer.node);
@@ -109,7 +109,7 @@ impl Moving {
         for (link, MigrationRequest { number, map }) in
             std::mem::take(&mut self.as_destination.saving)
         {
-            if self.placement.saved_hash() == Some(map) {
+            if self.placement.map_hash_if_saved() == Some(map) {
                 send(peers, link, MoveMessage::Confirm { number });
             } else {
                 send(peers, link, MoveMessage::Refusal { number });
@@ -166,10 +166,11 @@ impl Moving {
     fn has_heard_whole_cluster(&self, peers: &Peers) -> bool {
         let placement = &self.placement;
         let linked = Vec::from_iter(self.receivers(peers).map(|(_, peer)| peer));
-        let mut shards = placement.owners.iter().map(|(shard, _)| shard).chain(placement.sources());
+        let mut shards =
+            placement.owners.iter().map(|(shard, _)| shard).chain(placement.earlier_owners());
         self.starting.is_none()
-            && placement.saved_hash().is_some()
-            && linked.iter().all(|peer| peer.map == placement.saved_hash())
+            && placement.map_hash_if_saved().is_some()
+            && linked.iter().all(|peer| peer.map == placement.map_hash_if_saved())
             && peers.members.iter().all(|&node| linked.iter().any(|peer| peer.node == node))
             && shards.all(|shard| {
                 *shard == placement.shard || linked.iter().any(|peer| peer.shard == *shard)

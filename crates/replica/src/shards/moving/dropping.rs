@@ -47,15 +47,15 @@ impl Moving {
             migrations.filter(|(_, migration)| migration.confirmed.get(&slot).is_some_and(is_same));
         let destinations = Vec::from_iter(confirmed.map(|(&node, _)| node));
         let has_copies =
-            self.are_enough(placement.owners.holder(slot), destinations.iter().copied(), peers);
+            self.are_enough(placement.owners.owner(slot), destinations.iter().copied(), peers);
         mistake!("one confirmation is enough" => let has_copies = !destinations.is_empty());
         mistake!("a confirmation outlives its link" =>
-            let has_copies = destinations.len() >= placement.map().copies(placement.owners.holder(slot)));
+            let has_copies = destinations.len() >= placement.map().copies(placement.owners.owner(slot)));
         // While the file `placement` names the slot, this node would serve it again after a crash, with some likes missing.
         let is_served = placement.served_on_disk().contains(slot)
             && !mistake!("the file still names a dropped slot");
         let is_empty = digest == Digest::default();
-        !is_served && placement.saved_hash().is_some() && (is_empty || has_copies)
+        !is_served && placement.map_hash_if_saved().is_some() && (is_empty || has_copies)
     }
 
     /// Does a step if one is due. While nothing is being dropped, it looks for an orphan if the node `is_polling` for work.

@@ -52,7 +52,7 @@ impl Moving {
         nodes: impl Iterator<Item = NodeId>,
         peers: &Peers,
     ) -> bool {
-        let [found, needed] = self.count_copies(owner, nodes, peers);
+        let [found, needed] = self.copies_found_and_needed(owner, nodes, peers);
         found >= needed
     }
 
@@ -60,7 +60,7 @@ impl Moving {
     ///
     /// With `min_copies` above 1, the nodes must be in that many zones. If they are not, the result counts zones. Otherwise
     /// the result counts the nodes that can replace this one, and compares them with the shard's `copies` in the map.
-    pub(super) fn count_copies(
+    pub(super) fn copies_found_and_needed(
         &self,
         owner: &Shard,
         nodes: impl Iterator<Item = NodeId>,
@@ -92,7 +92,7 @@ impl Moving {
         for destination in destinations {
             match self.migrations.get(&destination.node) {
                 Some(migration) if destination.held.is_ready => {
-                    ready &= destination.held.serving & migration.sent()
+                    ready &= destination.held.serving & migration.reconciled_and_queued()
                 }
                 _ => return Slots::NONE,
             }
@@ -109,7 +109,7 @@ impl Moving {
             return;
         };
         // The threads of clients have stopped writing to the paused slots. Their last changes must precede the marks.
-        replication.send_merged();
+        replication.fill_outboxes();
         let (peers, paused) = (&mut replication.peers, self.placement.paused);
         if peers.now >= until || !self.ready_for(&owner, peers).includes(&paused) {
             // A destination is too slow, or is gone. This node answers the waiting requests itself.
@@ -120,7 +120,7 @@ impl Moving {
         }
         let mut is_delivered = true;
         for node in Vec::from_iter(self.destinations(&owner, peers).iter().map(|peer| peer.node)) {
-            let new_mark = || peers.mark(node).expect("a destination has an outbox");
+            let new_mark = || peers.flush_and_mark(node).expect("a destination has an outbox");
             let mark = *self.handover.marks.entry(node).or_insert_with(new_mark);
             is_delivered &= peers.has_delivered(node, mark);
         }

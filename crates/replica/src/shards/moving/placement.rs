@@ -144,7 +144,7 @@ impl Placement {
     }
 
     /// The hash of the latest map, or `None` while that map is not saved. Migrations and dropping wait for the save.
-    pub(super) fn saved_hash(&self) -> Option<u64> {
+    pub(super) fn map_hash_if_saved(&self) -> Option<u64> {
         let (_, hash_on_disk) = self.told_map();
         (self.hash == hash_on_disk).then_some(self.hash)
     }
@@ -181,7 +181,7 @@ impl Placement {
         self.saved.serving | self.saving.as_ref().map_or(Slots::NONE, |(_, file)| file.serving)
     }
 
-    pub(super) const fn sources(&self) -> &BTreeSet<Shard> {
+    pub(super) const fn earlier_owners(&self) -> &BTreeSet<Shard> {
         &self.next.sources
     }
 

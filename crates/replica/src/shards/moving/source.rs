@@ -38,14 +38,14 @@ pub(super) struct Migration {
     /// The slots of the migration, whose changes are relayed.
     pub(super) slots: Slots,
     /// The slots that the destination will have completely, once `unsent` is in the outbox and the outbox is acknowledged.
-    sent: Slots,
+    reconciled: Slots,
     /// The slots that a push repair has compared by a sketch. A sketch can miss an entry, so one is not enough to make a
     /// slot sent.
     sketched: Slots,
     /// Entries that wait for room in the outbox.
     unsent: Vec<EntryRef>,
     /// Whether the floors of users, which record erasures, are sent. They belong to no slot.
-    has_floors: bool,
+    are_floors_reconciled: bool,
     /// The offers since the last push repair.
     offers: u32,
     /// How long the migration is idle after the next refusal.
@@ -86,10 +86,10 @@ impl Migration {
             link,
             outbox_gaps,
             slots: Slots::NONE,
-            sent: Slots::NONE,
+            reconciled: Slots::NONE,
             sketched: Slots::NONE,
             unsent: Vec::new(),
-            has_floors: false,
+            are_floors_reconciled: false,
             offers: 0,
             backoff: MOVE_RETRY_INTERVAL,
             confirmed: BTreeMap::new(),
@@ -99,14 +99,14 @@ impl Migration {
     }
 
     /// The slots that the peer has all of when it has acknowledged the outbox.
-    pub(super) const fn sent(&self) -> Slots {
-        if self.unsent.is_empty() { self.sent } else { Slots::NONE }
+    pub(super) const fn reconciled_and_queued(&self) -> Slots {
+        if self.unsent.is_empty() { self.reconciled } else { Slots::NONE }
     }
 
     /// Takes a slot out of the migration, because this node is dropping it. If a late entry arrives in the slot, the source
     /// must send that entry and get new confirmations.
     pub(super) fn forget(&mut self, slot: usize) {
-        self.sent -= Slots::one(slot);
+        self.reconciled -= Slots::one(slot);
         self.sketched -= Slots::one(slot);
         self.slots -= Slots::one(slot);
         self.confirmed.remove(&slot);
@@ -127,16 +127,16 @@ impl Migration {
     /// progress.
     fn is_backing_off(&self, now: Duration) -> bool {
         matches!(self.stage, Stage::Idle(until) if now < until)
-            && (self.sent | self.sketched).is_empty()
+            && (self.reconciled | self.sketched).is_empty()
     }
 
     /// Sets the slots to relay. A slot that is no longer relayed does not stay sent, because its next change would be missing.
     fn relay(&mut self, slots: Slots) {
         self.slots = slots;
-        self.sent &= slots;
+        self.reconciled &= slots;
         self.sketched &= slots;
         if slots.is_empty() {
-            self.has_floors = false;
+            self.are_floors_reconciled = false;
         }
     }
 
@@ -149,17 +149,17 @@ impl Migration {
         // The floors of users belong to no slot, but they decide which likes of a slot count. They get the same number of
         // offers to become equal. After that, all of them are sent.
         if has_equal_floors {
-            self.has_floors = true;
-        } else if is_last_offer && !self.has_floors {
+            self.are_floors_reconciled = true;
+        } else if is_last_offer && !self.are_floors_reconciled {
             self.unsent = state.user_floor_refs();
-            self.has_floors = true;
+            self.are_floors_reconciled = true;
         }
         // Without the floors, a destination could serve likes of an erased user. So no slot counts as sent before them.
         let offered = offered & self.slots;
-        if self.has_floors {
-            self.sent |= equal & offered;
+        if self.are_floors_reconciled {
+            self.reconciled |= equal & offered;
         }
-        let differing = offered - self.sent;
+        let differing = offered - self.reconciled;
         if is_last_offer && !differing.is_empty() {
             self.stage = Stage::Differing(differing);
         }
@@ -171,7 +171,7 @@ impl Migration {
         // After its first sketch, a slot counts as sent only if a later offer finds it equal. If the destination has more
         // entries than this node, that never happens. Then a second sketch makes the slot sent. The second sketch hashes the
         // entries with another salt, so it won't miss the entry that the first one may have missed.
-        self.sent |= whole | (sketched & self.sketched);
+        self.reconciled |= whole | (sketched & self.sketched);
         self.sketched |= sketched;
         self.unsent.extend(push_repair.missing);
         self.offers = 0;
@@ -182,18 +182,18 @@ impl Migration {
 
 impl Moving {
     /// The slots that this node has to send to a peer.
-    fn due_to(&self, peer: &PeerPlacement, peers: &Peers) -> Slots {
+    fn slots_to_send(&self, peer: &PeerPlacement, peers: &Peers) -> Slots {
         let placement = &self.placement;
         // Both nodes must agree on the owners, and this node must know what it serves.
-        let is_same_map = peer.map.is_some() && peer.map == placement.saved_hash();
+        let is_same_map = peer.map.is_some() && peer.map == placement.map_hash_if_saved();
         if !is_same_map || self.starting.is_some() {
             return Slots::NONE;
         }
         // The last line keeps only the slots that the peer's shard owns. The peer may be in this node's shard too: a new node
         // gets its slots by a migration, which ends when the new node serves them. But a slot that leaves this shard keeps its
         // migration even when the peer serves it, because the handover relies on the relaying.
-        let settled = placement.owned() & peer.held.serving;
-        let served = placement.serving - settled;
+        let needless = placement.owned() & peer.held.serving;
+        let served = placement.serving - needless;
         // Entries of a slot that this node does not serve need a migration too, because they may exist nowhere else.
         let mut stranded = self.stranded(&peers.state);
         if let Some(half_dropped) = self.dropping.remainder {
@@ -221,8 +221,9 @@ impl Moving {
 
     /// Begins a migration for each peer that has slots to get from this node, and ends the migrations that have no slots left.
     pub(super) fn begin_migrations(&mut self, peers: &mut Peers) {
-        let due =
-            self.receivers(peers).map(|(link, peer)| (link, peer.node, self.due_to(peer, peers)));
+        let due = self
+            .receivers(peers)
+            .map(|(link, peer)| (link, peer.node, self.slots_to_send(peer, peers)));
         for (link, node, slots) in Vec::from_iter(due) {
             let is_kept = mistake!("a confirmation counts under another map")
                 && self.migrations.contains_key(&node);
@@ -249,7 +250,7 @@ impl Moving {
             migration.push_repair_ended(push_repair, replication.now());
         }
         // A request names its map. The map must be saved first, or a crash could take this node back to an older map.
-        let Some(map) = self.placement.saved_hash() else { return };
+        let Some(map) = self.placement.map_hash_if_saved() else { return };
         // The migrations are taken out for the loop, because a step reads the rest of `self`.
         for (node, mut migration) in std::mem::take(&mut self.migrations) {
             let request = MigrationRequest { number: self.requests + 1, map };
@@ -261,8 +262,8 @@ impl Moving {
                 self.requests = request.number;
             }
             assert!(
-                migration.slots.includes(&(migration.sent | migration.sketched)),
-                "a slot counts as sent, but is not relayed"
+                migration.slots.includes(&(migration.reconciled | migration.sketched)),
+                "a slot counts as reconciled, but is not relayed"
             );
             self.migrations.insert(node, migration);
         }
@@ -297,7 +298,7 @@ impl Moving {
                     || mistake!("a slot is served after its first chunk") =>
             {
                 // An orphan may be incomplete, so the destination may begin to serve only what this node serves.
-                let served = migration.sent & self.placement.serving;
+                let served = migration.reconciled & self.placement.serving;
                 send(peers, migration.link, MoveMessage::Delivered { number, map, served });
                 Some(Stage::Delivered(std::mem::take(digests)))
             }
@@ -314,11 +315,11 @@ impl Moving {
         replication: &mut Replication,
     ) -> Option<Stage> {
         // The digests and the mark below must include what clients have merged on their own threads.
-        replication.send_merged();
+        replication.fill_outboxes();
         let peers = &mut replication.peers;
 
         // 1. Offer the slots that are not sent yet.
-        let slots = migration.slots - migration.sent;
+        let slots = migration.slots - migration.reconciled;
         if !slots.is_empty() {
             let digests = slots.iter().map(|slot| peers.state.posts_digest(slot)).collect();
             let floors = peers.state.user_floors_digest();
@@ -328,7 +329,7 @@ impl Moving {
 
         // 2. All slots are sent. `Delivered` is needed in two cases. Before the handover, the destination does not serve some
         //    slots yet. After the handover, the destination has not confirmed an orphan with its present digest.
-        let orphans = migration.sent - self.placement.serving;
+        let orphans = migration.reconciled - self.placement.serving;
         let mut unconfirmed = BTreeMap::new();
         for slot in orphans.iter() {
             let digest = peers.state.posts_digest(slot);
@@ -337,11 +338,11 @@ impl Moving {
             }
         }
         let destination_serves_all =
-            self.held_on(migration.link).serving.includes(&(migration.sent - orphans));
+            self.held_on(migration.link).serving.includes(&(migration.reconciled - orphans));
         if destination_serves_all && unconfirmed.is_empty() {
             return None;
         }
-        Some(Stage::Delivering(peers.mark(node)?, unconfirmed))
+        Some(Stage::Delivering(peers.flush_and_mark(node)?, unconfirmed))
     }
 
     /// A destination has replied. A reply to a migration that has ended means nothing.

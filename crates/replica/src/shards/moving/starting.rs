@@ -69,7 +69,7 @@ impl Moving {
         // 3. Catch up. Repair does that for the recovered slots, and a node without any has nothing to catch up on. A node that
         //    expects peers must still copy from each of them, once it serves their slots.
         if starting.recovered.is_empty() && has_heard {
-            peers.set_caught_up();
+            peers.end_first_catch_up();
         }
         let has_caught_up = peers.readiness.has_caught_up();
         if has_caught_up {

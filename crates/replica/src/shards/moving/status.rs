@@ -93,7 +93,11 @@ impl Moving {
             held: owned & serving,
             incoming: owned - serving,
             outgoing: serving - owned,
-            orphaned: if self.told.is_some() { placement.orphans(state) } else { Slots::NONE },
+            orphaned: if self.last_holding.is_some() {
+                placement.orphans(state)
+            } else {
+                Slots::NONE
+            },
             dropped: self.dropping.slots,
             obstacle: None,
         };
@@ -124,7 +128,7 @@ impl Moving {
         let shard = owner.clone();
         let name = |link| peers.links[&link].peer.name.clone();
         let [linked, copies] =
-            self.count_copies(owner, nodes.iter().map(|(_, peer)| peer.node), peers);
+            self.copies_found_and_needed(owner, nodes.iter().map(|(_, peer)| peer.node), peers);
         if linked < copies {
             return Some(Obstacle::TooFewNodes { shard, linked, copies });
         }

@@ -117,7 +117,7 @@ pub fn exported(state: &State, like: Like<'_>, value: Value) -> Option<Value> {
     let length = (value.length() > floor).then(|| value.length().without(floor))?;
     // A like that has overtaken a clear is far above the floor that this node knows.
     let is_far = value.length() > CausalLength::FROZEN && length.value() > SEEN_AHEAD_MAX;
-    Some(Value::new(if is_far { length.first_alike() } else { length }, value.at()))
+    Some(Value::new(if is_far { length.one_or_two() } else { length }, value.at()))
 }
 
 /// How much there is.

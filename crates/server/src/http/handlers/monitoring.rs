@@ -41,7 +41,7 @@ pub(crate) async fn readyz(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, uri, .. } = call;
     Parameters::parse(uri, &[])?;
     let status = api.node.status();
-    readiness(status.ready, status)
+    readiness(status.ready_for_writes, status)
 }
 
 /// Checks whether the node is ready for reads.
@@ -65,7 +65,7 @@ fn readiness(is_ready: bool, status: Status) -> Result<Response, ApiError> {
         return Err(ApiError::NotReady(status.detail));
     }
     // The node is ready for reads here, so only writes can keep it from being ready for everything.
-    let Status { health, ready: writable, detail, .. } = status;
+    let Status { health, ready_for_writes: writable, detail, .. } = status;
     Ok(json(&StatusAnswer { ready: true, writable, health: health.name(), detail }))
 }
 

@@ -82,11 +82,11 @@ impl Session {
         let (first, mut found) = (node.own_shard().list.clone().unwrap_or_default(), Vec::new());
         for _ in 0..SCAN_STEPS_MAX {
             let slot = (cursor % (1 << CURSOR_BITS) / SLOT_POSTS_MAX) as usize;
-            let (layout, shard) = (node.layout(), first.holder(slot));
+            let (layout, shard) = (node.layout(), first.owner(slot));
             let rest = Vec::from_iter(first.slots(shard).iter().filter(|&other| other >= slot));
             // After a move, the slots of an original shard belong to several shards. One query covers only the next slots
             // that are still in the same shard.
-            let together = layout.shards.slots(layout.shards.holder(slot));
+            let together = layout.shards.slots(layout.shards.owner(slot));
             let run: Slots =
                 rest.iter().copied().take_while(|&slot| together.contains(slot)).collect();
             // A cursor at the very start of a slot comes from this function, so the queried node would not accept it. For
@@ -149,8 +149,8 @@ fn matching(page: ScannedPage, pattern: Option<&[u8]>) -> Result<(Vec<String>, u
 /// The first slot of the shard that is scanned after this one, or 0 after the last one.
 fn first_slot_after(shards: &Shards, shard: &Shard) -> usize {
     let mut seen = BTreeSet::new();
-    let first_slots = (0..SLOTS).filter(|&slot| seen.insert(shards.holder(slot)));
-    let next = first_slots.skip_while(|&slot| shards.holder(slot) != shard).nth(1);
+    let first_slots = (0..SLOTS).filter(|&slot| seen.insert(shards.owner(slot)));
+    let next = first_slots.skip_while(|&slot| shards.owner(slot) != shard).nth(1);
     next.unwrap_or(0)
 }
 

@@ -43,7 +43,7 @@ impl Session {
         let (node, layout) = (&self.api.node, self.api.node.layout());
         let (owners, mut by_shard) = (node.owners(), Vec::<(_, Vec<PostId<'_>>)>::new());
         for &post in posts {
-            let shard = [&layout.shards, &owners].map(|map| map.holder(node.state().slot(post)));
+            let shard = [&layout.shards, &owners].map(|map| map.owner(node.state().slot(post)));
             match by_shard.iter_mut().find(|(other, _)| *other == shard) {
                 Some((_, posts)) => posts.push(post),
                 None => by_shard.push((shard, vec![post])),

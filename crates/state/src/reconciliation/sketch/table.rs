@@ -23,7 +23,7 @@
 use std::ops::Range;
 
 use super::element::{is_element, salted};
-use super::{Block, Code, UserHashes};
+use super::{Block, Scheme, UserHashes};
 
 /// The parts of a table.
 const PARTS: usize = 3;
@@ -51,7 +51,7 @@ fn cells_of(element: u64, size: usize) -> [usize; PARTS] {
     })
 }
 
-impl Code for Table {
+impl Scheme for Table {
     fn hash(&self, block: Block<'_>, users: &mut UserHashes, hashes: &mut Vec<u64>) {
         users.hash_entries(block, hashes);
     }
@@ -63,7 +63,7 @@ impl Code for Table {
     }
 
     /// A larger table replaces the smaller one.
-    fn first_after(&self, _: usize) -> usize {
+    fn first_symbol_after(&self, _: usize) -> usize {
         0
     }
 

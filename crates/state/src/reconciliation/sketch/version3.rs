@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::element::{is_element, mix};
-use super::{Block, Code, Sketch, UserHashes};
+use super::{Block, Scheme, Sketch, UserHashes};
 
 /// Symbols for each difference, if there are many, and the symbols on top of these.
 const SYMBOLS_PER_DIFFERENCE: f64 = 1.35;
@@ -20,7 +20,7 @@ impl Sketch {
     /// An empty sketch for a peer that speaks version 3 of the protocol.
     #[must_use]
     pub fn of_version_3(salt: u64) -> Self {
-        Self::with_code(Box::new(Rateless::default()), salt)
+        Self::with_scheme(Box::new(Rateless::default()), salt)
     }
 }
 
@@ -32,7 +32,7 @@ struct Rateless {
     difference: Vec<u64>,
 }
 
-impl Code for Rateless {
+impl Scheme for Rateless {
     fn hash(&self, block: Block<'_>, _: &mut UserHashes, hashes: &mut Vec<u64>) {
         let Block { state, posts, entries } = block;
         state.store.for_each_digest(&state.store.ids.users, posts, entries, |_, digests| {
@@ -44,7 +44,7 @@ impl Code for Rateless {
         SPARE_SYMBOLS.saturating_add((differences * SYMBOLS_PER_DIFFERENCE) as usize)
     }
 
-    fn first_after(&self, size: usize) -> usize {
+    fn first_symbol_after(&self, size: usize) -> usize {
         size
     }
 

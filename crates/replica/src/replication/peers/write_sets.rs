@@ -24,7 +24,7 @@ use crate::replication::pending_copies::PendingCopies;
 /// The write sets on one link to a peer of this shard. A new link begins at the head of the queue, because the peer may have
 /// lost its disk since the last link.
 #[derive(Default)]
-pub(super) struct Copying {
+pub(super) struct WriteSetProgress {
     /// The pieces before this number were sent, or have left the queue.
     sent: u64,
     /// The frames that the peer has not acknowledged: the number of each frame, and the value of `sent` after that frame.
@@ -35,7 +35,7 @@ pub(super) struct Copying {
     due: Duration,
 }
 
-impl Copying {
+impl WriteSetProgress {
     /// The peer has made all frames up to this one durable.
     pub(super) fn acknowledged(&mut self, frame: u64) {
         while let Some((_, end)) = self.in_flight.pop_front_if(|(number, _)| *number <= frame) {
@@ -58,7 +58,7 @@ impl Receiver {
         pending: &PendingCopies,
         now: Duration,
     ) -> Option<Duration> {
-        let Copying { sent, in_flight, due, .. } = &self.copying;
+        let WriteSetProgress { sent, in_flight, due, .. } = &self.write_sets;
         let has_unsent = pending.len() > 0 && *sent < pending.end();
         if !has_unsent || !self.is_same_shard || !contact.is_fit(now) || !self.outbox.may_send() {
             return None;
@@ -71,25 +71,25 @@ impl Peers {
     /// Sets the settings of this node, before the first link opens.
     pub(crate) fn set_copy_settings(&mut self, settings: CopySettings) {
         self.copy_settings = settings;
-        self.count_copies();
+        self.update_copy_status();
     }
 
     /// Brings [`Self::copy_status`] up to date. O(links).
-    pub(super) fn count_copies(&mut self) {
+    pub(super) fn update_copy_status(&mut self) {
         let (wanted, now) = (self.copy_settings.min_copies, self.now);
         let wanted_by_peers = self.links.values().map(|link| link.peer.copies.min_copies);
         // A write that changes nothing has no write set. If this node has missed a like, it would acknowledge the unlike
         // of that like, and the like would come back. So a node that starts or returns first catches up with a peer.
-        let unrelayed = self.unrelayed_slots();
-        let has_caught_up = self.readiness.health().has_caught_up()
-            && self.contacts.values().any(|contact| contact.is_source_of(&unrelayed, now));
-        mistake!("a node that returns takes writes at once" => let has_caught_up = true);
+        let needed_slots = self.slots_only_from_own_shard();
+        let is_in_touch = self.readiness.health().has_caught_up()
+            && self.contacts.values().any(|contact| contact.is_in_touch_for(&needed_slots, now));
+        mistake!("a node that returns takes writes at once" => let is_in_touch = true);
         let has_stalled_peer =
-            self.of_this_shard().any(|node| self.status_of(node) == Some(Heartbeat::Stalled));
+            self.of_this_shard().any(|node| self.heartbeat_of(node) == Some(Heartbeat::Stalled));
         self.copy_status = CopyStatus {
             wanted,
-            reachable: self.zones_with(|node, peer| peer.is_same_shard && self.says_current(node)),
-            has_caught_up: has_caught_up || wanted == 1,
+            reachable: self.zones_with(|node, peer| peer.is_same_shard && self.is_peer_fit(node)),
+            is_in_touch: is_in_touch || wanted == 1,
             has_stalled_peer,
             lowest_wanted: wanted_by_peers.fold(wanted, usize::min),
         };
@@ -105,9 +105,9 @@ impl Peers {
     /// Whether enough zones have the pieces before `end`, once this node has their writes on its own disk.
     pub(crate) fn has_enough_copies(&self, end: u64) -> bool {
         mistake!("a write set counts when it is sent" =>
-            return self.zones_with(|_, peer| peer.copying.sent >= end) >= self.copy_settings.min_copies);
+            return self.zones_with(|_, peer| peer.write_sets.sent >= end) >= self.copy_settings.min_copies);
         mistake!("a write set counts one piece too early" => let end = end.max(2) - 1);
-        self.zones_with(|_, peer| peer.copying.confirmed >= end) >= self.copy_settings.min_copies
+        self.zones_with(|_, peer| peer.write_sets.confirmed >= end) >= self.copy_settings.min_copies
     }
 
     /// Sends the write sets that are due.
@@ -118,14 +118,14 @@ impl Peers {
             if due.is_none_or(|due| self.now < due) {
                 continue;
             }
-            let Receiver { link, outbox, copying, .. } = receiver;
-            while copying.sent < pending.end() && outbox.may_send() {
-                let (delta, end) = pending.next_frame(copying.sent, self.bounds.frame_entries);
+            let Receiver { link, outbox, write_sets, .. } = receiver;
+            while write_sets.sent < pending.end() && outbox.may_send() {
+                let (delta, end) = pending.next_frame(write_sets.sent, self.bounds.frame_entries);
                 frames.push((*link, outbox.frame_of(delta, self.now)));
-                copying.in_flight.push_back((outbox.last_frame(), end));
-                copying.sent = end;
+                write_sets.in_flight.push_back((outbox.last_frame(), end));
+                write_sets.sent = end;
             }
-            copying.due = self.now + TICK_MIN;
+            write_sets.due = self.now + TICK_MIN;
         }
         for (link, frame) in frames {
             self.send(link, &frame);
