@@ -70,7 +70,7 @@ pub extern "C" fn restart(node: usize) {
     with(|cluster| cluster.restart(node));
 }
 
-/// Lets so many simulated milliseconds pass.
+/// Lets this many simulated milliseconds pass.
 #[unsafe(no_mangle)]
 pub extern "C" fn advance(milliseconds: f64) {
     with(|cluster| cluster.advance(Duration::from_secs_f64(milliseconds.max(0.0) / 1_000.0)));

@@ -20,7 +20,7 @@ use crate::question::WantedItems;
 /// Where a scan goes on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Scan {
-    /// After so many floors of users.
+    /// After this many floors of users.
     UserFloors(u32),
     /// Among the entries of posts.
     Posts(Position),

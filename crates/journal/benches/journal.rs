@@ -1,7 +1,7 @@
 //! Measures commits and recovery on the disk of the current folder.
 //!
 //! `cargo bench -p likewise-journal`. Set `LIKEWISE_BENCH_FOLDER` to measure another disk. The files need about 1 GB,
-//! and are removed at the end. `-- recovery LIKES` measures only a snapshot with so many likes.
+//! and are removed at the end. `-- recovery LIKES` measures only a snapshot with this many likes.
 #![expect(clippy::print_stdout, reason = "it prints its results")]
 
 use std::path::{Path, PathBuf};

@@ -23,11 +23,11 @@ pub const GROUP_BYTES_MAX: usize = 8 << 20;
 /// A start takes half a second to replay them. In return, up to eight of nine bytes written to disk are snapshots.
 pub const SNAPSHOT_JOURNAL_BYTES_MIN: u64 = 8 << 20;
 
-/// While a node is being filled, its journal grows by so many times those bytes. Otherwise the node would write what it has got
+/// While a node is being filled, its journal grows by this many times those bytes. Otherwise the node would write what it has got
 /// many times over. In return, a start after a crash at that time takes up to a quarter of a minute longer.
 pub const SNAPSHOT_FILLING_FACTOR: u64 = 32;
 
-/// A node is being filled while slots move to it, and while its journal grows by so many bytes a second. That is about
+/// A node is being filled while slots move to it, and while its journal grows by this many bytes a second. That is about
 /// 100,000 likes, as in a restore or an import. The peers of the node see the same growth, and need not be told the cause.
 pub const FILLING_BYTES_PER_SECOND: u64 = 2 << 20;
 
@@ -57,7 +57,7 @@ pub const ERASE_STEPS: u32 = 5;
 /// oldest are removed, and a consumer that has not read them gets a replay.
 pub const RETAINED_BYTES_MAX: u64 = 1 << 30;
 
-/// Segments are retained only while the disk has room for so many more snapshots, and for [`FREE_SEGMENTS_MIN`].
+/// Segments are retained only while the disk has room for this many more snapshots, and for [`FREE_SEGMENTS_MIN`].
 pub const FREE_SNAPSHOTS_MIN: u64 = 2;
 
 /// The same for segments: enough for the fastest writers between two checks of the free space.
@@ -70,7 +70,7 @@ pub const FREED_LATER_BYTES_MIN: u64 = SEGMENT_BYTES / 2;
 /// The time between two checks of the retained segments and of the free space.
 pub const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How many starts the journal remembers. A consumer that has not read during so many gets a replay.
+/// How many starts the journal remembers. A consumer that has not read during that many starts gets a replay.
 pub const RUNS_MAX: usize = 255;
 
 /// The bytes of a segment that a reader reads at once, or one record if that is larger.

@@ -120,7 +120,7 @@ pub fn image<'a>(
     receiver::load(empty, next_frame, |_, _| Ok(()))
 }
 
-/// The frames in which a donor sends these parts of an image, in pieces of so many bytes.
+/// The frames in which a donor sends these parts of an image, in pieces of this many bytes.
 #[must_use]
 pub fn image_frames(parts: impl Iterator<Item = Vec<u8>>, piece_bytes: usize) -> Vec<Vec<u8>> {
     let mut frames = Vec::new();

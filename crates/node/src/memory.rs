@@ -102,7 +102,7 @@ impl MemoryLimit {
         }
     }
 
-    /// Adapts the reserve to a state with so many likes, and the state to the limit. O(slots).
+    /// Adapts the reserve to a state with this many likes, and the state to the limit. O(slots).
     pub(crate) fn adapt_reserve(&self, state: &State, likes: u64) {
         state.limit_sorted_lists((self.max / SORTED_LISTS_SHARE) as usize);
         let used = self.used.load(Ordering::Relaxed);
@@ -152,7 +152,7 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    /// The load of a node that uses so many bytes, and has so many likes in each slot.
+    /// The load of a node that uses this many bytes, and has this many likes in each slot.
     pub(crate) fn of(used: u64, slots: impl Iterator<Item = u64>) -> Self {
         let (largest, all) = slots.fold((0_u64, 0_u64), |(largest, all), likes| {
             (largest.max(likes), all.saturating_add(likes))
@@ -172,7 +172,7 @@ impl Load {
     }
 }
 
-/// The reserve for a slot with so many of all likes. The memory of an average like stands for the length of its ids.
+/// The reserve for a slot with this many of all likes. The memory of an average like stands for the length of its ids.
 fn slot_reserve(likes: u64, all_likes: u64, used: u64) -> u64 {
     let id_bytes = (used / all_likes.max(1)).min(ID_BYTES_MAX as u64);
     likes.saturating_mul(RESERVE_BYTES_PER_LIKE + ID_COPIES * id_bytes)

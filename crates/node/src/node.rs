@@ -103,7 +103,7 @@ struct Shared {
     name: String,
     state: Arc<State>,
     turns: Turns<EventLoop>,
-    /// Merges writes on the threads of their clients. `None` with voters, and if writes wait for copies.
+    /// Merges writes on request threads. `None` with voters, and if writes wait for copies.
     shared_batch: Option<Arc<SharedBatch>>,
     queued: AtomicU64,
     shed: AtomicU64,

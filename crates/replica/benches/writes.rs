@@ -1,6 +1,6 @@
 //! What a write costs the thread of the replica: `cargo bench -p likewise-replica --bench writes`.
 //!
-//! Either the replica merges the writes, or a client has done that on its own thread. The disk is instant. Each turn has
+//! Either the replica merges the writes, or a request thread has done that. The disk is instant. Each turn has
 //! 64 requests, as under load. The numbers are medians over all turns, in nanoseconds.
 
 #![expect(clippy::unwrap_used, reason = "a benchmark may stop at the first surprise")]

@@ -6,7 +6,7 @@
 //! | [`shard`] | shards, and the map that divides the slots between them |
 //! | [`copies`] | zones, and how many of them must have a write |
 //! | [`health`] | whether the likes of a node are current |
-//! | [`directory`] | which slots this node answers for, as the threads of clients see it |
+//! | [`directory`] | which slots this node answers for, as request threads see it |
 //! | [`voters`], [`identities`] | the nodes that answer quorum requests, and which node is which voter |
 
 pub mod copies;

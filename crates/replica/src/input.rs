@@ -23,7 +23,7 @@ pub enum Input {
         /// What to write.
         writes: Writes,
     },
-    /// A client has written on its own thread, with [`SharedBatch::merge`](crate::replication::shared_batch::SharedBatch::merge).
+    /// A request thread has merged the writes of a client, with [`SharedBatch::merge`](crate::replication::shared_batch::SharedBatch::merge).
     Merged {
         /// Comes back in the answer. Each request needs its own.
         request: RequestId,
@@ -87,7 +87,7 @@ pub enum Input {
     Tick,
     /// There is no other node to catch up with: this one is the first of its cluster, or runs alone.
     Alone,
-    /// This node is new. It does not count as caught up before it has copied from so many peers of its shard. This input
+    /// This node is new. It does not count as caught up before it has copied from this many peers of its shard. This input
     /// must come before any link.
     Joining {
         /// The number of peers.

@@ -28,8 +28,9 @@
 //!
 //! A client is answered when its write is durable. While the disk is busy with one batch, the next one fills.
 //!
-//! Merging takes most of the time. Unless the node has voters or waits for copies, a client merges on its own thread, with the
-//! [`SharedBatch`](replication::shared_batch::SharedBatch) of the replica. The node then passes in `Merged` instead of `Write`.
+//! Merging takes most of the time. So the server's thread that handles a request, the *request thread*, usually merges
+//! the writes itself, with the [`SharedBatch`](replication::shared_batch::SharedBatch) of the replica. The node then
+//! passes in `Merged` instead of `Write`. A node that has voters or waits for copies does not take this shortcut.
 //!
 //! Meanwhile the change goes into the outbox of each peer, and reaches the peer within milliseconds. That is one hop: the
 //! node that took the write sends it to all other nodes that hold the post. If a peer misses changes, because it was

@@ -113,10 +113,11 @@ pub const TICK_MIN: Duration = Duration::from_millis(5);
 /// The longest tick.
 pub const TICK_MAX: Duration = Duration::from_millis(100);
 
-/// Time between two messages that tell peers the digest of this node's state.
+/// Time between two heartbeats, which tell peers the digest of this node's state.
 pub const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A node that has not heard a status of a peer for this long no longer counts on the peer, and must catch up with it again.
+/// A node that has not heard a heartbeat of a peer for this long no longer counts on the peer, and must catch up with it again.
+///
 /// This is longer than it takes to notice a broken link and to open a new one.
 pub const CONTACT_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -162,22 +163,22 @@ pub const REPAIR_TIMEOUT: Duration = Duration::from_secs(10);
 /// changes on their way. After the last one the rest counts as really different; at worst something is sent twice.
 pub const REPAIR_COMPARISONS_MAX: u32 = 8;
 
-/// Entries that are sketched together. A batch has a cost of its own, and a few differences take more symbols each than
-/// many. Both sides need 20 bytes an entry meanwhile, 5 MB. A slot with more entries is a batch of its own.
+/// Entries that are sketched together, a *portion*. A portion has a cost of its own, and a few differences take more symbols each than
+/// many. Both sides need 20 bytes an entry meanwhile, 5 MB. A slot with more entries is a portion of its own.
 pub const SKETCH_ENTRIES_MAX: usize = 262_144;
 
 /// Entries that are hashed before the node does its other work: under 1 ms, or 3 ms for a peer of release 0.4.0.
 pub const SKETCH_STEP: usize = 8_192;
 
-/// How long a node keeps the hashes of users after its last sketch. The next batch of a round comes within a round trip.
+/// How long a node keeps the hashes of users after its last sketch. The next portion of a round comes within a round trip.
 pub const USER_HASHES_TIME: Duration = Duration::from_secs(2);
 
-/// How long the regular turns of repair rest for each entry that one of them has sketched: about ten times as long as the
+/// How long the regular rounds of repair rest for each entry that one of them has sketched: about ten times as long as the
 /// sketch took. Between distant nodes, the slots of popular posts always differ by changes in transit. Without a rest, a
 /// large and healthy cluster would sketch them all the time.
 pub const REST_PER_ENTRY: Duration = Duration::from_nanos(500);
 
-/// Symbols of one batch, half a MB. If more are needed its slots are sent as a whole.
+/// Symbols of one sketch, half a MB. If more are needed, its slots are sent as a whole.
 pub const SYMBOLS_MAX: usize = 65_536;
 
 /// Rounds after which a node has caught up, even if no round found the states equal: everything arrived that each of
@@ -203,7 +204,7 @@ pub const BACKLOG_TIME: Duration = Duration::from_secs(10 * 60);
 pub const BACKLOGS_MAX: usize = 8;
 
 /// How long after its first link a restarted node waits for the backlogs of its peers. Then it repairs without them. A
-/// peer withholds its first status for as long.
+/// peer withholds its first heartbeat for as long.
 pub const BACKLOG_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How long a restarted node waits for the backlog of a member that has no link yet, and may be down.
@@ -324,7 +325,7 @@ pub const FORWARDED_MESSAGE_BYTES: usize = 64 << 10;
 pub const NOT_READY_TIME: Duration = Duration::from_secs(1);
 
 /// How long a node that gets forwarded requests may be in doubt before they go to a current node. Their answers are marked
-/// meanwhile. A count can step back at each change of the node, and the doubt about a new link ends with its first status.
+/// meanwhile. A count can step back at each change of the node, and the doubt about a new link ends with its first heartbeat.
 pub const DOUBT_TIME: Duration = Duration::from_secs(2);
 
 /// How long a node of this node's zone must have been current before forwarded requests return to it. A node that comes

@@ -12,10 +12,10 @@
 //! **Repair**, every few seconds and after every reconnect; `repair` explains it:
 //!
 //! ```text
-//! A ── Compare {root, marks} ───> B
+//! A ── Compare {root, ...} ─────> B   the digest of the state, and a fingerprint of each group of slots
 //! A <── Equal ─────────────────── B   or, if the states differ:
-//! A <── Slots {marks} ─────────── B
-//! A ── SketchSlots {slots} ─────> B   a batch of the slots that differ: both make a sketch of it
+//! A <── Slots {groups} ────────── B   the fingerprints of the slots in the groups that differ
+//! A ── SketchSlots {slots} ─────> B   some of the slots that differ: both make a sketch of them
 //! A ── Sketch {symbols} ────────> B
 //! A <── More {until} ──────────── B   until there are enough symbols
 //! A <── Want {elements} ───────── B   A sends these entries to B, and B sends A what A lacks
@@ -41,9 +41,10 @@
 //!
 //! **Moving**, once a shard was opened or closed; [`crate::shards::moving`] explains it. Every node tells its `Holding` on every link.
 //!
-//! Most repairs end after the comparison, so it is short. Besides the digest of the whole state it has one byte for
-//! each group of slots, a *mark* that is computed from the digest of the group and a salt. Two different digests have
-//! the same mark once in 256 times. The next round has another salt, and finds the difference.
+//! Most repairs end after the comparison, so that message is short. Besides the digest of the whole state it has one
+//! byte for each group of 8 slots, a *fingerprint* that is computed from the digest of the group and a salt. Two
+//! different digests have the same fingerprint once in 256 times. The next round has another salt, and finds the
+//! difference.
 
 use likewise_state::codec::{DecodeCause, DecodeError, Reader, put_varint};
 use likewise_state::delta::Delta;
@@ -70,7 +71,7 @@ use forwarded::{numbered, put_numbered};
 use quorum::{copy_state, identities, state_copied, voters_hash};
 use repair::{compare, put_ascending, put_slots, sketch, sketch_slots, slots, want};
 
-/// Comparisons begin with so many groups of slots.
+/// A comparison divides the slots into this many groups of consecutive slots.
 pub const GROUPS: usize = 128;
 
 /// Slots in a group.
@@ -100,18 +101,18 @@ pub enum Message {
         /// The last of them.
         frame: u64,
     },
-    /// The digest of the sender's state.
+    /// The heartbeat of the sender: the digest of its state.
     Status {
         /// The digest, or a reserved value if the sender is stalled or has not caught up.
         root: Digest,
     },
     /// Begins a repair: are the states equal?
     Compare {
-        /// Selects the marks and the elements of this repair.
+        /// Selects the fingerprints and the elements of this repair.
         salt: u64,
         /// The digest of the whole state.
         root: Digest,
-        /// The mark of each group of slots.
+        /// The fingerprint of each group of slots.
         fingerprints: Box<[u8; GROUPS]>,
     },
     /// The states are equal.
@@ -126,7 +127,7 @@ pub enum Message {
     Slots {
         /// As in [`Self::Equal`].
         bootstrapped: bool,
-        /// The number of each group, and the marks of its slots.
+        /// The number of each group, and the fingerprints of its slots.
         groups: Vec<(u8, [u8; GROUP_SLOTS])>,
     },
     /// A sketch of these slots follows.
@@ -152,10 +153,10 @@ pub enum Message {
     },
     /// The difference has been found.
     Want {
-        /// The entries that the sender lacks: the lower half of each element. If two entries share it both are sent,
-        /// which does no harm.
+        /// The entries that the sender lacks and asks for. Each is named by the lower 32 bits of its element, which is
+        /// a hash of the entry. If two entries have the same bits, both are sent, which does no harm.
         elements: Vec<u32>,
-        /// How many entries the receiver lacks. They are on their way.
+        /// The other direction: how many entries the receiver lacks. The sender has put them into its outbox.
         missing: u64,
     },
     /// Both sides send these slots as a whole.

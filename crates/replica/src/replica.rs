@@ -149,14 +149,14 @@ impl Replica {
         Box::new(forwarding)
     }
 
-    /// Merges writes on the threads of their clients, for this replica. `None` in a cluster with voters, or if writes
+    /// Merges writes on request threads, for this replica. `None` in a cluster with voters, or if writes
     /// wait for copies.
     #[must_use]
     pub fn shared_batch(&self) -> Option<Arc<SharedBatch>> {
         self.replication.commit.shared.clone()
     }
 
-    /// Tells the threads of clients where posts are.
+    /// Tells request threads where posts are.
     #[must_use]
     pub fn directory(&self) -> Arc<Directory> {
         self.directory.clone()
@@ -214,7 +214,7 @@ impl Replica {
         if let Some(answer) = self.next_answer() {
             return Some(answer);
         }
-        // 2. Collect the changes of this turn: from peers, from voters, and from the threads of clients.
+        // 2. Collect the changes of this turn: from peers, from voters, and from request threads.
         self.replication.merge_frames();
         self.review_health();
         self.with_quorum(Quorum::poll);
@@ -240,7 +240,7 @@ impl Replica {
         if let Some(output) = self.poll_forwarding() {
             return Some(output);
         }
-        // 7. The turn is over. The threads of clients learn how much waits for the disk, so that they respect the limits.
+        // 7. The turn is over. Request threads learn how much waits for the disk, so that they respect the limits.
         self.replication.commit.publish_pending(self.replication.peers.readiness.memory());
         None
     }

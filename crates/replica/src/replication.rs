@@ -16,7 +16,7 @@
 //! |---|---|
 //! | `writing` | the writes of clients, from their admission to their answer |
 //! | `receiving` | the frames of peers, from their arrival to their acknowledgement |
-//! | [`shared_batch`] | clients merge their writes on their own threads |
+//! | [`shared_batch`] | request threads merge the writes of clients |
 //! | `group_commit` | all changes that arrive during one sync share the next sync |
 //! | [`peers`], `outbox`, `backlogs` | the links, and the changes that wait for each peer |
 //! | `pending_copies` | with `min_copies` above 1, clients also wait for the disks of other zones |

@@ -116,7 +116,7 @@ pub trait GlobalQuery: Query {
 /// A query with more [work](Query::work) is *long*: a thread that serves the network should not answer it.
 pub const SHORT_WORK_MAX: u64 = 2_000;
 
-/// The work to copy or combine sets of users with so many likes, without reading their ids.
+/// The work to copy or combine sets of users with this many likes, without reading their ids.
 #[must_use]
 pub const fn work_of_sets(likes: u64) -> u64 {
     likes / 16

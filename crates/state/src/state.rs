@@ -109,7 +109,7 @@ pub trait OnChange: FnMut(Entry<'_>, Value, EntryRef) {}
 impl<F: FnMut(Entry<'_>, Value, EntryRef)> OnChange for F {}
 
 impl Raised {
-    /// A like that keeps this value, on a post with so many likes.
+    /// A like that keeps this value, on a post with this many likes.
     #[must_use]
     pub const fn unchanged(value: Value, likes: u64) -> Self {
         Self { before: value, after: value, likes, entry: None, deleted: None }

@@ -35,7 +35,7 @@ impl Follower {
         follower
     }
 
-    /// Waits until so many lines of the log have this text, and returns the last of them.
+    /// Waits until this many lines of the log have this text, and returns the last of them.
     pub fn wait_for_log(&self, text: &str, count: usize) -> String {
         let line = self.log.wait_for(0, TIMEOUT, |lines| {
             lines.iter().filter(|line| line.contains(text)).nth(count - 1).cloned()

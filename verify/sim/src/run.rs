@@ -160,7 +160,7 @@ pub struct Totals {
     pub slowest: Duration,
 }
 
-/// The checks mean little if more than one history in so many is undecided.
+/// The checks mean little if more than one history in this many is undecided.
 const UNDECIDED_ONE_IN: u64 = 1_000;
 
 impl Totals {

@@ -20,7 +20,7 @@ use crate::backup::target::Target;
 use crate::error::ClientError;
 use crate::error::target::TargetError;
 
-/// After so many unreadable pieces at the end of a series, its origin counts as unknown.
+/// After this many unreadable pieces at the end of a series, its origin counts as unknown.
 const UNREADABLE_PIECES_MAX: usize = 8;
 
 /// The folder of a series, such as `20260301T081500.123Z_9f2c41e0`. Names are ordered by time.

@@ -128,7 +128,7 @@ fn every_flipped_byte_of_a_snapshot_is_detected_and_the_older_snapshot_can_repla
     assert_holds_exactly(&state, 50);
 }
 
-/// A store with 50 likes and so many snapshots, of which the newest has a flipped bit.
+/// A store with 50 likes and this many snapshots, of which the newest has a flipped bit.
 fn with_damaged_snapshot(snapshots: usize) -> MemoryDisk {
     let disk = with_snapshots(snapshots, 10, 50);
     let name = names(&disk, ".snap").pop().unwrap();

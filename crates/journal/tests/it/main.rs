@@ -106,7 +106,7 @@ fn take_snapshot<D: Disk>(journal: &mut Journal<D>, state: &State) {
     journal.snapshot_written(snapshot).unwrap();
 }
 
-/// A disk with `records` records of one entry each, and so many `snapshots`: one after every `interval` records.
+/// A disk with `records` records of one entry each, and this many `snapshots`: one after every `interval` records.
 fn with_snapshots(snapshots: usize, interval: usize, records: usize) -> MemoryDisk {
     let disk = MemoryDisk::default();
     let (mut journal, state, _) = open(&disk).unwrap();

@@ -15,18 +15,18 @@ use likewise_state::state::State;
 /// The shortest time between two releases. While a large deletion is going on, each has little to do.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// A release is due when the state has changed by one in so many, and by at least [`CHANGE_MIN`] likes, posts and users.
+/// A release is due when the state has changed by one in this many, and by at least [`CHANGE_MIN`] likes, posts and users.
 const CHANGE_SHARE: u64 = 64;
 const CHANGE_MIN: u64 = 1_000;
 
-/// A full node releases its memory so often even if nothing has changed, because buffers are freed too.
+/// A full node releases its memory at this interval even if nothing has changed, because buffers are freed too.
 const INTERVAL_WHEN_FULL: Duration = Duration::from_secs(2);
 
-/// A release is also due when the process has taken half of the room that the last release left, but at least one in so many
+/// A release is also due when the process has taken half of the room that the last release left, but at least one in this many
 /// bytes of its capacity. So freed memory is at most this part of the memory with which a node begins to refuse likes.
 const GROWTH_SHARE: u64 = 64;
 
-/// A full node compacts its state when the state has shrunk by one in so many. Compacting copies the whole state.
+/// A full node compacts its state when the state has shrunk by one in this many. Compacting copies the whole state.
 const COMPACTION_SHARE: u64 = 200;
 
 /// Decides when to release memory.

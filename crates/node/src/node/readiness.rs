@@ -8,7 +8,7 @@
 //! | `/readyz/reads` | [`Status::readable`] | it is not shutting down, and its health is *current* or *unsure* |
 //! | `/readyz` | [`Status::ready_for_writes`] | it is readable, and its disk takes writes; with `--min-copies` above 1, it must also reach enough zones, and its disk must not be slow |
 //!
-//! A full memory appears in the detail, but does not by itself make a node unready.
+//! A full memory appears in [`Status::detail`], but does not by itself make a node unready.
 //!
 //! A node begins as *starting* or *joining*, and is not ready for anything until it has *caught up*. There are three ways:
 //!
@@ -16,10 +16,11 @@
 //! |---|---|---|
 //! | it knows of no other node | at once: [`Node::start_alone`] | `cluster.rs` |
 //! | it finds a peer that has the likes of its shard | when repair has brought those likes | the replica, `peers/catching_up.rs` |
-//! | it finds no such peer | after the join timeout: [`Node::skip_catch_up`] | `cluster/gossip.rs` |
+//! | it finds no such peer | when it has looked for one for 10 s (`JOIN_TIMEOUT`): [`Node::skip_catch_up`] | `cluster/gossip.rs` |
 //!
-//! An empty node that gave up too early would answer with false zeros. So two things suspend the timeout for such a node:
-//! `--expect-nodes` ([`Node::expect_peers`]), and a member of its shard that is down ([`Node::await_shard_peer`]).
+//! An empty node that gave up too early would report counts of zero for posts that have likes. So an empty node waits
+//! without that timeout if it knows that peers exist, and its health is then *joining*. It knows that from
+//! `--expect-nodes` ([`Node::expect_peers`]), or because a member of its shard is down ([`Node::await_shard_peer`]).
 
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 use std::sync::mpsc;
@@ -44,11 +45,12 @@ const REVIEW_LATE_MAX: Duration = Duration::from_secs(2);
 pub struct Status {
     /// Whether the likes of the node are current.
     pub health: Health,
-    /// Whether the node is ready for reads, its disk takes writes, and it reaches the zones that must store them.
+    /// Whether load balancers should send writes here: the node is `readable` and `writable`, and can make the copies
+    /// that `--min-copies` asks for.
     pub ready_for_writes: bool,
     /// Whether load balancers should send reads here.
     pub readable: bool,
-    /// Whether the disk takes writes.
+    /// Whether the disk takes writes. This is only one of the conditions for `ready_for_writes`.
     pub writable: bool,
     /// The reason, for people.
     pub detail: String,
@@ -64,7 +66,8 @@ pub(super) struct Decided {
 }
 
 impl Decided {
-    /// What the first decision is compared with. It has no shortage of zones, so a shortage from the start is logged as new.
+    /// The decision that is assumed before the first real one. It has no shortage of zones, so a shortage that exists
+    /// from the start is logged as new.
     pub(super) fn assumed(replica: &Replica) -> Self {
         Self { copies: CopyStatus::default(), ..Self::by(replica) }
     }
@@ -81,12 +84,13 @@ pub(super) struct Readiness {
     /// Whether the node is shutting down.
     draining: AtomicBool,
     decided: Mutex<Decided>,
-    /// Zero of the replica's clock.
+    /// The instant at which the replica's clock began.
     pub(super) started: Instant,
     // Every request reads these two, so they repeat `decided` without its lock.
     /// The index of the health in [`Health::ALL`].
     health: AtomicU8,
-    /// The second of the replica's clock from which answers are marked as stale. 0 marks all answers, and `u64::MAX` none.
+    /// The time from which answers are marked as stale, in whole seconds of the replica's clock. 0 marks all answers as
+    /// stale, and `u64::MAX` marks none.
     stale_from_second: AtomicU64,
 }
 
@@ -143,7 +147,8 @@ impl Node {
         let readable = draining.is_none() && report.health.is_readable();
         let read_only = self.read_only();
         let writable = read_only.is_none();
-        // Only a write that waits for copies has a deadline. Any other write is merely slow.
+        // A slow disk makes the node unready only with `--min-copies` above 1. Such writes have a deadline, and would
+        // fail. Other writes have none, and only take longer.
         let slow = (writable && copies.wanted > 1).then(|| self.0.persisting.slowness()).flatten();
         let shortage = copies.shortage().map(|shortage| shortage.to_string());
         let ready_for_writes = readable && writable && slow.is_none() && shortage.is_none();
@@ -241,7 +246,7 @@ impl Node {
         Some((*self.0.memory.lock(), usage))
     }
 
-    /// Keeps the node from serving likes until it has copied from so many peers of its shard. Call it before the first
+    /// Keeps the node from serving likes until it has copied from this many peers of its shard. Call it before the first
     /// link opens.
     pub(crate) fn expect_peers(&self, peers: usize) {
         self.decide(Input::Joining { peers });

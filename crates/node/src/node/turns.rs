@@ -1,7 +1,7 @@
 //! Who runs the turns of the event loop.
 //!
 //! The node thread runs a turn whenever an event comes in or a timer is due. But a like takes about a microsecond, and waking
-//! that thread and being woken by its answer takes several microseconds. So the threads of clients can run turns too. While
+//! that thread and being woken by its answer takes several microseconds. So request threads can run turns too. While
 //! one such thread is running a turn, the other threads only queue their events, and its next turn handles them (flat combining):
 //!
 //! ```text

@@ -153,7 +153,7 @@ impl ChildSpan {
         }
     }
 
-    /// Ends the span of a request that has failed, or has asked the voters so many times.
+    /// Ends the span of a request that has failed, or has asked the voters this many times.
     pub(crate) fn end<E>(mut self, rounds: Result<u32, E>) {
         match rounds {
             Ok(0) => {}

@@ -75,12 +75,13 @@ pub struct CopyStatus {
     /// The zones that would get a write of this node now. They are those of this node, and of the peers of its shard that
     /// are linked, and have recently said that they have caught up and take changes. Only nodes that sync count.
     pub reachable: usize,
-    /// False while a node that waits for copies has started or returned, and has not caught up with a peer yet.
+    /// Whether the node has caught up, and is in touch with at least one peer now. This becomes false again when the
+    /// node is cut off. It is always true if `wanted` is 1.
     pub is_in_touch: bool,
     /// Whether a linked peer of the shard does not count because its memory or its disk takes no changes.
     pub has_stalled_peer: bool,
     /// The lowest `min_copies` of this node and of the linked nodes of all shards. Whichever of these nodes has
-    /// acknowledged a write, the write has so many copies.
+    /// acknowledged a write, the write has this many copies.
     pub lowest_wanted: usize,
 }
 

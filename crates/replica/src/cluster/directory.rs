@@ -1,4 +1,4 @@
-//! What the threads of clients know of where posts are: which slots this node answers for, and which shards have the others.
+//! What request threads know of where posts are: which slots this node answers for, and which shards have the others.
 //!
 //! A slot can leave while a thread reads it. So the thread notes the [`PlacementEpoch`] first, and asks elsewhere if the
 //! epoch has changed afterwards. A thread that writes is waited for instead: see [`crate::replication::shared_batch`].

@@ -1,13 +1,20 @@
 //! Whether the likes of a node are current. Every probe, answer, backup and display relies on this one answer.
 //!
-//! **Doubt marks an answer. Only evidence takes a running node out of the load balancer.** A node that is cut off can't
-//! know whether it is the last survivor, so it keeps answering. docs/operating/health.md has the table of what a node does
-//! in each state.
+//! **A node that only suspects that it lacks likes keeps answering. A running node stops being ready for reads only on
+//! evidence.**
+//!
+//! - A node that is cut off from its peers is [unsure](Health::Unsure). It can't know whether it is the last survivor.
+//!   So it keeps answering, and marks its answers as stale with the header `Likewise-Stale`.
+//! - A node that can store no more changes, and sees that a peer has other likes, is [behind](Health::Behind). That is
+//!   evidence, so the node reports that it is not ready.
+//!
+//! docs/operating/health.md has the table of what a node does in each state.
 //!
 //! `replication/peers/readiness.rs` collects the facts, and explains the steps until a node is ready.
 //!
-//! Health measures contact, and not lag. During an import all peers of the busiest node lag, and clients must not be
-//! sent to that node.
+//! Health depends on whether a node hears from its peers, and not on how far replication lags. During an import, all
+//! peers of the importing node lag. If lag made them unready, all clients would be sent to the one node that is
+//! busiest.
 
 use std::fmt;
 
@@ -21,11 +28,17 @@ pub const STALLED: &str = "its disk hangs, has failed or is full, or its memory 
 /// The state of a node's likes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Health {
-    /// The node began empty, knows that it has peers, and has not copied their likes yet. Its counts would be false zeros.
+    /// The node began empty, knows that it has peers, and has not copied their likes yet. It would report counts of
+    /// zero for posts that have likes.
+    ///
+    /// The node knows of peers from `--expect-nodes`, or because a member of its shard is down. In both cases it waits
+    /// without a timeout.
     Joining,
     /// The node has not caught up with a peer since its start, and is still looking for one.
     Starting,
-    /// The disk or the memory of the node takes no more likes, and a peer has gone on.
+    /// The node is stalled, which means that its disk or its memory takes no more changes, and a peer has other likes.
+    ///
+    /// A node that merely lags is never in this state.
     Behind,
     /// The node and the peers that it is in touch with are at most half of its shard, so the other part may have newer likes.
     Unsure,
@@ -40,12 +53,12 @@ pub(crate) struct Facts {
     pub(crate) is_new: bool,
     /// Whether the node has caught up since its start, and knows which slots it serves.
     pub(crate) has_caught_up: bool,
-    /// Whether the node is stalled, and a peer that was fit had other likes.
+    /// Whether the node is stalled, and a peer that was not stalled has told a digest that differs.
     pub(crate) has_peer_ahead: bool,
     /// The other members of the shard that may have likes of their own.
     pub(crate) peers: usize,
-    /// Those of them that the node has caught up with, and has heard from ever since. A peer does not count if it has handed
-    /// over slots in a move that the node has missed.
+    /// How many of these members the node has caught up with, and has heard from ever since. A peer does not count if
+    /// it has handed over slots in a move that the node has missed.
     pub(crate) peers_in_touch: usize,
 }
 
@@ -56,7 +69,7 @@ impl Health {
 
     /// The first state that applies.
     pub(crate) fn of(facts: Facts) -> Self {
-        // In a very large shard, a node has links to only some members. A majority of those must do.
+        // In a very large shard, a node has links to only some members. A majority of those is enough.
         let nodes = 1 + facts.peers.min(PEERS_MAX);
         let has_majority = 2 * (1 + facts.peers_in_touch) > nodes;
         mistake!("a node that is cut off calls itself current" => let has_majority = true);
@@ -93,8 +106,11 @@ impl Health {
         }
     }
 
-    /// Why a running node is in this state, for the sentence "NODE is STATE: CAUSE". Probes, commands, pages and the log
-    /// all use these words. A node that `is_stalled` loses touch although it hears its peers.
+    /// Why a running node is in this state, for the sentence "NODE is STATE: CAUSE". Probes, commands, pages and the
+    /// log all use these words.
+    ///
+    /// A stalled node can be unsure although it hears its peers, because it merges none of their changes. `is_stalled`
+    /// selects that cause.
     #[must_use]
     pub const fn cause(self, is_stalled: bool) -> Option<&'static str> {
         match (self, is_stalled) {

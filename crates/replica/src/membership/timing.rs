@@ -9,7 +9,7 @@ use crate::limits::{
     SUSPICION_TIMEOUT, TRANSMISSIONS,
 };
 
-/// The configuration of foca in a cluster of so many members. In a larger one a suspect needs more time to refute the
+/// The configuration of foca in a cluster of this many members. In a larger one a suspect needs more time to refute the
 /// suspicion (SWIM, 4.2).
 pub(super) fn config(members: usize) -> Config {
     let nonzero = |n| NonZeroUsize::new(n).expect("it is not zero");

@@ -15,28 +15,36 @@ use crate::cluster::shard::map::ShardMap;
 pub enum MoveMessage {
     /// The saved map of the sender, and what it holds. It is sent on every link, first and after each change.
     Holding { map: ShardMap, held: Held },
-    /// The receiver's shard owns these slots. Each has a digest here, and so have the floors of users.
+    /// The source offers slots that the receiver's shard owns. `digests` has the digest of each slot, and `floors` is
+    /// the digest of the floors of users.
     Offer { number: u64, map: u64, slots: Slots, digests: Vec<Digest>, floors: Digest },
-    /// These slots are equal here, and perhaps the floors of users.
+    /// The reply to an offer: the destination has the same digests for these slots. `floors` says whether the floors of
+    /// users are equal too.
     Equal { number: u64, slots: Slots, floors: bool },
-    /// The receiver has acknowledged all that the sender has of the offered slots. It can serve those that the sender does.
+    /// The destination has acknowledged all entries that the source has of the offered slots. The destination may begin
+    /// to serve the `served` ones, which the source has completely.
     Delivered { number: u64, map: u64, served: Slots },
-    /// All of that is on the sender's disk, and so is the map.
+    /// The reply to `Delivered`: the destination has those entries on disk, and the map too.
     Confirm { number: u64 },
-    /// The sender has another map, or no room, or gets slots from another node.
+    /// The destination refuses a request, because it has another map, has no room, or is getting slots from another
+    /// node.
     Refusal { number: u64 },
 }
 
 /// What a node tells its peers about all its slots, in [`MoveMessage::Holding`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Held {
-    /// The slots that it serves.
+    /// The slots that the node serves.
     pub serving: Slots,
-    /// Those of them whose requests must wait, because it is handing them over.
+    /// The served slots that the node is handing over. Requests for them must wait.
     pub paused: Slots,
-    /// Those that it has entries of and does not serve, unless it owns them and another node serves them.
+    /// The slots of which the node has entries that may exist nowhere else. The field is wider than its name, and has
+    /// two sorts of slots:
+    ///
+    /// - The orphans: the node has entries of the slot, and neither owns nor serves it.
+    /// - Slots that the node owns and has entries of, but that neither it nor any of its peers serves.
     pub orphans: Slots,
-    /// Whether it has caught up.
+    /// Whether the node has caught up, and knows which slots it serves.
     pub is_ready: bool,
     /// Whether its memory or its disk is too full for the changes of peers.
     pub is_stalled: bool,

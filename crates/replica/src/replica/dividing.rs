@@ -59,7 +59,7 @@ impl Replica {
         self.divide(request, &all);
     }
 
-    /// Goes on with a request of which the thread of the client has `merged` the part for this node.
+    /// Goes on with a request for several shards. The request thread has merged the part for this node.
     pub(super) fn continue_division(
         &mut self,
         request: RequestId,

@@ -31,7 +31,7 @@ impl Replica {
                 "clients use a slot that this node does not answer for"
             );
             if !here.includes(&before) {
-                // The thread of a client may have seen the old directory, and may still be writing to a slot that has
+                // A request thread may have seen the old directory, and may still be writing to a slot that has
                 // left. The handover must include that write, so the replica waits until the write is in the batch.
                 self.replication.state.wait_for_writers();
             }

@@ -22,7 +22,7 @@ use crate::request::write::Writes;
 use crate::shards::forwarding::asking::Finished;
 
 impl Replica {
-    /// Begins writes that the thread of the client could not merge. Most writes arrive at [`Self::merged`] instead.
+    /// Begins writes that the request thread could not merge. Most writes arrive at [`Self::accept_merged`] instead.
     pub(super) fn write(&mut self, request: RequestId, writes: Writes) {
         if let Consistency::Majority(level, timeout) = writes.consistency {
             return self.write_by_majority(request, writes, level, timeout);
@@ -41,7 +41,7 @@ impl Replica {
         }
     }
 
-    /// Goes on with writes that the thread of the client has merged, as far as this node answers for their posts.
+    /// Goes on with a request whose own thread has merged the writes for the posts of this node.
     pub(super) fn accept_merged(&mut self, request: RequestId, mut merged: Merged) {
         let min_copies = self.replication.peers.copy_settings.min_copies;
         assert!(min_copies <= 1, "only the replica merges writes that wait for copies");

@@ -8,7 +8,7 @@
 //! One batch at a time is on its way to the disk. The next one leaves as soon as the disk is free, so each sync serves as many
 //! requests as it can. Only the chunks of slots that move [wait for a later sync](GroupCommit::wait_for_later_sync).
 //!
-//! Clients can also merge writes on their own threads. Their changes are taken over before a batch is closed: see
+//! Request threads can also merge writes. Their changes are taken over before a batch is closed: see
 //! [`crate::replication::shared_batch`].
 
 use std::sync::Arc;
@@ -37,7 +37,7 @@ pub(crate) struct GroupCommit {
     delta: Delta,
     /// How many entries were ever added with [`Self::push`].
     pushed: usize,
-    /// What clients merge on their own threads. `None` where there are voters, or where writes wait for copies.
+    /// What request threads merge. `None` where there are voters, or where writes wait for copies.
     pub(crate) shared: Option<Arc<SharedBatch>>,
     /// The entries that were taken from `shared`, and that no outbox has yet.
     unsent: Vec<EntryRef>,
@@ -119,7 +119,7 @@ impl GroupCommit {
 
     /// Adds an entry to the next batch. The slot of a like must still be locked, so that its changes stay in order.
     pub(crate) fn push(&mut self, entry: Entry<'_>, value: Value) {
-        // The thread of a client may have changed the same like earlier, so the changes of clients go first.
+        // A request thread may have changed the same like earlier, so its changes go first.
         if self.has_shared_changes() {
             self.take_shared(self.next());
         }
@@ -127,7 +127,7 @@ impl GroupCommit {
         self.pushed += 1;
     }
 
-    /// Whether clients have merged changes on their own threads that are not in a batch yet.
+    /// Whether request threads have merged changes that are not in a batch yet.
     #[inline]
     fn has_shared_changes(&self) -> bool {
         self.shared.as_ref().is_some_and(|shared| shared.has_changes())
@@ -142,7 +142,7 @@ impl GroupCommit {
         }
     }
 
-    /// Takes over the changes of clients, and returns the entries that no outbox has yet.
+    /// Takes over the changes that request threads have merged, and returns the entries that no outbox has yet.
     pub(crate) fn take_for_outboxes(&mut self) -> Vec<EntryRef> {
         self.take_shared(self.next());
         std::mem::take(&mut self.unsent)
@@ -154,7 +154,7 @@ impl GroupCommit {
         self.unsent.is_empty() && !self.has_shared_changes()
     }
 
-    /// Tells clients that merge on their own threads how much waits.
+    /// Tells request threads how much waits.
     #[inline]
     pub(crate) fn publish_pending(&mut self, memory: Memory) {
         let is_blocked = !self.is_writable() || memory != Memory::Available;

@@ -1,5 +1,8 @@
-//! The outbox of one peer: the changes that wait to be sent, and the numbers of the frames that the peer has not
-//! acknowledged.
+//! The outbox of one peer: the changes that wait to be sent to that peer.
+//!
+//! The changes leave in numbered messages, the *frames*. The outbox remembers each frame until the peer has
+//! acknowledged it. An outbox also sends whole slots, in a *bulk transfer*. The frames of such a transfer are called
+//! *chunks*.
 //!
 //! Changes are stored as references to entries. Each entry is read when a frame is made, so a like that changes while
 //! it waits is sent with its latest causal length.
@@ -29,20 +32,21 @@ use crate::request::trace::{TraceContext, WaitingContexts};
 pub(crate) struct Outbox {
     bounds: Bounds,
     entries: VecDeque<EntryRef>,
-    /// How many of the first entries come from the backlog, and the last frame that had such entries.
+    /// How many entries at the front of `entries` come from the backlog.
     backlog_len: usize,
+    /// The number of the last frame that had entries of the backlog.
     last_backlog_frame: u64,
-    /// Since when the oldest of the entries waits.
+    /// When the oldest of the waiting entries was added.
     waiting_since: Option<Duration>,
-    /// The trace contexts of the entries, for a peer that takes them.
+    /// The trace contexts of the entries. They are kept only if the peer accepts trace contexts.
     contexts: WaitingContexts,
-    /// A frame whose contexts have just been sent.
+    /// The frame that must leave next, because its trace contexts have just been sent ahead of it.
     after_contexts: Option<Message>,
     /// Slots that are to be sent as a whole.
     slots: VecDeque<u16>,
     /// The stream of a bulk transfer.
     stream: Option<ChunkWriter>,
-    /// The chunks of the present bulk transfer that were sent.
+    /// How many chunks of the present bulk transfer were sent.
     chunks_sent: u64,
     /// The frames in the window, the oldest first.
     in_flight: VecDeque<SentFrame>,
@@ -50,20 +54,23 @@ pub(crate) struct Outbox {
     last_frame: u64,
     /// When the next frame that is not full may be sent.
     due: Duration,
-    /// How many entries were ever taken from `entries` for frames.
+    /// How many entries have left `entries` in frames. This is also the position of the first entry that still waits.
     taken: u64,
-    /// When the next chunk may be sent. `None` unless the chunks go to another shard, and so are paced.
+    /// When the next chunk may be sent. Only chunks for another shard have rests between them, so this is `None` for
+    /// all others.
     chunk_due: Option<Duration>,
 }
 
-/// A position in the sequence of all entries of an outbox. A mark stands for the entries that were added before it.
+/// A position in an outbox, which numbers its entries from 0. The mark 5 stands for the entries 0 to 4.
+///
+/// A caller takes a mark to ask later whether the peer has acknowledged everything that the outbox held at that moment.
 #[derive(Clone, Copy)]
 pub(crate) struct Mark(u64);
 
 /// A frame that the peer has not acknowledged.
 struct SentFrame {
     number: u64,
-    /// How many entries had been taken before the first entry of this frame. `None` for a chunk.
+    /// The position in the outbox at which this frame starts. `None` for a chunk, which has no entries of the queue.
     start: Option<u64>,
     entries: Vec<EntryRef>,
     bytes: usize,
@@ -83,12 +90,12 @@ impl Outbox {
         }
     }
 
-    /// Sends whole slots in short steps with rests between them, because both nodes have clients.
+    /// Makes this outbox rest between two chunks, so that moving a slot does not slow down the clients of either node.
     pub(crate) const fn pace(&mut self) {
         self.chunk_due = Some(Duration::ZERO);
     }
 
-    /// Marks the present end of the outbox. The entries before the mark are sent without waiting for the tick.
+    /// Makes the waiting entries due at once, and returns a mark for the present end of the outbox.
     pub(crate) fn flush_and_mark(&mut self) -> Mark {
         self.due = Duration::ZERO;
         Mark(self.taken + self.entries.len() as u64)
@@ -97,7 +104,8 @@ impl Outbox {
     /// Whether the peer has acknowledged all entries before a mark, and all whole slots. An overflow drops entries
     /// without sending them, so the caller must not rely on a mark from before an overflow.
     pub(crate) fn has_delivered(&self, Mark(mark): Mark) -> bool {
-        // `None` is less than every mark, so an unacknowledged chunk never counts as a later frame.
+        // The peer has everything before the mark if each unacknowledged frame starts at the mark or later. A chunk has
+        // the start `None`, which is less than every `Some`. So an unacknowledged chunk makes the result false.
         let are_later = self.in_flight.iter().all(|frame| frame.start >= Some(mark));
         self.taken >= mark && are_later && !self.is_transferring()
     }
@@ -108,7 +116,7 @@ impl Outbox {
         sent.chain(self.entries).collect()
     }
 
-    /// Adds an entry. False if the outbox was full, and has been emptied.
+    /// Adds an entry. Returns false if the outbox was full, and so has dropped all its entries.
     pub(crate) fn push(&mut self, entry: EntryRef, now: Duration) -> bool {
         self.waiting_since.get_or_insert(now);
         self.entries.push_back(entry);
@@ -122,7 +130,7 @@ impl Outbox {
         false
     }
 
-    /// The entry that was added last belongs to a trace.
+    /// Attaches a trace context to the entry that was added last.
     pub(crate) fn trace(&mut self, context: TraceContext) {
         // If the outbox has just been emptied, repair sends the entry, without a context.
         if !self.entries.is_empty() {
@@ -153,7 +161,7 @@ impl Outbox {
         }
     }
 
-    /// The peer has made all frames up to this one durable.
+    /// Notes that the peer has made all frames up to this one durable.
     pub(crate) fn acknowledged(&mut self, frame: u64) {
         while let Some(first) = self.in_flight.pop_front_if(|first| first.number <= frame) {
             self.in_flight_bytes -= first.bytes;
@@ -168,8 +176,11 @@ impl Outbox {
             && self.in_flight_bytes < IN_FLIGHT_BYTES_MAX
     }
 
-    /// The next frame, if one is due, or the trace contexts that precede it. Frames of changes are a `tick` apart,
-    /// so that many changes share one message and one sync at the peer. A full frame leaves at once.
+    /// Returns the next frame if one is due. If the frame has trace contexts, this call returns those, and the next
+    /// call returns the frame.
+    ///
+    /// Frames of changes are the time `tick` apart, so that many changes share one message and one sync at the peer. A
+    /// full frame leaves at once.
     pub(crate) fn poll(
         &mut self,
         state: &State,
@@ -268,7 +279,7 @@ impl Outbox {
         }
     }
 
-    /// When [`Self::poll`] has something to give, if nothing else happens before.
+    /// When [`Self::poll`] will next return a frame, if nothing else happens before.
     pub(crate) fn next_deadline(&self) -> Duration {
         let is_full = self.entries.len() >= self.bounds.frame_entries;
         let entries = if is_full { Duration::ZERO } else { self.due };

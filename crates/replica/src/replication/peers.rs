@@ -11,8 +11,8 @@
 //! | `resuming` | a new link begins with the changes that the last link did not deliver |
 //! | `schedule`, `missing`, `transfer` | when repair runs, and how its findings are sent and received |
 //! | `write_sets` | which peers confirm writes before clients are answered |
-//! | `heartbeat`, `contacts` | the status that nodes tell each other, and the record that this node keeps of each peer |
-//! | `catching_up` | when this node has what one peer has |
+//! | `heartbeat`, `contacts` | what nodes tell each other about themselves once a second, and the record that this node keeps of each peer |
+//! | `catching_up` | how this node finds out that it has all entries of one peer |
 //! | `readiness` | when this node is ready, with a table of the terms for that |
 //! | `status`, `progress`, `passes` | what operators see |
 
@@ -75,7 +75,7 @@ pub(crate) struct Peers {
     pub(crate) copy_status: CopyStatus,
     pub(crate) bounds: Bounds,
     pub(crate) now: Duration,
-    /// Whether a piece of long work may be done before the next input.
+    /// Whether a step of long work, such as hashing entries for a sketch, may be done before the next input.
     may_work: bool,
     pub(crate) links: BTreeMap<LinkId, Link>,
     /// The peers that this node sends its changes to, because it has opened a link to them.
@@ -114,10 +114,11 @@ pub(crate) struct Receiver {
     write_sets: WriteSetProgress,
     /// How often the peer has turned out to lack changes that are not in its outbox. A move must then start over.
     pub(crate) outbox_gaps: u64,
-    /// Until when the status waits for the backlog. `None` once the backlog has arrived.
+    /// Until when the first heartbeat waits for the backlog. `None` once the backlog has arrived.
     first_heartbeat_due: Option<Duration>,
     pub(crate) overflows: u64,
-    /// The rounds of repair that are still needed. At 0, this node is sure that the peer lacks only what is in the outbox.
+    /// How many more rounds of repair are needed. At 0, this node is sure that the peer lacks only what is in the
+    /// outbox.
     pending_rounds: u32,
     delivery: Delivery,
     /// What the peer said when states were last compared: see [`PeerStatus::bootstrapped`].
@@ -134,7 +135,8 @@ pub(crate) struct Link {
     /// What is sent and compared on the link.
     pub(crate) view: View,
     is_same_shard: bool,
-    /// Whether this node serves all slots of its shard that the peer serves. Otherwise neither can catch up with the other.
+    /// Whether this node serves each slot of its shard that the peer serves. If not, a repair on this link leaves out
+    /// some slots, and so does not prove that a node has caught up.
     has_all_of_theirs: bool,
     /// The bulk transfer that is coming in.
     chunks: Option<Transfer>,
@@ -142,9 +144,9 @@ pub(crate) struct Link {
     traced: VecDeque<TracedFrame>,
     /// Frames that have come in and have not been acknowledged.
     frames: usize,
-    /// Whether a status has come in on the link.
+    /// Whether the peer has sent a heartbeat on this link.
     has_sent_heartbeat: bool,
-    /// The progress of a long repair that the peer has reported with its last status.
+    /// The progress of a long repair that the peer has reported with its last heartbeat.
     catch_up: Option<CatchUp>,
 }
 
@@ -333,7 +335,8 @@ impl Peers {
         Ok(())
     }
 
-    /// A frame has been merged: `missing` of its entries may have been missing here, `new` really were.
+    /// Notes that a frame has been merged. `new` of its entries have changed the state. `awaited` of its entries count
+    /// towards those that this node awaits while it catches up.
     pub(crate) fn frame_merged(&mut self, link: LinkId, awaited: u64, new: u64) {
         self.metrics.merged += new;
         if new > 0 {
@@ -345,7 +348,7 @@ impl Peers {
         }
     }
 
-    /// A message has come in that is about frames, or the status of a peer.
+    /// Handles an acknowledgement, a heartbeat, or another message that is neither a frame nor part of a repair.
     pub(crate) fn received(&mut self, link: LinkId, message: Message) {
         let Some(known) = self.links.get_mut(&link) else { return };
         match (known.direction, message) {

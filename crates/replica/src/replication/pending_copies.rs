@@ -5,9 +5,11 @@
 //!   └─────> write set ──> each peer of the shard ──> its disk ──> Ack ┴─> enough zones: the client is answered
 //! ```
 //!
-//! The *write set* of a request is a delta of the entries that its answer rests on. A peer that has acknowledged the
-//! write set has the write on disk, or a later version of it. [`peers`](super::peers) sends the write sets in its module
-//! `write_sets`, and counts the zones that have acknowledged them.
+//! The *write set* of a request is the set of entries that its answer depends on. For a new like, that is the like. For
+//! a repeated like, it is the entry that this node already had, with the floors that cover it.
+//!
+//! A peer that has acknowledged the write set has the write on disk, or a later version of it. The module `write_sets`
+//! of [`peers`](super::peers) sends the write sets, and counts the zones that have acknowledged them.
 //!
 //! The changes also travel through the outboxes. But the acknowledgement of an outbox can't prove a copy:
 //!
@@ -33,7 +35,7 @@ use crate::request::write::{Outcome, Write, Writes};
 pub(super) fn write_set_of(writes: &Writes, outcomes: &[Outcome], state: &State) -> Delta {
     let mut write_set = Delta::default();
     for (write, outcome) in writes.iter().zip(outcomes) {
-        // A refusal promises nothing.
+        // A refused write promises the client nothing, so it needs no copy.
         let Ok(written) = outcome else { continue };
         mistake!("a write that changes nothing needs no copies" => if !written.changed { continue });
         match write {
@@ -41,7 +43,8 @@ pub(super) fn write_set_of(writes: &Writes, outcomes: &[Outcome], state: &State)
             Write::Like(like, _) if written.changed && like.kind.group().is_none() => {
                 write_set.push(like, written.value);
             }
-            // A restored floor has no id by which the state could look it up.
+            // The floor of a user from a backup has only a pseudonym. The state looks floors up by the user's id, so
+            // this floor is copied from the request.
             Write::Entry(floor @ Entry::Floor(Floor::Pseudonym(_, None)), value) => {
                 write_set.push(floor, value)
             }
@@ -51,15 +54,20 @@ pub(super) fn write_set_of(writes: &Writes, outcomes: &[Outcome], state: &State)
     write_set
 }
 
-/// Adds the entries that decide the value of a like or a floor on this node.
+/// Adds the entries that decide the present value of a like or a floor on this node: the floors that cover it, and the
+/// entry of the like if there is one.
 fn add_deciding_entries(entry: Entry<'_>, state: &State, write_set: &mut Delta) {
-    // The floor of a user comes with the id while the node remembers it. Otherwise each peer would search all users.
+    // The floor of a user is sent with the user's id, as long as this node remembers the id. Without the id, each peer
+    // would have to search all users.
     if !mistake!("a write set lacks the floors") {
         write_set.append(&mut state.floor_entries(entry));
     }
     let Entry::Like(like) = entry else { return };
-    // In a group such as `vote:`, the user has one entry, and the values of the other choices follow from it. A switch
-    // therefore needs only its winner in the write set, and no peer can be left without a choice between two frames.
+    // Kinds such as `vote:up` and `vote:down` exclude each other, and a user has only one entry for all of them. If
+    // that entry is of another kind than this write, it is called the *rival*, and it decides the value of this like.
+    //
+    // So when a user changes a vote, the write set needs only the new vote, which replaces the old one at the peer. Two
+    // entries, one for each vote, could end up in different frames. Between those frames, the peer would show no vote.
     let mut rival = state.rival_entry(like);
     if !rival.is_empty() {
         return write_set.append(&mut rival);
@@ -70,7 +78,8 @@ fn add_deciding_entries(entry: Entry<'_>, state: &State, write_set: &mut Delta) 
     }
 }
 
-/// The queue of write sets. Peers acknowledge in order, and the disk does too, so requests leave in order.
+/// The queue of the requests that wait for copies, with their write sets. Peers and the disk acknowledge in order, so
+/// the requests leave the queue in order.
 #[derive(Default)]
 pub(crate) struct PendingCopies {
     requests: VecDeque<PendingRequest>,
@@ -105,7 +114,7 @@ impl PendingCopies {
         self.requests.len()
     }
 
-    /// Whether as much waits for copies as may wait for a batch.
+    /// Whether the queue is full. It has the same limits of requests and bytes as a batch of the journal.
     pub(super) fn is_full(&self, bounds: &Bounds) -> bool {
         self.requests.len() >= bounds.batch_requests || self.bytes >= bounds.batch_bytes
     }
@@ -130,7 +139,10 @@ impl PendingCopies {
         self.requests.push_back(request);
     }
 
-    /// Removes the oldest request. A link that has not sent its write set yet skips it, so a slow peer can't fill the queue.
+    /// Removes the oldest request and its write set.
+    ///
+    /// A slow peer that has not got this write set yet never gets it, so such a peer can't fill the queue. The changes
+    /// still reach that peer through its outbox.
     pub(super) fn pop(&mut self) -> Option<PendingRequest> {
         let request = self.requests.pop_front()?;
         for piece in self.pieces.drain(..(request.end - self.first_piece) as usize) {
@@ -158,7 +170,7 @@ impl PendingCopies {
     }
 }
 
-/// Divides a write set into pieces of at most so many entries.
+/// Divides a write set into pieces of at most this many entries.
 fn split(write_set: Delta, entries_max: usize) -> Vec<Delta> {
     if write_set.len() <= entries_max {
         return vec![write_set];

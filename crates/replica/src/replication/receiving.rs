@@ -1,8 +1,9 @@
 //! The frames of peers: this node merges them, and acknowledges them when they are durable.
 //!
 //! A frame has entries from the [outbox](super::outbox) of a peer, [write sets](super::pending_copies), or a chunk of a
-//! bulk transfer. The peer takes the acknowledgement as proof that this node has a copy. So each frame waits for the next
-//! batch, even a frame that has changed nothing: another peer may have brought the same entries a moment earlier.
+//! bulk transfer. The peer takes the acknowledgement as proof that this node has a copy. So this node acknowledges a
+//! frame only when the next batch is durable. That holds even for a frame that has changed nothing: another peer may
+//! have brought the same entries a moment earlier, and they may not be on disk yet.
 //!
 //! While the disk or the memory takes no more entries, the frames stay in a queue. The queue is bounded, because a peer
 //! stops sending when too many of its frames are unacknowledged.
@@ -36,8 +37,10 @@ pub(crate) enum Entries {
 }
 
 impl Replication {
-    /// Merges entries of another node. The node that took them from a client sends them to all peers, so this node passes
-    /// them on only to the destinations of slots that move.
+    /// Merges entries of another node.
+    ///
+    /// The node that got the entries from a client sends them to all peers itself. So this node passes them on only if
+    /// their slot is moving, and then only to the nodes of the new shard.
     pub(crate) fn merge(&mut self, entries: &Delta) {
         let state = self.state.clone();
         for (entry, value) in state.prefetch(entries.entries()) {
@@ -76,9 +79,11 @@ impl Replication {
         }
     }
 
-    /// The index of the frame to merge next. While the [pace](super::pace) of a move asks for a rest, a chunk from
-    /// another shard delays only the frames of its own link. Those must not overtake the chunk, because the
-    /// acknowledgement of a frame includes all earlier frames.
+    /// The index of the frame to merge next.
+    ///
+    /// While slots move here, this node [rests](super::pace) after each chunk from another shard. During a rest, the
+    /// next such chunk waits, and so do the later frames of its link. Those frames must not overtake the chunk, because
+    /// the acknowledgement of a frame includes all earlier frames. The frames of other links go on.
     fn next_frame(&self) -> Option<usize> {
         if self.now() >= self.moved_chunk_due {
             return Some(0);
@@ -96,7 +101,8 @@ impl Replication {
         matches!(frame.entries, Entries::Chunk { .. }) && !self.peers.is_same_shard(link)
     }
 
-    /// The node measures its memory between batches, so a full node takes smaller steps.
+    /// How many bytes of entries from peers a batch may have. The node measures its memory only between batches, so a
+    /// node whose memory is full makes smaller batches.
     fn batch_bytes_from_peers(&self) -> usize {
         let bytes = self.bounds().batch_bytes_from_peers;
         if self.peers.readiness.memory() == Memory::Available {
@@ -130,6 +136,7 @@ impl Replication {
             return;
         }
         let before = self.commit.pushed();
+        // `Ok(Some(len))` stands for a delta of `len` entries, and `Ok(None)` for a chunk.
         let delta_len = match frame.entries {
             Entries::Delta(delta, _) => {
                 self.merge(&delta);
@@ -138,15 +145,16 @@ impl Replication {
             Entries::Chunk { first, chunk } => self.merge_chunk(link, first, &chunk).map(|()| None),
         };
         let new = self.commit.pushed() - before;
-        // A node that catches up counts the entries that it awaits from repair. All entries of a delta count, even if
-        // another peer has brought them meanwhile. A chunk also has entries that were never missing, so only its
-        // new entries count.
+        // Repair tells a node that is catching up how many entries to await from this peer. `awaited` is how many of
+        // those this frame may have brought. All entries of a delta count, even if another peer has brought them
+        // meanwhile. A chunk also has entries that were never missing, so only its new entries count.
         let awaited = delta_len.as_ref().map_or(0, |len| len.unwrap_or(new));
         self.peers.frame_merged(link, awaited as u64, new as u64);
         mistake!("frames are acknowledged before the sync" => return self.peers.acknowledge(link, frame.number));
         let waiter = Waiter::Peer(link, frame.number);
         // No client waits for a chunk of a slot that moves here, so the chunk can share the sync of the next write. But
-        // the peer must not run out of frames that it may send.
+        // the peer stops sending when its window of unacknowledged frames is full. So the sync is put off only while
+        // the frames and requests that wait here would fill less than half of a window.
         let window_has_room = self.commit.waiting() < self.bounds().frames_in_flight / 2;
         match delta_len {
             Ok(None) if window_has_room && !self.peers.is_same_shard(link) => {

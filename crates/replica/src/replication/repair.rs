@@ -1,27 +1,32 @@
 //! Anti-entropy repair: two nodes compare their states, and send each other the entries that the other one lacks.
 //!
-//! Replication sends each change to each peer once. A peer misses changes when their sender crashes, when its outbox
-//! overflows, when it was down for a long time, or when it is new. Repair finds them, however they got lost. Its
-//! traffic depends on how much differs, and its work on the size of the slots that differ:
+//! Replication sends each change to each peer once. A peer misses changes when their sender crashes, when the sender's
+//! outbox overflows, when the peer was down for a long time, or when it is new. Repair finds such changes, however they
+//! got lost.
 //!
-//! 1. **Compare** digests. The node that begins the round sends the digest of its whole state. Usually the other node has
-//!    the same digest, and the round ends here. The request also has a *mark*, one byte of a digest, for each of 128 groups
-//!    of slots. For each group whose mark differs, the other node replies with the marks of the group's 8 slots.
-//!    The first node then knows which slots differ. While clients write, it compares a few times, and keeps only the
-//!    slots that differ every time.
-//! 2. **Sketch** the slots that differ. A sketch is a short list of numbers, each the XOR of the hashes of many entries.
-//!    The other node combines the list with its own sketch, also by XOR, so the entries that both nodes have cancel out.
-//!    What is left reveals the entries that only one node has, if the list has about 1.5 numbers (*symbols*) for each
-//!    such entry. Otherwise the other node asks for a longer list.
+//! One repair between two nodes is a *round*. The *initiator* begins the round, and the *responder* replies. The
+//! traffic of a round depends on how much differs, and its work on the size of the slots that differ:
+//!
+//! 1. **Compare** digests, which are hashes of sets of entries. The initiator sends the digest of its whole state.
+//!    Usually the responder has the same digest, and the round ends here. The request also divides the 1,024 slots into
+//!    128 groups of 8, and has a one-byte hash of each group's digest, a *fingerprint*. For each group whose
+//!    fingerprint differs, the responder replies with the fingerprints of the 8 slots. The initiator then knows which
+//!    slots differ. While clients write, it compares a few times, and keeps only the slots that differ every time.
+//! 2. **Sketch** the slots that differ, one *portion* of them at a time, to limit the memory. A sketch is a short list
+//!    of numbers, the *symbols*. Each symbol is the XOR of the hashes of many entries. The responder combines the
+//!    initiator's sketch with its own, also by XOR, so the entries that both nodes have cancel out. What is left
+//!    reveals the hashes of the entries that only one node has. That takes about 1.3 symbols for each such entry, and
+//!    more if the entries are few. If the symbols were too few, the responder asks for a larger sketch.
 //!    [`likewise_state::sketch`] has the details.
 //! 3. **Send** the missing entries through the outboxes of both sides, where they are acknowledged like every other
 //!    change. If too much differs for a sketch, both sides send the slots as a whole (*bulk transfer*).
 //!
-//! A round repairs both nodes, but it can overlook a difference: two digests have the same mark once in 256 times. Each
-//! round has a new *salt*, from which the marks and the hashes are computed, so a later round finds that difference.
+//! A round repairs both nodes, but it can overlook a difference: two digests have the same fingerprint once in 256
+//! times. Each round mixes a new number, its *salt*, into the fingerprints and the hashes. So a later round finds that
+//! difference.
 //!
-//! This file is the side that begins a repair, and [`responder`] the other side. Both use [`sketch`]. [`push`] is a round
-//! for slots that move.
+//! This file is the initiator, and [`responder`] is the other side. Both use [`sketch`]. [`push`] is a round for slots
+//! that move. The initiator goes through these stages:
 //!
 //! | stage           | waits for       | then                                                                  |
 //! |-----------------|-----------------|-----------------------------------------------------------------------|
@@ -60,7 +65,8 @@ use push::{PushRepair, view_of};
 use responder::{RepairRequest, Response, compare};
 use sketch::SlotSketch;
 
-/// Both sides of repair at one node. [`Peers`] decides whose turn it is, and sends the entries that repair finds.
+/// Both sides of repair at one node. [`Peers`] decides which peer is repaired next, and sends the entries that repair
+/// finds.
 #[derive(Default)]
 pub(crate) struct Repair {
     round: Option<Round>,
@@ -68,8 +74,9 @@ pub(crate) struct Repair {
     response: Option<Response>,
     /// The link and the salt of the last round that this node has responded to.
     answered_round: Option<(LinkId, u64)>,
-    /// The hashes that the sketches of both sides share, and when they are dropped.
+    /// A cache of the hashes of user ids. This node uses it both as initiator and as responder.
     user_hashes: UserHashes,
+    /// When that cache is dropped.
     user_hashes_until: Option<Duration>,
     /// The result of the last round for slots that move, until it is taken.
     finished_push: Option<PushRepair>,
@@ -88,24 +95,26 @@ struct Round {
     /// Slots that differed in each comparison so far.
     suspected: Option<Vec<u16>>,
     comparisons: u32,
-    /// Slots that are still to be sketched.
+    /// The slots that are still to be sketched, in portions. Each portion gets one sketch.
     portions: VecDeque<Vec<u16>>,
-    /// Whether the round is a regular turn, which nothing in particular has caused.
+    /// Whether the timer has begun this round, and not an event such as a new link or an overflow.
     is_regular: bool,
-    /// Whether the other side has answered a sketch.
+    /// Whether the responder has replied to a request for a sketch in this round.
     is_accepted: bool,
     /// How many differences the sketches of this round have found so far.
     found: u64,
-    /// How many entries of this node those sketches had.
+    /// How many entries of this node the finished sketches of this round have covered.
     entries_done: usize,
     /// How many differences a slot is likely to have, before any is known.
     differences_per_slot: f64,
-    /// Whether other nodes can catch up with the other side.
+    /// Whether the responder has said that it is *bootstrapped*: it has caught up itself, or has started with data.
+    /// Only a round with such a peer shows that this node has the likes of its shard.
     is_peer_bootstrapped: bool,
-    /// Entries that are missing here, as far as the other side has said.
+    /// How many entries this node lacks, by the responder's replies so far.
     missing: u64,
-    /// What the two nodes served when the round began.
+    /// The slots that both nodes served when the round began.
     view: View,
+    /// When this node last sent a request of this round, or got a reply. The timeout runs from this time.
     last_message_at: Duration,
     /// When this node sent the request that was answered last.
     asked_at: Duration,
@@ -169,7 +178,8 @@ impl Round {
     /// Ends a round whose missing entries are all on their way, and plans the next round with the same peer.
     ///
     /// A node that has not caught up waits for the entries, and compares again. Any other node checks the result with
-    /// another round: soon if repair is pending, and a little later if no client writes.
+    /// another round: soon if the peer may still lack entries, and a little later if no client writes. Otherwise the
+    /// next regular round is enough.
     fn end(self, peers: &mut Peers) {
         peers.round_done(self.node);
         if self.is_regular {
@@ -185,8 +195,8 @@ impl Round {
         }
     }
 
-    /// Sends the slots of a sketch as a whole. The other side does the same if it has any entries in these slots, and
-    /// `missing` is their number.
+    /// Sends the slots of a sketch as a whole. The responder does the same, and `missing` is the number of entries that
+    /// it sends.
     fn transfer(&mut self, sketch: &SlotSketch, missing: u64, peers: &mut Peers) {
         self.push_repair.iter_mut().for_each(|push| push.whole |= sketch.set());
         let view = view_of(peers, self.link, self.push_repair.is_some());
@@ -208,8 +218,9 @@ impl Round {
         }
     }
 
-    /// How many differences a batch of so many slots and entries is likely to have. The earlier batches of the round
-    /// predict that. Popular posts get most changes, so the number of entries is a better guide than the number of slots.
+    /// Estimates the differences in a portion with this many slots and entries, from the earlier portions of the round.
+    ///
+    /// Popular posts get most changes, so the number of entries is a better guide than the number of slots.
     fn differences_in(&self, slots: usize, entries: usize) -> f64 {
         match self.entries_done {
             0 => self.differences_per_slot * slots as f64,
@@ -218,9 +229,14 @@ impl Round {
     }
 }
 
-/// How many differences there are in each of `slots` slots that differ, if all differences are spread at random: d of
-/// them hit 1,024 (1 - e^(-d / 1,024)) of 1,024 slots. If nearly all slots are hit it could be any number, and the
-/// first batch will tell.
+/// Estimates how many entries differ in each differing slot, from the number of slots that differ.
+///
+/// Assume that the differences are spread at random, with an average of `x` in each of the 1,024 slots. Then the share
+/// of the slots that differ is `1 - e^(-x)`, and so `x = -ln(1 - share)`. Dividing by the share gives the average among
+/// the slots that differ. For example, if half of the slots differ, each of them has about 1.4 differences.
+///
+/// If nearly all slots differ, the true number can be much higher. The sketch of the first portion then corrects the
+/// estimate.
 fn differences_per_slot(slots: usize) -> f64 {
     let share = (slots as f64 / SLOTS as f64).clamp(0.001, 0.99);
     -(1.0 - share).ln() / share
@@ -231,13 +247,13 @@ fn group_digest(state: &State, view: &View, group: usize) -> Digest {
     view.slots_digest(state, group * GROUP_SLOTS..(group + 1) * GROUP_SLOTS)
 }
 
-/// The byte of a digest that a comparison sends. Another salt makes another byte, so that a difference that one
-/// comparison overlooks is found by the next one.
+/// The one-byte hash of a digest that a comparison sends. Another salt gives another byte, so the next round finds a
+/// difference that this round overlooks.
 fn fingerprint(digest: Digest, salt: u64) -> u8 {
     salted(digest.low(), salt) as u8
 }
 
-/// Divides slots into batches of a bounded number of entries.
+/// Divides slots into portions with a bounded number of entries.
 fn portions(peers: &Peers, view: View, slots: Vec<u16>) -> VecDeque<Vec<u16>> {
     let mut portions = VecDeque::new();
     let (mut portion, mut entries) = (Vec::new(), 0);
@@ -285,7 +301,7 @@ impl Repair {
         self.user_hashes = UserHashes::default();
     }
 
-    /// Does what is due, and one piece of long work for each input.
+    /// Does what is due. Sketches take long, so they advance by only one step for each input of the replica.
     #[inline]
     pub(crate) fn advance(&mut self, peers: &mut Peers) {
         self.advance_round(peers);
@@ -344,11 +360,12 @@ impl Repair {
         }
     }
 
-    /// The other side has replied.
+    /// Handles a reply of the responder.
     fn replied(&mut self, link: LinkId, reply: Message, peers: &mut Peers) {
         // Without a round on this link, the reply belongs to a round that was given up.
         let Some(mut round) = self.round.take_if(|round| round.link == link) else { return };
-        // The reply describes the peer at some moment after the request. Only the time of the request is certain.
+        // The reply describes the peer at some moment after the request, so only the time of the request is certain.
+        // Until this line, `last_message_at` is the time at which that request was sent.
         round.asked_at = std::mem::replace(&mut round.last_message_at, peers.now);
         let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
         round.is_accepted |= matches!(stage, Stage::Sketching(..) | Stage::Sent(_));
@@ -386,7 +403,9 @@ impl Repair {
                 round.found =
                     round.found.saturating_add(elements.len() as u64).saturating_add(missing);
                 round.entries_done += slot_sketch.len();
-                // The other side has sent the elements that it lacks. Only this node knows which entries they stand for.
+                // `elements` are the hashes of the entries that the responder lacks. Only this node has these entries,
+                // so it looks them up and sends them. `missing` is about the other direction: the number of entries
+                // that this node lacks.
                 let found = slot_sketch.sketch.find(elements).into_iter().map(|(_, entry)| entry);
                 match &mut round.push_repair {
                     Some(push_repair) => push_repair.add(slot_sketch.set(), found),
@@ -410,7 +429,7 @@ impl Repair {
         }
     }
 
-    /// The other side has sent the marks of the slots in all groups that differ.
+    /// Finds the slots that differ. The responder has sent the fingerprints of the slots in all groups that differ.
     fn compare_slots(
         &mut self,
         mut round: Round,
@@ -426,8 +445,9 @@ impl Repair {
                 slots.filter(|&(slot, &theirs)| fingerprint(digest(slot), round.salt) != theirs);
             differing.extend(other.map(|(slot, _)| slot as u16));
         }
-        // A change in transit makes a slot differ for a moment, and a lost change makes it differ for good. So only the
-        // slots that differ in every comparison count. Further comparisons help while each removes over an eighth of them.
+        // A change in transit makes a slot differ for a moment, and a lost change makes it differ permanently. So only
+        // the slots that differ in every comparison count. This node compares again as long as each comparison rules
+        // out more than an eighth of the remaining slots.
         let mut is_narrowing = true;
         if let Some(suspected) = round.suspected.take() {
             differing.retain(|slot| suspected.binary_search(slot).is_ok());
@@ -456,7 +476,7 @@ impl Repair {
         self.next_portion(round, peers);
     }
 
-    /// Begins the sketch of the next batch of slots, or ends the round after the last batch.
+    /// Begins the sketch of the next portion of slots, or ends the round after the last portion.
     fn next_portion(&mut self, mut round: Round, peers: &mut Peers) {
         assert!(self.round.is_none(), "a node runs one round of repair at a time");
         let is_push = round.push_repair.is_some();
@@ -468,7 +488,7 @@ impl Repair {
             self.metrics.repaired += 1;
             return round.end(peers);
         };
-        // Slots may have grown since they were divided, and the other side refuses too many entries at once.
+        // Slots may have grown since they were divided, and the responder refuses too many entries at once.
         let view = view_of(peers, round.link, is_push);
         let mut parts = portions(peers, view, slots);
         let slots = parts.pop_front().expect("no portion is empty");

@@ -1,23 +1,30 @@
-//! Writes that are merged on the threads of their clients, and how their changes get into the next batch.
+//! Writes that are merged on *request threads*, the server's threads that handle requests, and how their changes get
+//! into the next batch of the journal.
 //!
 //! ```text
-//! thread of a client     locks the slot ── raises the like ── adds the change here ── unlocks the slot ── Merged
-//! thread of the replica                                        takes all changes ── closes the batch
+//! request thread    locks the slot ── raises the like ── adds the change to `SharedBatch` ── unlocks the slot ── Merged
+//! replica's thread                                       takes all changes ── hands the batch to the journal
 //! ```
 //!
-//! Merging takes most of the time of a write, and this way all cores share it. What is left for the replica is to add the
-//! request to those that wait for the disk.
+//! Merging takes most of the time of a write, and this way all cores share that work. The replica only has to let the
+//! request wait for the disk.
 //!
-//! A write that finds its like changed already must not be acknowledged before that change is durable. This holds because
-//! a change is added here while the slot of its post is still locked. So a thread that finds the change comes later, and
-//! the replica hears of its request later still. When the replica closes a batch, it takes all changes. So the change is
-//! in the batch that the request waits for, or in an earlier one.
+//! A write that repeats an earlier change must not be acknowledged before that change is durable. Say that thread A
+//! adds a like, and thread B gets the same like a moment later:
 //!
-//! A thread looks up which slots are here while it [keeps the floors of users](State::try_lock_user_floors). So once the replica has
-//! taken a slot away and has [waited for writers](State::wait_for_writers), all changes of that slot are here.
+//! 1. A adds its change to the shared batch while A still has the lock of the slot.
+//! 2. B needs the same lock to see the like. So when B sees the like, the change has already been added.
+//! 3. The replica takes all added changes whenever it hands a batch to the journal. So the change is in the batch that
+//!    B's request waits for, or in an earlier one.
 //!
-//! The replica may have taken the changes of a request before it hears of it. So the request brings the number of the
-//! batch that has them, and does not wait for a later one.
+//! A request thread must not write to a slot that this node has handed over to another shard. The
+//! [lock on the floors of users](State::try_lock_user_floors) serves this second purpose too. The thread holds that
+//! lock from the moment at which it checks the slot until it has merged the writes. For a handover, the replica takes
+//! the slot out of the directory, and [waits until those threads release the lock](State::wait_for_writers). After
+//! that, no request thread changes the slot.
+//!
+//! The replica may take the changes of a request before the request itself reaches the replica. So the request carries
+//! the number of the batch that has its changes, and does not wait for a later batch.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -40,24 +47,24 @@ use crate::request::memory::Memory;
 use crate::request::trace::TraceContext;
 use crate::request::write::{Outcome, Writes};
 
-/// Takes the writes of clients on their own threads.
+/// Merges writes on request threads, and collects their changes for the replica.
 pub struct SharedBatch {
     state: Arc<State>,
     bounds: Bounds,
     directory: Arc<Directory>,
-    /// Locked last, and only for a moment.
+    /// A thread takes this lock after any other lock, and holds it only for a moment.
     changes: Mutex<Changes>,
-    /// Whether `changes` has any. The flag is written only while `changes` is locked, so a thread that has heard of a
-    /// change also sees the flag.
+    /// Whether `changes` has any entries. The flag is written only while `changes` is locked, so a thread that has
+    /// heard of a change also sees the flag.
     has_changes: AtomicBool,
-    /// The batch that takes the next change. Written like `has_changes`.
+    /// The number of the batch that the next change goes into. It too is written only while `changes` is locked.
     next: AtomicU64,
 }
 
 /// Writes that are in the state and not yet durable.
 ///
-/// Pass it in as [`Input::Merged`](crate::input::Input::Merged), even if the client is gone: this is when the replica
-/// gives the changes to the journal.
+/// Pass this value to the replica as [`Input::Merged`](crate::input::Input::Merged), even if the client is gone. That
+/// input makes the replica give the changes to the journal.
 #[derive(Debug)]
 #[must_use = "the changes are not durable yet"]
 pub struct Merged {
@@ -77,12 +84,12 @@ pub struct Merged {
 struct Changes {
     delta: Delta,
     entries: Vec<EntryRef>,
-    /// Requests since the replica has last taken changes, or said what waits.
+    /// How many requests were admitted since the replica last took the changes or updated `pending`.
     requests: usize,
     pending: Pending,
 }
 
-/// What waits for the disk, as the replica has last said.
+/// How much waits for the disk, as the replica has last reported.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Pending {
     /// Whether the journal can't write, or the memory is full.
@@ -102,9 +109,12 @@ impl SharedBatch {
     /// Merges the writes of a client into the state, on this thread. Pass the result to the replica as
     /// [`Input::Merged`](crate::input::Input::Merged), and the client is answered when they are durable.
     ///
-    /// Returns `None` and does nothing if only the replica can decide: about floors and voters, and while a user is
-    /// erased, the memory is full, the journal can't write or too much waits for the journal. Then pass in
-    /// [`Input::Write`](crate::input::Input::Write).
+    /// Returns `None` and does nothing if the replica must handle the request. Then pass in
+    /// [`Input::Write`](crate::input::Input::Write). That is the case if:
+    ///
+    /// - the request changes a floor, or needs the voters;
+    /// - the replica has locked the floors of users at this moment;
+    /// - the memory is full, the journal can't write, or too much waits for the journal.
     #[must_use]
     pub fn merge(&self, writes: &Writes) -> Option<Merged> {
         assert!(writes.len() <= WRITES_MAX, "a request of {} writes", writes.len());
@@ -119,8 +129,8 @@ impl SharedBatch {
         }
     }
 
-    /// Merges the writes to the slots that this node answers for, and leaves the rest to the replica. A single like for
-    /// another shard takes this way too: nothing is merged, and the like is the rest.
+    /// Merges the writes to the slots that this node answers for. The replica forwards the other writes to their
+    /// shards. If all writes are for other shards, nothing is merged here.
     fn merge_part(&self, writes: &Writes) -> Option<Merged> {
         let (here, slots) = (self.directory.here(), writes.slots(&self.state, &Slots::ALL));
         if here.includes(&slots) {
@@ -142,14 +152,16 @@ impl SharedBatch {
         if !self.changes.lock().admit(writes, &self.bounds) {
             return None;
         }
-        // A displaced choice waits for the next change, its winner. In an earlier batch it could survive a crash alone.
+        // When a user changes a vote, the state reports two changes: first the old vote, which is *displaced*, and then
+        // the new one. Both are added under one lock, so that they get into the same batch. Otherwise a crash could
+        // keep only the removal.
         let mut displaced: Option<Delta> = None;
         let on_change = |entry: Entry<'_>, value, at: EntryRef| match at.is_displaced() {
             true => displaced.insert(Delta::default()).push(entry, value),
             false => self.push(displaced.take(), entry, value, at),
         };
         let (outcomes, trace) = writes.merge(&self.state, Memory::Available, on_change);
-        // All that was changed or found is in this batch at the latest.
+        // Each change that this request has made or has seen is in this batch, or in an earlier one.
         let batch = BatchId(self.next.load(Ordering::Relaxed));
         Some(Merged { outcomes, trace, batch, write_set: None, division: None })
     }
@@ -182,7 +194,7 @@ impl SharedBatch {
         Some((std::mem::take(&mut changes.delta), std::mem::take(&mut changes.entries)))
     }
 
-    /// Tells clients what waits for the disk.
+    /// Tells the request threads how much waits for the disk.
     pub(crate) fn set_pending(&self, pending: Pending) {
         let mut changes = self.changes.lock();
         changes.pending = pending;
@@ -191,8 +203,8 @@ impl SharedBatch {
 }
 
 impl Changes {
-    /// Counts a request, unless the replica would refuse it. Threads that ask at the same time can exceed the bound of
-    /// bytes by a request each.
+    /// Admits and counts a request, unless the replica would refuse it. Threads that are admitted at the same time can
+    /// exceed the limit of bytes by one request each.
     fn admit(&mut self, writes: &Writes, bounds: &Bounds) -> bool {
         let Pending { is_blocked, bytes, requests } = self.pending;
         let bytes = bytes + self.delta.as_bytes().len() + writes.bytes();

@@ -2,15 +2,20 @@
 //!
 //! | step | method |
 //! |---|---|
-//! | 1. Refuse the request if the disk can't write, if too few zones are reachable, or if too much waits. | `admit` |
-//! | 2. Merge the writes. Each change goes into the next batch, and into the [outbox](super::outbox) of each peer. | `write` |
+//! | 1. Refuse the request if the disk can't write, if too few zones are reachable, or if the queues are full. | `admit` |
+//! | 2. Merge the writes. Each change goes into the next *batch*, which the journal writes as one record, and into the [outbox](super::outbox) of each peer. | `write` |
 //! | 3. Let the client wait for that batch. | `wait_for_disk` |
-//! | 4. With `min_copies` above 1, also wait until enough zones have the [write set](super::pending_copies). | `answer_copied` |
+//! | 4. With `min_copies` above 1, also wait until enough zones have acknowledged the entries of the request, its [write set](super::pending_copies). | `answer_copied` |
 //!
-//! Most clients do the first two steps [on their own threads](super::shared_batch). The replica then fills the outboxes in
-//! `fill_outboxes`, and goes on with step 3 in `merged`.
+//! Most requests take a shortcut. The server's thread that handles the request, the *request thread*, admits and merges
+//! the writes [by itself](super::shared_batch). The replica then adds the changes to the outboxes in `fill_outboxes`,
+//! and goes on with step 3 in `accept_merged`.
 //!
 //! The outboxes give every write its further copies, in the background. The client waits for a copy only in step 4.
+//!
+//! Skip each `mistake!` when you read. It is a deliberate bug that only the simulator can switch on, to prove that the
+//! simulator finds the bug. In a shipped build, `mistake!("name" => ...)` is nothing, and `mistake!("name")` is
+//! `false`.
 
 use likewise_state::entry::Entry;
 use likewise_state::floor::Floor;
@@ -31,8 +36,11 @@ use crate::request::trace::TraceContext;
 use crate::request::write::{Refusal, Write, Writes};
 
 impl Replication {
-    /// Writes what a client wants, once no write pause covers any of its posts. Only voters make such pauses. A request
-    /// that must wait for the handover of a slot does not get here.
+    /// Writes the request of a client, or delays the request while a [write pause](super::write_pause) covers one of
+    /// its posts.
+    ///
+    /// Only voters make such pauses. A request for a slot that is being handed over waits earlier, in
+    /// `shards::forwarding`.
     pub(crate) fn write_or_wait(&mut self, origin: Origin, writes: Writes) {
         assert!(writes.len() <= WRITES_MAX, "a request of {} writes", writes.len());
         let slots = writes.iter().map(|write| self.state.slot_of(write.entry()));
@@ -69,7 +77,8 @@ impl Replication {
             last_changed = Some(entry_ref);
             self.changed(entry, value, entry_ref);
         });
-        // The floor of a user takes effect at once, but the state must search for the likes under it.
+        // A restored backup can bring the floor of a user without the user's id. The state must then search for that
+        // user, to drop the user's likes. Usually there is no such floor, and this call returns at once.
         state.begin_erased_user_search(SWEEP_STEP);
         let needs_copies =
             self.peers.copy_settings.min_copies > 1 && !mistake!("one disk is enough");
@@ -80,7 +89,8 @@ impl Replication {
             && let Some(Write::Floor(Floor::User(user), ..)) = writes.iter().last()
             && state.is_erasing_user(user)
         {
-            // The client is told how many likes were removed, so the answer waits for the end of that search.
+            // The answer to an erasure says how many likes were removed. So the answer waits until the sweep has
+            // removed them all.
             return self.sweeping.wait(origin, merged, last_changed);
         }
         self.wait_for_disk(origin, merged);
@@ -92,8 +102,8 @@ impl Replication {
             return Err(RequestError::ReadOnly(None));
         }
         let bounds = self.bounds();
-        // A request without writes is a barrier: its answer says that all earlier changes are durable. Snapshots and the
-        // change feed need barriers even while too few zones are reachable.
+        // A request without writes is a *barrier*: its answer says that all earlier changes are durable. A barrier is
+        // admitted even while too few zones are reachable, because snapshots and the change feed depend on barriers.
         if !writes.is_empty() {
             if let Some(shortage) = self.peers.copy_status.shortage() {
                 return Err(RequestError::TooFewCopies(shortage));
@@ -109,7 +119,8 @@ impl Replication {
         Ok(())
     }
 
-    /// Does a step of the work that deletions have left.
+    /// Removes some more likes of erased users and deleted posts. The request for an erasure goes on when its last like
+    /// is gone.
     #[inline]
     pub(crate) fn sweep(&mut self) {
         for (origin, merged) in self.sweeping.advance(&self.state, self.peers.now) {
@@ -117,7 +128,8 @@ impl Replication {
         }
     }
 
-    /// A client has merged its writes on its own thread.
+    /// Goes on with a request whose writes are in the state already: the client waits for the disk, or is refused if
+    /// the disk has failed meanwhile.
     pub(crate) fn accept_merged(&mut self, origin: Origin, merged: Merged) {
         if !self.commit.is_writable() && !self.commit.is_durable(merged.batch) {
             return self.answer(origin, Answer::Write(Err(RequestError::ReadOnly(None))));
@@ -129,7 +141,9 @@ impl Replication {
     fn wait_for_disk(&mut self, origin: Origin, merged: Merged) {
         let Merged { outcomes, trace, batch, write_set, .. } = merged;
         if outcomes.contains(&Err(Refusal::Behind)) {
-            // The client has seen a deletion that this node has missed. Repair fetches it before the client retries.
+            // The client has seen a clear, a deletion or a reopening that this node has missed. So this node plans a
+            // repair, which fetches that change for the client's retry. This refusal has nothing to do with
+            // `Health::Behind`.
             self.peers.look_for_deletions();
         }
         if let Some(context) = trace {
@@ -137,12 +151,14 @@ impl Replication {
             self.fill_outboxes();
             self.peers.trace(context);
         }
-        // An empty write set means that the answer rests on no entry, as with an unlike of a like that never existed.
+        // The write set is empty if the answer depends on no entry. An example is the unlike of a like that never
+        // existed.
         if let Some(write_set) = write_set
             && !write_set.is_empty()
         {
             if !self.commit.is_durable(batch) {
-                // Without a waiter, a batch with no entries would never be closed, and so would never become durable.
+                // The replica hands a batch to the journal only if the batch has entries or a waiter. This waiter makes
+                // sure that even an empty batch becomes durable.
                 self.commit.add_client(batch, Waiter::Copies);
             }
             let end =
@@ -152,7 +168,8 @@ impl Replication {
             return self.pending_copies.push(request);
         }
         if self.commit.is_durable(batch) {
-            // The client has merged on its own thread, and the batch became durable before the replica heard of the request.
+            // The request thread has merged the writes, and their batch became durable before the replica heard of the
+            // request.
             return self.answer(origin, Answer::written(outcomes));
         }
         mistake!("writes are acknowledged before the sync" => return self.answer(origin, Answer::written(outcomes)));
@@ -187,7 +204,7 @@ impl Replication {
         }
     }
 
-    /// Takes the changes that clients have merged on their own threads, and puts them into the outboxes.
+    /// Takes the changes that request threads have merged, and puts them into the outboxes.
     #[inline]
     pub(crate) fn fill_outboxes(&mut self) {
         if !self.commit.is_all_in_outboxes() {
@@ -195,7 +212,7 @@ impl Replication {
         }
     }
 
-    /// Writes what a coordinator has decided for a client of this node.
+    /// Raises a like to the value that a [quorum write](crate::quorum) has chosen for a client of this node.
     pub(crate) fn write_target(
         &mut self,
         like: Like<'_>,

@@ -1,9 +1,10 @@
 //! Moving: slots change their shard while clients go on, without a coordinator and without consensus.
 //!
-//! An operator opens or closes a shard at any node. That makes the [shard map](crate::cluster::shard::map) greater, the
-//! nodes tell each other the new map, and each node works towards it. Every node computes the owners of the slots from the
-//! map alone, so nodes with the same map agree on which slots must move. Keeping a slot is always safe, so a node that is
-//! in doubt keeps its slots and waits.
+//! An operator opens or closes a shard at any node, which changes the [shard map](crate::cluster::shard::map). A map
+//! only grows: each change makes a *greater* map, and two maps merge into one that has the changes of both. The nodes
+//! tell each other the new map, and each node works towards it. Every node computes the owners of the slots from the
+//! map alone, so nodes with the same map agree on which slots must move. Keeping a slot is always safe, so a node that
+//! is in doubt keeps its slots and waits.
 //!
 //! A node *owns* a slot if the map gives the slot to the node's shard. A node *serves* a slot if the node has all likes of
 //! the slot and answers requests for it. A move is over when every node serves exactly the slots that it owns, and has
@@ -11,23 +12,29 @@
 //!
 //! | owned | served | state | next |
 //! |:-:|:-:|---|---|
-//! | yes | yes | held | the map gives the slot away: outgoing |
-//! | yes | no | incoming | a node that serves the slot has sent all of it: held |
-//! | no | yes | outgoing | the nodes of the owner serve the slot, and this node hands it over: orphaned |
-//! | no | no | orphaned, if there are entries | enough nodes of the owner have confirmed their copy: dropped |
+//! | yes | yes | held | outgoing, when the map gives the slot away |
+//! | yes | no | incoming | held, when a node that serves the slot has sent all of it |
+//! | no | yes | outgoing | orphaned, when the nodes of the owner serve the slot and this node has handed it over |
+//! | no | no | orphaned, if there are entries | dropped, when enough nodes of the owner have confirmed their copy |
 //!
-//! One conversation, a *migration*, both fills the nodes that lack a slot and relieves the nodes that should not have it. The
-//! *source* has entries of a slot that the shard of the *destination* owns. Entries travel as in normal replication: they
-//! wait in the source's *outbox* for the destination, and the destination acknowledges them. Normally a node sends only the
-//! changes of its own clients. A source also *relays*: it sends the changes that it gets from other nodes too.
+//! Operators see these four names. The message `Holding` and its content `Held` are wider than the state "held": they
+//! describe all slots that a node serves or has entries of.
+//!
+//! Slots move in conversations between two nodes, the *migrations*. The *source* of a migration has entries of a slot,
+//! and the shard of the *destination* owns that slot. Entries travel as in normal replication: they wait in the
+//! source's *outbox* for the destination, and the destination acknowledges them. Normally a node sends only the changes
+//! of its own clients. A source also *relays*: it sends the changes that it gets from other nodes too.
 //!
 //! ```text
-//! source <── Holding ─────────────> destination   on every link, after each change: my map, and the slots that I serve
+//! source <── Holding ─────────────> destination   on every link, after each change: the sender's map and served slots
 //! source ── Offer {digests} ──────> destination   from now on the source relays each change of these slots
 //! source <── Equal {slots} ──────── destination   the destination has these slots already
 //! source ── PushSlots, entries ───> destination   a repair of the other slots, in one direction: a *push repair*
-//! source ── Delivered {served} ───> destination   you have acknowledged all offered slots, and may serve those that I serve
-//! source <── Confirm ────────────── destination   the entries are on my disk, and so are the map and my served slots
+//! source ── Delivered {served} ───> destination   first time: the destination has all entries, and may serve the slots
+//! source <── Confirm ────────────── destination   the destination has them on disk, and serves the slots
+//!              the handover: the source stops serving the slots
+//! source ── Delivered ────────────> destination   second time: the destination also has the last changes
+//! source <── Confirm ────────────── destination   those are on disk too; this reply counts towards dropping the slots
 //! ```
 //!
 //! **Every old node has a migration for every new node**, and hands over and drops by itself. A destination accepts the
@@ -35,14 +42,16 @@
 //! serve a slot, take writes for it, and replicate those writes to each other. At one source, a slot goes through these
 //! steps:
 //!
-//! 1. **Send** (`source`, `destination`). The source sends the slot to each destination, and then `Delivered`. A destination
-//!    that does not serve the slot yet syncs its journal, saves its placement, and begins to serve the slot.
+//! 1. **Send** (`source`, `destination`). The source sends the slot to each destination, and then `Delivered`. A
+//!    destination that does not serve the slot yet syncs its journal, saves its map and its served slots (its
+//!    *placement*), and begins to serve the slot.
 //! 2. **Hand over** (`handover`). When the `Holding` of every destination names the slot, the source stops serving it.
-//!    Requests for the slot wait meanwhile, and then go to the destinations.
-//! 3. **Confirm** (`source`, `destination`). The slot is now an *orphan*: the source takes no more requests for it. The source
-//!    notes the slot's digest, and sends `Delivered` a second time. Only the `Confirm` for an orphan counts towards
-//!    dropping, because the slot still took writes after the first `Confirm`. If a late entry of another old node changes
-//!    the digest, the source needs new confirmations.
+//!    Requests for the slot wait meanwhile, and then go to the destinations. The source does not wait for a node that
+//!    is down or has no room, if enough other destinations are left.
+//! 3. **Confirm** (`source`, `destination`). The slot is now an *orphan*: the source takes no more requests for it. The
+//!    source notes the slot's digest, and sends `Delivered` a second time. Only the `Confirm` for an orphan counts
+//!    towards dropping, because the slot still took writes after the first `Confirm`. If a late entry of another old
+//!    node changes the digest, the source needs new confirmations.
 //! 4. **Drop** (`dropping`). When as many destinations have confirmed as the map demands for their shard, the source
 //!    removes the slot's entries.
 //!
@@ -106,8 +115,10 @@ pub(crate) struct Moving {
     pub(crate) placement: Placement,
     /// What the peer on each link holds.
     peer_placements: BTreeMap<LinkId, PeerPlacement>,
-    /// The last `Holding` that this node has sent: the hash of its map, and its slots. `None` in a cluster that has never
-    /// had a move. There, the slots of each node follow from its `--shard` and `--shards`, and this state machine is idle.
+    /// The last `Holding` that this node has sent: the hash of its map, and its slots.
+    ///
+    /// This field is also the switch of the whole state machine. It is `None` in a cluster that has never had a move.
+    /// There, the slots of each node follow from its `--shard` and `--shards`, and [`Self::advance`] is idle.
     last_holding: Option<(u64, Held)>,
     /// The conversations in which this node is the source, by their destinations.
     migrations: BTreeMap<NodeId, Migration>,
@@ -210,12 +221,14 @@ impl Moving {
         if !is_news {
             return;
         }
-        // A node without a saved placement starts with the first map, and serves the slots that the first map gives it. If
-        // the node hears of a later map while it is still starting, those slots may have moved long ago.
+        // A node without a saved placement starts with the *first map*, which follows from `--shards`, and serves the
+        // slots that this map gives it. If the node hears of a later map while it is still starting, those slots may
+        // have moved long ago.
         if !self.placement.needs_telling() && !replication.peers.readiness.has_caught_up() {
             self.start_over(&replication.peers);
         }
         self.placement.merge(map);
+        // This switches the state machine on, if it was idle.
         self.last_holding.get_or_insert_default();
         // Offers and confirmations count only under the map that they name (see `dropping`), so all migrations start over.
         // Dropping stops too, because the new map may give the half-dropped slot back to this shard.
@@ -267,6 +280,7 @@ impl Moving {
             migration.reset_backoff();
         }
         peer.held = held;
+        // A peer that sends `Holding` expects one in return, so this too switches the state machine on.
         self.last_holding.get_or_insert_default();
         self.changed();
     }
@@ -300,8 +314,8 @@ impl Moving {
         if is_idle {
             return false;
         }
-        // No step may build on a change that requests have not followed yet. For example, a handover must not end
-        // before the threads of clients have stopped writing to the paused slots.
+        // After a change of slots, the caller first adapts the routes of requests. No further step may run before that.
+        // For example, a handover must not end before the request threads have stopped writing to the paused slots.
         if !self.has_changed {
             self.work(replication);
         }
@@ -396,9 +410,10 @@ impl Moving {
         let relayed =
             self.migrations.get(&peer.node).map_or(Slots::NONE, |migration| migration.slots);
         let is_apart = peer.shard != self.placement.shard && !ours.intersects(&theirs);
-        // The floor of an erased user belongs to no slot. The node that takes the erasure forwards it to each shard, so a peer
-        // that shares no slots with this node needs no replication of such floors. There are two exceptions. Nothing is
-        // forwarded to a peer that serves nothing, and a destination must get the floors with the likes that they cover.
+        // The floor of an erased user covers likes in all slots, so every shard needs it. The node that takes the
+        // erasure forwards that request to each shard. So a peer that shares no slots with this node needs no
+        // replication of such floors, with two exceptions. A peer that serves nothing gets no forwarded requests. And a
+        // destination must get the floors together with the likes that they cover.
         let user_floors = !is_apart || theirs.is_empty() || !relayed.is_empty();
         peers.set_wanted(peer.node, WantedSlots { of_clients, relayed, user_floors, is_apart });
     }

@@ -394,7 +394,7 @@ fn nodes_that_ran_out_of_memory_during_a_transfer_drop_it_when_the_move_is_undon
     assert_eq!(likes(&cluster), [all, all, 0, 0]);
 }
 
-/// A fake stopwatch by which every step takes so many microseconds.
+/// A fake stopwatch by which every step takes this many microseconds.
 fn stopwatch<const MICROS: u64>() -> Duration {
     thread_local!(static READINGS: Cell<u64> = const { Cell::new(0) });
     Duration::from_micros(MICROS * READINGS.replace(READINGS.get() + 1))

@@ -1,4 +1,4 @@
-//! Writes that clients merge on their own threads: their outcomes, and which batch they wait for.
+//! Writes that request threads merge: their outcomes, and which batch they wait for.
 
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::Bounds;

@@ -4,13 +4,20 @@
 //! cover it. Otherwise the like is *void*: its entry is dropped, and is ignored when a lagging node, a delayed request or an
 //! old backup brings the entry again.
 //!
-//! | change | the floor moves | modulo 4 |
+//! The lengths are divided into [generations](crate::algebra::generation). A deletion ends a generation, and a reopening
+//! begins the next one. Within a generation, a length has a *position*, which likes, unlikes and clears raise. Until
+//! the first reopening, the position is simply the length. There are three changes of a floor:
+//!
+//! | change | the floor moves | the new floor modulo 4 |
 //! |---|---|---|
-//! | clear | above the clock and above all likes that the node knows, within the present [generation](crate::algebra::generation) | 0 |
-//! | delete | to the end of the generation | 2, *closed* |
+//! | clear | above the clock and above all likes that the node knows, within the present generation | 0 |
+//! | delete | to the end of the generation | 2 |
 //! | reopen | to the start of the next generation | 0 |
 //!
 //! A floor is even, and so reads as "not liked". The next like after a clear or a reopening gets the floor plus 1.
+//!
+//! A floor that is 2 modulo 4 is *closed*: its post or its user is deleted. So "to close" a floor means to delete, and
+//! the deletion of a user is also called an *erasure*.
 //!
 //! # A deletion and a late like
 //!
@@ -22,6 +29,9 @@
 //!   `state/erasure.rs` for the floor of a user). From then on, B refuses the writes of its clients as [`Deleted`].
 //!
 //! No clock takes part in this. A reopening does not bring the like back, because a reopening raises the floor further.
+//!
+//! There is one exception. After 63 reopenings, a post or a user has no further generation, and its deletions follow
+//! the clock as clears do: see [`Rule::Clock`].
 //!
 //! # Clears and clocks
 //!
@@ -44,15 +54,21 @@ use crate::mistake;
 /// An erasure by [`Rule::Clock`] covers likes of nodes whose clocks are up to a minute ahead, in microseconds.
 const CLOCKS_AHEAD: u64 = 60_000_000;
 
-/// A version that is further ahead of a write comes from a clear or a deletion, and not from the user's own clicks.
+/// How far the user's own clicks can be ahead of a write, in versions. If a client finds a version that is further
+/// ahead, it concludes that there was a clear or a deletion.
+///
 /// Released client packages rely on this number.
 pub const CLICKS_AHEAD_MAX: u64 = 100;
 
-/// A clear raises the versions that it covers by at least this much, whatever the clock shows. The step is no larger,
-/// because many clears in a row then move the floor ahead of the clock.
+/// A clear raises the versions that it covers by at least this much, whatever the clock shows.
+///
+/// So a client can tell a clear from clicks. A larger minimum would let many clears in a row move the floor ahead of
+/// the clock.
 const CLEAR_RISE_MIN: u64 = CLICKS_AHEAD_MAX + 4;
 
-/// The same minimum as a difference of positions after a reopening, where one unit of a length is [`POSITIONS_PER_STEP`] positions.
+/// The least rise of a clear after a reopening, in positions.
+///
+/// After a reopening, one version is [`POSITIONS_PER_STEP`] positions. So this is the larger of the two minimums.
 pub(crate) const CLEAR_RISE_MIN_REOPENED: u64 = CLEAR_RISE_MIN * POSITIONS_PER_STEP;
 
 /// Names a floor by the likes that it covers.
@@ -68,7 +84,8 @@ pub enum Floor<'a> {
     Pseudonym(PseudonymText<'a>, Option<UserId<'a>>),
 }
 
-/// What a floor has in place of a user's id, because the floor outlives the user.
+/// The pseudonym that the floor of a user has in place of the user's id. The floor stays after an erasure, and the id
+/// must not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PseudonymText<'a>(pub(crate) PostId<'a>);
 
@@ -94,7 +111,7 @@ pub struct Floors {
     pub user: CausalLength,
 }
 
-/// Which of the two is deleted, and so takes no likes any more.
+/// Whether the post or the user of a like is deleted. In both cases the like is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Deleted {
     /// The post.
@@ -104,10 +121,12 @@ pub enum Deleted {
 }
 
 impl Floors {
-    /// Whether an entry of the like with this length counts. Every other entry is void, and is not kept.
+    /// Whether these floors keep an entry with this length. Such an entry *counts*. Every other entry is void, and is
+    /// dropped.
     ///
-    /// An entry of a later generation shows that its post or its user was reopened, even if these floors don't show that yet.
-    /// So the entry counts under several floors exactly if it counts under each alone, and floors can arrive in any order.
+    /// An entry of a later generation proves that its post or its user was reopened, even if these floors don't show
+    /// that yet. The entry is then judged as if the reopening had arrived. So the result does not depend on the order
+    /// in which floors and entries arrive.
     #[must_use]
     #[inline]
     pub fn keeps(self, length: CausalLength) -> bool {
@@ -123,7 +142,11 @@ impl Floors {
         parts.position <= LIKE_MAX && length > Self { post, user, ..self }.length()
     }
 
-    /// The length of the like while it has no entry: the generations of the post and the user, at the higher position.
+    /// The length that a like has under these floors while it has no entry. The next like gets this length plus 1.
+    ///
+    /// Until a deletion, this is the highest of the three floors. After one, it is put together from
+    /// [three parts](crate::algebra::generation): the generation of the post's floor, the generation of the user's
+    /// floor, and the highest position of the floors.
     ///
     /// The highest floor alone would be wrong after a reopening. The floor of a reopened post is a larger number than any floor of
     /// a user, and would hide that the user is deleted.
@@ -143,7 +166,8 @@ impl Floors {
             user_generation: user.user_generation,
             position,
         };
-        // The maximum matters only for floors that no node makes.
+        // For floors that a node has made, `combined` is never below the highest floor. The maximum guards against
+        // other input.
         combined.floor().max(self.highest())
     }
 
@@ -163,14 +187,14 @@ impl Floors {
     }
 }
 
-/// What to do with a post or a user. One kind of likes can only be cleared.
+/// A change of the floor of a post or a user. The floor of a single kind can only be cleared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FloorChange {
-    /// Start again from zero. New likes are welcome at once.
+    /// Removes all likes. New likes are accepted at once.
     Clear,
-    /// Delete it.
+    /// Deletes the post or erases the user: removes all likes, and refuses new ones. The floor is then *closed*.
     Close,
-    /// Take likes again.
+    /// Reopens a deleted post or an erased user, so that new likes are accepted again.
     Open,
 }
 
@@ -180,8 +204,10 @@ pub enum Rule {
     /// A deletion ends a generation, and a reopening begins the next one.
     #[default]
     Generations,
-    /// A deletion is a clear plus 2, and a reopening adds 2. A later clear on a node that has not heard of the deletion beats
-    /// the deletion. This is the rule of release 0.2.0, and of the [last generation](LAST_GENERATION).
+    /// A deletion raises the floor as a clear does, and adds 2 to close it. A reopening adds 2 more.
+    ///
+    /// Such a deletion loses against a later clear on a node that has not heard of the deletion. This is the rule of
+    /// release 0.2.0, and of the [last generation](LAST_GENERATION).
     Clock,
 }
 
@@ -235,8 +261,9 @@ impl FloorChange {
         } else {
             CLEAR_RISE_MIN
         };
-        // The next open floor above the clock and above the known likes. The clock covers the likes that this node has not seen.
-        // The known likes count too, because an earlier clear by a faster clock may have lifted them above this clock.
+        // The next multiple of 4, and so the next floor that is not closed, above the clock and above the known likes.
+        // The clock covers the likes that this node has not seen. The known likes matter too, because an earlier clear
+        // by a faster clock may have lifted them above this clock.
         let floor_above = |clock: u64, rise: u64| {
             let highest = clock.min(CLOCK_MAX).max(highest_known + rise);
             let next_multiple_of_4 = highest / 4 * 4 + 4;

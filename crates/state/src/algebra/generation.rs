@@ -8,41 +8,53 @@
 //! | below 2^52 | both generations are 0, and the length is the position |
 //! | otherwise | `2^52 + (generation of the post << 46) + (generation of the user << 40) + steps`; the position is `steps << 12` |
 //!
-//! Later generations have only 40 bits for the position, and so count it in *steps* of 4,096. These are the positions of
-//! one generation:
+//! Later generations have only 40 bits for the position, and so count it in *steps* of 4,096. The positions of one
+//! generation have three bounds, in this order:
 //!
 //! ```text
-//! 0              a clear: the clock in microseconds         CLOCK_MAX            LIKE_MAX       END
+//! 0              a clear: the clock in microseconds         CLOCK_MAX          LIKE_MAX      END
 //! ├─ likes ──────────────┼─ likes ──────────────────────────────┼──── reserve ─────┼──────────┤ a deletion
 //! ```
 //!
-//! Only a deletion reaches the end of a generation, so no like, clear or clock can beat a deletion. The floor of a post has 0
-//! as the generation of the user, and the floor of a user has 0 as the generation of the post.
+//! The *reserve* is for a post or a user whose floor a wrong clock has pushed to `CLOCK_MAX`. Likes can go on there,
+//! one change at a time.
+//!
+//! Only a deletion reaches the end of a generation, so no like, clear or clock can beat a deletion. The exception is
+//! the [last generation](LAST_GENERATION), which a post or a user reaches after 63 reopenings.
+//!
+//! The floor of a post has 0 as the generation of the user, and the floor of a user has 0 as the generation of the
+//! post.
 
 use crate::algebra::length::CausalLength;
 
-/// The last generation. It has no end, so that it can be reopened any number of times: see
-/// [`Rule`](crate::algebra::floor::Rule).
+/// The number of the last generation.
+///
+/// No generation follows it, so a deletion at its end could never be undone. In this generation, deletions and
+/// reopenings follow the clock instead: see [`Rule::Clock`](crate::algebra::floor::Rule::Clock). So a post or a user
+/// can be reopened any number of times, but from here on a clear on another node can beat a deletion.
 pub const LAST_GENERATION: u64 = 63;
 
 /// The lengths of later generations start here.
 const LATER_GENERATIONS: u64 = 1 << 52;
 
-/// The position of a deletion.
+/// The position of a deletion, and the highest of the three bounds.
 pub(crate) const END: u64 = LATER_GENERATIONS - 2;
 
-/// The highest position of a like or a clear.
+/// The highest position of a like or a clear. It lies between [`CLOCK_MAX`] and [`END`].
 pub(crate) const LIKE_MAX: u64 = LATER_GENERATIONS - (1 << 20);
 
-/// The highest position that a clock or a client can ask for, in the year 2103. Positions above it are reached only one
-/// change at a time, so a wrong clock can't use up a generation.
+/// The highest position that a clock or a client can ask for, and the lowest of the three bounds.
+///
+/// A clock reaches it in the year 2103. Positions above it are reached only one change at a time, so a wrong clock
+/// can't use up a generation.
 pub(crate) const CLOCK_MAX: u64 = LATER_GENERATIONS - (1 << 48);
 
 const POST_SHIFT: u32 = 46;
 const USER_SHIFT: u32 = 40;
+/// How many steps a later generation has: all that fit into the 40 bits below the generation of the user.
 const STEPS_PER_GENERATION: u64 = 1 << USER_SHIFT;
 
-/// The positions in one step.
+/// How many positions one step of a later generation stands for: 4,096.
 pub(crate) const POSITIONS_PER_STEP: u64 = LATER_GENERATIONS / STEPS_PER_GENERATION;
 
 /// The parts of a causal length.
@@ -85,6 +97,9 @@ impl LengthParts {
 impl CausalLength {
     pub(crate) const fn parts(self) -> LengthParts {
         let length = self.value();
+        // In the layout for later generations, the first 2^40 lengths from 2^52 on would have both generations 0. No
+        // node makes such a length, so it is read like those below 2^52. Its position is then beyond `LIKE_MAX`, and no
+        // entry there counts.
         if length < LATER_GENERATIONS + STEPS_PER_GENERATION {
             return LengthParts { post_generation: 0, user_generation: 0, position: length };
         }
@@ -95,7 +110,8 @@ impl CausalLength {
         }
     }
 
-    /// Whether this length is a deletion, or comes after a reopening. Releases before 0.3.0 would misread such a length.
+    /// Whether this length is at the end of generation 0 or beyond: it is a deletion, or comes after a reopening.
+    /// Releases before 0.3.0 would misread such a length.
     #[must_use]
     pub const fn is_past_first_generation(self) -> bool {
         self.value() > LIKE_MAX
@@ -122,9 +138,10 @@ impl CausalLength {
         target < LengthParts { position: bound, ..self.parts() }.floor()
     }
 
-    /// The length for one that a release before 0.3.0 has written. Its clock could reach the numbers that now mean
-    /// generations, if it showed the year 2112 or later. Such lengths move into the reserve, and keep their order within
-    /// each period of 4.4 years.
+    /// Converts a length that a release before 0.3.0 has written.
+    ///
+    /// If the clock of that release showed the year 2112 or later, its lengths reached the numbers that now mean
+    /// generations. Such lengths move into the reserve, and keep their order within each period of 4.4 years.
     pub(crate) fn renumbered(self) -> Self {
         if !self.is_past_first_generation() {
             return self;

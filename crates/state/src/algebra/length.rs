@@ -40,8 +40,10 @@ impl CausalLength {
     /// The length after the first like. Nearly all likes have it.
     pub const LIKED_ONCE: Self = Self(1);
 
-    /// The largest length that changes alone lead to, 2^31 - 1, which fits into a signed 32-bit integer of any client. A
-    /// like that changes a thousand times a second reaches it after 24 days, and is frozen from then on.
+    /// The largest length that likes and unlikes can reach without a floor: 2^31 - 1, which fits into a signed 32-bit
+    /// integer of any client.
+    ///
+    /// A like that changes a thousand times a second reaches this length after 24 days, and can't change from then on.
     pub const FROZEN: Self = Self(i32::MAX as u64);
 
     /// The largest length, 2^53 - 1, which a double of any client holds exactly. Only likes of posts and users with a
@@ -60,18 +62,20 @@ impl CausalLength {
         self.0
     }
 
-    /// The length of a like that has changed so often since this [floor](crate::algebra::floor).
+    /// Adds a [floor](crate::algebra::floor) to a number of changes. A like that has changed 3 times since the floor
+    /// 1,000 has the length 1,003.
     pub(crate) const fn plus_floor(self, floor: Self) -> Self {
         Self(self.0 + floor.0)
     }
 
-    /// This length without a [floor](crate::algebra::floor) that is below it: how often the like has changed since.
+    /// Subtracts a [floor](crate::algebra::floor) that is below this length. The result is how often the like has
+    /// changed since that floor.
     #[must_use]
     pub const fn without(self, floor: Self) -> Self {
         Self(self.0 - floor.0)
     }
 
-    /// The length after the first like, or after its removal if this one is even.
+    /// The length 1 if this length is odd (liked), and 2 if it is even (unliked).
     #[must_use]
     pub const fn one_or_two(self) -> Self {
         Self(2 - self.0 % 2)

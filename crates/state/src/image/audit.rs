@@ -26,7 +26,7 @@ pub struct Audit {
 }
 
 impl Audit {
-    /// Checks one of so many shares of a state that nothing changes. O(entries), at about 100 ns each.
+    /// Checks one of this many shares of a state that nothing changes. O(entries), at about 100 ns each.
     #[must_use]
     pub fn of(state: &State, share: usize, shares: usize) -> Self {
         let (store, mut audit) = (&state.store, Self::default());

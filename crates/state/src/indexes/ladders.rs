@@ -123,7 +123,7 @@ impl Ladders {
     }
 }
 
-/// Raises the node of a post among these nodes, which are so many levels above the leaves. Returns whether the node has risen.
+/// Raises the node of a post among these nodes, which are this many levels above the leaves. Returns whether the node has risen.
 fn raise(nodes: &mut Vec<TreeNode>, level: u32, post: &Post<'_>, bytes: &mut usize) -> bool {
     // Leaves with posts of a similar age are neighbours, whatever their slots. So a short period touches few nodes.
     let leaf = PostRef::new(post.at.slot(), post.at.number / LEAF_POSTS).to_link();

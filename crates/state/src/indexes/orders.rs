@@ -18,10 +18,10 @@ use crate::indexes::sorted::{IdOf, List, Sorted, Timed};
 /// The bytes of an order besides its likes.
 const ORDER_BYTES: usize = 512;
 
-/// Sorting a change into a list takes as long as reading so many likes.
+/// Sorting a change into a list takes as long as reading this many likes.
 const CHANGE_WORK: u64 = 4;
 
-/// So many changes are sorted in within a fraction of a millisecond.
+/// This many changes are sorted in within a fraction of a millisecond.
 const FEW_CHANGES: usize = 256;
 
 /// The lists of one owner, all of which a writer has to tell. A new one replaces another.

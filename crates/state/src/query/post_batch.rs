@@ -9,7 +9,7 @@ use crate::algebra::id::{Kind, PostId, UserId};
 use crate::algebra::length::CausalLength;
 use crate::state::State;
 
-/// Looking up so many users in a post is the work of reading one like.
+/// Looking up this many users in a post is the work of reading one like.
 pub(super) const LOOKUPS: u64 = 30;
 
 /// Posts in a query with `among`. Those of one shard are divided at it, so that the answer fits a frame.

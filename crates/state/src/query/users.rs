@@ -9,7 +9,7 @@ use crate::algebra::id::{Kind, Like, PostId, UserId};
 use crate::algebra::value::Value;
 use crate::state::State;
 
-/// So many prefetched lookups are the work of reading one like.
+/// This many prefetched lookups are the work of reading one like.
 const LOOKUPS: u64 = 4;
 
 /// Which of several users like some posts, all of which are in one shard.

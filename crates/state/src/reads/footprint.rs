@@ -19,7 +19,7 @@ use crate::store::Slot;
 /// The most users in a sample. A share that is estimated from it has a standard error of at most 1.6 percentage points.
 const SAMPLE_USERS_MAX: usize = 1_024;
 
-/// So many users are hashed under one lock, while writes of users of the same group wait.
+/// This many users are hashed under one lock, while writes of users of the same group wait.
 const USERS_PER_LOCK: u32 = 256;
 
 /// The bytes that an entry, a post and a user take beside the records of posts and the ids of users. They only have to be

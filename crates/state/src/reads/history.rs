@@ -11,7 +11,7 @@ use crate::state::State;
 use crate::storage::likers::Likers;
 use crate::storage::slot::SLOTS;
 
-/// Reading so many times is the work of reading one like.
+/// Reading this many times is the work of reading one like.
 pub(crate) const TIMES: u64 = 16;
 
 /// The counts of a history, while it is read.

@@ -19,13 +19,13 @@ use crate::storage::posts::{Name, Posts};
 use crate::storage::slot::{PostRef, SLOTS, Slots};
 use crate::storage::table_key::TableKey;
 
-/// A scope with up to so many posts is read anew each time.
+/// A scope with up to this many posts is read anew each time.
 pub(super) const FEW_POSTS: usize = 256;
 
-/// Counting a post is the work of reading so many likes.
+/// Counting a post is the work of reading this many likes.
 pub(super) const POST_WORK: u64 = 8;
 
-/// The work of a search is estimated from one of so many slots.
+/// The work of a search is estimated from one of this many slots.
 const SAMPLED: usize = 64;
 
 /// Some kinds of some posts.

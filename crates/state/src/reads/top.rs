@@ -28,7 +28,7 @@ use crate::store::Store;
 
 mod period;
 
-/// Reading a post of a scope takes as long as passing so many in a slot.
+/// Reading a post of a scope takes as long as passing this many in a slot.
 const SCOPE_COST: u64 = 16;
 
 /// A page of the posts with the most likes. Posts with equal counts are sorted by id.
@@ -69,7 +69,7 @@ impl<'a> Ranking<'a> {
         self.after.is_none().then(|| (self.scope.key(), len))
     }
 
-    /// What the bound of a post has to reach if it has changed since an epoch, and has so many likes.
+    /// What the bound of a post has to reach if it has changed since an epoch, and has this many likes.
     fn least(&self, epoch: u64, likes: u64) -> Bound {
         let likes = if self.scope.kinds.one().is_some() { likes as u32 } else { 0 };
         Bound { likes, ..self.scope.changed_since(epoch) }

@@ -106,7 +106,7 @@ impl Chunk {
 }
 
 impl ChunkWriter {
-    /// A stream whose chunks end when they have so many bytes.
+    /// A stream whose chunks end when they have this many bytes.
     #[must_use]
     pub fn with_chunks_of(bytes: usize) -> Self {
         Self { shorter_by: CHUNK_BYTES.saturating_sub(bytes), ..Self::default() }
@@ -128,7 +128,7 @@ impl ChunkWriter {
         self.slot = Some((state.store.copy(slot), 0));
     }
 
-    /// The next full chunk of that slot. It writes only so many posts as fill one.
+    /// The next full chunk of that slot. It writes only as many posts as fill one.
     pub fn next_of_slot(&mut self, state: &State) -> Option<Vec<u8>> {
         if let Some((posts, mut number)) = self.slot.take() {
             let mut buffer = Vec::new();

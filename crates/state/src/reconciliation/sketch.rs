@@ -37,19 +37,23 @@ mod version3;
 pub use element::{element, salted};
 pub use hashes::UserHashes;
 
-/// How entries become symbols, and symbols become elements again. Each version of the protocol has its own code.
+/// A scheme that turns entries into symbols, and symbols into elements again. Version 3 of the protocol has another
+/// scheme than later versions.
 trait Scheme: Send {
     /// Appends the hash of each entry of a block. An entry whose post or user was removed may get any hash.
     fn hash(&self, block: Block<'_>, users: &mut UserHashes, hashes: &mut Vec<u64>);
 
-    /// How many symbols are likely to reveal so many differences.
+    /// How many symbols are likely to reveal this many differences.
     fn size_for(&self, differences: f64) -> usize;
 
-    /// The number of the first symbol to send after a sketch of this size has failed. A code either starts again at 0, or
-    /// appends symbols.
+    /// The index of the first symbol to send after a sketch of this size has failed.
+    ///
+    /// The present scheme sends a whole new sketch, and so returns 0. The scheme of version 3 appends symbols to those
+    /// that it has sent.
     fn first_symbol_after(&self, size: usize) -> usize;
 
-    /// Adds the elements with these indexes to `symbols`, which are those from the number `first` on.
+    /// Adds the elements with these indexes to `symbols`. That slice is the part of the sketch from the index `first`
+    /// on.
     fn add(&mut self, elements: &[u64], indexes: Range<usize>, first: usize, symbols: &mut [u64]);
 
     /// The sorted elements that only one node has, from the combined symbols of both nodes. The error is the size to try next.
@@ -80,7 +84,7 @@ impl SlotReader {
         Self { posts: state.store.copy(slot), ..Self::of_user_floors(state, slot) }
     }
 
-    /// The same for the floors of users alone.
+    /// A reader of only the floors of users that are counted with a slot.
     #[must_use]
     pub fn of_user_floors(state: &State, slot: usize) -> Self {
         let user_floors = 0..state.user_floors_in(slot) as u32;
@@ -115,7 +119,7 @@ impl Sketch {
         Self { scheme, salt, entries, elements, block, size: 0, symbols, added: 0 }
     }
 
-    /// Makes room for so many entries, which is cheaper than growing.
+    /// Makes room for this many entries, which is cheaper than growing.
     pub fn reserve(&mut self, entries: usize) {
         self.entries.reserve_exact(entries);
         self.elements.reserve_exact(entries);
@@ -160,7 +164,7 @@ impl Sketch {
         &self.entries
     }
 
-    /// The size, in symbols, that is likely to reveal so many differences.
+    /// The size, in symbols, that is likely to reveal this many differences.
     #[must_use]
     pub fn size_for(&self, differences: f64) -> usize {
         self.scheme.size_for(differences)
@@ -172,7 +176,8 @@ impl Sketch {
         self.size
     }
 
-    /// The number of the first symbol that the next attempt sends.
+    /// The index of the first symbol that the next attempt sends. It is always 0, except with a peer of protocol
+    /// version 3.
     #[must_use]
     pub fn first_symbol(&self) -> usize {
         self.scheme.first_symbol_after(self.size)
@@ -196,8 +201,8 @@ impl Sketch {
         std::mem::take(&mut self.symbols)
     }
 
-    /// Combines the symbols that [`Self::encode`] has completed with as many of the other node. Returns the sorted
-    /// elements that only one node has.
+    /// Combines the symbols that [`Self::encode`] has completed with the same number of symbols from the other node.
+    /// Returns the sorted elements that only one node has.
     ///
     /// # Errors
     /// If the symbols were too few: the size to try next.

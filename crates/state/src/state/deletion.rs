@@ -2,6 +2,10 @@
 //!
 //! The request of a client and the floor of a peer take the same way. They differ only in their [`FloorTarget`]: the request
 //! computes the new length, and the floor of the peer brings that length along.
+//!
+//! The likes go in two steps. First they are *cut* off the post: taken out of its record all at once, so that no read
+//! finds them. Their users still have links to the post. A [sweep](State::sweep) removes those links afterwards, a few
+//! at a time. Until then, the removed entries of one kind wait in a value of the type `Cut`.
 
 use crate::algebra::entry::Entry;
 use crate::algebra::floor::{Floor, FloorChange, FloorTarget, Floors, Known, Rule};
@@ -70,7 +74,9 @@ impl State {
         if let Entry::Like(Like { user, .. }) = entry
             && self.user_floor(user) < parts.start_of_user()
         {
-            // Each like is looked up under every key of pseudonyms. So nodes that know no key yet all derive the same one.
+            // The floor of a user is stored under a pseudonym, a keyed hash of the id. Every like must be checked under
+            // each key that is in use, so each further key slows down all writes. Many nodes may get here at once
+            // without knowing a key. They all derive the same key, so that the cluster gains only one.
             let new_key = PseudonymKey(!u128::from(self.keys.digest.of_id(b"\xffpseudonyms")));
             let pseudonym = self.user_floors.read().pseudonym(user.as_str(), new_key);
             pseudonym.with_floor(Some(user), |floor| {
@@ -88,7 +94,9 @@ impl State {
     ) -> Raised {
         let (floor, post, kind) = match floor {
             Floor::Post(post) => (floor, post, Kind::LIKE),
-            // A floor of one choice would drop a winner, and let a delayed loser return.
+            // Kinds that exclude each other, such as `vote:up` and `vote:down`, share the floor of their group. A floor
+            // on `vote:up` alone would drop the user's present vote, and a delayed older `vote:down` could then come
+            // back.
             Floor::Kind(post, kind) => (Floor::Kind(post, kind.or_group()), post, kind.or_group()),
             _ => return self.raise_user_floor(floor, target, on_change),
         };
@@ -101,7 +109,8 @@ impl State {
 
     /// Raises the floor of a post, a kind or a group. The record of `kind` holds the floor.
     ///
-    /// The floor rises and the likes under it go under one lock of the slot, so no reader sees one without the other.
+    /// The floor is raised and the likes under it are removed under one lock of the slot. So no reader sees one change
+    /// without the other.
     fn raise_post_floor(
         &self,
         floor: Floor<'_>,
@@ -110,9 +119,12 @@ impl State {
     ) -> Raised {
         let is_of_post = matches!(floor, Floor::Post(_));
         let mut writer = self.store.write(self.slot(post));
+        // A post has one record for each kind. `default_record` is that of the default kind `like`, and `number` that
+        // of `kind`.
         let Found { post: default_record, number, floors, .. } = writer.find(post, kind);
         let own = if is_of_post { floors.post } else { floors.kind };
-        // The other records that the floor covers: all kinds of the post, or the choices of the group. Each has a copy of the floor.
+        // The other records that the floor covers: all kinds of the post, or all kinds of the group. Each record has a
+        // copy of the floor.
         let others: Vec<u32> = match default_record {
             Some(default_record) if is_of_post => {
                 writer.posts().other_kinds(default_record).collect()
@@ -139,6 +151,8 @@ impl State {
         let holder = writer.target(post, kind, [default_record, number]);
         let raise =
             |old| if is_of_post { Floors { post: to, ..old } } else { Floors { kind: to, ..old } };
+        // This removes the likes: `cut` stores the new floor in a record, and takes out the entries under that floor.
+        // `note_cut` notes the removal for the change feed. The loop does the same for the other records.
         let cut = writer.cut(&holder, raise(floors)).inspect(|cut| self.note_cut(post, kind, cut));
         let (mut cuts, mut buffer) = (Vec::from_iter(cut), Vec::new());
         for &other in &others {
@@ -152,7 +166,8 @@ impl State {
         let emptied = others.iter().map(|&other| PostRef::new(holder.at.slot(), other));
         self.sweep_tasks.add_deletion(cuts, emptied);
         drop(writer);
-        // The likes are gone, but their users are still linked to the post. The sweep unlinks those beyond this first step.
+        // The likes are gone, but their users still have links to the post. A small number of links is removed now, and
+        // the sweep removes the rest.
         self.unlink_cuts(AT_ONCE_MAX);
         let entry = EntryRef::new(holder.at, if is_of_post { POST_FLOOR } else { KIND_FLOOR });
         Raised { after: to.into(), entry: Some(entry), ..Raised::unchanged(own.into(), 0) }

@@ -39,7 +39,7 @@ impl State {
         self.store.slots[slot].read().digests.values
     }
 
-    /// Drops about so many entries, and returns what is left. `None` if nothing is, or if the slot has changed.
+    /// Drops about this many entries, and returns what is left. `None` if nothing is, or if the slot has changed.
     pub fn drop_step(&self, remainder: Remainder, entries: usize) -> Option<Remainder> {
         let (Remainder { slot, digest, mut next }, ids) = (remainder, &self.store.ids);
         let mut writer = self.store.write(slot);

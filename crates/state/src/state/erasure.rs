@@ -3,13 +3,19 @@
 //! A user's likes are in many slots, so no single lock covers them. The floor rises first, and from then on every like under
 //! the floor is rejected. Then the thread lists the user's posts, and drops the likes in them one by one.
 //!
-//! Another thread could check a like against the old floor, and add the like after that list was made. To prevent that, a
-//! thread that writes while another one may raise floors must first call [`State::try_lock_user_floors`]. A recovery doesn't:
-//! it merges on all threads, and calls [`State::settle`] afterwards.
+//! Another thread could check a like against the old floor, and add the like after that list was made. To prevent that,
+//! a thread that writes while another one may raise floors must first call [`State::try_lock_user_floors`]. The
+//! recovery at the start of a node takes no such lock: it merges on all threads, and then calls [`State::settle`] to
+//! drop what is under a floor.
 //!
-//! Each floor of a user has a *clean snapshot*: the first snapshot that has nothing from under the floor, nor has the
-//! journal since that snapshot began. The id is off the disk once no older file is left. An [image](crate::image) stores
-//! these numbers, so a restart neither repeats nor forgets the work.
+//! The id of an erased user must also leave the disk. So each floor of a user has the number of a *clean snapshot*.
+//! That is the first snapshot that meets two conditions:
+//!
+//! - The snapshot has no entry from under the floor.
+//! - The journal has got no such entry since the snapshot began.
+//!
+//! The id is off the disk once all older files are deleted. Each snapshot stores these numbers in its
+//! [image](crate::image), so a restart neither repeats nor forgets the work.
 
 use std::sync::atomic::Ordering;
 
@@ -28,7 +34,10 @@ use crate::storage::clean_snapshots::UNKNOWN;
 use crate::storage::slot::PostRef;
 use crate::storage::user_floors::{Pseudonym, PseudonymKey};
 
-/// The slot whose digest and entries include the floors of users.
+/// The slot that the floors of users are counted with when nodes compare or copy their states.
+///
+/// The floor of a user covers likes in all slots, so it is stored outside of the slots. It does not move to another
+/// shard with this slot: every shard has all floors of users.
 pub const USER_FLOORS_SLOT: usize = 0;
 
 /// As long as this guard exists, no floor of a user is raised.
@@ -38,14 +47,18 @@ pub struct UserFloorsGuard<'a> {
 }
 
 impl State {
-    /// Keeps the floors of users as they are, so that this thread can write likes. It must not raise a floor meanwhile.
-    /// Several threads can do this at once. `None` if a floor is being raised. Never waits.
+    /// Takes a read lock on the floors of users, so that this thread can write likes while no such floor rises.
+    ///
+    /// Several threads can hold the lock at once. A thread must not raise a floor while it holds the lock. This never
+    /// waits: it returns `None` if a floor is being raised.
     pub fn try_lock_user_floors(&self) -> Option<UserFloorsGuard<'_>> {
         Some(UserFloorsGuard { _guard: self.user_floors_change.try_read()? })
     }
 
-    /// Waits until the threads that [keep the floors](Self::try_lock_user_floors) now have written their likes. The handover
-    /// of a slot relies on this too: afterwards, no thread writes to a slot that the node has just stopped answering for.
+    /// Waits until the threads that now hold the [read lock](Self::try_lock_user_floors) have written their likes.
+    ///
+    /// The handover of a slot relies on this: afterwards, no thread writes to a slot that the node has just stopped
+    /// answering for.
     pub fn wait_for_writers(&self) {
         // The write lock is granted only after all those threads have released their read locks.
         drop(self.user_floors_change.write());
@@ -91,7 +104,8 @@ impl State {
             _ => CausalLength::UNTOUCHED,
         };
         let mut raised = Raised::unchanged(before.into(), 0);
-        // A clear goes above the clock anyway, so only positions near the clock or above it matter.
+        // The new floor must be above the user's likes. It goes above the clock anyway, so the search for the highest
+        // like can skip positions that are well below the clock.
         let least = match target {
             FloorTarget::Change(_, now, _) if !is_closed(before) => {
                 now.min(CLOCK_MAX).saturating_sub(CLEAR_RISE_MIN_REOPENED)
@@ -135,12 +149,16 @@ impl State {
         }
     }
 
-    /// Forgets the ids of users whose floors were raised here. Until then, their entries have them for other nodes.
+    /// Forgets the ids of the users whose floors were raised on this node. Until then, these floors are sent with the
+    /// ids, which saves the peers a search.
     pub fn forget_ids(&self) {
         self.user_floors.write().ids.clear();
     }
 
-    /// Raises a floor. If it `is_settled`, the caller removes the likes under it, else [`Self::sweep`] looks for its user.
+    /// Raises the floor of a pseudonym, and returns the number of the floor if it has risen.
+    ///
+    /// If `is_settled` is true, the caller knows the user, and removes the likes under the floor. Otherwise
+    /// [`Self::sweep`] searches for the user.
     fn raise_pseudonym(
         &self,
         pseudonym: Pseudonym,
@@ -237,7 +255,8 @@ impl State {
         erasures.map(|number| floors.clean.of_floors[number as usize]).min().unwrap_or(UNKNOWN)
     }
 
-    /// The users of these floors were looked for. If one was found, [`Self::forgot`] follows.
+    /// Notes that the search for the users of these floors is over. For each user who was found, [`Self::forgot`]
+    /// follows.
     pub(crate) fn settled(&self, floors: &[u32]) {
         let clean = &mut self.user_floors.write().clean;
         for &floor in floors {

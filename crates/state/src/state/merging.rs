@@ -1,7 +1,8 @@
 //! Raising likes. Under one lock of the slot, each function reads the current value, decides, and writes the new one.
 //!
-//! Every like of a client, a peer or a journal enters the state here, and is compared with its
-//! [floors](crate::algebra::floor) first. That is why a like that arrives after a deletion changes nothing.
+//! Every like enters the state here, whether it comes from a client, from a peer or from the journal. Each like is
+//! compared with its [floors](crate::algebra::floor) first. That is why a like that arrives after a deletion changes
+//! nothing.
 
 use crate::algebra::entry::Entry;
 use crate::algebra::floor::{FloorTarget, Floors};
@@ -95,8 +96,11 @@ impl State {
         entries.filter(changes).count()
     }
 
-    /// Raises one like. The floors of its post are read under the lock that [`Self::raise_floor`] takes too. So a like is either
-    /// written before a floor rises and then dropped by that floor, or it finds the new floor here.
+    /// Raises one like to the value that `target` computes from its present value.
+    ///
+    /// The floors of the post are read under the lock of the slot, which [`Self::raise_floor`] takes too. So there are
+    /// only two orders. Either the like is written first, and the rising floor then drops it. Or the floor rises first,
+    /// and this function finds the new floor and rejects the like.
     fn raise_like<T: Into<Value>>(
         &self,
         like: Like<'_>,
@@ -108,10 +112,12 @@ impl State {
         mistake!("an entry under the floor of a user is merged" => let user_floor = Default::default());
         let key = self.store.ids.new_user_key(like.user);
         let mut writer = self.store.write(self.slot(like.post));
-        // Under the lock, because until then another thread may add the user, and even this like.
+        // The user is looked up under the lock. Until then, another thread may add the user, and even this like.
         let known = self.store.ids.users.find(&key);
         let Found { post, number, likers, floors } = writer.find(like.post, like.kind);
         let entry = known.and_then(|user| likers.get(user.number));
+        // Of kinds that exclude each other, such as `vote:up` and `vote:down`, a user has only one entry. If that entry
+        // is of another kind than this like, it is the *rival*, and implies a value for this like.
         let rival = match known {
             Some(user) if entry.is_none() && !like.kind.is_like() => {
                 self.rival(writer.posts(), like, post, Some(user.number))
@@ -123,8 +129,8 @@ impl State {
         let deleted = if is_from_client { floors.deleted() } else { None };
         mistake!("an entry under a floor is merged" => let floors = Floors::default());
         let held = entry.or_else(|| rival.map(|rival| rival.implied));
-        // The floors are the least value of the like, so a new like lands above them. This also hides a void entry that the
-        // erasure of its user has not dropped yet.
+        // The value of a like is never below its floors, so a new like lands above them. This also hides a void entry
+        // that the erasure of its user has not dropped yet.
         let before = held.unwrap_or_default().max(floors.length().into());
         let after = if deleted.is_some() { None } else { target(before) };
         let is_new =
@@ -160,7 +166,8 @@ impl State {
     ) {
         let (ids, mut buffer) = (&self.store.ids, Vec::new());
         let is_floor = kind == Kind::USER_FLOOR || kind == Kind::LIKE_FLOOR;
-        // A floor, a choice and a like of a later generation can change other records too, so each takes the way of a single entry.
+        // Three sorts of entries can change other records too: a floor, a kind that excludes others, and a like of a
+        // later generation. So these are merged one by one.
         let is_special = is_floor || kind.group().is_some();
         for (user, value) in entries
             .extract_if(.., |entry| is_special || entry.1.length().is_past_first_generation())
@@ -171,6 +178,8 @@ impl State {
             }
         }
         let mut writer = self.store.write(self.slot(post));
+        // A post has one record for each kind. `default_record` is that of the default kind `like`, and `number` that
+        // of `kind`.
         let Found { post: default_record, number, likers, floors } = writer.find(post, kind);
         // When a node joins, nearly all posts are new. `first` collects the entries of such a post and their digests, because
         // writing them together is much faster.
@@ -183,7 +192,7 @@ impl State {
             let Some(id) = ids.user(user, &mut buffer) else { continue };
             let user_floor = self.user_floor(id);
             mistake!("a chunk brings an erased user back" => let user_floor = floors.user);
-            // An earlier entry may have added the post, and be of the same user.
+            // An earlier entry of this loop may have created the post's record, and may even be of the same user.
             let held =
                 target.as_ref().map(|open| open.at.number).or(number).filter(|_| first.is_none());
             let before = held.and_then(|number| writer.posts().likers(number).get(user));

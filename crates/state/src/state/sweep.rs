@@ -27,10 +27,10 @@ use crate::storage::slot::PostRef;
 use crate::store::cut::Cut;
 use crate::store::writer::Writer;
 
-/// A deletion or an erasure of up to so many entries leaves no task. It takes less than half a millisecond.
+/// A deletion or an erasure of up to this many entries leaves no task. It takes less than half a millisecond.
 pub(super) const AT_ONCE_MAX: usize = 256;
 
-/// Voters search the users of a post with up to so many entries ahead of all others.
+/// Voters search the users of a post with up to this many entries ahead of all others.
 const SEARCHED_AHEAD_MAX: u64 = 50_000;
 
 /// What is left to do.
@@ -195,8 +195,11 @@ impl State {
             && ids.find_user(user).is_some_and(|user| tasks.has_erasure_of(user.number))
     }
 
-    /// Begins to search for the users of floors that have just come without an id, as far as a step of so many entries goes.
-    /// In a small state that is all there is to do. O(1) if there is no such floor, or if a search has begun before.
+    /// Begins to search for the users of floors that have arrived with only a pseudonym. The likes of such a user can
+    /// be dropped only when the user is found.
+    ///
+    /// This call does as much work as a sweep of `entries` entries, which finishes the search in a small state. O(1) if
+    /// there is no such floor, or if a search is under way.
     #[inline]
     pub fn begin_erased_user_search(&self, entries: usize) {
         let is_new = |queues: &Queues| !queues.has_search && !queues.floors.is_empty();

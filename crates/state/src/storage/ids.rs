@@ -10,7 +10,7 @@ use crate::storage::short_id::{Prefixes, ShortId, TextBuffer};
 use crate::storage::table::Key;
 use crate::storage::table_key::TableKey;
 
-/// A folder has at most so many bytes and slashes. That bounds the memory of the folders that contain it.
+/// A folder has at most this many bytes and slashes. That bounds the memory of the folders that contain it.
 const FOLDER_BYTES_MAX: usize = 128;
 const FOLDER_SLASHES_MAX: usize = 8;
 

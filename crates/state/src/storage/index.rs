@@ -118,7 +118,7 @@ fn tag_of(hash: u64) -> u32 {
 }
 
 impl IndexPage {
-    /// An empty page for so many numbers.
+    /// An empty page for this many numbers.
     fn new(numbers: usize) -> Self {
         Self { cells: vec![EMPTY; cells_for(numbers)].into(), taken: 0, removed: 0 }
     }

@@ -10,7 +10,7 @@ use crate::storage::posts::{Name, Posts};
 use crate::storage::prefetch::GROUP_LEN;
 use crate::storage::slot::PostRef;
 
-/// Looking for a user in so many kinds of a post is about as fast as reading the user's links.
+/// Looking for a user in this many kinds of a post is about as fast as reading the user's links.
 const FEW_KINDS: usize = 8;
 
 /// One kind of a post.

@@ -14,7 +14,7 @@ use crate::storage::gaps::UserEntry;
 use crate::storage::recent_times::{RecentTimes, SortedTimes};
 use crate::storage::time_column::TimeColumn;
 
-/// Up to so many times are read in about a microsecond, so they are not worth sorting.
+/// Up to this many times are read in about a microsecond, so they are not worth sorting.
 const UNSORTED_LIKES_MAX: u64 = 4_096;
 
 /// Entries by user.

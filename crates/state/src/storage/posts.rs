@@ -423,7 +423,7 @@ pub(crate) struct Stored<'a> {
     pub(crate) name: &'a [u8],
     pub(crate) floors: Floors,
     pub(crate) digests: Option<Digests>,
-    /// A checked [list](gaps), with so many entries.
+    /// A checked [list](gaps), with this many entries.
     pub(crate) list: &'a [u8],
     pub(crate) entries: u64,
 }
@@ -444,7 +444,7 @@ impl PostsBuilder {
             .is_some_and(|record| matches!(Name::read(record.name), Name::Post(..)))
     }
 
-    /// Adds the next record, which has so many likes.
+    /// Adds the next record, which has this many likes.
     #[inline]
     pub(crate) fn push(&mut self, stored: &Stored<'_>, likes: u64) {
         let (number, mut list) = (self.records.end(), stored.list);

@@ -9,7 +9,7 @@ use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use crate::algebra::value::Time;
 use crate::storage::ranked_list::RankedList;
 
-/// An [outline](SortedTimes::outline) overstates the likes since any time by at most one of so many.
+/// An [outline](SortedTimes::outline) overstates the likes since any time by at most one of this many.
 const OUTLINE_PARTS: usize = 16;
 
 /// The sorted times of a post, if a reader has needed them.

@@ -162,7 +162,7 @@ impl Records {
         &mut self.pages[page]
     }
 
-    /// Prepares for so many more records with about so many bytes. Call it before each [`Self::push`] of a bulk load,
+    /// Prepares for this many more records with about this many bytes. Call it before each [`Self::push`] of a bulk load,
     /// and with zeros at its end.
     #[inline]
     pub(crate) fn expect(&mut self, records: usize, bytes: impl FnOnce() -> usize) {

@@ -1,4 +1,7 @@
-//! Entries that a floor has cut off their post. The post is done with them at once, and their users one by one.
+//! The entries that a floor has *cut* off a post, which means taken out of the post's record.
+//!
+//! The post loses all these entries at once. Their users still have links to the post, and a sweep removes the links
+//! one by one.
 
 use std::ops::ControlFlow;
 

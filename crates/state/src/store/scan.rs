@@ -15,7 +15,7 @@ use crate::store::{KIND_FLOOR, Store, floor_entries, floor_of};
 /// How many users are prefetched together.
 const PREFETCHED_USERS: usize = 32;
 
-/// The entries of a block, for readers that have no other limit. So many entries stay in the cache of the processor.
+/// The entries of a block, for readers that have no other limit. This many entries stay in the cache of the processor.
 pub(crate) const BLOCK_ENTRIES: usize = 1_024;
 
 /// An entry with numbers in place of its ids.

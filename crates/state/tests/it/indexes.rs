@@ -43,7 +43,7 @@ enum Step {
     ClearKind(u32, usize),
     User(u32, FloorChange),
     Sweep(usize),
-    /// Drops every third slot from this one on, in steps of so many entries.
+    /// Drops every third slot from this one on, in steps of this many entries.
     Drop(usize, usize),
     Restart,
     LimitLists(usize),

@@ -20,7 +20,7 @@ const FEED_POSTS: usize = 50;
 const USERS: u32 = 50_000;
 const CLIENTS: usize = 64;
 
-/// Appends a random request for so many posts.
+/// Appends a random request for this many posts.
 type Ask = fn(u32, &mut Random, &mut Vec<u8>) -> usize;
 
 pub(crate) fn run(folder: &Path, scale: Scale) {

@@ -22,7 +22,7 @@ use data::Data;
 #[derive(Clone, Copy)]
 pub(crate) struct Scale {
     likes: u32,
-    /// The tables show the median of so many runs.
+    /// The tables show the median of this many runs.
     runs: usize,
     /// How long a steady load lasts.
     load_time: Duration,

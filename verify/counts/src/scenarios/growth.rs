@@ -52,7 +52,7 @@ fn like(state: &State, post: &str, kind: &str, user: &str, at: u32) {
     );
 }
 
-/// A state with so many likes, each by the numbers of its post and user. Ten posts have the same author.
+/// A state with this many likes, each by the numbers of its post and user. Ten posts have the same author.
 fn state(likes: u32, numbers: impl Fn(u32) -> (u32, u32)) -> State {
     let state = State::new(Keys::for_tests());
     for number in 0..likes {

@@ -14,7 +14,7 @@ const CLIENTS: usize = 6;
 const USERS: usize = 20;
 const CHOICES: [&str; 3] = ["vote:up", "vote:down", "vote:neither"];
 
-/// The network changes so often: each node is isolated once, and all are connected in between.
+/// The network changes at this interval: each node is isolated once, and all are connected in between.
 const PHASES: usize = 6;
 
 /// Votes, and checks that the node then shows exactly one choice of the user.

@@ -30,7 +30,7 @@ pub(crate) fn write(node: &Node, likes: usize, ids: impl Fn(usize) -> (String, S
     }
 }
 
-/// Gives a node [`LIKES`] likes, of which one is that of [`ERASED`]. The other user ids have at least so many bytes.
+/// Gives a node [`LIKES`] likes, of which one is that of [`ERASED`]. The other user ids have at least this many bytes.
 fn fill(node: &Node, id_bytes: usize) {
     write(node, LIKES, |number| {
         let user = if number == 0 { ERASED.to_owned() } else { format!("{number:x<id_bytes$}") };

@@ -26,7 +26,7 @@ fn setup(folder: &Path, shards: &[&str], shard: &str, number: usize) -> Setup {
     Setup::new(&format!("{shard}{number}"), folder).with(&["--shards", &list, "--shard", shard])
 }
 
-/// Starts a cluster with so many nodes in each shard.
+/// Starts a cluster with this many nodes in each shard.
 fn start(folder: &Path, shards: &[&str], size: usize) -> Vec<Node> {
     form(
         (1..=size).flat_map(|number| {

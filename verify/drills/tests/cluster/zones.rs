@@ -23,7 +23,7 @@ const ROUNDS: usize = 2;
 /// The number of acknowledged clicks between two steps.
 const CLICKS: usize = 200;
 
-/// Each load has so many users of its own, so that no later click can hide a lost one.
+/// Each load has this many users of its own, so that no later click can hide a lost one.
 const USERS_PER_LOAD: usize = 1_000_000;
 
 const TWO_COPIES: [&str; 3] = [FAULTS, "--min-copies", "2"];

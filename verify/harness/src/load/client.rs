@@ -89,7 +89,7 @@ impl Client {
         self.send("GET", rising, &format!("/v1/posts/{post}"));
     }
 
-    /// Clicks so many times on a like that has the version `first`. Stops and returns false if a request fails.
+    /// Clicks this many times on a like that has the version `first`. Stops and returns false if a request fails.
     fn click_in_order(&mut self, like: usize, first: u32, clicks: u32) -> bool {
         let is_shared = self.shared.outcomes().record.likes.contains_key(&like);
         assert!(!is_shared, "two clients have like {like}");

@@ -44,7 +44,7 @@ impl Handovers {
         })
     }
 
-    /// Whether something happens that has this chance, and of which so many are `left`.
+    /// Whether something happens that has this chance, and of which `left` are left.
     fn happens(rng: &mut Rng, chance: f64, left: &mut usize) -> bool {
         let happens = *left > 0 && rng.chance(chance);
         *left -= usize::from(happens);

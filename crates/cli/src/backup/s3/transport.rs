@@ -33,7 +33,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(20);
 /// silent until they have passed it on.
 const UPLOAD_RATE_MIN: u32 = 16 << 10;
 
-/// After so many failures, a server that has never answered is not asked again, because its address is probably wrong.
+/// After this many failures, a server that has never answered is not asked again, because its address is probably wrong.
 const FIRST_FAILURES_MAX: usize = 5;
 
 /// Failures that are retried are reported this often.

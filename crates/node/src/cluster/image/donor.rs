@@ -23,7 +23,7 @@ use crate::cluster::link::LinkStream;
 use crate::cluster::link_error::LinkError;
 use crate::node::Node;
 
-/// A node with fewer entries gives no image. Repair sends so many in a tenth of a second, while the newcomer already serves.
+/// A node with fewer entries gives no image. Repair sends that many in a tenth of a second, while the newcomer already serves.
 const ENTRIES_MIN: usize = 100_000;
 
 /// The bytes of a part in one frame.

@@ -12,7 +12,7 @@ pub(crate) const REFERRALS_MAX: usize = 8;
 pub(crate) enum Message<'a> {
     /// The sender is still there.
     KeepAlive,
-    /// The donor can send an image. It uses so many bytes of memory, or 0 if it can't tell.
+    /// The donor can send an image. It uses this many bytes of memory, or 0 if it can't tell.
     Offer { memory_bytes: u64 },
     /// The node gives no image. These members of the newcomer's shard may give one.
     Refusal(Vec<SocketAddr>),
@@ -25,7 +25,7 @@ pub(crate) enum Message<'a> {
 }
 
 impl<'a> Message<'a> {
-    /// Divides a part into pieces of at most so many bytes.
+    /// Divides a part into pieces of at most this many bytes.
     pub(crate) fn pieces(
         part: &'a [u8],
         piece_bytes: usize,

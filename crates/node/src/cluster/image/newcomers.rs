@@ -20,7 +20,7 @@ const NEWCOMERS_MAX: usize = 16;
 pub(super) enum Stage {
     /// A snapshot or the image of another newcomer goes first.
     Waiting,
-    /// So many percent of the image were sent.
+    /// This percentage of the image was sent.
     Copying(u8),
     Saving,
 }

@@ -59,7 +59,7 @@ pub enum ImageError {
 /// How far a newcomer is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ImageProgress {
-    /// So many percent of the image have arrived.
+    /// This percentage of the image has arrived.
     Copying(u8),
     /// All has arrived.
     Checking,

@@ -24,7 +24,7 @@ fn both_open(copies: u8) -> ShardMap {
     ShardMap::default().completed(|_| copies).opened(&b(), copies)
 }
 
-/// A node that uses so many MiB, and holds those of the likes that its shard owns. A like is a post and a user.
+/// A node that uses this many MiB, and holds those of the likes that its shard owns. A like is a post and a user.
 fn node(map: &ShardMap, shard: &str, used: u64, likes: &[(String, String)]) -> Surveyed {
     let (shard, state) = (Shard::from(shard), State::new(Keys::for_tests()));
     let (held, used) = (map.owners().slots(&shard), used * MIB);
@@ -52,14 +52,14 @@ fn survey(map: ShardMap, nodes: Vec<Surveyed>) -> Survey {
     Survey { owners: map.owners(), map, nodes }
 }
 
-/// The shards 0 and b with a node each, which uses so many MiB.
+/// The shards 0 and b with a node each, which uses this many MiB.
 fn two_shards(used: u64, likes: &[(String, String)]) -> Survey {
     let map = both_open(1);
     let nodes = ["0", "b"].map(|shard| node(&map, shard, used, likes));
     survey(map, nodes.into())
 }
 
-/// Users with long ids, who like so many posts each.
+/// Users with long ids, who like this many posts each.
 fn likes_of_users(users: usize, posts: usize) -> Vec<(String, String)> {
     (0..users * posts).map(|n| (format!("p{n}"), format!("{:x<500}", n / posts))).collect()
 }

@@ -1,16 +1,20 @@
 //! When this node has caught up with one peer.
 //!
-//! If a comparison finds the two states equal, the node has caught up. Under load that hardly ever happens. Then the node
-//! has caught up after [`ROUNDS_TO_CATCH_UP`] rounds of repair, each followed by as many entries as it found missing.
+//! If a comparison finds the two states equal, the node has caught up. Under load that hardly ever happens, so there is
+//! a second way. A round of repair tells this node how many entries it lacks, and the peer sends them. The round is
+//! *complete* when that many entries have arrived from the peer. The node has caught up after [`ROUNDS_TO_CATCH_UP`]
+//! complete rounds.
 //!
-//! That count is an estimate: new changes arrive between the missing entries, and a round can overlook a slot. It is good
-//! enough for a node that has its own data. But once a new node is ready, an operator may destroy the peer. So a new node
-//! also needs a confirmation from the peer, which knows exactly what was acknowledged. The peer's status says
-//! [`StillSending`](Heartbeat::StillSending) until its [`Delivery`] is done, and the status [`Fit`](Heartbeat::Fit) is
-//! that confirmation.
+//! Counting entries is only an estimate: new changes arrive between the missing entries, and a round can overlook a
+//! slot. The estimate is good enough for a node that has its own data. But once a new node is ready, an operator may
+//! destroy the peer. So a new node also needs a confirmation from the peer, which knows exactly what was acknowledged.
+//! The peer tracks that in a [`Delivery`]. Its heartbeat says [`StillSending`](Heartbeat::StillSending) until the
+//! delivery is done, and then [`Fit`](Heartbeat::Fit), which is the confirmation. Every node plays both roles, so this
+//! file has both sides.
 //!
-//! Only the rounds that this node begins count, and each counts for the moment of its last request. Any other message
-//! may have waited in a socket while this process was frozen.
+//! A node relies only on rounds that it has begun itself. Such a round describes the peer at some time after the
+//! round's last request was sent, and this node knows when that was. A request from the peer proves nothing: it may
+//! have waited in a socket for minutes while this process was frozen.
 
 use std::time::Duration;
 
@@ -27,7 +31,7 @@ use crate::replication::outbox::Mark;
 pub(crate) struct Compared {
     /// When this node sent the last request of the round.
     pub(crate) at: Duration,
-    /// Whether the peer has said that other nodes can catch up with it.
+    /// Whether the peer has said that it is bootstrapped: it has caught up itself, or has started with data.
     pub(crate) is_bootstrapped: bool,
     /// Whether the round was about all slots that this node must get from the peer.
     pub(crate) has_all_slots: bool,
@@ -36,13 +40,16 @@ pub(crate) struct Compared {
 /// The rounds of repair with one peer.
 #[derive(Default)]
 pub(super) struct Rounds {
-    /// The rounds after which as many entries have arrived as were missing.
+    /// How many rounds are complete: as many entries have arrived from the peer as each of them found missing.
     completed: u32,
     /// The last round, and how many of its entries are still to come.
     awaited: Option<(Compared, u64)>,
 }
 
-/// How far a peer is with getting all that this node had when it opened its link.
+/// The sender's side of catching up: how far this node has come in sending one peer the entries that this node had when
+/// the link opened.
+///
+/// This is unrelated to the message `Delivered`, which belongs to moving slots.
 #[derive(Clone, Copy)]
 pub(super) enum Delivery {
     /// Repair is pending, so some of these entries may not be in the outbox yet.
@@ -61,7 +68,8 @@ impl Peers {
         };
         let contact = &self.contacts[&known.peer.node];
         let needs_copy = !self.readiness.has_caught_up() && !contact.was_copied_from;
-        // A peer that tells no status sends no changes either. Further rounds would only cost it time.
+        // Further rounds can bring this node in touch only with a fit peer. A peer that sends no heartbeats sends no
+        // changes either.
         let needs_contact = contact.is_fit(self.now) && !contact.is_in_touch(self.now);
         !self.readiness.is_first_catch_up_over() || needs_copy || needs_contact
     }
@@ -73,19 +81,21 @@ impl Peers {
         self.needs_another_round(link) || heartbeat == Some(Heartbeat::CatchingUp)
     }
 
-    /// Whether this node serves all slots that it must get from the peer on a link. After a move, a new node begins with none.
+    /// Whether this node serves all slots that it must get from the peer on a link. In a cluster whose slots have
+    /// moved, a new node serves no slot at first.
     pub(crate) fn serves_all_to_copy(&self, link: LinkId) -> bool {
         self.links.get(&link).is_some_and(|known| known.is_same_shard && known.has_all_of_theirs)
     }
 
-    /// A round has ended, and the peer is sending so many entries that were missing here.
+    /// Notes that a round has ended, and that the peer is sending this many entries that this node lacks.
     pub(crate) fn await_missing(&mut self, node: NodeId, round: Compared, entries: u64) {
         self.contact(node).rounds.awaited = Some((round, entries));
         // If nothing is missing, the round is complete already.
         self.arrived(node, 0);
     }
 
-    /// So many entries have arrived from a peer.
+    /// Counts entries that have arrived from a peer. They may complete a round, and so end the catching up with that
+    /// peer.
     pub(super) fn arrived(&mut self, node: NodeId, entries: u64) {
         let Some(contact) = self.contacts.get_mut(&node) else { return };
         let Some((round, awaited)) = &mut contact.rounds.awaited else { return };
@@ -109,14 +119,15 @@ impl Peers {
         }
     }
 
-    /// This node has all that a peer had at the time of a round.
+    /// Notes that this node has all that a peer had at the time of a round.
     pub(crate) fn caught_up_with(&mut self, node: NodeId, round: Compared) {
         let contact = self.contact(node);
         contact.was_copied_from |= round.has_all_slots;
-        // To hold what another new node holds says nothing about the likes of the shard.
+        // A peer that is not bootstrapped may be empty itself. Being equal to it does not show that this node has the
+        // likes of the shard.
         if round.is_bootstrapped {
-            // The time must not be later than the peer's last status. A peer that tells no status sends no changes either,
-            // so its next like would be missing here.
+            // The time must not be later than the peer's last heartbeat. A peer that has stopped sending heartbeats
+            // sends no changes either, so its next like would be missing here.
             contact.synced_at = contact.synced_at.max(Some(round.at.min(contact.heard_at)));
             self.end_first_catch_up();
         }
@@ -144,7 +155,8 @@ impl Peers {
         self.receivers.get(&node)?.bootstrapped
     }
 
-    /// Advances the [`Delivery`] to a peer. The peer may be waiting for its end, and is told at once.
+    /// Advances the [`Delivery`] to a peer. When the delivery ends, the peer gets a heartbeat at once, because the peer
+    /// may be waiting for that to become ready.
     #[inline]
     pub(super) fn follow_delivery(&mut self, node: NodeId) {
         let Some(receiver) = self.receivers.get_mut(&node) else { return };

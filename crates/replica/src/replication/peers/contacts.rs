@@ -1,4 +1,4 @@
-//! One record for each peer: what the peer has said last, and since when this node has what the peer has.
+//! One record for each peer: its last heartbeat, and whether this node has caught up with the peer.
 //!
 //! A record belongs to the peer and not to a link, so a link that breaks for a moment changes nothing. All times are
 //! those of this node's clock.
@@ -19,33 +19,38 @@ pub(super) type Contacts = BTreeMap<NodeId, Contact>;
 /// What this node knows about one peer.
 #[derive(Default)]
 pub(super) struct Contact {
-    /// The last status of the peer's present incarnation.
+    /// The last heartbeat of the peer's present *incarnation*. The incarnation is a number that grows when the peer
+    /// restarts.
     pub(super) last_heartbeat: Option<Heartbeat>,
-    /// When that status arrived, or else when this incarnation last opened a link to this node.
+    /// When that heartbeat arrived, or else when this incarnation last opened a link to this node.
     pub(super) heard_at: Duration,
     /// The highest incarnation that the peer has opened a link with.
     pub(super) incarnation: u64,
-    /// The last moment at which this node had caught up with the peer, and had heard from it ever since. From then on the
-    /// peer sends each of its changes, so each further status moves this time forward.
+    /// The latest time up to which this node has the changes of the peer. Catching up with the peer sets this time.
+    /// From then on the peer sends each of its changes, so each further heartbeat moves the time forward.
     pub(super) synced_at: Option<Duration>,
     /// The slots that both nodes serve.
     pub(super) common: Slots,
     /// How far this node has come in catching up with the peer.
     pub(super) rounds: Rounds,
-    /// Whether this node has ever had all that the peer had. A new node needs that of several peers, even of empty ones.
+    /// Whether this node has at some time had all entries of the peer. A joining node needs that for each expected
+    /// peer, even for an empty one.
     pub(super) was_copied_from: bool,
     /// Whether the peer is a member of this shard that has not left.
     pub(super) is_member: bool,
-    /// Until when the member is assumed to have no likes that this node lacks, because the member has just appeared or is
-    /// catching up.
+    /// Until when this member is left out when this node counts the majority of its shard. A member that has just
+    /// appeared, or is catching up, is assumed to have no likes that this node lacks.
     pub(super) uncounted_until: Duration,
-    /// The slots that both nodes served, if the peer was fit and had other likes after this node had stalled. This stays
-    /// while the peer is down, because this node still lacks the likes.
+    /// `Some` if the peer is *ahead*: while this node was stalled, the peer was fit and told a digest that differs from
+    /// this node's. The value is the slots that both nodes served then.
+    ///
+    /// A peer that is ahead makes this node *behind*. The value stays while the peer is down, because this node still
+    /// lacks the peer's likes.
     pub(super) slots_ahead: Option<Slots>,
 }
 
 impl Contact {
-    /// The last status, unless it is too old to rely on.
+    /// The last heartbeat, unless it is too old to rely on.
     pub(super) fn heartbeat(&self, now: Duration) -> Option<Heartbeat> {
         self.last_heartbeat.filter(|_| now < self.heard_at + CONTACT_TIMEOUT)
     }
@@ -70,7 +75,7 @@ impl Contact {
         self.is_member && (now >= self.uncounted_until || self.is_in_touch(now))
     }
 
-    /// Whether the record says anything once the peer has no link.
+    /// Whether the record must be kept while the peer has no link.
     pub(super) fn matters_without_link(&self, now: Duration) -> bool {
         self.is_member || self.slots_ahead.is_some() || self.is_in_touch(now)
     }
@@ -80,7 +85,7 @@ impl Contact {
         // What the peer was sending may have been lost with its earlier link.
         self.rounds = Rounds::default();
         if incarnation > self.incarnation {
-            // The peer may have restarted, and then its last status no longer holds.
+            // The peer may have restarted, and then its last heartbeat no longer holds.
             self.incarnation = incarnation;
             self.last_heartbeat = None;
         }

@@ -1,8 +1,8 @@
-//! The status that a node tells each peer once a second, and what the peer learns from it.
+//! The heartbeat that a node sends each peer once a second, and what the peer learns from it.
 //!
-//! On the wire, a [`Status`](Message::Status) has only a digest. A node that has something else to say sends one of four
-//! reserved digests. Release 0.4.0 knows the first two. That release takes the others for the digest of a state that
-//! differs, and merely compares states.
+//! On the wire, a heartbeat is the message [`Status`](Message::Status), which has only a digest. A node that has
+//! something else to say sends one of four reserved digests. Release 0.4.0 knows only `Stalled` and `CatchingUp`. That
+//! release takes the other two for the digest of a state that differs, and merely compares states.
 
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
@@ -30,7 +30,7 @@ pub(super) enum Heartbeat {
     Fit(Digest),
 }
 
-/// The statuses with a reserved digest, each with the byte that fills its digest.
+/// The heartbeats with a reserved digest, each with the byte that fills its digest.
 const RESERVED: [(Heartbeat, u8); 4] = [
     (Heartbeat::Stalled, 0xff),
     (Heartbeat::CatchingUp, 0xfe),
@@ -55,17 +55,20 @@ impl Heartbeat {
 }
 
 impl Peers {
-    /// The last status of a peer, unless it is too old to rely on.
+    /// The last heartbeat of a peer, unless it is too old to rely on.
     pub(super) fn heartbeat_of(&self, node: NodeId) -> Option<Heartbeat> {
         self.contacts.get(&node)?.heartbeat(self.now)
     }
 
-    /// Whether a peer has recently told a status that gives no reason to doubt its answers.
+    /// Whether a peer has recently said that it has caught up and is not stalled.
+    ///
+    /// A fit peer of another shard is also current, because it would send `Unsure` otherwise. A fit peer of this shard
+    /// may be unsure.
     pub(crate) fn is_peer_fit(&self, node: NodeId) -> bool {
         self.contacts.get(&node).is_some_and(|contact| contact.is_fit(self.now))
     }
 
-    /// Tells all peers the status of this node.
+    /// Sends all peers a heartbeat.
     pub(super) fn send_heartbeats(&mut self) {
         let state = self.state.clone();
         let mut root = root_digests(&state);
@@ -74,13 +77,13 @@ impl Peers {
         }
     }
 
-    /// Tells one peer the status of this node.
+    /// Sends one peer a heartbeat.
     pub(super) fn send_heartbeat_to(&mut self, node: NodeId) {
         let state = self.state.clone();
         self.send_heartbeat_with(node, |view| view.root_digest(&state));
     }
 
-    /// `root` computes the digest of a view.
+    /// Sends one peer a heartbeat. `root` computes the digest of the slots that both nodes serve.
     fn send_heartbeat_with(&mut self, node: NodeId, root: impl FnOnce(View) -> Digest) {
         let Some(receiver) = self.receivers.get(&node) else { return };
         if self.withholds_heartbeat(node) {
@@ -109,7 +112,7 @@ impl Peers {
         }
     }
 
-    /// A peer has told its status.
+    /// Handles the heartbeat of a peer.
     pub(super) fn heartbeat_received(&mut self, link: LinkId, root: Digest) {
         let Some(known) = self.links.get_mut(&link) else { return };
         (known.has_sent_heartbeat, known.catch_up) = (true, None);
@@ -134,8 +137,10 @@ impl Peers {
         }
     }
 
-    /// This node is stalled. Notes whether the peer on a link has gone on, so that clients should read there. The changes of
-    /// the peer have to wait, so only an equal digest keeps this node in touch.
+    /// Notes whether the peer on a link has other likes than this stalled node, so that clients should read at the
+    /// peer.
+    ///
+    /// A stalled node merges no changes of the peer. So a heartbeat keeps it in touch only if the digest is equal.
     fn note_whether_ahead(&mut self, link: LinkId, heartbeat: Heartbeat) {
         let known = &self.links[&link];
         let (node, view) = (known.peer.node, known.view);
@@ -146,7 +151,8 @@ impl Peers {
             // If all nodes are stalled, none is behind, and reads go on.
             Heartbeat::Stalled => false,
             Heartbeat::Fit(root) => root != view.root_digest(&self.state),
-            // These say nothing about the likes. A peer that catches up after a restart still has those that it had.
+            // These heartbeats have no digest, so the last finding stays. A peer that was ahead and has restarted is
+            // still ahead.
             Heartbeat::CatchingUp | Heartbeat::Unsure | Heartbeat::StillSending => return,
         };
         let now = self.now;
@@ -167,7 +173,8 @@ impl Peers {
             contact.synced_at = Some(now);
             return;
         }
-        // Earlier rounds say nothing about what the peer has got during a silence, or while it caught up itself.
+        // The peer may have got new likes while it was silent, or while it caught up itself. So the earlier rounds no
+        // longer count.
         let was_silent = contact.synced_at.take().is_some();
         let has_become_fit = contact.is_fit(now)
             && !matches!(before, Some(Heartbeat::Fit(_) | Heartbeat::StillSending));
@@ -175,14 +182,17 @@ impl Peers {
             contact.rounds = Rounds::default();
             self.repair_unless_planned(node);
         }
-        // A comparison of equal states costs one message, so it need not wait for its turn.
+        // A comparison of equal states costs one message, so a planned round need not wait.
         if heartbeat == Heartbeat::Fit(view.root_digest(&self.state)) {
             self.hasten_planned_repair(node);
         }
     }
 
-    /// A member that is catching up takes few writes or none, so its absence is no reason for doubt. But if this node is in
-    /// doubt already, the likes that the member had before its restart may be those that this node lacks.
+    /// Leaves a member that is catching up out of the count of the majority.
+    ///
+    /// Such a member takes few writes or none, so this node need not be in touch with it to stay current. But if this
+    /// node is not current, it may lack likes that the member had before its restart. Then the member is left out only
+    /// if it started empty.
     fn leave_out_of_majority(&mut self, node: NodeId) {
         let is_empty =
             self.receivers.get(&node).is_some_and(|peer| peer.bootstrapped == Some(false));

@@ -27,12 +27,12 @@ pub(crate) struct PeerProgress {
 }
 
 impl PeerProgress {
-    /// So many entries have changed here.
+    /// This many entries have changed here.
     pub(crate) const fn changed(&mut self, entries: u64) {
         self.changes += entries;
     }
 
-    /// So many entries have changed here, because a peer has sent them.
+    /// This many entries have changed here, because a peer has sent them.
     pub(crate) const fn merged(&mut self, entries: u64) {
         self.changes += entries;
         self.of_peers += entries;

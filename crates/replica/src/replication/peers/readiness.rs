@@ -1,29 +1,39 @@
-//! When a node is ready. The *review* turns what this node knows about itself and [about its peers](super::contacts) into
-//! its [`Health`].
+//! When a node is ready.
+//!
+//! A periodic check, the *review*, computes the [`Health`] of this node from what it knows about itself and
+//! [about its peers](super::contacts).
 //!
 //! A node that starts goes through these steps:
 //!
-//! 1. The node [catches up](super::catching_up) with one bootstrapped peer of its shard. If the membership finds no such
-//!    peer in time, the node goes on alone.
-//! 2. A new node with `--expect-nodes` also *joins*: it copies from each expected peer, and waits until its disk has all of
-//!    that. Such a node never goes on alone.
+//! 1. The *first catch-up*: the node [catches up](super::catching_up) with one peer of its shard. That peer must be
+//!    *bootstrapped*, which means that it has caught up itself or has started with data. If the membership finds no
+//!    such peer in time, the node goes on alone.
+//! 2. A new node with `--expect-nodes` also *joins*: it copies from each expected peer, and waits until its disk has
+//!    all of that. Such a node never goes on alone.
 //! 3. If slots have ever moved, the node waits until it has heard who serves them.
 //!
 //! From then on the node is ready for reads, unless it is behind. For writes, the crate `node` also requires a disk that
 //! can write, and no [shortage of copies](crate::cluster::copies::CopyStatus::shortage).
 //!
-//! | a node is | if | in the code |
+//! "Caught up" is said of one peer, or of the node as a whole:
+//!
+//! | a node has | if | in the code |
 //! |---|---|---|
 //! | caught up *with a peer* | it has all that this peer had at a recent moment | `Peers::caught_up_with` |
-//! | caught up | steps 1 and 2 are done; this never becomes false again | [`Readiness::has_caught_up`] |
-//! | caught up, in its health | step 3 is done too | [`Health::has_caught_up`] |
+//! | caught up | steps 1 and 2 are done; its heartbeats tell this to the peers | [`Readiness::has_caught_up`] |
+//! | caught up, and knows its slots | step 3 is done too; probes and clients see this | [`Health::has_caught_up`] |
+//!
+//! The last two never become false again. These are the other terms:
+//!
+//! | a node is | if | in the code |
+//! |---|---|---|
 //! | restarting | it has started with data of its own, and step 1 is not done | `Readiness::is_restarting` |
 //! | bootstrapped | it has caught up, or has started with data; only such a node is worth catching up with | [`Readiness::is_bootstrapped`] |
 //! | stalled | its memory is too full for the changes of peers, or its disk is full, has failed or hangs | [`Readiness::is_stalled`] |
-//! | fit, as a peer | its status of the last 10 s says that it has caught up and is not stalled | `Contact::is_fit` |
-//! | in touch with a peer | it has caught up with the peer, and has heard a status at least every 10 s since | `Contact::is_in_touch` |
-//! | behind | it is stalled, and a fit peer has other likes | [`Health::Behind`] |
-//! | unsure | it and the peers in touch are at most half of its shard | [`Health::Unsure`] |
+//! | fit, as a peer | its [heartbeat](super::heartbeat) of the last 10 s says that it has caught up and is not stalled | `Contact::is_fit` |
+//! | in touch with a peer | it has caught up with the peer, and has heard a heartbeat at least every 10 s since | `Contact::is_in_touch` |
+//! | behind | it is stalled, and the digest of a fit peer differs from its own; mere lag does not make a node behind | [`Health::Behind`] |
+//! | unsure | it and the peers that it is in touch with are at most half of its shard | [`Health::Unsure`] |
 //! | current | it has caught up, and is neither behind nor unsure | [`Health::Current`] |
 //!
 //! The review runs once a second, and after each event that may change its result. All callers use the last result.
@@ -56,7 +66,8 @@ pub(crate) struct Readiness {
     knows_slots: bool,
     /// The slots that this node still serves, although the map gives them to another shard.
     outgoing: Slots,
-    /// Whether this node serves slots that a peer in touch has handed over, and may lack the changes of their new owner.
+    /// Whether this node still serves slots that a peer has already handed over. This node may then lack the likes that
+    /// the new owner has taken.
     has_missed_move: bool,
     /// Whether the journal takes writes.
     writable: bool,
@@ -66,16 +77,16 @@ pub(crate) struct Readiness {
     pub(super) catch_up: Option<CatchUp>,
     /// When the next review is due: at the next regular one, or at once.
     next_review: Duration,
-    /// When the peers get the next regular status.
+    /// When the peers get the next regular heartbeat.
     next_heartbeat: Duration,
-    /// What the last status was based on: the health, whether this node was stalled, and whether it had caught up.
+    /// What the last heartbeat was based on: the health, whether this node was stalled, and whether it had caught up.
     last_told: Option<(Health, bool, bool)>,
 }
 
 /// How far a new node is with copying from the peers that it expects.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Join {
-    /// So many peers are still missing.
+    /// The node has yet to copy from this many peers.
     Copying(usize),
     /// The node has the entries of all expected peers, but some entries may be only in memory.
     Copied,
@@ -111,8 +122,8 @@ impl Readiness {
         self.health
     }
 
-    /// The result of the last review, with details. `asks_doubtful_node` tells whether reads go to another node
-    /// that may not be current.
+    /// The result of the last review, with details. `asks_doubtful_node` says whether this node forwards reads to a
+    /// node of another shard that may not be current.
     pub(crate) fn report(&self, asks_doubtful_node: bool) -> HealthReport {
         HealthReport {
             health: self.health,
@@ -131,7 +142,9 @@ impl Readiness {
         self.next_review = Duration::ZERO;
     }
 
-    /// This node has never caught up, whatever it holds, and must copy from so many peers first.
+    /// Makes this node start as a new one, which must copy from this many peers before it has caught up.
+    ///
+    /// Any entries that the node has are from an unfinished join. So it does not count as having started with data.
     pub(crate) const fn start_as_new(&mut self, peers: usize) {
         self.came_with_data = false;
         self.expected_peers = peers;
@@ -141,6 +154,7 @@ impl Readiness {
         self.review_soon();
     }
 
+    /// Notes that this node is empty, and waits for a member of its shard that is down and may have the likes.
     pub(crate) const fn await_shard_peer(&mut self) {
         self.awaits_shard_peer = true;
         self.review_soon();
@@ -162,7 +176,7 @@ impl Readiness {
         self.review_soon();
     }
 
-    /// Whether this node has the likes of one peer, and has ended its join if it is new.
+    /// Whether steps 1 and 2 are done: the first catch-up is over, and so is the join if this node is new.
     pub(crate) fn has_caught_up(&self) -> bool {
         self.is_first_catch_up_over && self.join == Join::Done
     }
@@ -171,7 +185,10 @@ impl Readiness {
         self.is_first_catch_up_over
     }
 
-    /// Whether other nodes can catch up with this one.
+    /// Whether this node has likes to give, so that other nodes can catch up with it.
+    ///
+    /// This does not mean that the node has finished starting. A node that restarts with its data is bootstrapped at
+    /// once. Otherwise the nodes of a shard that restart together would all wait for each other.
     pub(crate) fn is_bootstrapped(&self) -> bool {
         self.has_caught_up() || self.came_with_data
     }
@@ -199,7 +216,7 @@ impl Readiness {
         self.review_soon();
     }
 
-    /// Whether the changes of peers have to wait. Then there is no use in finding out what is missing here.
+    /// Whether this node can't take the changes of peers, because its disk can't write or its memory is too full.
     pub(crate) fn is_stalled(&self) -> bool {
         !self.writable || self.memory >= Memory::Critical
     }
@@ -213,19 +230,19 @@ impl Peers {
         self.backlogs.end_restart();
     }
 
-    /// This node serves these slots now, and its shard owns those. `is_final` is false while the node has yet to hear whether
-    /// its slots have moved.
+    /// Sets the slots that this node serves, and those that its shard owns. `is_final` is false while the node has yet
+    /// to hear whether its slots have moved.
     pub(crate) fn set_serving(&mut self, serving: Slots, owned: Slots, is_final: bool) {
         self.readiness.outgoing = serving - owned;
         self.readiness.knows_slots = is_final;
         for contact in self.contacts.values_mut() {
-            // This node is not behind with slots that it has handed over.
+            // A difference in slots that this node has handed over no longer makes it behind.
             contact.slots_ahead.take_if(|slots| !slots.intersects(&serving));
         }
         self.readiness.review_soon();
     }
 
-    /// These are the other members of this shard that have not left.
+    /// Sets the other members of this shard that have not left.
     pub(crate) fn set_shard_members(&mut self, members: &BTreeSet<NodeId>) {
         // A new member needs a moment to open its link. A current node must not become unsure for that moment.
         let is_current = self.readiness.health == Health::Current;
@@ -264,7 +281,8 @@ impl Peers {
             linked.contains(node) || contact.matters_without_link(now)
         });
         self.review_join();
-        // A peer in touch counts towards the majority only if it still serves the slots whose changes must come from it.
+        // A peer that this node is in touch with counts towards the majority only if it still serves the needed slots.
+        // Otherwise the peer has handed them over, and this node has missed that part of the move.
         let needed_slots = self.slots_only_from_own_shard();
         let counted = self.contacts.values().filter(|contact| contact.is_counted(now));
         let in_touch = counted.clone().filter(|contact| contact.is_in_touch(now));
@@ -289,11 +307,15 @@ impl Peers {
             if self.contacts.is_empty() { Duration::MAX } else { self.readiness.next_heartbeat };
     }
 
-    /// The outgoing slots whose likes this node can get only from its own shard. A peer that has handed them over has none
-    /// of their new likes, so it is no help to be in touch with that peer.
+    /// The slots that are moving away, and whose new likes reach this node only from peers of its own shard.
     ///
-    /// A node of the new owner sends its changes too, so its slots are left out. But that node does not make up for the
-    /// changes that this node has missed, so this applies only while this node is current.
+    /// Say that this node and its peer B are in the old shard, and C is in the new one. Once B has handed a slot over,
+    /// B takes no more likes for it. So being in touch with B no longer shows that this node has the latest likes of
+    /// that slot. B counts only if it still serves all slots that this function returns.
+    ///
+    /// If C serves the slot too, is linked to this node and is fit, then C sends the new likes itself, and the slot is
+    /// left out. But hearing from C says nothing about likes that this node has missed earlier. So a slot is left out
+    /// only while this node is current.
     pub(super) fn slots_only_from_own_shard(&self) -> Slots {
         let mut slots = self.readiness.outgoing;
         if !slots.is_empty() && self.readiness.health == Health::Current {
@@ -323,7 +345,7 @@ impl Peers {
         self.readiness.join = if is_complete { Join::Copied } else { Join::Copying(missing) };
     }
 
-    /// The peers get a status regularly, and at once when it changes.
+    /// Sends the peers a heartbeat once a second, and at once when its content changes.
     fn send_heartbeats_if_due(&mut self) {
         let readiness = &mut self.readiness;
         let told = Some((readiness.health, readiness.is_stalled(), readiness.has_caught_up()));
@@ -332,7 +354,7 @@ impl Peers {
         }
         readiness.next_heartbeat = self.now + HEARTBEAT_INTERVAL;
         readiness.last_told = told;
-        // The next two steps must run about once a second, so they share the timer of the status.
+        // The next two steps must run about once a second, so they share the timer of the heartbeat.
         self.note_progress();
         self.end_transfers();
         self.send_heartbeats();

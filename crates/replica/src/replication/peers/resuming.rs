@@ -3,10 +3,10 @@
 //! ```text
 //! peer ── Delta, Delta ──> restarted node    the backlog
 //! peer <── Ack ─────────── restarted node
-//! peer ── Status ────────> restarted node    the first one of the link: the backlog has arrived
+//! peer ── Status ────────> restarted node    the first heartbeat of the link: the backlog has arrived
 //! ```
 //!
-//! A restarted node differs from each peer by the backlogs of all peers, so it waits for the first status of each.
+//! A restarted node differs from each peer by the backlogs of all peers, so it waits for the first heartbeat of each.
 
 use std::collections::BTreeSet;
 
@@ -51,7 +51,7 @@ impl Peers {
         !awaited.is_empty()
     }
 
-    /// Sends the first status of a link if the backlog has arrived, so that the peer need not wait for the regular one.
+    /// Sends the first heartbeat of a link if the backlog has arrived, so that the peer need not wait for the regular one.
     pub(super) fn end_backlog(&mut self, node: NodeId) {
         let Some(receiver) = self.receivers.get_mut(&node) else { return };
         if receiver.first_heartbeat_due.is_some() && !receiver.outbox.has_backlog() {
@@ -60,7 +60,8 @@ impl Peers {
         }
     }
 
-    /// Whether the status for a peer waits for the backlog. If either node is stalled, readiness depends on the status.
+    /// Whether the heartbeat for a peer waits for the backlog. It does not wait if either node is stalled, because
+    /// readiness then depends on the heartbeat.
     pub(super) fn withholds_heartbeat(&self, node: NodeId) -> bool {
         let due = self.receivers.get(&node).and_then(|receiver| receiver.first_heartbeat_due);
         due.is_some_and(|due| self.now < due)

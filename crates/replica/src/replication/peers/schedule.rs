@@ -2,13 +2,22 @@
 //!
 //! | peer | a round begins |
 //! |---|---|
-//! | of the same shard | about every 5 seconds, with the next peer in rotation: its *regular turn* |
+//! | of the same shard | about every 5 seconds, with the next peer in rotation: a *regular round* |
 //! | of any shard | when the link opens or the outbox overflows, and again while repair is *pending* |
-//! | of another shard | when the digest in the peer's status differs |
+//! | of another shard | when the digest in the peer's heartbeat differs |
 //!
 //! Repair with a peer is pending while the peer may lack entries that are not in its outbox. That ends when a round finds
 //! the states equal, or after [`PENDING_REPAIR_ROUNDS`] rounds. Nodes of different shards have only the floors of users in
 //! common, and the slots that move.
+//!
+//! Any round other than a regular one is *planned* for a time. Each peer has at most one planned round:
+//!
+//! | method | if no round is planned | if one is planned |
+//! |---|---|---|
+//! | `repair_unless_planned` | plans one for now | does nothing |
+//! | `hasten_planned_repair` | does nothing | moves it to now |
+//! | `repair_again` | plans one after a delay | moves it to that time |
+//! | `needs_repair` | plans one for a given time, and makes repair pending | moves it to that time, and makes repair pending |
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -30,7 +39,7 @@ pub(crate) struct DueRound {
     pub(crate) node: NodeId,
     pub(crate) link: LinkId,
     pub(crate) salt: u64,
-    /// Whether it is only the peer's regular turn.
+    /// Whether it is a regular round, and not a planned one.
     pub(crate) is_regular: bool,
 }
 
@@ -39,10 +48,11 @@ pub(super) struct RepairSchedule {
     me: NodeId,
     /// How many rounds this node has begun.
     rounds: u64,
-    /// When the next peer has its regular turn, and which peer had the last one.
+    /// When the next regular round begins.
     next_regular: Duration,
+    /// The peer of the last regular round.
     last_regular: NodeId,
-    /// The peers to compare states with ahead of their turn, and when.
+    /// The planned rounds: with which peer, and when.
     due: BTreeMap<NodeId, Duration>,
     /// The peer that sends whole slots, and when it last did. Only one peer at a time may, or every peer would send the
     /// same slots to an empty node.
@@ -95,7 +105,8 @@ impl RepairSchedule {
 }
 
 impl Peers {
-    /// A peer lacks something that is not in its outbox. States are compared at the time `at`.
+    /// Makes repair with a peer pending, because the peer lacks something that is not in its outbox. Plans a round for
+    /// the time `at`.
     pub(crate) fn needs_repair(&mut self, node: NodeId, at: Duration) {
         if let Some(receiver) = self.receivers.get_mut(&node) {
             receiver.pending_rounds = PENDING_REPAIR_ROUNDS;
@@ -120,14 +131,14 @@ impl Peers {
         }
     }
 
-    /// Compares states with a peer ahead of its turn, if this node sends to it.
+    /// Plans a round with a peer for now, unless a round is planned already or this node has no link to the peer.
     pub(crate) fn repair_unless_planned(&mut self, node: NodeId) {
         if self.receivers.contains_key(&node) {
             self.schedule.due.entry(node).or_insert(self.now);
         }
     }
 
-    /// If a comparison with a peer is planned for later, makes it due now.
+    /// If a round with a peer is planned for later, makes it due now.
     pub(super) fn hasten_planned_repair(&mut self, node: NodeId) {
         if let Some(due) = self.schedule.due.get_mut(&node) {
             *due = self.now.min(*due);
@@ -142,7 +153,7 @@ impl Peers {
         }
     }
 
-    /// A peer sends whole slots, or is about to.
+    /// Notes that a peer sends whole slots, or is about to. No round begins meanwhile.
     pub(crate) fn transfer_from(&mut self, node: NodeId) {
         if !self.has_other_transfer(node) {
             self.schedule.transfer = Some((node, self.now));
@@ -180,15 +191,16 @@ impl Peers {
         Some(DueRound { node, link: receiver.link, salt: self.schedule.salt(self.now), is_regular })
     }
 
-    /// A regular turn has sketched so many entries, and the next one waits for [`REST_PER_ENTRY`](crate::limits::REST_PER_ENTRY). A round for a new link
-    /// or after an overflow never waits.
+    /// Delays the next regular round by [`REST_PER_ENTRY`](crate::limits::REST_PER_ENTRY) for each entry that the last
+    /// one has sketched. A planned round never waits for this.
     pub(crate) fn rest_after_sketching(&mut self, entries: usize) {
         let rest =
             self.bounds.rest_per_entry.saturating_mul(u32::try_from(entries).unwrap_or(u32::MAX));
         self.schedule.next_regular = self.schedule.next_regular.max(self.now + rest);
     }
 
-    /// When the next repair is due. A stalled node waits for the input that there is room again.
+    /// When the next round is due. A stalled node begins no round until an input says that its disk and its memory have
+    /// room again.
     pub(crate) fn next_repair_at(&self) -> Option<Duration> {
         if self.receivers.is_empty() || self.readiness.is_stalled() {
             return None;
@@ -207,7 +219,7 @@ impl Peers {
         if self.readiness.is_stalled() || self.schedule.running_transfer(self.now).is_some() {
             return None;
         }
-        // A peer that needs a repair goes before the regular turns.
+        // A peer that needs a repair goes before the regular rounds.
         if let Some((&node, _)) = self.schedule.due.iter().find(|&(_, &due)| due <= self.now) {
             return Some(node);
         }
@@ -251,6 +263,7 @@ impl Peers {
         self.receivers.get(&node).is_some_and(|receiver| receiver.pending_rounds > 0)
     }
 
+    /// Plans a round with a peer after this delay, in place of any round that was planned.
     pub(crate) fn repair_again(&mut self, node: NodeId, delay: Duration) {
         // The link may have been replaced and closed by now.
         if self.receivers.contains_key(&node) {
@@ -265,7 +278,8 @@ impl Peers {
         self.schedule.due.insert(node, self.now + *busy_delay);
     }
 
-    /// A peer is repairing both nodes, and is busy only until its round ends. So the delay must not grow meanwhile.
+    /// Notes that a peer has begun a round with this node. The peer is then busy only until that round ends, so the
+    /// delay for a busy peer is reset.
     pub(crate) fn found_repairing(&mut self, node: NodeId) {
         if let Some(receiver) = self.receivers.get_mut(&node) {
             receiver.busy_delay = Duration::ZERO;
@@ -278,8 +292,10 @@ impl Peers {
         peers.map(|(&node, _)| node)
     }
 
-    /// A peer of another shard has told its digest. The peer lacks the floor of a user, or has one that is missing here, if
-    /// the digests still differ when the last changes have arrived.
+    /// Plans a round with a peer of another shard if the digest in its heartbeat differs.
+    ///
+    /// Usually one of the two nodes then lacks the floor of a user. The round waits a moment, because that floor may be
+    /// on its way.
     pub(super) fn compare_if_different(&mut self, link: LinkId, theirs: Digest) {
         let Some(known) = self.links.get(&link) else { return };
         let node = known.peer.node;

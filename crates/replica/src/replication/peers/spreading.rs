@@ -1,7 +1,8 @@
 //! Which peers get a change: those that own or serve its slot.
 //!
-//! An entry travels one hop, with one exception. While this node moves a slot to a peer, it *relays* the changes that other
-//! nodes send for that slot. So once the peer has acknowledged the outbox, the peer has all that this node has of the slot.
+//! A node normally sends only the changes of its own clients. There is one exception: while this node moves a slot to a
+//! peer, it also *relays* (passes on) the changes that other nodes send for that slot. So once the peer has
+//! acknowledged the outbox, the peer has all that this node has of the slot.
 
 use likewise_state::slot::Slots;
 use likewise_state::state::entry_ref::EntryRef;
@@ -13,18 +14,21 @@ use crate::replication::outbox::Mark;
 /// The slots whose changes go to one peer.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct WantedSlots {
-    /// The slots whose changes go to the peer when a client of this node makes them.
+    /// The slots whose changes go to the peer when a client of this node makes them: the slots that the peer owns or
+    /// serves.
     pub(crate) of_clients: Slots,
     /// The slots whose changes also go to the peer when another node has sent them here.
     pub(crate) relayed: Slots,
-    /// Whether the floors of users go to the peer. If not, the peer gets them with the divided request, or by repair.
+    /// Whether the floors of users go to the peer. If not, the peer's shard gets the erasure as a forwarded request, or
+    /// by repair.
     pub(crate) user_floors: bool,
     /// Whether the peer is of another shard, and serves no slot that this node does.
     pub(crate) is_apart: bool,
 }
 
 impl WantedSlots {
-    /// For a peer that holds the same as this node, or nothing of it.
+    /// The wanted slots of a peer while no slot moves. A peer of this shard wants all changes of this node's clients,
+    /// and a peer of another shard wants none.
     pub(super) fn without_moves(is_same_shard: bool) -> Self {
         let of_clients = if is_same_shard { Slots::ALL } else { Slots::NONE };
         Self {
@@ -37,7 +41,8 @@ impl WantedSlots {
 }
 
 impl Peers {
-    /// Sets the slots that this node serves, those that the peer on a link serves, and those that this shard owns.
+    /// Sets the slots of a link. This node serves `ours`, the peer serves `theirs`, and the shard of this node owns
+    /// `owned`.
     pub(crate) fn set_slots(&mut self, link: LinkId, ours: Slots, theirs: Slots, owned: Slots) {
         let Some(known) = self.links.get_mut(&link) else { return };
         let before = std::mem::replace(&mut known.view.slots, ours & theirs);
@@ -68,7 +73,7 @@ impl Peers {
         });
     }
 
-    /// An entry of another node has changed the state.
+    /// Notes that an entry of another node has changed the state, and relays the entry if its slot is moving.
     #[inline]
     pub(crate) fn changed_by_peer(&mut self, entry: EntryRef) {
         self.last_change = self.now;
@@ -86,7 +91,10 @@ impl Peers {
         !self.relayed.is_empty()
     }
 
-    /// A bulk transfer has changed these slots. Its entries are not relayed, so a peer that gets the slots now lacks some.
+    /// Notes that a bulk transfer from another node has changed these slots.
+    ///
+    /// The entries of a bulk transfer are not relayed. So if this node is moving one of the slots to a peer, that peer
+    /// now lacks entries, and the migration must start over.
     pub(crate) fn changed_in_bulk(&mut self, slots: &Slots) {
         for receiver in self.receivers.values_mut() {
             receiver.outbox_gaps += u64::from(receiver.wanted.relayed.intersects(slots));
@@ -113,14 +121,15 @@ impl Peers {
         }
     }
 
-    /// Marks all that is in the outbox of a peer.
+    /// Makes all entries in the outbox of a peer due at once, and returns a mark for the end of that outbox.
     pub(crate) fn flush_and_mark(&mut self, node: NodeId) -> Option<Mark> {
         let mut mark = None;
         self.with_outbox(node, |outbox| mark = Some(outbox.flush_and_mark()));
         mark
     }
 
-    /// Whether a peer has acknowledged all up to a mark of its present outbox.
+    /// Whether a peer has acknowledged all entries before a mark. The mark must be from the outbox of the peer's
+    /// present link.
     pub(crate) fn has_delivered(&self, node: NodeId, mark: Mark) -> bool {
         self.receivers.get(&node).is_some_and(|receiver| receiver.outbox.has_delivered(mark))
     }

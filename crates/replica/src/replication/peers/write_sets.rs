@@ -1,12 +1,13 @@
-//! Which peers make [copies](crate::cluster::copies) for this node, and how far each has come with the
-//! [write sets](crate::replication::pending_copies).
+//! Sends [write sets](crate::replication::pending_copies) to the peers, and counts the [copies](crate::cluster::copies)
+//! that the peers have acknowledged.
 //!
 //! This node sends each write set to all peers of its shard, in ordinary frames, and notes which frames each peer has
 //! acknowledged. A write has its copies when this node and the peers that have acknowledged it are in `min_copies` zones.
 //!
-//! A peer gets write sets only while it is [fit](super::readiness): it has caught up, and it takes changes. A stalled peer
-//! would not merge the write sets. A peer that is catching up counts the entries that it awaits from repair. It would
-//! count the entries of write sets in their place, and so believe too early that it has caught up.
+//! A peer gets write sets only while it is [fit](super::readiness), which means that it has caught up and is not
+//! stalled. A stalled peer has no room in memory or on disk, and would not merge the write sets. A peer that is
+//! catching up counts the arriving entries until it has as many as repair has announced. It would count the entries of
+//! write sets too, and so believe too early that it has caught up.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -21,15 +22,16 @@ use crate::cluster::member::NodeId;
 use crate::limits::TICK_MIN;
 use crate::replication::pending_copies::PendingCopies;
 
-/// The write sets on one link to a peer of this shard. A new link begins at the head of the queue, because the peer may have
-/// lost its disk since the last link.
+/// How far one peer of this shard has come with the queue of write sets, which is divided into numbered *pieces*.
+///
+/// A new link begins at the head of the queue, because the peer may have lost its disk since the last link.
 #[derive(Default)]
 pub(super) struct WriteSetProgress {
     /// The pieces before this number were sent, or have left the queue.
     sent: u64,
     /// The frames that the peer has not acknowledged: the number of each frame, and the value of `sent` after that frame.
     in_flight: VecDeque<(u64, u64)>,
-    /// The peer has the pieces before this number on disk, as far as they are still in the queue.
+    /// The peer has acknowledged each piece before this number that is still in the queue.
     confirmed: u64,
     /// When the next frame leaves, even if the last one has not been acknowledged by then.
     due: Duration,
@@ -78,8 +80,9 @@ impl Peers {
     pub(super) fn update_copy_status(&mut self) {
         let (wanted, now) = (self.copy_settings.min_copies, self.now);
         let wanted_by_peers = self.links.values().map(|link| link.peer.copies.min_copies);
-        // A write that changes nothing has no write set. If this node has missed a like, it would acknowledge the unlike
-        // of that like, and the like would come back. So a node that starts or returns first catches up with a peer.
+        // A write set has only entries that this node knows. If this node has missed a like, the unlike of that like
+        // finds no entry and changes nothing. The node would acknowledge the unlike, and the like would come back
+        // later. So a node that has started, or was cut off, takes writes only when it is in touch with a peer again.
         let needed_slots = self.slots_only_from_own_shard();
         let is_in_touch = self.readiness.health().has_caught_up()
             && self.contacts.values().any(|contact| contact.is_in_touch_for(&needed_slots, now));
@@ -102,7 +105,8 @@ impl Peers {
         count_zones(settings.chain([&self.copy_settings]))
     }
 
-    /// Whether enough zones have the pieces before `end`, once this node has their writes on its own disk.
+    /// Whether enough zones have the pieces before `end`. The zone of this node is counted, so the caller must check
+    /// that the writes are on this node's disk.
     pub(crate) fn has_enough_copies(&self, end: u64) -> bool {
         mistake!("a write set counts when it is sent" =>
             return self.zones_with(|_, peer| peer.write_sets.sent >= end) >= self.copy_settings.min_copies);

@@ -13,12 +13,13 @@ use crate::limits::MOVED_SKETCH_STEP;
 use crate::replication::peers::Peers;
 use crate::replication::peers::view::View;
 
-/// The result of a push repair. Slots that are in neither set were refused.
+/// The result of a push repair. The peer has refused the slots that are neither in `whole` nor in `sketched`.
 pub(crate) struct PushRepair {
     pub(crate) link: LinkId,
     /// These slots are in the outbox as a whole.
     pub(crate) whole: Slots,
-    /// These slots were sketched. Two entries can have the same element, and then hide each other.
+    /// These slots were compared by a sketch. In rare cases a sketch misses entries, because two entries have the same
+    /// hash.
     pub(crate) sketched: Slots,
     /// The entries that the sketches have found missing at the peer. The caller must send them.
     pub(crate) missing: Vec<EntryRef>,
@@ -42,7 +43,7 @@ pub(super) fn sketch_step(peers: &Peers, is_push: bool) -> usize {
 }
 
 impl Repair {
-    /// Begins a round with a salt from this number. False if another round is not over.
+    /// Begins a push repair, whose salt is derived from `number`. Returns false if another round is not over.
     pub(crate) fn begin_push_repair(
         &mut self,
         (node, link): (NodeId, LinkId),

@@ -14,7 +14,7 @@ use crate::limits::{REPAIR_TIMEOUT, SYMBOLS_MAX, USER_HASHES_TIME};
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
 use crate::replication::peers::Peers;
 
-/// A batch of slots that a peer wants compared, and how many entries it has in them.
+/// A portion of slots that a peer wants compared, and how many entries the peer has in them.
 pub(super) struct RepairRequest {
     pub(super) salt: u64,
     pub(super) slots: Vec<u16>,
@@ -23,14 +23,15 @@ pub(super) struct RepairRequest {
     pub(super) is_push: bool,
 }
 
-/// A batch of slots that is being compared. A node answers one batch at a time, because a sketch takes memory for each entry.
+/// A portion of slots that is being compared. A node answers for one portion at a time, because a sketch takes memory
+/// for each entry.
 pub(super) struct Response {
     pub(super) link: LinkId,
     slot_sketch: SlotSketch,
-    /// How many entries the other side has in these slots.
+    /// How many entries the initiator has in these slots.
     theirs: u64,
     is_push: bool,
-    /// Symbols of the other side that have not been looked at.
+    /// Symbols of the initiator that have not been decoded yet.
     received: Option<Vec<u64>>,
     last_heard: Duration,
 }
@@ -42,7 +43,8 @@ impl Response {
     }
 }
 
-/// A peer asks whether the states are equal. If not, the reply has the marks of the slots in each group that differs.
+/// Replies to a peer that asks whether the states are equal. If they are not, the reply has the fingerprints of the
+/// slots in each group that differs.
 pub(super) fn compare(
     link: LinkId,
     salt: u64,
@@ -101,11 +103,14 @@ impl Repair {
             // A transfer to the peer must not delay a push. The peer may have no room for that transfer until it has
             // dropped the slots that it pushes.
             true => !peers.can_take_from(node),
-            // During a backlog this node refuses sketches, but still answers comparisons. They tell the peer soonest
+            // While this node sends the peer a backlog, a sketch would only find entries that are on their way. So this
+            // node refuses sketches. It still answers comparisons, which are the quickest way for the peer to learn
             // that nothing else is missing.
             false => peers.has_backlog_for(node) || peers.is_busy_for(link),
         };
         let is_new_round = self.answered_round != Some((link, salt));
+        // This node refuses for one of three reasons: it is responding to another peer, it is busy, or its own round
+        // with this peer already does the work of the peer's new round.
         if is_taken || is_busy || (!is_push && is_new_round && self.is_repairing_with(node, peers))
         {
             return peers.send(link, &Message::Busy);
@@ -117,7 +122,8 @@ impl Repair {
             peers.reached_slot(link, first.into(), false);
         }
         let ours = view_of(peers, link, is_push).entries_in_all(&peers.state, &slots) as u64;
-        // The sets differ at least by their sizes, and a sketch takes about four symbols for three differences.
+        // If one node has 300 entries more than the other, at least 300 entries differ. A sketch needs about 1.3
+        // symbols for each difference, which is rounded here to 4 symbols for 3 differences.
         if is_transfer_cheaper(ours, theirs, (ours.abs_diff(theirs) / 3).saturating_mul(4) as usize)
         {
             if theirs > 0 {
@@ -141,8 +147,11 @@ impl Repair {
         });
     }
 
-    /// Whether the round of this node makes a new round of the same peer needless. A round repairs both nodes, so two at
-    /// once would only double the work. If both rounds begin at the same time, that of the smaller id goes on.
+    /// Whether this node is sketching in a round of its own with this peer, and that round has priority over a new
+    /// round of the peer.
+    ///
+    /// A round repairs both nodes, so two rounds at once would only double the work. A round has priority once the peer
+    /// has replied to its sketch. If both rounds begin at the same time, the node with the smaller id keeps its round.
     fn is_repairing_with(&self, node: NodeId, peers: &Peers) -> bool {
         self.round.as_ref().is_some_and(|round| {
             let is_sketching = matches!(round.stage, Stage::Sketching(..) | Stage::Sent(_));
@@ -225,9 +234,12 @@ impl Repair {
     }
 }
 
-/// Whether it costs less to send slots as a whole than to go on with a sketch of so many symbols. A sketch takes some 41
-/// bytes for each difference, symbols and entry together; a transfer some 14 bytes for each entry, in both directions.
+/// Whether it costs less to send slots as a whole than to go on with a sketch of this many symbols. `ours` and `theirs`
+/// are the numbers of entries that the two nodes have in the slots.
 const fn is_transfer_cheaper(ours: u64, theirs: u64, symbols: usize) -> bool {
+    // With a sketch, each difference costs about 41 bytes for its symbols and its entry, which is about 30 bytes for
+    // each symbol. A transfer costs about 14 bytes for each entry of both nodes. So the costs are equal at about one
+    // symbol for two entries. The 64 keeps small repairs on sketches, where few bytes are at stake.
     let break_even = ours.saturating_add(theirs) / 2 + 64;
     symbols as u64 > break_even || symbols >= SYMBOLS_MAX
 }

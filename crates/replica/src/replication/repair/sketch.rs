@@ -1,4 +1,4 @@
-//! The [sketch](likewise_state::sketch) of a batch of slots.
+//! The [sketch](likewise_state::sketch) of a portion of the slots that differ.
 //!
 //! To hash a large state takes seconds. So a sketch is made in steps, and the node does its other work in between.
 

@@ -31,6 +31,8 @@ pub enum Refusal {
     UserErased,
     /// The client has seen a version from after a clear, a deletion or a reopening of which this node has not heard yet.
     /// For the unlike of a group, the version may also be that of a choice which this node lacks.
+    ///
+    /// This is about one missed change, and can happen on a healthy node. It is unrelated to the health `Behind`.
     #[error(
         "this node has not heard yet that the post or the user was cleared, deleted or reopened, or that the user has \
          made the choice to remove; retry in a moment, or use another node; if no node hears of it, that change was lost: \

@@ -287,7 +287,7 @@ impl Routes {
         self.released.values().map(|&(_, until)| until).min()
     }
 
-    /// Writes to the directory which slots the threads of clients may use here, and which shards answer for the others.
+    /// Writes to the directory which slots request threads may use here, and which shards answer for the others.
     pub(super) fn publish(&mut self, now: Duration) {
         let (mut parts, mut here) = (Vec::new(), Slots::NONE);
         self.asks_doubtful_node = false;

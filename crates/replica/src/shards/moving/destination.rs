@@ -5,7 +5,16 @@
 //! - `Offer`: the destination compares digests, and replies which slots are equal.
 //! - `Delivered`: the destination saves its placement with the new slots. After the save it serves them, and replies `Confirm`.
 //!
-//! The second half of the file is for a rare case: all nodes that served a slot have lost their disks.
+//! The second half of the file is for a rare case: all nodes that served a slot have lost their disks. It uses these
+//! sets of slots:
+//!
+//! | set | meaning |
+//! |---|---|
+//! | awaited | this node owns them, and does not serve them yet |
+//! | unserved | the awaited slots that no linked peer serves either |
+//! | abandoned | the unserved slots of which no member has entries left to send; after a wait, this node serves them as they are |
+//! | orphans | this node has entries of them, and neither owns nor serves them |
+//! | stranded | the orphans, and the unserved slots that this node has entries of; `Holding` has these in its field `orphans` |
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -31,7 +40,7 @@ pub(super) struct Destination {
     saving: BTreeMap<LinkId, MigrationRequest>,
     /// The orphans that the source on each link had when it last sent `Delivered`. This node has all their entries.
     pub(super) delivered: BTreeMap<LinkId, Slots>,
-    /// Slots that no node has served since this time.
+    /// The abandoned slots, and since when exactly these slots have been abandoned.
     abandoned: Option<(Slots, Duration)>,
 }
 
@@ -80,8 +89,8 @@ impl Moving {
         MoveMessage::Equal { number, slots: equal, floors }
     }
 
-    /// A source has sent `Delivered`: this node has all entries that the source has of the offered slots. The source has the
-    /// `served` ones completely, so this node will serve those after the next save.
+    /// Handles `Delivered`: this node now has all entries that the source has of the offered slots. The source has the
+    /// `served` slots completely, so this node will serve those after the next save.
     pub(super) fn delivered(
         &mut self,
         link: LinkId,
@@ -96,8 +105,8 @@ impl Moving {
         }
         peers.end_transfer_from(peers.links[&link].peer.node);
         self.as_destination.delivered.insert(link, self.held_on(link).orphans);
-        // This causes a save even if no slot is new. A save syncs the journal, whatever `--durability` says, and the source
-        // drops its copy on the strength of that sync.
+        // This causes a save even if no slot is new. A save syncs the journal, whatever `--durability` says. The source
+        // relies on that sync when it drops its own copy.
         self.placement.begin_serving(served & self.placement.owned(), &peers.state);
         mistake!("a confirmation is given before the sync" => return send(peers, link, MoveMessage::Confirm { number: request.number }));
         self.as_destination.unsaved.insert(link, request);
@@ -161,8 +170,11 @@ impl Moving {
         }
     }
 
-    /// Whether all members have told what they hold under the present map, and these include a node of every shard that
-    /// may have slots. A node that is missing may have an abandoned slot, and this node would answer with false zeros.
+    /// Whether all members have told their slots under the present map, and these members include a node of every shard
+    /// that may have slots.
+    ///
+    /// A missing node may have the likes of a slot that looks abandoned. If this node served that slot, it would report
+    /// counts of zero for posts that have likes.
     fn has_heard_whole_cluster(&self, peers: &Peers) -> bool {
         let placement = &self.placement;
         let linked = Vec::from_iter(self.receivers(peers).map(|(_, peer)| peer));

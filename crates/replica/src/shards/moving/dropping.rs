@@ -1,8 +1,9 @@
-//! Dropping: the only place where a node forgets entries that count.
+//! Dropping: the only place where a node forgets valid entries. Everywhere else, an entry goes only when a newer entry
+//! or a floor replaces it.
 //!
-//! A node drops an orphan when `copies` nodes of the owner have confirmed that they have it on disk, under the present map.
-//! `copies` is a number that the shard map has for each shard. With `min_copies` above 1, those nodes must also be in
-//! that many zones.
+//! An *orphan* is a slot that a node has entries of, and neither owns nor serves. A node drops an orphan when `copies`
+//! nodes of the owning shard have confirmed that they have it on disk, under the present map. `copies` is a number that
+//! the shard map has for each shard. With `min_copies` above 1, those nodes must also be in `min_copies` zones.
 //!
 //! That can't lose an entry, even if the map changes meanwhile. A node that has confirmed the entry owned it under that
 //! map, so it can drop the entry only under a greater map, and only when yet another node has confirmed it under the
@@ -58,7 +59,8 @@ impl Moving {
         !is_served && placement.map_hash_if_saved().is_some() && (is_empty || has_copies)
     }
 
-    /// Does a step if one is due. While nothing is being dropped, it looks for an orphan if the node `is_polling` for work.
+    /// Drops a part of a slot if a step is due. While no slot is being dropped, this looks for an orphan only if
+    /// `is_polling` says that it is time to look for new work.
     pub(super) fn advance_dropping(&mut self, is_polling: bool, peers: &Peers) {
         let is_due = match self.dropping.next_step {
             Some(at) => at <= peers.now,
@@ -84,7 +86,7 @@ impl Moving {
         self.dropping.next_step = Some(next);
     }
 
-    /// No orphan may be dropped at present.
+    /// Ends the dropping for now, because no further orphan may be dropped.
     fn end_dropping(&mut self, state: &State) {
         self.dropping.next_step = None;
         // The snapshot and the journal still have the dropped entries, and a restart would load them again. A new

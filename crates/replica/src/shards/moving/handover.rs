@@ -5,8 +5,9 @@
 //!    all changes up to its mark.
 //! 3. This node stops serving the slots. The waiting requests go on, at the destinations.
 //!
-//! So a request that goes to any destination finds all that was written or read here. Otherwise a count could go back, and an
-//! unlike without `seen` could miss its like. If step 2 takes too long, this node ends the pause and tries again later.
+//! So a request that goes to any destination finds all that was written or read on this node. Otherwise a count could
+//! go back. And an unlike that names no version (`seen`) could reach a node that lacks the like, and so have no effect.
+//! If step 2 takes too long, this node ends the pause and tries again later.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -28,7 +29,11 @@ use crate::replication::peers::Peers;
 pub(super) struct Handover {
     /// The owner of the paused slots, and when the pause ends at the latest.
     pause: Option<(Shard, Duration)>,
-    /// The marks in the outboxes of the owner's nodes. A mark can't outlive its outbox: the pause ends with any migration.
+    /// The mark in the outbox of each destination.
+    ///
+    /// A mark is valid only for the outbox that made it. After a lost link or an overflow, the migration to that
+    /// destination starts over, and has reconciled no slot. `advance_handover` then gives up the pause with all its
+    /// marks, so an old mark is not used.
     marks: BTreeMap<NodeId, Mark>,
     /// No pause begins before this time.
     next: Duration,
@@ -58,8 +63,12 @@ impl Moving {
 
     /// How many copies these linked nodes of a shard make, and how many the shard needs.
     ///
-    /// With `min_copies` above 1, the nodes must be in that many zones. If they are not, the result counts zones. Otherwise
-    /// the result counts the nodes that can replace this one, and compares them with the shard's `copies` in the map.
+    /// Returns `[found, needed]`. The nodes must meet two conditions, and the unit of the result depends on which one
+    /// fails:
+    ///
+    /// 1. With `min_copies` above 1, they must be in that many zones. If they are not, both numbers count zones.
+    /// 2. They must be as many as the shard's `copies` in the map. If the first condition holds, both numbers count
+    ///    nodes. A node without a disk does not count if this node has one.
     pub(super) fn copies_found_and_needed(
         &self,
         owner: &Shard,
@@ -78,9 +87,11 @@ impl Moving {
         [copies, self.placement.map().copies(owner)]
     }
 
-    /// The slots that can be handed over to a shard. This node serves them, each destination serves them too, and this node
-    /// has sent them to each destination. That a destination serves a slot is not enough: it may have got the slot from
-    /// another source, which lacked the latest likes of this node.
+    /// The slots that can be handed over to a shard: this node serves them, each destination serves them too, and this
+    /// node has sent them to each destination.
+    ///
+    /// The last condition is needed even for a destination that serves the slot. That destination may have got the slot
+    /// from another source, which lacked the latest likes of this node.
     fn ready_for(&self, owner: &Shard, peers: &Peers) -> Slots {
         let destinations = self.destinations(owner, peers);
         if *owner == self.placement.shard
@@ -108,7 +119,7 @@ impl Moving {
             }
             return;
         };
-        // The threads of clients have stopped writing to the paused slots. Their last changes must precede the marks.
+        // The request threads have stopped writing to the paused slots. Their last changes must precede the marks.
         replication.fill_outboxes();
         let (peers, paused) = (&mut replication.peers, self.placement.paused);
         if peers.now >= until || !self.ready_for(&owner, peers).includes(&paused) {

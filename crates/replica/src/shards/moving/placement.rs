@@ -1,6 +1,7 @@
 //! The placement of a node: its map and the slots that it serves, in memory and on disk.
 //!
-//! The journal writes the file together with a batch of changes, after it has synced them. Such a write is a *save*.
+//! On disk, the placement is the file `placement` in the data folder. The journal writes that file together with a
+//! batch of changes, after it has synced them. Such a write is a *save*.
 //!
 //! Three rules make the file `placement` safe to rely on after a crash:
 //!
@@ -39,8 +40,11 @@ pub struct Saved {
     pub map: ShardMap,
     /// The slots that the node serves.
     pub serving: Slots,
-    /// The shards that may have slots which this node still waits for: the owners under earlier maps, even if they were
-    /// closed since. The node gives no slot up for lost before it has heard from each of these shards.
+    /// The owners of slots under earlier maps, including shards that were closed since. These are shards, unlike the
+    /// source of a migration, which is a node.
+    ///
+    /// Such a shard may still have slots that this node waits for. So this node treats no slot as lost before it has
+    /// heard from each of these shards.
     pub(super) sources: BTreeSet<Shard>,
 }
 
@@ -94,8 +98,9 @@ pub(crate) struct Placement {
     pub(super) has_unsaved: bool,
     /// Whether the next save asks for a snapshot, because much was dropped.
     pub(super) has_shrunk: bool,
-    /// The hashes of the latest map and of the saved one.
+    /// The hash of the latest map.
     hash: u64,
+    /// The hash of the saved map.
     hash_on_disk: u64,
     /// The owners of the slots by the latest map.
     pub(crate) owners: Shards,
@@ -166,7 +171,7 @@ impl Placement {
         self.serving - self.paused
     }
 
-    /// The slots that this node owns, and neither serves nor is about to.
+    /// The slots that this node owns and still waits for: it does not serve them, and won't after the next save either.
     pub(super) fn awaited(&self) -> Slots {
         self.owned() - self.next.serving
     }
@@ -181,6 +186,7 @@ impl Placement {
         self.saved.serving | self.saving.as_ref().map_or(Slots::NONE, |(_, file)| file.serving)
     }
 
+    /// The shards that owned slots under earlier maps, as long as this node waits for any slot.
     pub(super) const fn earlier_owners(&self) -> &BTreeSet<Shard> {
         &self.next.sources
     }

@@ -1,12 +1,14 @@
 //! The source's side of a migration. The source has slots that a peer's shard owns, and makes sure that the peer has all
 //! of them.
 //!
-//! While a migration lasts, the source relays each change of its slots to the destination. So a slot that was *sent* once
-//! stays sent: the destination has all of the slot, or will have when it has acknowledged the outbox. A migration ends
-//! when that could become false: when the link closes, the map changes, or a change does not get into the outbox, as after
-//! an overflow. A new migration then starts over.
+//! A slot is *reconciled* once the source knows all that the destination lacks of it. The destination then has the
+//! whole slot as soon as it has acknowledged those entries, if there are any.
 //!
-//! A slot becomes sent in one of three ways:
+//! While a migration lasts, the source relays each change of its slots to the destination. So a reconciled slot stays
+//! reconciled. A migration ends when that could become false: when the link closes, the map changes, or a change does
+//! not get into the outbox, as after an overflow. A new migration then starts over.
+//!
+//! A slot becomes reconciled in one of three ways:
 //!
 //! - The destination replies to an offer that it has the same digest.
 //! - A push repair puts the whole slot into the outbox.
@@ -37,14 +39,16 @@ pub(super) struct Migration {
     outbox_gaps: u64,
     /// The slots of the migration, whose changes are relayed.
     pub(super) slots: Slots,
-    /// The slots that the destination will have completely, once `unsent` is in the outbox and the outbox is acknowledged.
+    /// The reconciled slots. The destination has all of them once `unsent` is in the outbox and the outbox is
+    /// acknowledged.
     reconciled: Slots,
-    /// The slots that a push repair has compared by a sketch. A sketch can miss an entry, so one is not enough to make a
-    /// slot sent.
+    /// The slots that a push repair has compared by a sketch. A sketch can miss an entry, so one sketch does not
+    /// reconcile a slot.
     sketched: Slots,
     /// Entries that wait for room in the outbox.
     unsent: Vec<EntryRef>,
-    /// Whether the floors of users, which record erasures, are sent. They belong to no slot.
+    /// Whether the floors of users, which record erasures, were found equal or were queued for the destination. The
+    /// digests of an offer's slots leave these floors out, so they are compared separately.
     are_floors_reconciled: bool,
     /// The offers since the last push repair.
     offers: u32,
@@ -60,9 +64,9 @@ pub(super) struct Migration {
 /// What a migration waits for. Each step begins and ends at `Idle`:
 ///
 /// ```text
-/// while some slots are not sent   Idle ─> Offered ─> Idle                             some offers
+/// some slots are not reconciled   Idle ─> Offered ─> Idle                             some offers
 ///                                 Idle ─> Offered ─> Differing ─> Pushing ─> Idle     the last offer, if slots still differ
-/// when all slots are sent         Idle ─> Delivering ─> Delivered ─> Idle             before the handover, and after it
+/// all slots are reconciled        Idle ─> Delivering ─> Delivered ─> Idle             before the handover, and after it
 /// ```
 enum Stage {
     /// The next request may be made at this time.
@@ -73,8 +77,8 @@ enum Stage {
     Differing(Slots),
     /// Repair is finding what the destination lacks.
     Pushing,
-    /// The source waits until the destination has acknowledged all that was in the outbox at the mark. Then the destination
-    /// has all sent slots. The digests are those that the orphans among these slots had at the mark.
+    /// The source waits until the destination has acknowledged all that was in the outbox at the mark. Then the
+    /// destination has all reconciled slots. The digests are those of the unconfirmed orphans at the mark.
     Delivering(Mark, BTreeMap<usize, Digest>),
     /// The source has sent `Delivered`, and waits for the `Confirm`, which will count for these digests.
     Delivered(BTreeMap<usize, Digest>),
@@ -98,7 +102,8 @@ impl Migration {
         }
     }
 
-    /// The slots that the peer has all of when it has acknowledged the outbox.
+    /// The reconciled slots, but only once all their missing entries are in the outbox. The peer has the whole of these
+    /// slots when it has acknowledged the outbox.
     pub(super) const fn reconciled_and_queued(&self) -> Slots {
         if self.unsent.is_empty() { self.reconciled } else { Slots::NONE }
     }
@@ -123,14 +128,15 @@ impl Migration {
         }
     }
 
-    /// Whether the migration is idle after a refusal, and has sent no slot. Such a migration can stop relaying, and loses no
-    /// progress.
+    /// Whether the migration is idle after a refusal, and has neither reconciled nor sketched a slot. Such a migration
+    /// can stop relaying, and loses no progress.
     fn is_backing_off(&self, now: Duration) -> bool {
         matches!(self.stage, Stage::Idle(until) if now < until)
             && (self.reconciled | self.sketched).is_empty()
     }
 
-    /// Sets the slots to relay. A slot that is no longer relayed does not stay sent, because its next change would be missing.
+    /// Sets the slots to relay. A slot that is no longer relayed does not stay reconciled, because the destination
+    /// would miss its next change.
     fn relay(&mut self, slots: Slots) {
         self.slots = slots;
         self.reconciled &= slots;
@@ -146,15 +152,16 @@ impl Migration {
         // before the slots that still differ get a push repair.
         self.offers += 1;
         let is_last_offer = self.offers >= OFFERS_MAX;
-        // The floors of users belong to no slot, but they decide which likes of a slot count. They get the same number of
-        // offers to become equal. After that, all of them are sent.
+        // The floors of users are compared apart from the slots, but they decide which likes of a slot count. If they
+        // still differ at the last offer, all of them are sent.
         if has_equal_floors {
             self.are_floors_reconciled = true;
         } else if is_last_offer && !self.are_floors_reconciled {
             self.unsent = state.user_floor_refs();
             self.are_floors_reconciled = true;
         }
-        // Without the floors, a destination could serve likes of an erased user. So no slot counts as sent before them.
+        // Without the floors, a destination could serve likes of an erased user. So no slot counts as reconciled before
+        // the floors are.
         let offered = offered & self.slots;
         if self.are_floors_reconciled {
             self.reconciled |= equal & offered;
@@ -168,9 +175,9 @@ impl Migration {
     /// A push repair has ended. It has put whole slots into the outbox itself, and has left single entries to this migration.
     fn push_repair_ended(&mut self, push_repair: PushRepair, now: Duration) {
         let (whole, sketched) = (push_repair.whole & self.slots, push_repair.sketched & self.slots);
-        // After its first sketch, a slot counts as sent only if a later offer finds it equal. If the destination has more
-        // entries than this node, that never happens. Then a second sketch makes the slot sent. The second sketch hashes the
-        // entries with another salt, so it won't miss the entry that the first one may have missed.
+        // After its first sketch, a slot is reconciled only if a later offer finds it equal. If the destination has
+        // more entries than this node, that never happens. Then a second sketch reconciles the slot. The second sketch
+        // hashes the entries with another salt, so it won't miss the entry that the first one may have missed.
         self.reconciled |= whole | (sketched & self.sketched);
         self.sketched |= sketched;
         self.unsent.extend(push_repair.missing);
@@ -189,8 +196,8 @@ impl Moving {
         if !is_same_map || self.starting.is_some() {
             return Slots::NONE;
         }
-        // The last line keeps only the slots that the peer's shard owns. The peer may be in this node's shard too: a new node
-        // gets its slots by a migration, which ends when the new node serves them. But a slot that leaves this shard keeps its
+        // A migration also runs within a shard, to give a new node its slots. That migration is needless for a slot
+        // that stays in this shard, once the peer serves the slot. But a slot that leaves this shard keeps its
         // migration even when the peer serves it, because the handover relies on the relaying.
         let needless = placement.owned() & peer.held.serving;
         let served = placement.serving - needless;
@@ -199,6 +206,7 @@ impl Moving {
         if let Some(half_dropped) = self.dropping.remainder {
             stranded -= Slots::one(half_dropped.slot);
         }
+        // Of all these slots, the peer gets only those that its shard owns.
         (served | stranded) & placement.owners.slots(&peer.shard)
     }
 
@@ -314,11 +322,12 @@ impl Moving {
         MigrationRequest { number, map }: MigrationRequest,
         replication: &mut Replication,
     ) -> Option<Stage> {
-        // The digests and the mark below must include what clients have merged on their own threads.
+        // The digests below include what request threads have merged. So those changes must be in the outbox before the
+        // mark.
         replication.fill_outboxes();
         let peers = &mut replication.peers;
 
-        // 1. Offer the slots that are not sent yet.
+        // 1. Offer the slots that are not reconciled yet.
         let slots = migration.slots - migration.reconciled;
         if !slots.is_empty() {
             let digests = slots.iter().map(|slot| peers.state.posts_digest(slot)).collect();
@@ -327,8 +336,9 @@ impl Moving {
             return Some(Stage::Offered(slots));
         }
 
-        // 2. All slots are sent. `Delivered` is needed in two cases. Before the handover, the destination does not serve some
-        //    slots yet. After the handover, the destination has not confirmed an orphan with its present digest.
+        // 2. All slots are reconciled. `Delivered` is needed in two cases. Before the handover, the destination does
+        //    not serve some slots yet. After the handover, the destination has not confirmed an orphan with its present
+        //    digest.
         let orphans = migration.reconciled - self.placement.serving;
         let mut unconfirmed = BTreeMap::new();
         for slot in orphans.iter() {

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits::SEEN_AHEAD_MAX;
 
-/// A page is full when it has so many bytes.
+/// A page is full when it has this many bytes.
 const PAGE_BYTES: usize = 1 << 20;
 
 /// Which entries are wanted.

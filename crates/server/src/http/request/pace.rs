@@ -28,7 +28,7 @@ impl Pace {
         piece
     }
 
-    /// Records that so many bytes have arrived.
+    /// Records that this many bytes have arrived.
     pub(crate) const fn received(&mut self, bytes: usize) {
         self.bytes += bytes;
         if self.bytes >= PACE_BYTES_MIN {

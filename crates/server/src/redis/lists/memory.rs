@@ -28,7 +28,7 @@ impl ListMemory {
         }
     }
 
-    /// Returns an error if so many bytes are too much.
+    /// Returns an error if this many bytes are too much.
     pub(crate) fn resize(&mut self, bytes: usize) -> Result<(), CommandError> {
         self.queued.set(bytes);
         if let Some(lease) = &mut self.lease {

@@ -24,11 +24,11 @@ const SIZE_STEP: u64 = 16;
 /// A new tree leaves out the posts with fewer likes.
 const FIRST_LIKES_MIN: u64 = SIZE_STEP.pow(6);
 
-/// A tree is made anew when its likes reach back so many times as far as its periods. That drops the posts that are no longer
+/// A tree is made anew when its likes reach back this many times as far as its periods. That drops the posts that are no longer
 /// liked, and the bounds that unlikes have left too high.
 const AGE_MAX: u64 = 4;
 
-/// A walk reads about so many posts.
+/// A walk reads about this many posts.
 const WALK_WORK: u64 = 1_024;
 
 /// The seconds of the longest period that shares a tree with this one.

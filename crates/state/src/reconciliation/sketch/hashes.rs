@@ -11,7 +11,7 @@ use crate::state::State;
 use crate::storage::names::GROUPS;
 use crate::store::scan::{Numbered, with_prefetched_users};
 
-/// The table of hashes is made once sketches have hashed one in so many of all users. Until then, the page faults
+/// The table of hashes is made once sketches have hashed one in this many of all users. Until then, the page faults
 /// of a new table would cost more than the table saves.
 const TABLE_AFTER_PART: usize = 4;
 

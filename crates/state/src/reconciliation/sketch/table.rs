@@ -1,11 +1,11 @@
 //! The symbols of a sketch: an invertible Bloom lookup table.
 //!
-//! Each symbol is a *cell* of the table, and holds the exclusive or of its elements. The table has three parts of equal size,
-//! and each element is in one cell of each part.
+//! The literature calls the symbols of such a table *cells*, and so does this file. A cell holds the exclusive or of
+//! its elements. The table has three parts of equal size, and each element is in one cell of each part.
 //!
 //! After the tables of two nodes are combined, only the differences are left. A cell with a single element reveals that
 //! element, which can then be removed from its two other cells. That leaves further cells with a single element, and so
-//! on. This takes 1.23 cells for each element if there are many, and more if there are few.
+//! on. In theory this takes 1.23 cells for each of many differences. A table gets 1.3, and more if they are few.
 //!
 //! ```text
 //! part 1     part 2     part 3
@@ -31,7 +31,7 @@ const PARTS: usize = 3;
 /// The bits of a hash that choose the cell in one part. They are enough for six million cells.
 const CELL_BITS: u32 = 21;
 
-/// The cells for each difference, if there are many.
+/// The cells for each difference, if there are many: the theoretical minimum of 1.23, with a margin.
 const CELLS_PER_DIFFERENCE: f64 = 1.3;
 
 /// A table gets this many extra cells, times the square root of the differences. In a small table, two elements often share all their

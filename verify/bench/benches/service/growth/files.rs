@@ -26,7 +26,7 @@ use crate::service::Service;
 /// The time between two likes during a snapshot.
 const LIKE_INTERVAL: Duration = Duration::from_millis(1);
 
-/// The memory and the folder are checked once in so many likes.
+/// The memory and the folder are checked once in this many likes.
 const LIKES_PER_CHECK: u32 = 20;
 
 /// The length of the longest id.

@@ -9,10 +9,10 @@ use crate::load::in_bulk;
 use crate::protocol::{Endpoint, Protocol};
 use crate::{http, load, resp, restore};
 
-/// One in so many likes is taken back, so that one change in twenty is an unlike.
+/// One in this many likes is taken back, so that one change in twenty is an unlike.
 const UNLIKED_ONE_IN: u32 = 19;
 
-/// About so many likes that were not taken back. A user has ten on average, and a few users have thousands.
+/// About this many likes that were not taken back. A user has ten on average, and a few users have thousands.
 #[derive(Clone, Copy)]
 pub(super) struct Data {
     size: u32,

@@ -20,7 +20,7 @@ pub(super) const DAY: Time = 86_400;
 /// The number of posts, and of users, that are in use at a time. It is small, so that operations meet.
 const IDS: usize = 5;
 
-/// After so many steps, a new post and a new user replace the oldest. So some ids have never been cleared.
+/// After this many steps, a new post and a new user replace the oldest. So some ids have never been cleared.
 const STEPS_PER_ID: usize = 25;
 
 pub(super) struct World {

@@ -54,7 +54,7 @@ fn named(more: &str) -> String {
     format!("/v1/events?{}{more}", &posts[1..])
 }
 
-/// Reads until these posts have so many likes, and so many changes, and returns the users of the changes by post.
+/// Reads until these posts have this many likes, and this many changes, and returns the users of the changes by post.
 /// A count may include a like whose change follows.
 #[track_caller]
 fn until_likes(
