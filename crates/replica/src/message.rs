@@ -146,9 +146,9 @@ pub enum Message {
         /// The symbols.
         symbols: Vec<u64>,
     },
-    /// More symbols are needed.
+    /// The sketch was too small to reveal the difference, so a larger sketch is needed.
     More {
-        /// How many there must be in all.
+        /// How many symbols the larger sketch must have.
         until: u64,
     },
     /// The difference has been found.

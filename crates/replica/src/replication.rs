@@ -25,8 +25,8 @@
 //! | `sweeping`, `old_deletions` | the work that deletions leave |
 //! | `write_pause`, `recent` | what the quorum needs: short pauses of writes, and the order of recent changes |
 //!
-//! When the disk is behind, this node first slows its peers down: it acknowledges frames late, and a peer sends only a
-//! few before it waits for acknowledgements. Clients are turned away only when that is not enough.
+//! When the disk is too slow, this node first slows its peers down: it acknowledges frames late, and a peer sends only
+//! a few before it waits for acknowledgements. Clients are turned away only when that is not enough.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -175,7 +175,8 @@ impl Replication {
         state.begin_erased_user_search(SWEEP_STEP);
     }
 
-    /// Takes what a client has changed to the disk and to every peer.
+    /// Adds the change of a client to the next batch, and to the outboxes of the peers. `at` refers to the entry in the
+    /// state.
     fn changed(&mut self, entry: Entry<'_>, value: Value, at: EntryRef) {
         if entry.post().is_none() {
             // This is the floor of a user. A later floor must not postpone the timer, or a steady stream of erasures would

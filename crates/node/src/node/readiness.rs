@@ -8,7 +8,9 @@
 //! | `/readyz/reads` | [`Status::readable`] | it is not shutting down, and its health is *current* or *unsure* |
 //! | `/readyz` | [`Status::ready_for_writes`] | it is readable, and its disk takes writes; with `--min-copies` above 1, it must also reach enough zones, and its disk must not be slow |
 //!
-//! A full memory appears in [`Status::detail`], but does not by itself make a node unready.
+//! At [`Memory::Full`], a node refuses new likes and says so in [`Status::detail`], but stays ready. From
+//! [`Memory::Critical`] on, the node takes no changes of peers either. Once a peer has other likes, the node is then
+//! *behind*, and not ready.
 //!
 //! A node begins as *starting* or *joining*, and is not ready for anything until it has *caught up*. There are three ways:
 //!
@@ -246,8 +248,8 @@ impl Node {
         Some((*self.0.memory.lock(), usage))
     }
 
-    /// Keeps the node from serving likes until it has copied from this many peers of its shard. Call it before the first
-    /// link opens.
+    /// Tells the replica that this node is joining. The node serves no likes until it has copied from this many peers
+    /// of its shard. Call it before the first link opens.
     pub(crate) fn expect_peers(&self, peers: usize) {
         self.decide(Input::Joining { peers });
     }
@@ -257,14 +259,17 @@ impl Node {
         self.0.turns.events.send(Event::Input(Input::ShardPeerAbsent));
     }
 
-    /// Lets the node count as caught up although it has found no peer to catch up with. The node may be the first of its cluster.
+    /// Tells the replica that this node is alone, because the search for a peer has timed out. The node then counts as
+    /// caught up, and may be the first of its cluster. This call does not wait.
     pub(crate) fn skip_catch_up(&self) {
         // Sending fails only if the node thread has ended, and then nothing becomes ready any more.
         self.0.turns.events.send(Event::Input(Input::Alone));
     }
 
-    /// Lets a node that knows of no other node count as caught up. The node is ready when this returns, unless slots have moved:
-    /// then the node must first learn from its peers which slots it serves.
+    /// Tells the replica that this node is alone, because it knows of no other node, and waits for the new health.
+    ///
+    /// The node is ready when this returns, unless slots have moved: then the node must first learn from its peers
+    /// which slots it serves.
     pub fn start_alone(&self) {
         self.decide(Input::Alone);
     }

@@ -28,7 +28,8 @@ impl CopySettings {
 }
 
 impl Default for CopySettings {
-    /// The settings that are assumed for a node until the node has told its own. Such a node does not count as a copy.
+    /// The settings that are assumed for a node until the node has told its own. The node is assumed to have a disk but
+    /// not to sync it, so [`count_zones`] leaves the node out.
     fn default() -> Self {
         Self { zone: None, min_copies: 1, storage: Storage::Disk }
     }

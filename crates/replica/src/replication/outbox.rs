@@ -10,8 +10,10 @@
 //! The *window* limits the frames that are unacknowledged, in number and in bytes. While the window is full, changes wait
 //! in the outbox. So a slow peer never delays a client.
 //!
-//! An outbox is bounded too. A full outbox drops all its entries, and repair finds them again. When the link closes, the
-//! entries that were not acknowledged become a [backlog](crate::replication::backlogs).
+//! An outbox is bounded too. A full outbox drops all its entries, and repair finds them again.
+//!
+//! An outbox lasts only as long as its link. The entries that are unacknowledged when the link closes are kept for the
+//! next link, as a [backlog](crate::replication::backlogs). The outbox of the next link sends the backlog first.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -32,7 +34,7 @@ use crate::request::trace::{TraceContext, WaitingContexts};
 pub(crate) struct Outbox {
     bounds: Bounds,
     entries: VecDeque<EntryRef>,
-    /// How many entries at the front of `entries` come from the backlog.
+    /// How many entries at the front of `entries` are from the backlog, and so from before this link opened.
     backlog_len: usize,
     /// The number of the last frame that had entries of the backlog.
     last_backlog_frame: u64,

@@ -103,18 +103,23 @@ pub(crate) struct Peers {
     metrics: RepairMetrics,
 }
 
-/// A peer that this node sends its changes to.
+/// The record that this node keeps for sending its changes to one peer. The peer is the one that receives.
 pub(crate) struct Receiver {
     pub(crate) link: LinkId,
     is_same_shard: bool,
-    /// False for a peer that has no disk, if this node has one.
+    /// Whether a copy at the peer can replace the copy at this node: the peer has a disk, or neither node has one.
     keeps_entries: bool,
     wanted: WantedSlots,
     pub(crate) outbox: Outbox,
     write_sets: WriteSetProgress,
-    /// How often the peer has turned out to lack changes that are not in its outbox. A move must then start over.
+    /// Grows whenever the peer may lack changes that are not in the outbox. A migration to the peer then starts over.
+    ///
+    /// The causes are a full outbox, a bulk transfer into a relayed slot, and the last repair before this node leaves.
     pub(crate) outbox_gaps: u64,
-    /// Until when the first heartbeat waits for the backlog. `None` once the backlog has arrived.
+    /// Until when this node holds back its first heartbeat on this link. `None` once the peer has acknowledged the
+    /// backlog.
+    ///
+    /// The first heartbeat tells a restarted peer that it has the whole backlog: see [`resuming`].
     first_heartbeat_due: Option<Duration>,
     pub(crate) overflows: u64,
     /// How many more rounds of repair are needed. At 0, this node is sure that the peer lacks only what is in the
@@ -335,8 +340,8 @@ impl Peers {
         Ok(())
     }
 
-    /// Notes that a frame has been merged. `new` of its entries have changed the state. `awaited` of its entries count
-    /// towards those that this node awaits while it catches up.
+    /// Notes that a frame has been merged. `new` of its entries have changed the state. `awaited` of its entries are
+    /// subtracted from the number that this node still expects from the peer while it catches up.
     pub(crate) fn frame_merged(&mut self, link: LinkId, awaited: u64, new: u64) {
         self.metrics.merged += new;
         if new > 0 {

@@ -136,7 +136,8 @@ impl Replication {
             return;
         }
         let before = self.commit.pushed();
-        // `Ok(Some(len))` stands for a delta of `len` entries, and `Ok(None)` for a chunk.
+        // Merge the frame. The result is `Ok(Some(len))` for a delta of `len` entries, `Ok(None)` for a chunk, and an
+        // error for an invalid chunk.
         let delta_len = match frame.entries {
             Entries::Delta(delta, _) => {
                 self.merge(&delta);
@@ -145,8 +146,8 @@ impl Replication {
             Entries::Chunk { first, chunk } => self.merge_chunk(link, first, &chunk).map(|()| None),
         };
         let new = self.commit.pushed() - before;
-        // Repair tells a node that is catching up how many entries to await from this peer. `awaited` is how many of
-        // those this frame may have brought. All entries of a delta count, even if another peer has brought them
+        // A node that is catching up counts down the entries that repair has announced from this peer. `awaited` is how
+        // far this frame lowers that count. All entries of a delta count, even if another peer has brought them
         // meanwhile. A chunk also has entries that were never missing, so only its new entries count.
         let awaited = delta_len.as_ref().map_or(0, |len| len.unwrap_or(new));
         self.peers.frame_merged(link, awaited as u64, new as u64);

@@ -99,7 +99,8 @@ struct Round {
     portions: VecDeque<Vec<u16>>,
     /// Whether the timer has begun this round, and not an event such as a new link or an overflow.
     is_regular: bool,
-    /// Whether the responder has replied to a request for a sketch in this round.
+    /// Whether the responder has accepted a request for a sketch in this round. The round then has priority over a new
+    /// round that the peer begins with this node.
     is_accepted: bool,
     /// How many differences the sketches of this round have found so far.
     found: u64,
@@ -110,7 +111,7 @@ struct Round {
     /// Whether the responder has said that it is *bootstrapped*: it has caught up itself, or has started with data.
     /// Only a round with such a peer shows that this node has the likes of its shard.
     is_peer_bootstrapped: bool,
-    /// How many entries this node lacks, by the responder's replies so far.
+    /// How many entries this node lacks and expects from the responder, by the responder's replies so far.
     missing: u64,
     /// The slots that both nodes served when the round began.
     view: View,
@@ -168,7 +169,7 @@ impl Round {
         peers.send(self.link, &Message::Compare { salt: self.salt, root, fingerprints });
     }
 
-    /// What the round says about whether this node has caught up.
+    /// The result of this round for catching up: when the peer was compared, and whether the peer is bootstrapped.
     fn compared(&self, peers: &Peers) -> Compared {
         let has_all_slots =
             peers.serves_all_to_copy(self.link) && self.view == peers.view(self.link);
@@ -396,6 +397,7 @@ impl Repair {
             (Stage::Sent(slot_sketch), Message::More { until })
                 if until > slot_sketch.sketch.size() as u64 =>
             {
+                // The sketch was too small. This node makes a larger one, with `until` symbols.
                 round.stage = Stage::Sketching(slot_sketch, (until as usize).min(SYMBOLS_MAX));
                 self.round = Some(round);
             }
@@ -403,14 +405,14 @@ impl Repair {
                 round.found =
                     round.found.saturating_add(elements.len() as u64).saturating_add(missing);
                 round.entries_done += slot_sketch.len();
-                // `elements` are the hashes of the entries that the responder lacks. Only this node has these entries,
-                // so it looks them up and sends them. `missing` is about the other direction: the number of entries
-                // that this node lacks.
+                // The responder lacks some entries, and `elements` has the lower 32 bits of the hash of each. This node
+                // looks these entries up, and sends them.
                 let found = slot_sketch.sketch.find(elements).into_iter().map(|(_, entry)| entry);
                 match &mut round.push_repair {
                     Some(push_repair) => push_repair.add(slot_sketch.set(), found),
                     None => peers.send_missing(round.node, found.collect()),
                 }
+                // In the other direction, the responder is sending `missing` entries that this node lacks.
                 round.missing = round.missing.saturating_add(missing);
                 self.next_portion(round, peers);
             }
@@ -498,6 +500,7 @@ impl Repair {
         );
         parts.into_iter().rev().for_each(|part| round.portions.push_front(part));
         if round.entries_done > 0 {
+            // This only updates the progress that operators see. `false` reports it as comparing, and not as copying.
             peers.reached_slot(round.link, slots[0].into(), false);
         }
         let entries = view.entries_in_all(&peers.state, &slots);

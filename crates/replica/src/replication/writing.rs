@@ -4,8 +4,8 @@
 //! |---|---|
 //! | 1. Refuse the request if the disk can't write, if too few zones are reachable, or if the queues are full. | `admit` |
 //! | 2. Merge the writes. Each change goes into the next *batch*, which the journal writes as one record, and into the [outbox](super::outbox) of each peer. | `write` |
-//! | 3. Let the client wait for that batch. | `wait_for_disk` |
-//! | 4. With `min_copies` above 1, also wait until enough zones have acknowledged the entries of the request, its [write set](super::pending_copies). | `answer_copied` |
+//! | 3. Let the client wait for that batch. With `min_copies` above 1, also queue the entries of the request, its [write set](super::pending_copies), for the peers. | `wait_for_disk` |
+//! | 4. With `min_copies` above 1, answer when enough zones have acknowledged the write set, or when the time is up. | `answer_copied` |
 //!
 //! Most requests take a shortcut. The server's thread that handles the request, the *request thread*, admits and merges
 //! the writes [by itself](super::shared_batch). The replica then adds the changes to the outboxes in `fill_outboxes`,
@@ -137,13 +137,15 @@ impl Replication {
         self.wait_for_disk(origin, merged);
     }
 
-    /// Lets a client wait for the batch that has its writes, and for their copies if the writes have a write set.
+    /// Lets a client wait for the batch that has its writes.
+    ///
+    /// If the request has a write set, this also queues the write set for the peers, and sets the deadline for their
+    /// copies. [`Self::answer_copied`] then answers the client.
     fn wait_for_disk(&mut self, origin: Origin, merged: Merged) {
         let Merged { outcomes, trace, batch, write_set, .. } = merged;
         if outcomes.contains(&Err(Refusal::Behind)) {
             // The client has seen a clear, a deletion or a reopening that this node has missed. So this node plans a
-            // repair, which fetches that change for the client's retry. This refusal has nothing to do with
-            // `Health::Behind`.
+            // repair, which fetches that change for the client's retry.
             self.peers.look_for_deletions();
         }
         if let Some(context) = trace {
@@ -176,7 +178,8 @@ impl Replication {
         self.commit.add_client(batch, Waiter::Client(origin, outcomes));
     }
 
-    /// Answers the clients whose writes have their copies, and the clients who have waited too long.
+    /// Answers the requests that wait for copies. A request succeeds when enough zones have its writes. It fails when
+    /// its deadline has passed, or when the disk can't write.
     ///
     /// The disk and each peer confirm in order. So while the oldest request must wait, all later requests must wait too.
     #[inline]

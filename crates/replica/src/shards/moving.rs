@@ -17,8 +17,7 @@
 //! | no | yes | outgoing | orphaned, when the nodes of the owner serve the slot and this node has handed it over |
 //! | no | no | orphaned, if there are entries | dropped, when enough nodes of the owner have confirmed their copy |
 //!
-//! Operators see these four names. The message `Holding` and its content `Held` are wider than the state "held": they
-//! describe all slots that a node serves or has entries of.
+//! Operators see these four names. A node reports its slots of all states to its peers, in the message `Holding`.
 //!
 //! Slots move in conversations between two nodes, the *migrations*. The *source* of a migration has entries of a slot,
 //! and the shard of the *destination* owns that slot. Entries travel as in normal replication: they wait in the
@@ -30,10 +29,10 @@
 //! source ── Offer {digests} ──────> destination   from now on the source relays each change of these slots
 //! source <── Equal {slots} ──────── destination   the destination has these slots already
 //! source ── PushSlots, entries ───> destination   a repair of the other slots, in one direction: a *push repair*
-//! source ── Delivered {served} ───> destination   first time: the destination has all entries, and may serve the slots
+//! source ── Delivered {served} ───> destination   the destination has all entries so far, and may serve the slots
 //! source <── Confirm ────────────── destination   the destination has them on disk, and serves the slots
 //!              the handover: the source stops serving the slots
-//! source ── Delivered ────────────> destination   second time: the destination also has the last changes
+//! source ── Delivered ────────────> destination   the destination has all entries so far, including the last changes
 //! source <── Confirm ────────────── destination   those are on disk too; this reply counts towards dropping the slots
 //! ```
 //!
@@ -115,10 +114,11 @@ pub(crate) struct Moving {
     pub(crate) placement: Placement,
     /// What the peer on each link holds.
     peer_placements: BTreeMap<LinkId, PeerPlacement>,
-    /// The last `Holding` that this node has sent: the hash of its map, and its slots.
+    /// `Some` once this node takes part in moving. The value is the last `Holding` that the node has sent: the hash of
+    /// its map, and its slots. Before the first `Holding`, the value is empty.
     ///
-    /// This field is also the switch of the whole state machine. It is `None` in a cluster that has never had a move.
-    /// There, the slots of each node follow from its `--shard` and `--shards`, and [`Self::advance`] is idle.
+    /// `None` in a cluster that has never had a move. There, the slots of each node follow from its `--shard` and
+    /// `--shards`, and [`Self::advance`] is idle.
     last_holding: Option<(u64, Held)>,
     /// The conversations in which this node is the source, by their destinations.
     migrations: BTreeMap<NodeId, Migration>,
@@ -157,6 +157,8 @@ struct MigrationRequest {
 impl Moving {
     pub(crate) fn new(own: &OwnShard, saved: Option<Saved>) -> Self {
         let placement = Placement::new(own, saved);
+        // If the settings no longer determine the slots, this node must tell its slots to the peers. It must also
+        // hear theirs before it is ready, because its own slots may have moved while it was down.
         Self {
             starting: placement.needs_telling().then(|| Starting::new(placement.serving)),
             last_holding: placement.needs_telling().then(Default::default),
@@ -217,13 +219,14 @@ impl Moving {
 
     /// Merges the map of an operator or of a peer.
     pub(crate) fn merge(&mut self, map: &ShardMap, replication: &mut Replication) {
+        // Try the merge on a copy, to see whether the map has anything new. The real merge follows below.
         let is_news = self.placement.map().clone().merge(map).0;
         if !is_news {
             return;
         }
         // A node without a saved placement starts with the *first map*, which follows from `--shards`, and serves the
-        // slots that this map gives it. If the node hears of a later map while it is still starting, those slots may
-        // have moved long ago.
+        // slots that this map gives it. While the node relies on that map, `needs_telling` is false. If such a node
+        // hears of a later map before it has caught up, its slots may have moved long ago.
         if !self.placement.needs_telling() && !replication.peers.readiness.has_caught_up() {
             self.start_over(&replication.peers);
         }

@@ -16,8 +16,8 @@
 //!
 //! A floor is even, and so reads as "not liked". The next like after a clear or a reopening gets the floor plus 1.
 //!
-//! A floor that is 2 modulo 4 is *closed*: its post or its user is deleted. So "to close" a floor means to delete, and
-//! the deletion of a user is also called an *erasure*.
+//! The floor of a deleted post or user is called *closed*, and is recognized by its remainder of 2. So the change that
+//! deletes is [`FloorChange::Close`]. The deletion of a user is also called an *erasure*.
 //!
 //! # A deletion and a late like
 //!
@@ -35,12 +35,13 @@
 //!
 //! # Clears and clocks
 //!
-//! A clock only decides whether a clear covers likes that the clearing node has not seen. A first clear covers all older
-//! likes, because their lengths are small. A like after that clear has a length just above the first clock. So the clocks
-//! matter for a second clear, in two ways:
+//! A clear uses the time as a length: it raises the floor at least to the node's clock, in microseconds since 1970.
+//! That is how a clear covers likes that the clearing node has not seen. The first clear of a post covers all older
+//! likes, because their lengths are small. New likes then count on from that floor, so their lengths are just above the
+//! time of the first clear. Whether a second clear covers them depends on the clocks:
 //!
-//! - The first clock was a minute fast, and another node clears half a minute later. The second floor is then lower than a
-//!   like from between the two clears. That like survives if the second node had not received it.
+//! - A node whose clock is a minute fast clears, and another node clears half a minute later. The second floor is then
+//!   lower than a like from between the two clears. That like survives if the second node had not received it.
 //! - Two sides of a partition clear, at 12:00 and at 12:05. New likes on the first side stay just above 12:00. When the
 //!   partition ends, the floor of 12:05 covers all of them, even those that were given after 12:05.
 
@@ -54,8 +55,9 @@ use crate::mistake;
 /// An erasure by [`Rule::Clock`] covers likes of nodes whose clocks are up to a minute ahead, in microseconds.
 const CLOCKS_AHEAD: u64 = 60_000_000;
 
-/// How far the user's own clicks can be ahead of a write, in versions. If a client finds a version that is further
-/// ahead, it concludes that there was a clear or a deletion.
+/// How far the user's own clicks can be ahead of a write, in versions. *Version* is the API's word for a length.
+///
+/// If a client finds a version that is further ahead, it concludes that there was a clear or a deletion.
 ///
 /// Released client packages rely on this number.
 pub const CLICKS_AHEAD_MAX: u64 = 100;
@@ -66,9 +68,9 @@ pub const CLICKS_AHEAD_MAX: u64 = 100;
 /// the clock.
 const CLEAR_RISE_MIN: u64 = CLICKS_AHEAD_MAX + 4;
 
-/// The least rise of a clear after a reopening, in positions.
+/// [`CLEAR_RISE_MIN`] in positions, for a post or a user that was reopened.
 ///
-/// After a reopening, one version is [`POSITIONS_PER_STEP`] positions. So this is the larger of the two minimums.
+/// After a reopening, the position must rise by [`POSITIONS_PER_STEP`] to raise the length by 1.
 pub(crate) const CLEAR_RISE_MIN_REOPENED: u64 = CLEAR_RISE_MIN * POSITIONS_PER_STEP;
 
 /// Names a floor by the likes that it covers.
@@ -130,8 +132,8 @@ impl Floors {
     #[must_use]
     #[inline]
     pub fn keeps(self, length: CausalLength) -> bool {
-        // The usual case: the entry is from before any reopening. Every deletion and every reopening is a larger number, so
-        // the numbers can be compared as they are.
+        // The usual case: the entry is in generation 0, and below its end. Every deletion and every reopening is a
+        // larger number, so the numbers can be compared as they are.
         if !length.is_past_first_generation() {
             return length > self.highest();
         }
@@ -142,7 +144,8 @@ impl Floors {
         parts.position <= LIKE_MAX && length > Self { post, user, ..self }.length()
     }
 
-    /// The length that a like has under these floors while it has no entry. The next like gets this length plus 1.
+    /// Combines the three floors into one. The result is the length of a like that has no entry, and the next like gets
+    /// this length plus 1.
     ///
     /// Until a deletion, this is the highest of the three floors. After one, it is put together from
     /// [three parts](crate::algebra::generation): the generation of the post's floor, the generation of the user's
@@ -214,7 +217,10 @@ pub enum Rule {
 /// What a node knows when it changes a floor.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Known {
-    /// The present floor of the post or the user. For the floor of one kind, this is the floor of the post.
+    /// The floor of the post or the user before the change. It tells the generation, and whether the post or the user
+    /// is deleted.
+    ///
+    /// A kind shares both with its post. So the clear of one kind also has the floor of the post here.
     pub(crate) present: CausalLength,
     /// The highest position of the likes and floors that are to be covered.
     pub(crate) position: u64,

@@ -110,8 +110,10 @@ impl CausalLength {
         }
     }
 
-    /// Whether this length is at the end of generation 0 or beyond: it is a deletion, or comes after a reopening.
-    /// Releases before 0.3.0 would misread such a length.
+    /// Whether this length is above all likes and clears of generation 0.
+    ///
+    /// That is true of the deletion that ends generation 0, and of every length in a later generation. Releases before
+    /// 0.3.0 would misread such a length.
     #[must_use]
     pub const fn is_past_first_generation(self) -> bool {
         self.value() > LIKE_MAX
@@ -141,7 +143,8 @@ impl CausalLength {
     /// Converts a length that a release before 0.3.0 has written.
     ///
     /// If the clock of that release showed the year 2112 or later, its lengths reached the numbers that now mean
-    /// generations. Such lengths move into the reserve, and keep their order within each period of 4.4 years.
+    /// generations. Such lengths move into the reserve, and keep only their lower 47 bits. So their order wraps around
+    /// every 2^47 microseconds, which is about 4.5 years.
     pub(crate) fn renumbered(self) -> Self {
         if !self.is_past_first_generation() {
             return self;

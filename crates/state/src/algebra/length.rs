@@ -40,10 +40,11 @@ impl CausalLength {
     /// The length after the first like. Nearly all likes have it.
     pub const LIKED_ONCE: Self = Self(1);
 
-    /// The largest length that likes and unlikes can reach without a floor: 2^31 - 1, which fits into a signed 32-bit
-    /// integer of any client.
+    /// The length at which likes and unlikes stop when they count up from 0. It is 2^31 - 1, so that the length fits
+    /// into a signed 32-bit integer of any client.
     ///
     /// A like that changes a thousand times a second reaches this length after 24 days, and can't change from then on.
+    /// The bounds that let a deletion beat every like are much higher: see [generations](crate::algebra::generation).
     pub const FROZEN: Self = Self(i32::MAX as u64);
 
     /// The largest length, 2^53 - 1, which a double of any client holds exactly. Only likes of posts and users with a

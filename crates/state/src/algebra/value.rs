@@ -6,7 +6,7 @@
 //!
 //! The node that takes a like from a client reads the time from its clock, and all other nodes keep that time. If a
 //! client repeats a request at a second node, the two nodes have different times for the same length. The earlier one
-//! wins, so that a retry doesn't move a like to the top of a list. Clocks decide nothing else.
+//! wins, so that a retry doesn't move a like to the top of a list. The time never decides between different lengths.
 
 use std::cmp::Reverse;
 use std::num::NonZeroU32;

@@ -157,7 +157,8 @@ impl PostHasher {
         let mut hasher = self.0;
         match u32::try_from(length.value()) {
             Ok(n) => hasher.write_u32(n.to_le()),
-            // No length is this number, so no other entry begins like this.
+            // `u32::MAX` marks that a length of 64 bits follows. Ordinary lengths are far from this mark: likes and
+            // unlikes stop at 2^31 - 1, and a floor lifts a length to the time in microseconds or higher.
             Err(_) => {
                 hasher.write_u32(u32::MAX);
                 hasher.write_u64(length.value().to_le());

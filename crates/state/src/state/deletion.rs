@@ -119,8 +119,8 @@ impl State {
     ) -> Raised {
         let is_of_post = matches!(floor, Floor::Post(_));
         let mut writer = self.store.write(self.slot(post));
-        // A post has one record for each kind. `default_record` is that of the default kind `like`, and `number` that
-        // of `kind`.
+        // A post has one record for each kind. `default_record` is the number of the record of the default kind `like`,
+        // and `number` is the number of the record of `kind`.
         let Found { post: default_record, number, floors, .. } = writer.find(post, kind);
         let own = if is_of_post { floors.post } else { floors.kind };
         // The other records that the floor covers: all kinds of the post, or all kinds of the group. Each record has a

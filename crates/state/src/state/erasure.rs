@@ -105,7 +105,8 @@ impl State {
         };
         let mut raised = Raised::unchanged(before.into(), 0);
         // The new floor must be above the user's likes. It goes above the clock anyway, so the search for the highest
-        // like can skip positions that are well below the clock.
+        // like can skip positions that are well below the clock. The margin is the larger of the two minimum rises of a
+        // clear, so that it is enough in every generation.
         let least = match target {
             FloorTarget::Change(_, now, _) if !is_closed(before) => {
                 now.min(CLOCK_MAX).saturating_sub(CLEAR_RISE_MIN_REOPENED)

@@ -114,6 +114,8 @@ impl State {
         let mut writer = self.store.write(self.slot(like.post));
         // The user is looked up under the lock. Until then, another thread may add the user, and even this like.
         let known = self.store.ids.users.find(&key);
+        // A post has one record for each kind. `post` is the number of the record of the default kind `like`, and
+        // `number` is the number of the record of this like's kind.
         let Found { post, number, likers, floors } = writer.find(like.post, like.kind);
         let entry = known.and_then(|user| likers.get(user.number));
         // Of kinds that exclude each other, such as `vote:up` and `vote:down`, a user has only one entry. If that entry
@@ -139,12 +141,15 @@ impl State {
         let Some(after) = after.map(Into::into).filter(is_kept) else {
             return Raised { deleted, ..Raised::unchanged(before, likers.count()) };
         };
+        // The like is accepted. Open the record of its post and kind for writing, and create the record if it is new.
         let record = writer.target(like.post, like.kind, [post, number]);
         let user =
             known.filter(|_| entry.is_some()).unwrap_or_else(|| writer.link(&record, &key, known));
         let id = like.user.as_str().as_bytes();
         let likes =
             writer.set(&record, EntryChange { user, id, before: entry, after: Some(after) });
+        // This does nothing unless the user is erased. A like can beat an erasure only under `Rule::Clock`, and the
+        // user is then noted, so that the erasure can be repeated.
         self.note_closed(user.number, user_floor);
         if let Some(rival) = rival {
             self.displace(&mut writer, rival, (like, user.number, after), floors, &mut on_change);
@@ -178,8 +183,8 @@ impl State {
             }
         }
         let mut writer = self.store.write(self.slot(post));
-        // A post has one record for each kind. `default_record` is that of the default kind `like`, and `number` that
-        // of `kind`.
+        // A post has one record for each kind. `default_record` is the number of the record of the default kind `like`,
+        // and `number` is the number of the record of `kind`.
         let Found { post: default_record, number, likers, floors } = writer.find(post, kind);
         // When a node joins, nearly all posts are new. `first` collects the entries of such a post and their digests, because
         // writing them together is much faster.

@@ -54,12 +54,12 @@ pub(crate) enum Name<'a> {
     Kind(u32, &'a [u8]),
 }
 
-/// The records of a post, as far as they exist.
+/// The result of looking up one kind of a post. A post has one numbered record for each of its kinds.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Found<'a> {
-    /// The number of its default kind.
+    /// The number of the record of the default kind `like`, if that record exists. This record stands for the post.
     pub(crate) post: Option<u32>,
-    /// The number of the wanted kind.
+    /// The number of the record of the wanted kind, if that record exists.
     pub(crate) number: Option<u32>,
     /// The entries of that kind, or none.
     pub(crate) likers: Likers<'a>,

@@ -80,7 +80,8 @@ impl Writer<'_> {
         self.slot.posts.find(&self.store.ids, post, kind)
     }
 
-    /// One kind of a post, by the numbers that were found of its default kind and of itself. What is missing is added.
+    /// Opens the record of one kind of a post for writing. The two numbers are those that [`Self::find`] has returned.
+    /// A record that does not exist yet is created.
     #[inline]
     pub(crate) fn target<'k>(
         &mut self,

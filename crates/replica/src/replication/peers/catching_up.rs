@@ -9,8 +9,8 @@
 //! slot. The estimate is good enough for a node that has its own data. But once a new node is ready, an operator may
 //! destroy the peer. So a new node also needs a confirmation from the peer, which knows exactly what was acknowledged.
 //! The peer tracks that in a [`Delivery`]. Its heartbeat says [`StillSending`](Heartbeat::StillSending) until the
-//! delivery is done, and then [`Fit`](Heartbeat::Fit), which is the confirmation. Every node plays both roles, so this
-//! file has both sides.
+//! delivery is done. The confirmation is the first heartbeat with a digest, [`Heartbeat::Fit`]. Every node plays both
+//! roles, so this file has both sides.
 //!
 //! A node relies only on rounds that it has begun itself. Such a round describes the peer at some time after the
 //! round's last request was sent, and this node knows when that was. A request from the peer proves nothing: it may
@@ -26,12 +26,12 @@ use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{PENDING_REPAIR_ROUNDS, ROUNDS_TO_CATCH_UP};
 use crate::replication::outbox::Mark;
 
-/// A round of repair that this node has begun, and that has ended.
+/// The result of a finished round of repair that this node has begun.
 #[derive(Clone, Copy)]
 pub(crate) struct Compared {
     /// When this node sent the last request of the round.
     pub(crate) at: Duration,
-    /// Whether the peer has said that it is bootstrapped: it has caught up itself, or has started with data.
+    /// Whether the peer was bootstrapped, by its own reply: the peer had caught up, or had started with data.
     pub(crate) is_bootstrapped: bool,
     /// Whether the round was about all slots that this node must get from the peer.
     pub(crate) has_all_slots: bool,
@@ -106,9 +106,10 @@ impl Peers {
         let round = *round;
         contact.rounds.awaited = None;
         contact.rounds.completed += 1;
+        // Whether a new node can stop waiting for the confirmation of this peer.
         let has_sent_all = match contact.heartbeat(self.now) {
             Some(Heartbeat::Fit(_)) => true,
-            // Another new node never confirms, because it has not caught up itself. Two new nodes must
+            // A peer that is not bootstrapped is new too, and can't confirm before it has caught up. Two new nodes must
             // not wait for each other.
             Some(Heartbeat::CatchingUp) => !round.is_bootstrapped,
             _ => false,

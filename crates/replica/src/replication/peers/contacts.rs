@@ -56,6 +56,8 @@ impl Contact {
     }
 
     /// Whether the peer has recently said that it has caught up and takes changes.
+    ///
+    /// The heartbeats `Fit` and `StillSending` both say so.
     pub(super) fn is_fit(&self, now: Duration) -> bool {
         matches!(self.heartbeat(now), Some(Heartbeat::Fit(_) | Heartbeat::StillSending))
     }

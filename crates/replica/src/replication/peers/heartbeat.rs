@@ -22,7 +22,9 @@ pub(super) enum Heartbeat {
     Stalled,
     /// The node has not caught up since its start.
     CatchingUp,
-    /// The node is not current. Only other shards are told so, because the peers of its own shard need its digest.
+    /// The node is not current. Only nodes of other shards get this heartbeat.
+    ///
+    /// A heartbeat has room for either a state or a digest, and the peers of the node's own shard need the digest.
     Unsure,
     /// The node is fit, but the receiver is catching up, and may still lack some entries of the node: see [`Delivery`].
     StillSending,

@@ -20,8 +20,10 @@ impl Peers {
         let mut entries = receiver.outbox.not_waiting(entries);
         let room = receiver.outbox.room();
         if entries.len() > room {
-            // Each round sends another part. An entry stays in the difference while the peer has a later version of it, so
-            // the same first entries could otherwise fill the outbox in every round.
+            // Each round sends another part of the entries. If two nodes have different versions of an entry, a sketch
+            // does not show which is newer, so both nodes send theirs. Sending the older version changes nothing, and
+            // the next round may find it again. Such entries could fill the outbox in every round if the first entries
+            // were always chosen.
             let chance = self.schedule.salt(self.now) as usize;
             let first = chance % entries.len();
             entries.rotate_left(first);

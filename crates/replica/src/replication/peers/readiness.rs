@@ -62,7 +62,7 @@ pub(crate) struct Readiness {
     join: Join,
     /// Whether this node is new, and knows of a member of its shard that is down.
     awaits_shard_peer: bool,
-    /// Whether this node knows which slots it serves. After a move it has to ask its peers.
+    /// Whether step 3 is done: this node knows which slots it serves. This is a copy of `Moving::has_started`.
     knows_slots: bool,
     /// The slots that this node still serves, although the map gives them to another shard.
     outgoing: Slots,
@@ -185,10 +185,10 @@ impl Readiness {
         self.is_first_catch_up_over
     }
 
-    /// Whether this node has likes to give, so that other nodes can catch up with it.
+    /// Whether other nodes can catch up with this node, because it has caught up itself or has started with data.
     ///
-    /// This does not mean that the node has finished starting. A node that restarts with its data is bootstrapped at
-    /// once. Otherwise the nodes of a shard that restart together would all wait for each other.
+    /// Data is enough, even while this node is still starting. Otherwise the nodes of a shard that restart together
+    /// would all wait for each other.
     pub(crate) fn is_bootstrapped(&self) -> bool {
         self.has_caught_up() || self.came_with_data
     }
@@ -230,8 +230,8 @@ impl Peers {
         self.backlogs.end_restart();
     }
 
-    /// Sets the slots that this node serves, and those that its shard owns. `is_final` is false while the node has yet
-    /// to hear whether its slots have moved.
+    /// Sets the slots that this node serves, and those that its shard owns. `is_final` says whether step 3 is done: the
+    /// node has heard whether its slots have moved.
     pub(crate) fn set_serving(&mut self, serving: Slots, owned: Slots, is_final: bool) {
         self.readiness.outgoing = serving - owned;
         self.readiness.knows_slots = is_final;
@@ -292,6 +292,7 @@ impl Peers {
         let readiness = &self.readiness;
         let health = Health::of(Facts {
             is_new: readiness.expected_peers > 0 || readiness.awaits_shard_peer,
+            // The health requires all three steps of the start, and `Readiness::has_caught_up` covers the first two.
             has_caught_up: readiness.has_caught_up() && readiness.knows_slots,
             has_peer_ahead: self.contacts.values().any(|contact| contact.slots_ahead.is_some()),
             peers: counted.count(),
@@ -307,15 +308,14 @@ impl Peers {
             if self.contacts.is_empty() { Duration::MAX } else { self.readiness.next_heartbeat };
     }
 
-    /// The slots that are moving away, and whose new likes reach this node only from peers of its own shard.
+    /// The slots that a peer of this shard must still serve, to count as a peer that this node is in touch with.
     ///
-    /// Say that this node and its peer B are in the old shard, and C is in the new one. Once B has handed a slot over,
-    /// B takes no more likes for it. So being in touch with B no longer shows that this node has the latest likes of
-    /// that slot. B counts only if it still serves all slots that this function returns.
+    /// These are the slots that this node still serves although they are moving to another shard. A peer that has
+    /// handed such a slot over takes no more likes for it. So hearing from that peer no longer shows that this node has
+    /// the latest likes of the slot.
     ///
-    /// If C serves the slot too, is linked to this node and is fit, then C sends the new likes itself, and the slot is
-    /// left out. But hearing from C says nothing about likes that this node has missed earlier. So a slot is left out
-    /// only while this node is current.
+    /// A slot is left out if a fit, linked node of another shard serves it too, because that node sends the new likes
+    /// itself. That does not make up for likes that were missed earlier, so it applies only while this node is current.
     pub(super) fn slots_only_from_own_shard(&self) -> Slots {
         let mut slots = self.readiness.outgoing;
         if !slots.is_empty() && self.readiness.health == Health::Current {

@@ -3,14 +3,18 @@
 //! | peer | a round begins |
 //! |---|---|
 //! | of the same shard | about every 5 seconds, with the next peer in rotation: a *regular round* |
-//! | of any shard | when the link opens or the outbox overflows, and again while repair is *pending* |
+//! | of any shard | when the link opens or the outbox overflows, and again while the peer may lack entries |
 //! | of another shard | when the digest in the peer's heartbeat differs |
 //!
-//! Repair with a peer is pending while the peer may lack entries that are not in its outbox. That ends when a round finds
-//! the states equal, or after [`PENDING_REPAIR_ROUNDS`] rounds. Nodes of different shards have only the floors of users in
-//! common, and the slots that move.
+//! Nodes of different shards have only the floors of users in common, and the slots that move.
 //!
-//! Any round other than a regular one is *planned* for a time. Each peer has at most one planned round:
+//! This node keeps two separate facts about each peer:
+//!
+//! - Repair is *pending* while the peer may lack entries that are not in its outbox. That ends when a round finds the
+//!   states equal, or after [`PENDING_REPAIR_ROUNDS`] rounds.
+//! - A round is *planned* if it has a time in `RepairSchedule::due`. Every round but a regular one is planned first.
+//!
+//! Each peer has at most one planned round. These methods set its time:
 //!
 //! | method | if no round is planned | if one is planned |
 //! |---|---|---|

@@ -31,7 +31,8 @@ pub(super) struct WriteSetProgress {
     sent: u64,
     /// The frames that the peer has not acknowledged: the number of each frame, and the value of `sent` after that frame.
     in_flight: VecDeque<(u64, u64)>,
-    /// The peer has acknowledged each piece before this number that is still in the queue.
+    /// The value of `sent` after the last frame that the peer has acknowledged. The peer has the write set of each
+    /// waiting request that ends at this number or earlier.
     confirmed: u64,
     /// When the next frame leaves, even if the last one has not been acknowledged by then.
     due: Duration,

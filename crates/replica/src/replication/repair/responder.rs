@@ -237,9 +237,10 @@ impl Repair {
 /// Whether it costs less to send slots as a whole than to go on with a sketch of this many symbols. `ours` and `theirs`
 /// are the numbers of entries that the two nodes have in the slots.
 const fn is_transfer_cheaper(ours: u64, theirs: u64, symbols: usize) -> bool {
-    // With a sketch, each difference costs about 41 bytes for its symbols and its entry, which is about 30 bytes for
-    // each symbol. A transfer costs about 14 bytes for each entry of both nodes. So the costs are equal at about one
-    // symbol for two entries. The 64 keeps small repairs on sketches, where few bytes are at stake.
+    // With a sketch, each difference costs about 41 bytes: 1.3 symbols, and the entry that is then sent. So the whole
+    // repair costs 41 / 1.3, or about 30 bytes, for each symbol of the sketch. A transfer costs about 14 bytes for each
+    // entry of both nodes. So the costs are equal at about one symbol for two entries. The 64 keeps small repairs on
+    // sketches, where few bytes are at stake.
     let break_even = ours.saturating_add(theirs) / 2 + 64;
     symbols as u64 > break_even || symbols >= SYMBOLS_MAX
 }

@@ -14,7 +14,7 @@
 //! | unserved | the awaited slots that no linked peer serves either |
 //! | abandoned | the unserved slots of which no member has entries left to send; after a wait, this node serves them as they are |
 //! | orphans | this node has entries of them, and neither owns nor serves them |
-//! | stranded | the orphans, and the unserved slots that this node has entries of; `Holding` has these in its field `orphans` |
+//! | stranded | the orphans, and the unserved slots that this node has entries of; a node reports all of these in `Held::orphans` |
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -38,7 +38,10 @@ pub(super) struct Destination {
     unsaved: BTreeMap<LinkId, MigrationRequest>,
     /// The `Delivered` requests that wait for the save that is on its way.
     saving: BTreeMap<LinkId, MigrationRequest>,
-    /// The orphans that the source on each link had when it last sent `Delivered`. This node has all their entries.
+    /// The stranded slots that the source on each link had reported when it last sent `Delivered`.
+    ///
+    /// [`Moving::adopt_abandoned`] does not wait for that source to send these slots. The set also has slots of other
+    /// shards, which the source sends elsewhere. They have no effect, because this node adopts only slots that it owns.
     pub(super) delivered: BTreeMap<LinkId, Slots>,
     /// The abandoned slots, and since when exactly these slots have been abandoned.
     abandoned: Option<(Slots, Duration)>,
@@ -105,8 +108,9 @@ impl Moving {
         }
         peers.end_transfer_from(peers.links[&link].peer.node);
         self.as_destination.delivered.insert(link, self.held_on(link).orphans);
-        // This causes a save even if no slot is new. A save syncs the journal, whatever `--durability` says. The source
-        // relies on that sync when it drops its own copy.
+        // This asks for a save, and the node serves the slots only after that save. The save happens even if no slot is
+        // new, because it syncs the journal, whatever `--durability` says. The source relies on that sync when it drops
+        // its own copy.
         self.placement.begin_serving(served & self.placement.owned(), &peers.state);
         mistake!("a confirmation is given before the sync" => return send(peers, link, MoveMessage::Confirm { number: request.number }));
         self.as_destination.unsaved.insert(link, request);

@@ -5,10 +5,10 @@
 //! nodes of the owning shard have confirmed that they have it on disk, under the present map. `copies` is a number that
 //! the shard map has for each shard. With `min_copies` above 1, those nodes must also be in `min_copies` zones.
 //!
-//! That can't lose an entry, even if the map changes meanwhile. A node that has confirmed the entry owned it under that
-//! map, so it can drop the entry only under a greater map, and only when yet another node has confirmed it under the
-//! greater map. There are only finitely many maps, so the last node of this chain still has the entry. With `copies`
-//! confirmations at each step, the entry also survives the loss of `copies - 1` disks.
+//! That can't lose an entry, even if the map changes meanwhile. A node confirms a slot only while it owns the slot. So
+//! that node can drop the slot only under a greater map, and only after yet another node has confirmed the slot under
+//! the greater map. There are only finitely many maps, so the last node of this chain still has the slot's entries.
+//! With `copies` confirmations at each step, the entries also survive the loss of `copies - 1` disks.
 
 use std::time::Duration;
 

@@ -63,12 +63,11 @@ impl Moving {
 
     /// How many copies these linked nodes of a shard make, and how many the shard needs.
     ///
-    /// Returns `[found, needed]`. The nodes must meet two conditions, and the unit of the result depends on which one
-    /// fails:
+    /// The nodes are enough if `found >= needed`. There are two cases:
     ///
-    /// 1. With `min_copies` above 1, they must be in that many zones. If they are not, both numbers count zones.
-    /// 2. They must be as many as the shard's `copies` in the map. If the first condition holds, both numbers count
-    ///    nodes. A node without a disk does not count if this node has one.
+    /// - If `min_copies` is above 1 and the nodes are in fewer zones than that, the result is `[zones, min_copies]`.
+    /// - Otherwise the result is the number of nodes, and the shard's `copies` in the map. A node without a disk does
+    ///   not count if this node has one.
     pub(super) fn copies_found_and_needed(
         &self,
         owner: &Shard,

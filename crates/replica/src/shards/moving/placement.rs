@@ -18,7 +18,7 @@
 //! | `saved.serving` | the file names them now |
 //! | `serving` | the node tells its peers that it serves them; a subset of both sets above |
 //! | `answered()` | the node takes forwarded requests for them: `serving` without the slots that are being handed over |
-//! | `Directory::here()` | the node's own clients use them here: `answered()` without the slots that they still ask elsewhere |
+//! | `Directory::here()` | the node answers its own clients from them: `answered()` without the slots whose requests the node still forwards, so that no count goes back |
 
 use std::collections::BTreeSet;
 

@@ -1,8 +1,8 @@
 //! The source's side of a migration. The source has slots that a peer's shard owns, and makes sure that the peer has all
 //! of them.
 //!
-//! A slot is *reconciled* once the source knows all that the destination lacks of it. The destination then has the
-//! whole slot as soon as it has acknowledged those entries, if there are any.
+//! A slot is *reconciled* once the source has found out which of its entries the destination lacks. Those entries may
+//! still have to be sent. The destination has the whole slot when it has acknowledged them.
 //!
 //! While a migration lasts, the source relays each change of its slots to the destination. So a reconciled slot stays
 //! reconciled. A migration ends when that could become false: when the link closes, the map changes, or a change does
@@ -35,7 +35,8 @@ use crate::replication::repair::push::PushRepair;
 /// The slots that this node sends to one peer, and how far that has come.
 pub(super) struct Migration {
     link: LinkId,
-    /// How often changes had failed to get into the destination's outbox when the migration began. One more gap ends it.
+    /// The value of `Receiver::outbox_gaps` when the migration began. If that counter grows, the destination may have
+    /// missed a change, and the migration ends.
     outbox_gaps: u64,
     /// The slots of the migration, whose changes are relayed.
     pub(super) slots: Slots,
@@ -339,6 +340,7 @@ impl Moving {
         // 2. All slots are reconciled. `Delivered` is needed in two cases. Before the handover, the destination does
         //    not serve some slots yet. After the handover, the destination has not confirmed an orphan with its present
         //    digest.
+        //    Every slot of the migration that this node does not serve counts as an orphan here.
         let orphans = migration.reconciled - self.placement.serving;
         let mut unconfirmed = BTreeMap::new();
         for slot in orphans.iter() {
