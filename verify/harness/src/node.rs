@@ -335,7 +335,9 @@ impl Node {
     /// The digest of the node's likes.
     #[must_use]
     pub fn digest(&self) -> String {
-        self.view().unwrap().digest
+        // A node without a cluster port has no address, so its answer is not a `View`.
+        let cluster = client::get(&format!("{}/v1/cluster", self.url)).unwrap();
+        cluster["digest"].as_str().unwrap().to_owned()
     }
 
     /// The status of `/readyz`.
