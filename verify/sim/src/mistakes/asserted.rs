@@ -16,7 +16,7 @@ pub(super) const ASSERTED: &[Mistake] = &[
     },
     Mistake {
         name: "clients merge writes that wait for copies",
-        run: (Copies, 1),
+        run: (Copies, 2),
         found_by: &["only the replica merges writes that wait for copies"],
     },
     Mistake {
