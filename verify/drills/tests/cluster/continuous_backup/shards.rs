@@ -7,7 +7,7 @@ use likewise_harness::follower::Follower;
 use likewise_harness::node::Node;
 use likewise_harness::record::wait_until_equal;
 
-use super::{Site, export, users};
+use super::{Site, export, sorted_lines, users};
 
 /// Enough posts for both shards.
 const POSTS: usize = 12;
@@ -58,7 +58,10 @@ fn a_series_spans_a_lost_node_and_restores_into_other_shards() {
 
     site.save(&follow(&site, "1ms"), &[]);
     assert_eq!(site.series().len(), 1);
-    assert_eq!(export(&site.restored(&[])), export(&site.node));
+    // Ten seconds after the loss of b1, b2 has no majority, and an export rightly warns that it may be old.
+    let live = run(&site.node.url, &["export", "-"]);
+    assert_eq!(live.code, Some(0), "{live:?}");
+    assert_eq!(export(&site.restored(&[])), sorted_lines(&live.stdout));
 
     let other = form_with_shards(folder.path(), "x,y,z", &["x1", "y1", "z1"]);
     let restored = run(&other[0].url, &["restore", &site.target, "--until", &before]);
