@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use likewise_journal::journal::Durability;
+use likewise_replica::cluster::health::Health;
 use likewise_replica::input::Input;
 use likewise_replica::limits::{Bounds, HANDOVER_TIME_MAX, JOIN_TIMEOUT};
 use likewise_replica::message::Message;
@@ -157,6 +158,15 @@ impl World {
         if let Some(moves) = self.moves.as_mut().filter(|_| at > self.now + HANDOVER_TIME_MAX) {
             moves.late_arrival = moves.late_arrival.max(at);
         }
+    }
+
+    /// Whether a node is unsure for another reason than a move, for example because slow links keep it from catching up.
+    ///
+    /// Other shards then leave that node, and a count may go back, as docs/operating/scaling.md says.
+    pub(super) fn has_unsure_node(&self) -> bool {
+        let nodes = self.machines.iter().flat_map(|host| &host.node);
+        let mut reports = nodes.map(|node| node.replica.health_report());
+        reports.any(|report| report.health == Health::Unsure && !report.has_missed_move)
     }
 
     /// A request has failed, perhaps because no node answered for its post.

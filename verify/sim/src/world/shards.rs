@@ -225,7 +225,7 @@ impl World {
         may_change: bool,
     ) {
         // A move without faults must not show.
-        if self.is_undisturbed() {
+        if self.is_undisturbed() && !self.has_unsure_node() {
             return;
         }
         let now = self.asked_nodes(machine);
