@@ -79,9 +79,10 @@ impl Part {
 }
 
 impl Reader {
-    /// A reader for a backup that was checked before, and whose bytes are only passed on. It returns blocks without
-    /// entries, and is therefore several times as fast. The reader still compares all checksums, and so notices if the
-    /// backup has changed.
+    /// A reader for a backup that was checked before, and whose bytes are only passed on.
+    ///
+    /// This reader returns empty blocks, which saves decompressing and decoding. The reader still compares all checksums,
+    /// and so notices if the backup has changed.
     #[must_use]
     pub fn without_entries() -> Self {
         Self { skips_entries: true, ..Self::default() }

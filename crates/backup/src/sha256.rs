@@ -1,6 +1,6 @@
 //! The checksum of a whole backup.
 //!
-//! On processors without instructions for SHA-256, `ring` is about three times as fast as `sha2`.
+//! This module uses `ring`, which has vector code for processors without instructions for SHA-256. `sha2` has none.
 
 use ring::digest::{Context, SHA256};
 

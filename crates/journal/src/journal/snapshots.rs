@@ -32,7 +32,7 @@ impl<D: Disk> Journal<D> {
     /// [`Journal::snapshot_failed`] before the next snapshot.
     ///
     /// The snapshot replaces all earlier segments. This is correct because each delta is merged into the state before
-    /// it is committed. So the state already has every record of those segments when the job begins to read it.
+    /// it is committed. So the state already has every record of those segments when the job begins to read the state.
     ///
     /// # Errors
     /// Those of [`Journal::commit`].
