@@ -38,6 +38,8 @@ pub(crate) struct Outbox {
     backlog_len: usize,
     /// The number of the last frame that had entries of the backlog.
     last_backlog_frame: u64,
+    /// The end of the entries that the peer's last round of repair has found missing.
+    announced: Option<Mark>,
     /// When the oldest of the waiting entries was added.
     waiting_since: Option<Duration>,
     /// The trace contexts of the entries. They are kept only if the peer accepts trace contexts.
@@ -100,7 +102,21 @@ impl Outbox {
     /// Makes the waiting entries due at once, and returns a mark for the present end of the outbox.
     pub(crate) fn flush_and_mark(&mut self) -> Mark {
         self.due = Duration::ZERO;
+        self.end()
+    }
+
+    fn end(&self) -> Mark {
         Mark(self.taken + self.entries.len() as u64)
+    }
+
+    /// Notes that a reply of repair has told the peer to expect entries, and that they are in this outbox now.
+    pub(crate) fn mark_announced(&mut self) {
+        self.announced = Some(self.end());
+    }
+
+    /// Whether the peer has yet to acknowledge an entry that a reply of repair has told it to expect.
+    pub(crate) fn owes_announced(&self) -> bool {
+        self.announced.is_some_and(|mark| !self.has_delivered(mark))
     }
 
     /// Whether the peer has acknowledged all entries before a mark, and all whole slots. An overflow drops entries
@@ -127,6 +143,7 @@ impl Outbox {
         }
         self.entries = VecDeque::new();
         self.backlog_len = 0;
+        self.announced = None;
         self.contexts.clear();
         self.waiting_since = None;
         false

@@ -90,3 +90,26 @@ fn forwarded_reads_return_to_their_zone_once_its_node_has_been_current_for_a_whi
     cluster.run_for(3 * HEARTBEAT_INTERVAL);
     assert_eq!(asked(&mut cluster), 1);
 }
+
+#[test]
+fn a_node_whose_disk_returns_is_not_current_while_a_missed_like_waits_behind_other_changes() {
+    let narrow = Bounds { frame_entries: 2, frames_in_flight: 2, ..Bounds::default() };
+    let mut cluster = Cluster::with_bounds(2, narrow);
+    cluster.latency = Duration::from_millis(25);
+    cluster.form();
+    cluster.handle(1, Input::ShardMembers([NodeId(0)].into()));
+    cluster.nodes[1].disk_is_paused = true;
+    // Sending these changes takes five seconds, and repair finds none of them missing.
+    for action in [Action::Like, Action::Unlike].repeat(200) {
+        cluster.write(0, like("bob"), action);
+    }
+    cluster.write(0, like("ann"), Action::Like);
+    cluster.run_for(HEARTBEAT_INTERVAL);
+    cluster.handle(1, Input::JournalStalled);
+    cluster.run_for(SILENCE);
+    assert_eq!(health(&cluster, 1), Health::Behind);
+
+    cluster.resume_disk(1);
+    cluster.run_until("current", |cluster| health(cluster, 1) == Health::Current);
+    assert_eq!(cluster.nodes[1].likes(), 1);
+}

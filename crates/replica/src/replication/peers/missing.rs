@@ -7,6 +7,7 @@ use super::Peers;
 use super::view::View;
 use crate::cluster::member::NodeId;
 use crate::limits::REPAIR_RETRY_INTERVAL;
+use crate::replication::outbox::Outbox;
 
 impl Peers {
     /// Puts entries that a peer lacks into its outbox. Without a link to the peer, a later repair finds them again.
@@ -36,6 +37,19 @@ impl Peers {
             let all_fit = entries.into_iter().all(|entry| outbox.push(entry, now));
             assert!(all_fit, "there was room for them");
         });
+    }
+
+    /// Sends the entries that a round of the peer has found missing, and that the reply to that round announces.
+    pub(crate) fn send_announced(&mut self, node: NodeId, entries: Vec<EntryRef>) {
+        if !entries.is_empty() {
+            self.send_missing(node, entries);
+            self.with_outbox(node, Outbox::mark_announced);
+        }
+    }
+
+    /// Whether entries that the last round of a peer has found missing are still on their way to that peer.
+    pub(crate) fn owes_announced(&self, node: NodeId) -> bool {
+        self.receivers.get(&node).is_some_and(|receiver| receiver.outbox.owes_announced())
     }
 
     /// Moves up to a frame of these entries into the outbox of a peer, and leaves room there for the changes of clients.

@@ -109,10 +109,13 @@ impl Repair {
             false => peers.has_backlog_for(node) || peers.is_busy_for(link),
         };
         let is_new_round = self.answered_round != Some((link, salt));
-        // This node refuses for one of three reasons: it is responding to another peer, it is busy, or its own round
-        // with this peer already does the work of the peer's new round.
-        if is_taken || is_busy || (!is_push && is_new_round && self.is_repairing_with(node, peers))
-        {
+        // A new round must wait while this node's own round with the peer does the same work. It must also wait until
+        // the entries of the peer's last round have arrived. They may stand behind many other changes in the outbox, and
+        // the peer only counts what arrives. So it would take two quick rounds for proof that it has caught up.
+        let is_too_early = !is_push
+            && is_new_round
+            && (self.is_repairing_with(node, peers) || peers.owes_announced(node));
+        if is_taken || is_busy || is_too_early {
             return peers.send(link, &Message::Busy);
         }
         self.response = None;
@@ -229,7 +232,7 @@ impl Repair {
         let elements = wanted.map(|&element| element as u32).collect();
         let entries = if response.is_push { Vec::new() } else { entries };
         let missing = entries.len() as u64;
-        peers.send_missing(peers.links[&link].peer.node, entries);
+        peers.send_announced(peers.links[&link].peer.node, entries);
         peers.send(link, &Message::Want { elements, missing });
     }
 }
