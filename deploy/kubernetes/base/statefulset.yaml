@@ -96,7 +96,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 300
           # Only checks that the process responds, not its peers and disk. It allows two minutes, because a restart
-          # does not help a slow node.
+          # does not help a slow node. A node also can't answer probes while it has connections-max connections.
           livenessProbe:
             httpGet:
               path: /livez
