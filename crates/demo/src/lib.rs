@@ -6,7 +6,8 @@
 //! With `--playground`, users can cut links and stop nodes in a browser. `playground` has the commands, `sample`
 //! collects the state of the nodes, `front` is the HTTP server, and `proxy` forwards requests to the nodes.
 //!
-//! With `--shards`, `shards` names the nodes and shows what each of them holds.
+//! With `--shards`, `shards` names the nodes and shows what each of them holds. With `--sample`, `made_up` sends a
+//! month of likes.
 //!
 //! This crate is a part of the `likewise` binary, and its Rust names can change with every release.
 
@@ -30,6 +31,7 @@ use crate::playground::Playground;
 pub mod args;
 mod node;
 mod shards;
+mod made_up;
 mod playground;
 mod sample;
 mod proxy;
@@ -50,6 +52,10 @@ const LIKES: u64 = 100;
 /// The maximum number of voters.
 const VOTERS_MAX: u32 = 5;
 
+/// The end of the output of a demo without `--sample`.
+const LAST_LINES: &str = "To see the dashboard with a month of made-up likes, start the demo with --sample.\n\
+                          Press Ctrl-C to stop all nodes and delete their data.\n";
+
 /// Set when the process is asked to stop. It ends all waits for the nodes.
 static STOPPING: AtomicBool = AtomicBool::new(false);
 
@@ -61,10 +67,15 @@ type Member = (String, Vec<String>);
 /// # Errors
 /// If a node can't be started, or the nodes don't get in sync.
 pub fn run(args: &DemoArgs) -> Result<(), ClientError> {
-    let members = match args.shards {
+    let mut members = match args.shards {
         Some(count) => shards::members(count, args.nodes)?,
         None => voters(args.nodes.unwrap_or(NODES)),
     };
+    if args.sample {
+        for (_, role) in &mut members {
+            role.extend(["--cluster-name", made_up::CLUSTER_NAME].map(str::to_owned));
+        }
+    }
     let failed = ClientError::file("run the demo");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(ClientError::file("run the demo"))?;
@@ -75,11 +86,15 @@ pub fn run(args: &DemoArgs) -> Result<(), ClientError> {
         false => None,
     };
     let (ended, mut end) = tokio::sync::oneshot::channel();
-    let (is_playground, has_shards) = (args.playground, args.shards.is_some());
+    let is_playground = args.playground;
+    let show = match (args.sample, args.shards) {
+        (true, _) => made_up::show,
+        (false, Some(_)) => shards::show,
+        (false, None) => Cluster::show,
+    };
     // On a thread of its own, so that Ctrl-C also works while the nodes start.
     std::thread::spawn(move || {
         let cluster = Cluster::start(members, is_playground);
-        let show = if has_shards { shards::show } else { Cluster::show };
         let cluster = cluster.and_then(|cluster| show(&cluster).map(|()| cluster));
         drop(ended.send(cluster));
     });
@@ -175,7 +190,7 @@ impl Cluster {
             "\nTry it: like a post on one node, count its likes on another, and list the members.\n\n  \
              curl -X PUT {url}/v1/posts/hello/likes/you\n  curl {last}/v1/posts/hello\n  \
              curl '{last}/v1/posts/hello?consistency=linearizable'\n  \
-             likewise members --url {url}\n\nPress Ctrl-C to stop all nodes and delete their data.\n"
+             likewise members --url {url}\n\n{LAST_LINES}"
         ))
     }
 

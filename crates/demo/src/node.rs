@@ -32,7 +32,7 @@ const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 pub(crate) struct Launch {
     pub(crate) name: String,
     pub(crate) data: PathBuf,
-    /// The arguments that make the node a voter, or a node of a shard.
+    /// The arguments that make the node a voter, or a node of a shard, and that name its cluster.
     pub(crate) role: Vec<String>,
     /// Whether the node accepts commands to cut links.
     pub(crate) has_faults: bool,

@@ -10,7 +10,7 @@ use likewise_cli::error::ClientError;
 use likewise_cli::output::print;
 
 use crate::node::Node;
-use crate::{Cluster, LIKES, Member, wait};
+use crate::{Cluster, LAST_LINES, LIKES, Member, wait};
 
 /// Nodes of each shard, unless the user says how many there are.
 const NODES: u32 = 2;
@@ -66,8 +66,7 @@ pub(crate) fn show(cluster: &Cluster) -> Result<(), ClientError> {
         "\nTry it: any node takes any request. If all nodes of a shard leave, its posts and lists of all posts \
          are unavailable.\n\n  \
          curl -X PUT {url}/v1/posts/hello/likes/you\n  curl {last}/v1/posts/hello\n  \
-         likewise leave --url {last}\n  likewise members --url {url}\n\n\
-         Press Ctrl-C to stop all nodes and delete their data.\n"
+         likewise leave --url {last}\n  likewise members --url {url}\n\n{LAST_LINES}"
     ))
 }
 

@@ -66,7 +66,8 @@ fn is_our_binary(process: u32) -> bool {
 #[test]
 fn a_demo_starts_a_cluster_and_cleans_up() {
     let mut running = RunningDemo::start();
-    running.lines();
+    let lines = running.lines();
+    assert!(lines.iter().any(|line| line.contains("--sample")), "{lines:#?}");
     let urls = running.urls();
     assert_eq!(urls.len(), 3, "{urls:?}");
     running.children = running.demo.process.children();
@@ -88,7 +89,7 @@ fn a_demo_starts_a_cluster_and_cleans_up() {
         });
         let top = get(&format!("{url}/v1/top")).unwrap();
         let posts = top["posts"].as_array().unwrap();
-        assert!(posts.len() > 1, "the sample likes are missing at {url}: {top}");
+        assert_eq!(posts.len(), 2, "{url} has other posts than `hello` and ours: {top}");
     }
 
     running.interrupt();
@@ -110,6 +111,24 @@ fn a_demo_with_shards_shows_which_part_each_node_holds() {
     let [a1, a2, b1]: [u64; 3] = ["a1", "a2", "b1"].map(held);
     assert!(a1 == a2 && a1 + b1 == 100 && a1 > 0 && b1 > 0, "{lines:#?}");
     running.interrupt();
+}
+
+#[test]
+fn a_demo_with_the_sample_has_a_month_of_made_up_likes() {
+    for arguments in [&["--sample"][..], &["--sample", "--shards", "2"]] {
+        let mut running = RunningDemo { demo: Demo::start(2, arguments), children: Vec::new() };
+        let lines = running.lines();
+        assert!(lines.iter().any(|line| line.contains("made-up likes")), "{lines:#?}");
+        for url in running.urls() {
+            let total = get(&format!("{url}/v1/total?kind=*")).unwrap();
+            assert!(total["posts"] == 30 && total["kinds"]["vote:down"].is_u64(), "{total}");
+            let history = get(&format!("{url}/v1/history?since=28d")).unwrap();
+            let days = history["steps"].as_array().unwrap();
+            // The last day may have only begun.
+            assert!(days.iter().rev().skip(1).all(|day| day["likes"] != 0), "{history}");
+        }
+        running.interrupt();
+    }
 }
 
 #[test]
