@@ -28,6 +28,7 @@ button:focus-visible { outline: 2px solid; outline-offset: 1px }
 button:disabled { opacity: .5; cursor: default }
 [part=count] { font-variant-numeric: tabular-nums }
 [part=count], [part=message] { font-size: .875em }
+[part=message] { padding: .125em .625em; border-radius: .375em; background: color-mix(in srgb, currentcolor 10%, transparent) }
 [role=status] { position: absolute; inline-size: 1px; block-size: 1px; overflow: hidden; clip-path: inset(50%) }
 @media (forced-colors: active) {
   button { border-color: ButtonText }
