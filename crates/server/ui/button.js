@@ -1,7 +1,7 @@
 // The page that shows the like button: live examples, the events, and the code to copy.
 
 import { token } from "./api.js";
-import { byId } from "./dom.js";
+import { byId, copy, h, say } from "./dom.js";
 import { LikeButton } from "../like-button.js";
 
 /** Events on the page. Older ones are removed. */
@@ -28,29 +28,17 @@ like-button::part(count) { font-weight: 700; }
 like-button[liked] svg { fill: currentcolor; }`;
 
 byId("copy").addEventListener("click", async () => {
-  const snippet = byId("snippet");
-  const status = byId("copied");
-  try {
-    await navigator.clipboard.writeText(snippet.textContent);
-    status.textContent = "Copied.";
-  } catch {
-    // Browsers offer the clipboard to secure origins only.
-    getSelection()?.selectAllChildren(snippet);
-    status.textContent = "Selected. Copy it with your keyboard.";
-  }
+  say(byId("copied"), (await copy(byId("snippet"))) ? "Copied." : "Selected. Copy it with your keyboard.");
 });
 
 const log = byId("log");
 for (const name of ["like-change", "like-error", "like-login"]) {
   document.addEventListener(name, (event) => {
-    const line = document.createElement("li");
-    const strong = document.createElement("strong");
-    strong.textContent = name;
     const { user, kind, liked, likes, source, message } = /** @type {CustomEvent} */ (event).detail;
     const post = event.target instanceof Element ? event.target.getAttribute("post") : null;
     const parts = { post, user: user ?? "none", kind: kind ?? undefined, liked, likes, source, message };
     const known = Object.entries(parts).filter(([, value]) => value !== undefined);
-    line.append(strong, ` ${known.map(([key, value]) => `${key}: ${value}`).join(", ")}`);
+    const line = h("li", {}, h("strong", { text: name }), ` ${known.map(([key, value]) => `${key}: ${value}`).join(", ")}`);
     if (log.firstElementChild?.className === "muted") log.replaceChildren();
     log.prepend(line);
     if (log.children.length > LOG_MAX) log.lastElementChild?.remove();

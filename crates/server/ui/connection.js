@@ -1,8 +1,14 @@
 // The state of the connection to the node, on every page: live, lost since some time, or waiting for a token.
 
 import { setToken, token } from "./api.js";
-import { h, mark, say } from "./dom.js";
+import { byId, h, mark, say } from "./dom.js";
 import { age, sentence } from "./format.js";
+
+/** Says so if the likes are those of `likewise demo --sample`, which gives its cluster this name. @param {{ cluster: string }} view */
+export function labelSample({ cluster }) {
+  if (cluster !== "made-up-sample" || byId("sample")) return;
+  byId("notices").append(h("p", { id: "sample", class: "notice", text: "Sample data: these likes are made up." }));
+}
 
 /**
  * Controls the connection badge, the notice and the token form of a page. `retry` is called when the user wants to try

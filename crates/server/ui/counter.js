@@ -3,11 +3,15 @@
 import { keep } from "./api.js";
 import { groupOf } from "./client.js";
 import { byId, find, h, list, mark, say } from "./dom.js";
+import { DOWNVOTE, andDownvotes, leavesOut, nounOf } from "./downvotes.js";
 import { count, counted, sentence } from "./format.js";
 import { KINDS_MAX, chip, isSeveral, ranked, selects } from "./kinds.js";
 import { ownLikes } from "./own.js";
 
 const USER = "likewise-user";
+
+/** Kinds whose counts stand below the large number. The buttons have more. */
+const KINDS_SHOWN = 12;
 
 /**
  * Controls the counter. `selector()` says what the large number counts. `onSaved(like)` is called for each change that
@@ -23,7 +27,7 @@ export function counter({ post, selector, onSaved, onRefused }) {
   const field = find("user");
   /** @type {HTMLInputElement} */
   const another = find("another");
-  const tell = (words = "\u00a0") => say(byId("outcome"), words);
+  const tell = (words = "") => say(byId("outcome"), words);
 
   /** By kind, in the order of the buttons. A button stays at 0, so that it can be pressed again. @type {Map<string, number>} */
   const counts = new Map();
@@ -46,7 +50,8 @@ export function counter({ post, selector, onSaved, onRefused }) {
 
   /** The count, corrected by the click that it does not include yet. @param {string} kind */
   const countOf = (kind) => Math.max(0, (counts.get(kind) ?? 0) + Number(isPressed(kind)) - Number(own.likes(kind)));
-  const total = () => [...counts.keys()].reduce((sum, kind) => sum + (selects(selector(), kind) ? countOf(kind) : 0), 0);
+  const downvotes = () => (leavesOut(selector(), DOWNVOTE) ? countOf(DOWNVOTE) : 0);
+  const total = () => [...counts.keys()].reduce((sum, kind) => sum + (selects(selector(), kind) ? countOf(kind) : 0), 0) - downvotes();
 
   /** @type {(button: Element, kind: string) => void} */
   const showPressed = (button, kind) =>
@@ -55,7 +60,7 @@ export function counter({ post, selector, onSaved, onRefused }) {
   function show() {
     if (!isLoaded) return;
     say(find("count"), count(total()));
-    say(byId("unit"), total() === 1 ? "like" : "likes");
+    say(byId("unit"), `${nounOf(selector())}${total() === 1 ? "" : "s"}${andDownvotes(downvotes())}`);
     heart.disabled = false;
     heart.hidden = !selects(selector(), heartKind());
     showPressed(heart, heartKind());
@@ -73,6 +78,11 @@ export function counter({ post, selector, onSaved, onRefused }) {
         showPressed(button, kind);
         say(button.lastChild, count(countOf(kind)));
       },
+    });
+    list(find("tally"), all.filter((kind) => countOf(kind) && kind !== DOWNVOTE && selects(selector(), kind)).slice(0, KINDS_SHOWN), {
+      key: (kind) => kind,
+      make: (kind) => h("li", {}, chip(kind), " ", h("span")),
+      fill: (item, kind) => say(item.lastChild, count(countOf(kind))),
     });
     say(byId("kinds-note"), all.length > shown.length ? `and ${counted(all.length - shown.length, "more kind")}` : "");
   }
@@ -137,6 +147,7 @@ export function counter({ post, selector, onSaved, onRefused }) {
     return loadOwn();
   }
 
+  byId("write").toggleAttribute("open", location.hash === "#write");
   heart.addEventListener("click", () => press(heartKind()));
   byId("give").addEventListener("submit", async (event) => {
     event.preventDefault();
@@ -158,6 +169,7 @@ export function counter({ post, selector, onSaved, onRefused }) {
   return {
     show,
     total,
+    downvotes,
     loadOwn,
     kinds: () => counts.keys(),
     /** Replaces all counts. @param {() => Promise<{ kinds?: Record<string, number> }>} request */

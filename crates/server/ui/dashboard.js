@@ -1,33 +1,24 @@
 // The dashboard: the likes of all posts, and the cluster as the node that serves this page sees it.
 
 import { base, get, text } from "./api.js";
-import { connection } from "./connection.js";
-import { byId, find, h, list, mark, say } from "./dom.js";
+import { connection, labelSample } from "./connection.js";
+import { byId, copy, find, h, list, mark, say } from "./dom.js";
 import { feed } from "./feed.js";
 import { age, count, counted, dayAndTime, time } from "./format.js";
-import { history } from "./history.js";
 import { KINDS, isSick, lag, nameOf, standing } from "./member.js";
-import { poll, sparing } from "./poll.js";
-import { draw } from "./ring.js";
+import { overview } from "./overview.js";
+import { poll } from "./poll.js";
 import { open } from "./stream.js";
-import { pageOf, query } from "./subject.js";
 import { tiles } from "./tiles.js";
-import { top } from "./top.js";
 
 /** Milliseconds between two requests for the cluster. */
 const INTERVAL = 2_000;
-
-/** Milliseconds between two requests for the history of all posts. */
-const HISTORY_INTERVAL = 10_000;
 
 /** Events on the page. Older events are removed. */
 const EVENTS_MAX = 100;
 
 /** Milliseconds between two updates of a number in the sentence, which screen readers announce. */
 const SENTENCE_INTERVAL = 5_000;
-
-/** Milliseconds that the panels of a single node wait for the likes. A node with many likes takes longer for the first total. */
-const LOADING_MAX = 2_000;
 
 const metrics = tiles(byId("tiles"));
 const connected = connection({
@@ -43,11 +34,23 @@ let node = "";
 
 const MARKS = { good: "✓", warn: "≠", bad: "!", "": "…" };
 
-function showVerdict({ node: name, sync, verdict, members }) {
-  const kind = sync !== "unreachable" && members.some(isSick) ? "warn" : KINDS[sync];
+/** Whether fewer voters are online than a request with a stronger consistency needs. */
+const lacksMajority = ({ voters, majority }) => voters.length > 0 && voters.filter(({ state }) => state === "active").length < majority;
+
+function showVerdict(cluster) {
+  const { node: name, sync, verdict, members } = cluster;
+  const kind = sync !== "unreachable" && (members.some(isSick) || lacksMajority(cluster)) ? "warn" : KINDS[sync];
+  arrange(kind === "warn" || kind === "bad" ? "sick" : "well");
   if (sync === shown.sync && kind === shown.kind && Date.now() - shown.at < SENTENCE_INTERVAL) return;
   node = name;
   showSentence(sync, verdict, kind);
+}
+
+/** In a sick cluster, the members come before the likes. Moves the element, so that the tab key follows. @param {string} health */
+function arrange(health) {
+  if (byId("main").dataset.health === health) return;
+  byId("main").dataset.health = health;
+  byId(health === "sick" ? "selection" : "shards").before(byId("members"));
 }
 
 function showSentence(sync, sentence, kind = "") {
@@ -55,7 +58,7 @@ function showSentence(sync, sentence, kind = "") {
   const place = find("verdict");
   say(place, sentence);
   mark(place, { "data-sync": sync });
-  mark(place.closest(".hero"), { class: `panel hero ${kind}` });
+  mark(byId("status"), { class: kind, "data-mark": MARKS[kind] });
   document.title = `${MARKS[kind]} ${node || "Dashboard"} · Likewise`;
 }
 
@@ -65,7 +68,7 @@ function showFacts(cluster) {
   if (cluster.voters.length) {
     const active = cluster.voters.filter((voter) => voter.state === "active").length;
     const online = `${active} of ${cluster.voters.length} voters online`;
-    facts.push(active < cluster.majority ? `${online}. No majority (${cluster.majority} needed).` : online);
+    facts.push(lacksMajority(cluster) ? `${online}. No majority (${cluster.majority} needed).` : online);
   }
   if (cluster.copies.min > 1) facts.push(`${cluster.copies.min} copies, ${counted(cluster.copies.zones, "zone")} reachable`);
   say(byId("facts"), facts.join(" · "));
@@ -73,12 +76,10 @@ function showFacts(cluster) {
   say(byId("version"), `Likewise ${cluster.members[0].version ?? ""}`);
 }
 
-/** Warnings are never folded away. */
 function showWarnings({ copies, warnings: ofSettings = [] }, isFull) {
   const ofMemory = isFull ? ["The memory of this node is full, so it refuses new likes."] : [];
   const warnings = [...copies.warnings, ...ofSettings, ...ofMemory];
   list(find("copies"), warnings, { key: (words) => words, make: () => h("p", { class: "notice warn" }), fill: say });
-  find("copies").hidden = !warnings.length;
 }
 
 /* Members. */
@@ -139,7 +140,6 @@ function showMembers({ members, shards }) {
     make: ({ id }) => (id ? row() : heading()),
     fill: (element, item) => (item.id ? fillRow : fillHeading)(element, item),
   });
-  draw(byId("ring"), members);
   const alive = members.filter((member) => member.state === "alive").length;
   say(byId("members-note"), members.length === 1
     ? "Start another node with --join to add a replica."
@@ -170,32 +170,11 @@ nodes.addEventListener("change", () => {
   if (nodes.value) location.href = nodes.value;
 });
 
-/* Posts. */
-
-function followHistory() {
-  const plot = history({
-    request: (parameters) => get(`v1/history${query({ ...parameters, kind: "*" })}`),
-    onChange: () => loading.now(),
-    onDrawn: () => byId("history-words").classList.remove("loading"),
-  });
-  const loading = poll(sparing(plot.load), { interval: HISTORY_INTERVAL, onLost: plot.fail });
-}
+/* The first like. */
 
 byId("curl").textContent = `curl -X PUT ${new URL("v1/posts/hello/likes/you", base)}`;
 byId("copy").addEventListener("click", async ({ target }) => {
-  try {
-    await navigator.clipboard.writeText(byId("curl").textContent);
-    say(target, "Copied");
-  } catch {
-    // Browsers offer the clipboard to secure origins only: select the text instead.
-    getSelection()?.selectAllChildren(byId("curl"));
-  }
-});
-/** @type {HTMLInputElement} */
-const field = byId("post");
-byId("open").addEventListener("submit", (event) => {
-  event.preventDefault();
-  location.href = pageOf("post", field.value);
+  if (await copy(byId("curl"))) say(target, "Copied");
 });
 
 /* Events. */
@@ -211,16 +190,14 @@ const EVENTS = {
   renewed: ["", "proved that it is alive"],
   forgotten: ["", "was removed from the list of members"],
 };
-const DOTS = { good: "●", warn: "▲", bad: "✕", "": "○" };
 
 let isFirst = true;
 
 function addEvent(at, kind, words) {
   const place = find("events");
-  place.prepend(h("li", { class: kind },
+  place.prepend(h("li", {},
     h("time", { datetime: at, title: dayAndTime(at), text: time(at) }),
-    h("span", { class: "dot", "aria-hidden": "true", text: DOTS[kind] }),
-    h("span", { text: words })));
+    h("span", { class: `badge ${kind}`, text: words })));
   while (place.children.length > EVENTS_MAX) place.lastChild?.remove();
 }
 
@@ -229,7 +206,7 @@ function begin({ members }) {
   if (!isFirst) return;
   isFirst = false;
   // The stream has no past events: the current states of the members stand in for them.
-  const words = { alive: "is alive", suspect: "is not responding", down: "was marked as down", left: "left the cluster" };
+  const words = { alive: "is alive", suspect: EVENTS.suspected[1], down: EVENTS.down[1], left: EVENTS.left[1] };
   const known = members.toSorted((a, b) => a.since.localeCompare(b.since));
   for (const member of known) {
     addEvent(member.since, STATES[member.state] ?? "", `${nameOf(member)} ${member.self ? "started" : words[member.state]}`);
@@ -243,31 +220,7 @@ function begin({ members }) {
       polling.now();
     },
   });
-  followHistory();
-  top({ onPosts: metrics.setPosts, onScope: feed() });
-  setTimeout(() => document.querySelectorAll(".loading").forEach((part) => part.classList.remove("loading")), LOADING_MAX);
-}
-
-/* The order of the panels. */
-
-/**
- * Folds all but the likes away on a healthy single node, which has no cluster to watch. Moves elements, so that the tab
- * key follows.
- */
-function arrange({ members, sync, shards = [] }) {
-  const layout = members.length === 1 && shards.length < 2 && sync === "in-sync" ? "single" : "cluster";
-  if (byId("main").dataset.layout === layout) return;
-  byId("main").dataset.layout = layout;
-  byId("fold").hidden = layout !== "single";
-  const parts = (...ids) => ids.map((id) => byId(id));
-  if (layout === "single") {
-    byId("folded").append(...parts("status", "tiles", "load", "members", "shards", "events", "details"));
-  } else {
-    byId("notices").after(byId("status"));
-    byId("history").after(...parts("tiles", "load", "members", "shards"));
-    byId("latest").after(byId("events"));
-    byId("fold").after(byId("details"));
-  }
+  overview(feed());
 }
 
 /* Polling. */
@@ -276,7 +229,7 @@ const polling = poll(
   async () => {
     const [cluster, page] = await Promise.all([get("v1/cluster"), text("metrics")]);
     metrics.update(page, cluster.members[0].shard);
-    arrange(cluster);
+    labelSample(cluster);
     showVerdict(cluster);
     showFacts(cluster);
     showWarnings(cluster, metrics.isFull());

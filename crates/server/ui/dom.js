@@ -43,6 +43,18 @@ export function say(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
+/** Copies the text of an element, and returns whether that worked. @param {Element} element */
+export async function copy(element) {
+  try {
+    await navigator.clipboard.writeText(element.textContent);
+    return true;
+  } catch {
+    // Browsers offer the clipboard to secure origins only: select the text instead.
+    getSelection()?.selectAllChildren(element);
+    return false;
+  }
+}
+
 /** Sets attributes if they differ; null removes one. */
 export function mark(element, attributes) {
   for (const [key, value] of Object.entries(attributes)) {

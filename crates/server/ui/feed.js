@@ -9,8 +9,8 @@ import { poll, sparing } from "./poll.js";
 import { open } from "./stream.js";
 import { pageOf, query } from "./subject.js";
 
-/** Likes in the feed, of which a cluster and a phone show 12. The rows stay where they are, and only their texts move. */
-const ROWS = 18;
+/** Likes in the feed. The rows stay where they are, and only their texts move. */
+const ROWS = 8;
 
 /** Milliseconds between two updates, so that a busy feed can be read. */
 const INTERVAL = 500;
@@ -29,7 +29,8 @@ export function feed() {
 
   function apply(change) {
     likes = likes.filter((like) => ["post", "user", "kind"].some((field) => like[field] !== change[field]));
-    if (change.liked) likes = [change, ...likes].slice(0, 2 * ROWS);
+    // An imported like arrives now, but belongs at its own time. Times have one format, so they are sorted as text.
+    if (change.liked) likes = [change, ...likes].sort((a, b) => (b.at ?? "").localeCompare(a.at ?? "")).slice(0, 2 * ROWS);
   }
 
   async function refresh() {
@@ -72,7 +73,7 @@ export function feed() {
 
   return (/** @type {typeof scope} */ next) => {
     if (next.prefix === scope.prefix && next.kind === scope.kind) return;
-    [scope, likes] = [next, []];
+    [scope, likes] = [{ prefix: next.prefix, kind: next.kind }, []];
     byId("feed-title").replaceChildren(...(next.prefix ? ["Likes received by ", h("bdi", { text: next.prefix })] : ["Latest likes"]));
     polling.now();
   };
@@ -80,7 +81,6 @@ export function feed() {
 
 /** @param {{ user: string, post: string, kind: string, at?: string }[]} likes */
 function show(likes) {
-  byId("feed").classList.remove("loading");
   byId("quiet").hidden = likes.length > 0;
   const link = () => h("a", { class: "id" }, h("bdi"));
   list(byId("feed"), likes.slice(0, ROWS).map((like, row) => ({ ...like, row })), {

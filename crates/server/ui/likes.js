@@ -3,6 +3,7 @@
 import { showAgo } from "./ago.js";
 import { choice } from "./choice.js";
 import { byId, find, h, list, say } from "./dom.js";
+import { andDownvotes, nounOf } from "./downvotes.js";
 import { count, counted, sentence } from "./format.js";
 import { chip, isSeveral } from "./kinds.js";
 import { pageOf } from "./subject.js";
@@ -20,9 +21,10 @@ const INTERVAL = 10_000;
  * Controls the list. New likes wait behind a button, so that the list does not move while the visitor reads it.
  *
  * `type` says what it names and links to: "user" or "post". `request({kind, order, limit})` returns likes from the API,
- * and `selector()` says of which kinds. Returns `{load(), restart(), change(like), total(n)}`: `load` requests the list
+ * and `selector()` says of which kinds. Returns `{load(), restart(), change(like), total(n, downvotes)}`: `load` requests the list
  * and returns whether the node permits that, `restart` does so for another selection, `change` applies a like or unlike
  * from an event, or one of the visitor, which shows at once, and `total` sets the number of all likes, or null.
+ * The list also has the downvotes.
  */
 export function likes({ type, selector, request }) {
   const order = choice(find("order"), restart);
@@ -35,6 +37,7 @@ export function likes({ type, selector, request }) {
   let isLoaded = false;
   /** @type {number | null} */
   let all = null;
+  let downvotes = 0;
   /** Why the node refuses the list. */
   let refusal = "";
   /** Whether the likes in the list are those of an earlier selection. */
@@ -120,10 +123,10 @@ export function likes({ type, selector, request }) {
         showAgo(element.lastChild, at);
       },
     });
-    byId("empty").hidden = !isLoaded || Boolean(all || refusal) || items.size > 0;
+    byId("empty").hidden = !isLoaded || Boolean(all || downvotes || refusal) || items.size > 0;
     byId("more").hidden = !hasMore || limit >= LIKES_MAX;
-    const isPart = shown.size > 0 && all !== null && all > shown.size;
-    const part = isPart ? `${isNewest ? "Newest" : "Oldest"} ${count(shown.size)} of ${counted(all, "like")}` : "";
+    const isPart = shown.size > 0 && all !== null && all + downvotes > shown.size;
+    const part = isPart ? `${isNewest ? "Newest" : "Oldest"} ${count(shown.size)} of ${counted(all, nounOf(selector()))}${andDownvotes(downvotes)}` : "";
     say(byId("likes-note"), refusal || part);
   }
 
@@ -156,8 +159,8 @@ export function likes({ type, selector, request }) {
       apply(like);
       schedule(isOwn);
     },
-    total(n) {
-      all = n;
+    total(n, against) {
+      [all, downvotes] = [n, against];
       schedule();
     },
   };

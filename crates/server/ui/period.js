@@ -2,6 +2,7 @@
 
 import { get, post as send, segment } from "./api.js";
 import { byId, find, h, list, mark, say, svg } from "./dom.js";
+import { leavesOut, nounOf } from "./downvotes.js";
 import { count, counted, dayAndTime, sentence } from "./format.js";
 import { confirmRemoval } from "./removal.js";
 import { query } from "./subject.js";
@@ -16,7 +17,7 @@ const PAGE = 1_000;
 const LIKES_MAX = 100_000;
 
 /**
- * The oldest likes of a period, and whether it has more.
+ * The oldest likes of a period, and whether it has more. Like the chart, it leaves out downvotes.
  * @param {string} post
  * @param {{ kind: string, since: string, until: string }} selection
  */
@@ -27,7 +28,7 @@ async function likesIn(post, selection) {
   do {
     const parameters = { ...selection, order: "oldest", limit: PAGE, consistency: "local", cursor };
     const page = await get(`v1/posts/${segment(post)}/likes${query(parameters)}`);
-    likes.push(...page.likes);
+    likes.push(...page.likes.filter(({ kind }) => !leavesOut(selection.kind, kind)));
     cursor = page.next;
   } while (cursor && likes.length < LIKES_MAX);
   return { likes, hasMore: Boolean(cursor) };
@@ -54,7 +55,7 @@ async function offerRemoval(post, selection, onRemoved) {
   const { likes, hasMore } = await likesIn(post, selection);
   say(outcome, likes.length ? "" : "This period has no likes.");
   if (!likes.length) return;
-  const amount = counted(likes.length, "like");
+  const amount = counted(likes.length, nounOf(selection.kind));
   const [oldest, newest] = [likes[0], likes[likes.length - 1]].map(({ at }) => dayAndTime(at));
   const when = oldest === newest ? `on ${oldest}` : `between ${oldest} and ${newest}`;
   const rest = hasMore ? " The period has more likes; repeat this to remove them too." : "";
@@ -117,7 +118,7 @@ export function periodRemoval({ post, selector, onRemoved }) {
     [menus[0].selectedIndex, menus[1].selectedIndex] = [first + 1, last + 1];
     const likes = selected().reduce((sum, step) => sum + step.likes, 0);
     mark(band, { d: first < 0 ? "" : `M${first} 0H${last + 1}V100H${first}Z` });
-    say(button, likes ? `Remove ${counted(likes, "like")} …` : "No likes selected");
+    say(button, likes ? `Remove ${counted(likes, nounOf(selector()))} …` : "No likes selected");
     mark(button, { disabled: likes ? null : "" });
   }
 

@@ -1,13 +1,13 @@
 // The plot of the dashboard: one measure over the last minutes, with axes, and the values under the pointer.
 
-import { choice } from "./choice.js";
 import { byId, find, h, mark, say, svg } from "./dom.js";
 import { time } from "./format.js";
 
 const WIDTH = 1_000;
 const HEIGHT = 100;
 
-/** The longest range that can be chosen, in milliseconds. */
+/** The range of the plot grows with the samples, between these two numbers of milliseconds. */
+const SPAN_MIN = 2 * 60_000;
 export const SPAN_MAX = 15 * 60_000;
 
 /** The next larger number of 1, 2 and 5 times a power of ten, so that the axis has round numbers. */
@@ -25,11 +25,10 @@ export function plot() {
   const lines = [0, 1].map((number) => svg("path", { class: `line-${number + 1}` }));
   const area = svg("path", { class: "area" });
   const cursor = svg("path", { class: "cursor" });
-  const ticks = [1, 0.5, 0].map((share) => ({ share, label: h("span", { class: "small muted" }) }));
-  const grid = svg("path", { class: "grid", d: ticks.map(({ share }) => `M0 ${HEIGHT * (1 - share)}H${WIDTH}`).join("") });
-  const picture = svg("svg", { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", "aria-hidden": "true" }, grid, area, ...[...lines].reverse(), cursor);
-  place.append(picture, ...ticks.map(({ label }) => label));
-  const range = choice(find("range"), () => draw());
+  const picture = svg("svg", { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", "aria-hidden": "true" }, area, ...[...lines].reverse(), cursor);
+  const [scale, ticks] = ["scale", "ticks"].map((name) => h("p", { class: name }));
+  const label = (/** @type {Element} */ axis, /** @type {string[]} */ texts) => axis.replaceChildren(...texts.map((text) => h("span", { text })));
+  place.append(scale, picture, ticks);
   /** @type {any} */
   let shown = null;
   /** Where the pointer is, from 0 to 1. @type {number | null} */
@@ -37,17 +36,16 @@ export function plot() {
 
   function draw() {
     const { title, lines: names, format, samples } = shown;
-    const span = Number(range.value()) * 60_000;
     const end = samples.at(-1)?.at ?? Date.now();
-    const start = end - span;
-    const seen = samples.filter(({ at }) => at >= start);
-    const values = seen.flatMap((sample) => sample.values).filter((value) => value !== null);
+    const start = Math.min(end - SPAN_MIN, samples[0]?.at ?? end);
+    const span = end - start;
+    const values = samples.flatMap((sample) => sample.values).filter((value) => value !== null);
     const most = rounded(Math.max(...values, 0) || 1);
     const x = (at) => (((at - start) / span) * WIDTH).toFixed(1);
     const y = (value) => (HEIGHT * (1 - value / most)).toFixed(1);
     lines.forEach((line, number) => {
       let isOpen = false;
-      const parts = seen.map(({ at, values: all }) => {
+      const parts = samples.map(({ at, values: all }) => {
         const value = all[number] ?? null;
         const part = value === null ? "" : `${isOpen ? "L" : "M"}${x(at)} ${y(value)}`;
         isOpen = value !== null;
@@ -55,20 +53,19 @@ export function plot() {
       });
       mark(line, { d: parts.join("") });
     });
-    const filled = seen.filter(({ values: [value] }) => value !== null);
+    const filled = samples.filter(({ values: [value] }) => value !== null);
     const outline = filled.map(({ at, values: [value] }) => `L${x(at)} ${y(value)}`).join("");
     mark(area, { d: filled.length > 1 ? `M${x(filled[0].at)} ${HEIGHT}${outline}L${x(filled.at(-1).at)} ${HEIGHT}Z` : "" });
-    for (const { share, label } of ticks) say(label, format(most * share));
+    label(scale, [most, most / 2, 0].map(format));
+    label(ticks, [start, end].map(time));
 
     const at = pointed === null ? end : start + pointed * span;
-    const nearest = seen.reduce((a, b) => (Math.abs(b.at - at) < Math.abs(a.at - at) ? b : a), seen[0]);
+    const nearest = samples.reduce((a, b) => (Math.abs(b.at - at) < Math.abs(a.at - at) ? b : a), samples[0]);
     mark(cursor, { d: nearest && pointed !== null ? `M${x(nearest.at)} 0V${HEIGHT}` : "" });
     const told = names.map((name, number) => `${name} ${nearest?.values[number] == null ? "–" : format(nearest.values[number])}`);
     say(byId("plot-title"), title);
-    say(byId("reading"), nearest ? `${time(nearest.at)}: ${told.join(", ")}` : "");
-    say(byId("plot-start"), time(start));
-    say(byId("plot-end"), time(end));
-    const peak = values.length ? `; highest ${format(Math.max(...values))} in the last ${range.value()} minutes` : "";
+    say(find("reading"), nearest ? `${time(nearest.at)}: ${told.join(", ")}` : "");
+    const peak = values.length ? `; highest ${format(Math.max(...values))} since ${time(start)}` : "";
     mark(place, { "aria-label": `${title}: ${told.join(", ")}${peak}` });
   }
 
@@ -77,7 +74,7 @@ export function plot() {
     if (shown) draw();
   };
   place.addEventListener("pointermove", ({ clientX }) => {
-    const { left, width } = place.getBoundingClientRect();
+    const { left, width } = picture.getBoundingClientRect();
     point(Math.min(Math.max((clientX - left) / width, 0), 1));
   });
   place.addEventListener("pointerleave", () => point(null));

@@ -1,11 +1,13 @@
 // The page of a post: its live counts, buttons for the kinds, and the users who like it.
 
 import { get, segment } from "./api.js";
-import { connection } from "./connection.js";
+import { choice } from "./choice.js";
+import { connection, labelSample } from "./connection.js";
 import { counter } from "./counter.js";
 import { byId, find, h, say } from "./dom.js";
+import { DOWNVOTE, nounOf } from "./downvotes.js";
 import { dayAndTime, sentence } from "./format.js";
-import { history } from "./history.js";
+import { loadSteps, showFailure, showSteps, sumOf } from "./history.js";
 import { chip, kindMenu, selects } from "./kinds.js";
 import { likes } from "./likes.js";
 import { likesOf } from "./own.js";
@@ -59,7 +61,8 @@ function showCounts() {
   isScheduled = false;
   counts.show();
   menu.offer(counts.kinds());
-  likers.total(counts.total());
+  likers.total(counts.total(), counts.downvotes());
+  say(byId("likes-title"), menu.value() === DOWNVOTE ? "Downvoted by" : counts.downvotes() ? "Likes and downvotes" : "Liked by");
 }
 
 /** Shows counts that arrive together at once. */
@@ -76,20 +79,26 @@ const likers = likes({
   request: (parameters) => get(`${path}/likes${query({ ...parameters, consistency: "local" })}`),
 });
 const period = periodRemoval({ post, selector: menu.value, onRemoved: reloadPlot });
-const plot = history({
-  request: (parameters) => get(`${path}/history${query({ ...parameters, kind: menu.value() })}`),
-  total: counts.total,
-  onChange: reloadPlot,
-  onDrawn: period.show,
-});
+const periods = choice(find("period"), reloadPlot);
+
+async function loadPlot() {
+  const [all, kind, span] = [counts.total(), menu.value(), periods.value()];
+  const steps = await loadSteps(`${path}/history`, span, { kind });
+  // The user may have selected something else meanwhile.
+  if (kind !== menu.value() || span !== periods.value()) return loadPlot();
+  say(byId("history-title"), `${kind === DOWNVOTE ? "Downvotes" : "Likes"} over time`);
+  showSteps(steps, all, nounOf(kind));
+  byId("history-plot").hidden = sumOf(steps, "likes") === 0;
+  period.show(steps);
+}
 
 /** What to load again: the stream has no history, and leaves out changes if there are many at once. @type {Set<Function>} */
-const stale = new Set([plot.load]);
+const stale = new Set([loadPlot]);
 /** @type {ReturnType<typeof poll> | null} */
 let refreshing = null;
 
 function reloadPlot() {
-  stale.add(plot.load);
+  stale.add(loadPlot);
   refreshing?.now();
 }
 
@@ -123,7 +132,7 @@ function onEvent(type, data) {
     counts.count(kind, data.likes);
     scheduleCounts();
   }
-  stale.add(plot.load);
+  stale.add(loadPlot);
   // Changes are missing after a gap, and before the first count of a connection, which has no `changes`. A kind that has
   // lost all its likes may have no count.
   const isExplained = type === "count" && data.changes === received && data.likes >= expected;
@@ -142,7 +151,7 @@ async function begin() {
   });
   refreshing = poll(sparing(refresh), {
     interval: REFRESH_INTERVAL,
-    onLost: plot.fail,
+    onLost: showFailure,
   });
   const copies = poll(showCopies, {
     interval: COPIES_INTERVAL,
@@ -161,9 +170,10 @@ byId("ask").addEventListener("submit", async (event) => {
   const user = asked.value;
   try {
     const { kinds = {} } = await likesOf(post, user);
-    const given = Object.keys(kinds).filter((kind) => kinds[kind].liked && selects(menu.value(), kind));
+    const chosen = Object.keys(kinds).filter((kind) => kinds[kind].liked && selects(menu.value(), kind));
+    const given = chosen.filter((kind) => kind !== DOWNVOTE);
     const name = h("bdi", { text: user });
-    if (given.length === 0) return byId("answer").replaceChildren("No, ", name, " doesn’t like this.");
+    if (given.length === 0) return byId("answer").replaceChildren("No, ", name, chosen.length ? " has downvoted this." : " doesn’t like this.");
     const { at } = given.length > 1 ? { at: "" }
       : await get(`${path}/likes/${segment(user)}${query({ kind: given[0], consistency: "local" })}`);
     const chips = given.join() === "like" ? ["."] : [":", ...given.flatMap((kind) => [" ", chip(kind)])];
@@ -176,7 +186,9 @@ byId("ask").addEventListener("submit", async (event) => {
 /* The other nodes, and deletion. */
 
 async function showCopies() {
-  const { members, sync, verdict, may_write: mayWrite } = await get("v1/cluster");
+  const cluster = await get("v1/cluster");
+  const { members, sync, verdict, may_write: mayWrite } = cluster;
+  labelSample(cluster);
   allowRemoval(mayWrite);
   period.allow(mayWrite);
   const others = members.filter(({ state }) => state !== "left").length;

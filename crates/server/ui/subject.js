@@ -16,7 +16,7 @@ export function subject(type) {
   byId("title").textContent = id || `No ${type} selected`;
   if (id) document.title = `${id} · Likewise`;
   // Without an id there is nothing to load.
-  const parts = document.querySelectorAll(".counter, .give, .panel ~ .panel");
+  const parts = document.querySelectorAll(".counter, #write, .panel ~ .panel");
   for (const part of [find("connection"), ...parts]) part.toggleAttribute("hidden", !id);
   return id;
 }

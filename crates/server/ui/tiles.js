@@ -1,7 +1,7 @@
 // The tiles of the dashboard: current rates from the node's metrics. The plot shows the history of the chosen one.
 
-import { byId, find, h, mark, say } from "./dom.js";
-import { bytes, count, counted, duration, rate } from "./format.js";
+import { byId, h, mark, say } from "./dom.js";
+import { bytes, count, duration, rate } from "./format.js";
 import { buckets, parse, quantile, sum } from "./metrics.js";
 import { SPAN_MAX, plot } from "./plot.js";
 
@@ -34,7 +34,7 @@ function sample(text) {
 
 /**
  * Creates the tiles in `place`. Returns `update(text, shard)`, which takes the text of /metrics, and the shard of the
- * node if there are several; `setPosts(n)`, because the metrics count a post once for each kind; and `isFull()`.
+ * node if there are several, and `isFull()`.
  */
 export function tiles(place) {
   const show = plot();
@@ -68,43 +68,28 @@ export function tiles(place) {
     };
   };
   const perSecond = (n) => `${rate(n)}/s`;
-  const likes = tile("likes", "Likes", ["likes"], count);
+  const likes = tile("likes", "Likes and votes", ["stored"], count);
   const written = tile("rate-in", "Written here", ["changes"], perSecond);
   const replicated = tile("rate-out", "Replicated in", ["changes"], perSecond);
   const writes = tile("latency", "Write latency", ["median", "99th percentile"], duration);
   const reads = tile("latency-reads", "Read latency", ["median", "99th percentile"], duration);
   const memory = tile("memory", "Memory", ["used"], bytes);
-  mark(find("likes", place).querySelector(".note"), { "data-test": "posts" });
   written.choose();
 
   /** @type {ReturnType<typeof sample> | null} */
   let before = null;
-  /** @type {number | null} */
-  let posts = null;
-  let ownShard = "";
-  // The number of posts is that of all shards.
-  const aboutLikes = () => (ownShard ? `in shard ${ownShard}` : posts === null ? "\u00a0" : `on ${counted(posts, "post")}`);
   return {
     isFull: () => before?.isFull ?? false,
-    setPosts(n) {
-      posts = n;
-      say(find("posts", place), aboutLikes());
-    },
     update(text, shard) {
       const now = sample(text);
-      ownShard = shard;
       // After a gap or a restart there is no earlier sample to compare with.
       const earlier = before && now.at - before.at < GAP_MAX && now.started === before.started ? before : null;
       const rateOf = (name) => (earlier ? (now[name] - earlier[name]) / (now.at - earlier.at) : null);
       /** @returns {[string, string]} */
       const shown = (n, format, unit) => (n === null ? ["–", ""] : [format(n), unit]);
-      likes.show([now.likes], [count(now.likes), ""], aboutLikes());
-      for (const [tile, name, format, unit, total] of /** @type {const} */ ([
-        [written, "written", rate, "/s", count],
-        [replicated, "replicated", rate, "/s", count],
-      ])) {
-        const value = rateOf(name);
-        tile.show([value], shown(value, format, unit), `${total(now[name])} total`);
+      likes.show([now.likes], [count(now.likes), ""], shard ? `in shard ${shard}` : "on this node");
+      for (const [tile, name] of /** @type {const} */ ([[written, "written"], [replicated, "replicated"]])) {
+        tile.show([rateOf(name)], shown(rateOf(name), rate, "/s"), `${count(now[name])} total`);
       }
       for (const [tile, name] of /** @type {const} */ ([[writes, "writes"], [reads, "reads"]])) {
         const of = (q) => (earlier ? quantile(earlier[name], now[name], q) : null);

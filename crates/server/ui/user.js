@@ -1,8 +1,9 @@
 // The page of a user: how many likes the user has given, and to which posts.
 
 import { get, segment } from "./api.js";
-import { connection } from "./connection.js";
+import { connection, labelSample } from "./connection.js";
 import { byId, find, say } from "./dom.js";
+import { DOWNVOTE, andDownvotes, less, nounOf, withDownvotes } from "./downvotes.js";
 import { count } from "./format.js";
 import { isSeveral, kindMenu, remember } from "./kinds.js";
 import { likes } from "./likes.js";
@@ -34,12 +35,14 @@ const liked = likes({
 
 async function loadCount() {
   const kind = menu.value();
-  const current = await get(`${path}${query({ kind })}`);
+  const [all, down] = await withDownvotes(kind, (kind) => get(`${path}${query({ kind })}`));
   if (kind !== menu.value()) return;
-  say(find("count"), count(current.likes));
-  say(byId("unit"), `${isSeveral(kind) ? "like" : "liked post"}${current.likes === 1 ? "" : "s"}`);
-  // The count is that of all posts.
-  liked.total(prefix ? null : current.likes);
+  const [given, downvotes] = [less(all.likes, down?.likes), down?.likes ?? 0];
+  const noun = isSeveral(kind) || kind === DOWNVOTE ? nounOf(kind) : "liked post";
+  say(find("count"), count(given));
+  say(byId("unit"), `${noun}${given === 1 ? "" : "s"}${andDownvotes(downvotes)}`);
+  // The counts are those of all posts.
+  liked.total(prefix ? null : given, prefix ? 0 : downvotes);
   say(byId("empty"), prefix ? "This user likes no post that begins like this." : "This user likes no posts.");
 }
 
@@ -76,4 +79,9 @@ const allowRemoval = removal({
   onDone: () => polling?.now(),
 });
 // Tokens of users can’t read the state of the cluster, and don’t permit to erase users.
-if (user) get("v1/cluster").then(({ may_write: mayWrite }) => allowRemoval(mayWrite), () => allowRemoval(false));
+if (user) {
+  get("v1/cluster").then((cluster) => {
+    labelSample(cluster);
+    allowRemoval(cluster.may_write);
+  }, () => allowRemoval(false));
+}

@@ -60,6 +60,7 @@ assets! {
     "dashboard.js"
     "details.js"
     "dom.js"
+    "downvotes.js"
     "experiment.js"
     "feed.js"
     "format.js"
@@ -67,12 +68,12 @@ assets! {
     "history.js"
     "icon.svg"
     "index.html"
-    "kinds.css"
     "kinds.js"
     "likes.css"
     "likes.js"
     "member.js"
     "metrics.js"
+    "overview.js"
     "own.js"
     "period.js"
     "playground.css"
@@ -83,8 +84,9 @@ assets! {
     "post.html"
     "post.js"
     "processes.js"
+    "reference.css"
+    "reference.html"
     "removal.js"
-    "ring.js"
     "shards.js"
     "stage.js"
     "stories.js"
@@ -184,6 +186,12 @@ mod tests {
     /// The size of all files, which are part of every binary, in bytes.
     const BYTES_MAX: usize = 260_000;
 
+    /// The API reference, which a test generates. Its text counts towards neither of the limits above.
+    const REFERENCE: &str = "reference.html";
+
+    /// The size of the API reference, in bytes. Browsers get it compressed to about a sixth.
+    const REFERENCE_BYTES_MAX: usize = 180_000;
+
     /// The page and all files that it loads, directly or through other files; links to other pages don't count.
     fn loads(page: &str) -> BTreeSet<&'static str> {
         let mut loaded = BTreeSet::new();
@@ -220,12 +228,15 @@ mod tests {
         }
         for (page, _) in TEXTS.iter().filter(|(name, _)| name.ends_with(".html")) {
             let loaded = loads(page);
-            let assets = ASSETS.iter().filter(|asset| loaded.contains(asset.name));
+            let handwritten = ASSETS.iter().filter(|asset| asset.name != REFERENCE);
+            let assets = handwritten.filter(|asset| loaded.contains(asset.name));
             let bytes: usize = assets.map(|asset| asset.text.len()).sum();
             assert!(bytes < PAGE_BYTES_MAX, "{page} loads {bytes} bytes: {loaded:?}");
         }
         let sources: usize = TEXTS.iter().map(|(_, source)| source.len()).sum();
-        let bytes = sources + elements::script().len();
+        let reference = TEXTS.iter().find(|(name, _)| *name == REFERENCE).unwrap().1.len();
+        assert!(reference < REFERENCE_BYTES_MAX, "{REFERENCE} has {reference} bytes");
+        let bytes = sources - reference + elements::script().len();
         assert!(bytes < BYTES_MAX, "{bytes} bytes");
     }
 

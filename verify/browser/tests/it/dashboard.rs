@@ -2,9 +2,10 @@
 
 use likewise_harness::binary::run;
 use likewise_harness::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::browser::{Browser, ENTER, browse};
+use crate::overview::choose_period;
 use crate::page::at;
 use crate::site::{Site, Visitors, like, like_earlier};
 use crate::{accessibility, screenshots};
@@ -52,6 +53,8 @@ fn the_dashboard_shows_the_cluster() {
                 browser.wait_for_attribute(&member(&node.setup.name), "data-state", "alive");
             }
             browser.wait_for_number(LIKES, all);
+            browser.wait_for_number(&at("figure"), all);
+            assert!(!browser.is_visible("#sample").unwrap(), "real likes are labelled as made up");
             let first = browser.attribute(&format!("{} [data-post]", at("top")), "data-post");
             assert_eq!(first.unwrap(), "sunset-over-the-bay");
 
@@ -90,13 +93,13 @@ fn the_dashboard_shows_the_most_liked_posts_of_today() {
     browse("the_dashboard_shows_the_most_liked_posts_of_today", site, |browser, site| {
         browser.open(&site.page(""));
         wait_for_top(browser, &["classic"]);
-        browser.click(&format!("{} [value=\"24h\"]", at("top-period")));
+        choose_period(browser, "24h");
         wait_for_top(browser, &[]);
         browser.wait_for_text("#nothing-new", "no likes in this time");
         like(&site.nodes[0].url, "hello", "ann");
         wait_for_top(browser, &["hello"]);
         assert!(!browser.is_visible("#nothing-new").unwrap(), "there is a like");
-        browser.click(&format!("{} [value=\"\"]", at("top-period")));
+        choose_period(browser, "all");
         wait_for_top(browser, &["classic", "hello"]);
         browser.wait_for_text(&at("feed"), "ann likes hello");
         browser.fill(&at("find"), "cl");
@@ -105,6 +108,13 @@ fn the_dashboard_shows_the_most_liked_posts_of_today() {
         browser.press(ENTER);
         browser.wait_for_text("h1", "hello");
     });
+}
+
+/// The ids of the main parts of the page, in the order in which they stand on the screen.
+fn from_the_top(browser: &Browser) -> Value {
+    let ids = "const top = (id) => document.getElementById(id).getBoundingClientRect().top;
+               return ['tiles', 'members', 'overview', 'status'].sort((a, b) => top(a) - top(b));";
+    browser.script(ids, vec![]).unwrap()
 }
 
 #[test]
@@ -122,6 +132,10 @@ fn the_dashboard_shows_members_that_leave_and_fail() {
             browser.wait_for_attribute(&member("node-3"), "data-state", "left");
             browser.wait_for_text(&at("events"), "node-3 left the cluster");
             wait_until_equal(browser);
+            assert_eq!(from_the_top(browser), json!(["status", "overview", "tiles", "members"]));
+            let height = "return document.querySelector('#status').offsetHeight";
+            let height = browser.script(height, vec![]).unwrap().as_u64().unwrap();
+            assert!(height < 30, "the health takes more than one line: {height} pixels");
 
             site.nodes[1].kill();
             wait_until("the page shows the node as down", DETECTION_TIMEOUT, || {
@@ -131,6 +145,12 @@ fn the_dashboard_shows_members_that_leave_and_fail() {
             browser.wait_for_text(&at("events"), "node-2");
             browser.wait_for_attribute(&at("verdict"), "data-sync", "unreachable");
             browser.wait_for_text(&at("verdict"), "can't reach node-2");
+            assert_eq!(from_the_top(browser), json!(["status", "members", "overview", "tiles"]));
+            accessibility::check(browser, "the dashboard beside a node that is down");
+
+            site.nodes[1].restart();
+            wait_until_equal(browser);
+            assert_eq!(from_the_top(browser), json!(["status", "overview", "tiles", "members"]));
         },
     );
 }
@@ -145,7 +165,7 @@ fn the_dashboard_groups_members_by_shard() {
             browser.open(&site.page(""));
             wait_until_equal(browser);
             browser.wait_for_text(&at("verdict"), "both nodes of shard a are in sync");
-            browser.wait_for_text(&at("posts"), "in shard a");
+            browser.wait_for_text(&at("likes"), "in shard a");
             browser.wait_for_text(&at("total"), "1 like on 1 post");
             browser.wait_for_text("#history-words", "1 like since");
             let names = "return [...document.querySelectorAll('[data-test=members] tbody th > :first-child')]
@@ -162,6 +182,7 @@ fn the_dashboard_groups_members_by_shard() {
             browser.wait_for_text("#nothing-new", "no node of shard");
             browser.wait_for_text("#history-words", "no node of shard");
             assert!(!browser.is_visible(&at("history")).unwrap(), "an old chart is shown");
+            assert_eq!(browser.text(&at("figure")).unwrap(), "–", "an old figure is shown");
             wait_for_top(browser, &[]);
             screenshots::take(browser, "shards");
         },

@@ -6,7 +6,9 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
 
 use crate::browser::{Browser, ENTER, TAB, browse};
+use crate::overview::choose_period;
 use crate::page::at;
+use crate::post::unfold;
 use crate::site::{Site, like, reset};
 use crate::{accessibility, screenshots};
 
@@ -42,7 +44,7 @@ fn start(options: &[&str]) -> Site {
 }
 
 /// Waits until `describe`, an expression of `one`, gives these texts for the elements that the selector matches.
-fn wait_for_all(browser: &Browser, selector: &str, describe: &str, wanted: &[&str]) {
+pub(crate) fn wait_for_all(browser: &Browser, selector: &str, describe: &str, wanted: &[&str]) {
     let script =
         format!("return [...document.querySelectorAll(arguments[0])].map((one) => {describe})");
     wait_until(&format!("{selector} is {wanted:?}"), TIMEOUT, || {
@@ -62,16 +64,16 @@ fn wait_for_list(browser: &Browser, wanted: &[&str]) {
     wait_for_all(browser, "ol[data-test=likes] li", describe, wanted);
 }
 
-fn wait_for_top(browser: &Browser, wanted: &[&str]) {
+pub(crate) fn wait_for_top(browser: &Browser, wanted: &[&str]) {
     let describe = "`${one.dataset.post} ${one.querySelector('.likes').textContent}`";
     wait_for_all(browser, "[data-test=top] li", describe, wanted);
 }
 
-fn wait_for_feed(browser: &Browser, wanted: &[&str]) {
+pub(crate) fn wait_for_feed(browser: &Browser, wanted: &[&str]) {
     wait_for_all(browser, "#feed li > span", "one.textContent", wanted);
 }
 
-fn select(browser: &Browser, selector: &str) {
+pub(crate) fn select(browser: &Browser, selector: &str) {
     browser.click(&format!("{} [value=\"{selector}\"]", at("kind")));
 }
 
@@ -83,7 +85,8 @@ fn press(browser: &Browser, kind: &str) {
 fn switch_votes(browser: &Browser, site: &mut Site) {
     let url = &site.nodes[0].url;
     browser.open(&site.page(POST));
-    browser.wait_for_number(&at("count"), 4);
+    browser.wait_for_number(&at("count"), 3);
+    unfold(browser);
     browser.fill(&at("user"), "bob");
     browser.press(TAB);
     wait_for_buttons(browser, &["vote:up 2!", "vote:down 1", "🎉 1!"]);
@@ -101,7 +104,8 @@ fn switch_votes(browser: &Browser, site: &mut Site) {
     wait_for_buttons(browser, &["vote:up 1", "vote:down 1", "🎉 0"]);
     press(browser, "vote:down");
     wait_for_buttons(browser, &["vote:up 1", "vote:down 2!", "🎉 0"]);
-    browser.wait_for_number(&at("count"), 3);
+    browser.wait_for_number(&at("count"), 1);
+    browser.wait_for_text("#unit", "like and 2 downvotes");
 }
 
 #[test]
@@ -131,18 +135,19 @@ fn a_post_page_lists_kinds_in_both_orders() {
         browser.click(&format!("{} [value=oldest]", at("order")));
         wait_for_list(browser, &["bob vote:up", "carl vote:up", "dora vote:down", "bob 🎉"]);
         select(browser, "vote:");
-        browser.wait_for_number(&at("count"), 3);
+        browser.wait_for_number(&at("count"), 2);
         wait_for_list(browser, &["bob vote:up", "carl vote:up", "dora vote:down"]);
         like(&site.nodes[0].url, "ann%2F1", "fay?kind=other");
-        like(&site.nodes[0].url, "ann%2F1", "fay?kind=vote:down");
+        like(&site.nodes[0].url, "ann%2F1", "fay?kind=vote:up");
         browser.wait_for_text("#history-words", "1 like since");
         browser.wait_for_text("#fresh", "show 1 new like");
         browser.click("#fresh");
-        wait_for_list(browser, &["bob vote:up", "carl vote:up", "dora vote:down", "fay vote:down"]);
+        wait_for_list(browser, &["bob vote:up", "carl vote:up", "dora vote:down", "fay vote:up"]);
 
         // With one kind in the address, the large button gives that kind.
         browser.open(&site.page(&format!("{POST}&kind=%2B1")));
         browser.wait_for_number(&at("count"), 0);
+        unfold(browser);
         browser.fill(&at("user"), "gus");
         browser.press(ENTER);
         wait_for_list(browser, &["gus +1"]);
@@ -162,6 +167,8 @@ fn kinds_stay_text() {
             wait_for_all(browser, "ol .kind", "one.textContent", &newest_first);
             accessibility::check(browser, &format!("the page {page:?} with unusual kinds"));
         }
+        unfold(browser);
+        accessibility::check(browser, "the controls for unusual kinds");
         screenshots::take(browser, "post-unusual-kinds");
         browser.fill(&at("user"), "ann");
         browser.console.expect("status of 400");
@@ -235,25 +242,23 @@ fn the_dashboard_of_a_single_node_begins_with_likes_of_all_kinds() {
         |browser, site| {
             let url = &site.nodes[0].url;
             browser.open(&site.page(""));
-            wait_for_top(browser, &["ann/1 4", "ann/2 2", "eve/1 2"]);
             browser.wait_for_text("#history-words", "no likes since");
             browser.wait_for_text("#feed li", "carl +1 eve/1");
-            wait_for_all(browser, "#history + *", "one.id", &["likes"]);
             accessibility::check_shift(browser);
+            choose_period(browser, "all");
+            wait_for_top(browser, &["ann/1 3", "ann/2 2", "eve/1 2"]);
             accessibility::check(browser, "the dashboard of a single node");
             screenshots::take(browser, "dashboard-single");
-            assert!(!browser.is_visible("#members").unwrap(), "the members are not folded away");
-            browser.click("#fold > summary");
-            browser.wait_for_text(&at("posts"), "on 3 posts");
-            assert!(browser.is_visible("#members").unwrap(), "the members stay hidden");
+            browser.wait_for_text(&at("total"), "on 3 posts");
+            assert!(browser.is_visible("#members").unwrap(), "the members are hidden");
 
             browser.fill(&at("find"), "ann/");
-            browser.wait_for_text(&at("total"), "6 likes on 2 posts");
+            browser.wait_for_text(&at("total"), "5 likes and 1 downvote on 2 posts");
             browser.wait_for_text("#feed-title", "likes received by ann/");
             select(browser, "🎉");
             wait_for_top(browser, &["ann/2 2", "ann/1 1"]);
             select(browser, "vote:");
-            browser.wait_for_text(&at("total"), "3 likes on 1 post");
+            browser.wait_for_text(&at("total"), "2 likes and 1 downvote on 1 post");
             let [dora, carl] = ["dora vote:down ann/1", "carl vote:up ann/1"];
             wait_for_feed(browser, &[dora, carl, "bob vote:up ann/1"]);
             like(url, "eve%2F1", "bob?kind=vote:down");
@@ -263,7 +268,7 @@ fn the_dashboard_of_a_single_node_begins_with_likes_of_all_kinds() {
             wait_for_feed(browser, &[dora, carl]);
             browser.click("[data-test=top] a");
             browser.wait_for_text("h1", "ann/1");
-            browser.wait_for_number(&at("count"), 2);
+            browser.wait_for_number(&at("count"), 1);
         },
     );
 }
@@ -293,7 +298,8 @@ fn a_token_that_only_reads_changes_no_vote() {
         browser.wait_for_text(&at("connection"), "token required");
         browser.fill(&at("token"), reader.trim());
         browser.press(ENTER);
-        browser.wait_for_number(&at("count"), 2);
+        browser.wait_for_number(&at("count"), 1);
+        unfold(browser);
         browser.fill(&at("user"), "bob");
         browser.press(TAB);
         wait_for_buttons(browser, &["vote:down 1", "vote:up 1!"]);

@@ -172,6 +172,11 @@ fn a_story_plays_with_real_nodes() {
     let start = || Playground::start(3);
     browse("a_story_plays_with_real_nodes", start, |browser, playground| {
         let likes = playground.open(browser);
+        browser.resize(screenshots::PHONE);
+        let fits = "return [...document.querySelectorAll('[data-test=stories] button')]
+                        .every((story) => story.getBoundingClientRect().right <= innerWidth)";
+        assert_eq!(browser.script(fits, vec![]).unwrap(), true, "a story is off the screen");
+        browser.resize(WIDE);
         browser.click(&format!("{} [value=split]", at("stories")));
         browser.wait_for_attribute(&at("verdict"), "data-equal", "false");
         browser.wait_for_text(&at("payoff"), "Nothing lost, nothing counted twice.");

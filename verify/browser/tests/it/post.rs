@@ -23,6 +23,12 @@ fn wait_for_pressed(browser: &Browser, pressed: bool) {
     browser.wait_for_attribute(&at("like"), "aria-pressed", &pressed.to_string());
 }
 
+/// Opens the fold with the controls that write likes.
+pub(crate) fn unfold(browser: &Browser) {
+    browser.wait_for_attribute(&at("connection"), "data-state", "live");
+    browser.click(&at("write"));
+}
+
 /// Presses the button that brings new likes into the list.
 fn show_new(browser: &Browser) {
     browser.wait_for_text("#fresh", "show");
@@ -62,6 +68,7 @@ fn an_open_post_page_counts_new_likes() {
             let announcements = accessibility::announcements(browser);
             assert!(announcements.len() <= 2, "too many announcements: {announcements:?}");
 
+            unfold(browser);
             browser.fill(&at("user"), "ann");
             browser.press(TAB);
             wait_for_pressed(browser, false);
@@ -176,6 +183,8 @@ fn a_post_can_be_liked_by_keyboard() {
             let address = site.page("post.html?post=hello");
             accessibility::check_size(browser, &address);
             browser.wait_for_number(&at("count"), 0);
+            tab_to(browser, "write");
+            browser.press(ENTER);
             tab_to(browser, "user");
             browser.press("ann");
             browser.press(ENTER);
@@ -189,6 +198,7 @@ fn a_post_can_be_liked_by_keyboard() {
 
             // The page remembers the name of the visitor.
             browser.open(&address);
+            unfold(browser);
             wait_for_pressed(browser, false);
             browser.click(&at("like"));
             wait_for_pressed(browser, true);
@@ -246,7 +256,7 @@ fn the_first_click_on_the_page_after_a_clear_counts() {
     let start = || Site::start(1, &[]);
     browse("the_first_click_on_the_page_after_a_clear_counts", start, |browser, site| {
         browser.open(&site.page("post.html?post=hello"));
-        browser.wait_for_attribute(&at("connection"), "data-state", "live");
+        unfold(browser);
         browser.fill(&at("user"), "ann");
         browser.press(TAB);
         let click = |liked| {

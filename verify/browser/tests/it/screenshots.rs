@@ -37,6 +37,18 @@ pub(crate) fn frame(browser: &Browser, name: &str, number: usize) {
     fs::write(folder().join(format!("{name}-{number:03}.png")), png(browser, &json!({}))).unwrap();
 }
 
+/// Saves a window of this size with twice the pixels, so that the picture is sharp on dense screens.
+pub(crate) fn take_window(browser: &Browser, name: &str, (width, height): (u32, u32)) {
+    browser.emulate(&[("prefers-reduced-motion", "reduce")]);
+    browser.command("Emulation.setScrollbarsHidden", &json!({ "hidden": true }));
+    let size = json!({ "width": width, "height": height, "deviceScaleFactor": 2, "mobile": false });
+    browser.command("Emulation.setDeviceMetricsOverride", &size);
+    fs::write(folder().join(format!("{name}.png")), png(browser, &json!({}))).unwrap();
+    browser.command("Emulation.setScrollbarsHidden", &json!({ "hidden": false }));
+    browser.emulate(&[]);
+    browser.resize(WIDE);
+}
+
 /// Takes screenshots of the open page. The wide ones show only the top, up to this height.
 pub(crate) fn take_top(browser: &Browser, name: &str, height: u32) {
     for theme in ["light", "dark"] {

@@ -116,7 +116,7 @@ impl Site {
 }
 
 /// Writes likes to the node with this URL, one JSON object a line.
-fn write(url: &str, lines: &str) {
+pub(crate) fn write(url: &str, lines: &str) {
     let request = agent(TIMEOUT).post(format!("{url}/v1/likes"));
     let answer = request.content_type("application/x-ndjson").send(lines).unwrap();
     assert_eq!(answer.status(), 200);

@@ -1,0 +1,129 @@
+// The first screen of the dashboard: the figure, the chart and the ranking of one period, which change together.
+
+import { get, segment } from "./api.js";
+import { choice } from "./choice.js";
+import { byId, find, h, list, mark, say } from "./dom.js";
+import { DOWNVOTE, andDownvotes, less, nounOf, withDownvotes } from "./downvotes.js";
+import { count, counted, sentence } from "./format.js";
+import { loadSteps, showFailure, showSteps, sumOf } from "./history.js";
+import { chip, kindMenu, ranked } from "./kinds.js";
+import { poll, sparing } from "./poll.js";
+import { pageOf, query } from "./subject.js";
+import { top } from "./top.js";
+
+/** Kinds whose counts stand below the total. The menu has more. */
+const KINDS_SHOWN = 8;
+
+/** Milliseconds between two updates. */
+const INTERVAL = 5_000;
+
+/** @typedef {{ period: string, kind: string, prefix: string }} Scope The prefix is empty or ends in "/". */
+
+/** Loads all but the ranking. @param {Scope} scope */
+async function loadSummary({ period, kind, prefix }) {
+  const [steps, [total, down], all] = await Promise.all([
+    loadSteps("v1/history", period, { kind, prefix }),
+    withDownvotes(kind, (kind) => get(`v1/total${query({ kind, prefix })}`)),
+    prefix || kind !== "*" ? get("v1/total?kind=*") : null,
+  ]);
+  const ever = { likes: less(total.likes, down?.likes), downvotes: down?.likes ?? 0 };
+  // Likes without a time are in no step.
+  const figure = period === "all" ? ever : { likes: sumOf(steps, "likes"), downvotes: sumOf(steps, "downvotes") };
+  return { steps, total, ever, figure, all: all ?? total, since: period === "all" ? "" : steps[0].since };
+}
+
+/** The downvotes of a post since the beginning of a step, or of all time. @type {(post: string, period: string, since: string) => Promise<number>} */
+async function downvotesOf(post, period, since) {
+  const path = `v1/posts/${segment(post)}`;
+  if (!since) return (await get(`${path}?kind=${DOWNVOTE}&consistency=local`)).likes;
+  return sumOf(await loadSteps(`${path}/history`, period, { kind: DOWNVOTE, since }), "likes");
+}
+
+/** Starts to show the likes. `onScope` gets what the user has selected. @param {(scope: Scope) => void} onScope */
+export function overview(onScope) {
+  const periods = choice(find("period"), select);
+  const menu = kindMenu(find("kind"), select);
+  /** @type {HTMLInputElement} */
+  const field = byId("post");
+  const scope = () => ({ period: periods.value(), kind: menu.value(), prefix: field.value.endsWith("/") ? field.value : "" });
+  /** The summary of a scope, which a search for a post does not load again. @type {{ key: string, summary: any } | null} */
+  let kept = null;
+  let isSelected = false;
+
+  function select() {
+    isSelected = true;
+    onScope(scope());
+    polling.now();
+  }
+
+  async function load() {
+    const selected = scope();
+    const { period, kind } = selected;
+    const [key, prefix] = [query(selected), field.value];
+    const summary = isSelected && kept?.key === key ? kept.summary : await loadSummary(selected);
+    [kept, isSelected] = [{ key, summary }, false];
+    const ranking = await top({ prefix, kind, since: summary.since }, (post) => downvotesOf(post, period, summary.since));
+    // The user may have selected something else meanwhile.
+    if (key !== query(scope()) || prefix !== field.value) return load();
+    menu.offer(ranked(summary.all.kinds).map(([kind]) => kind));
+    showSummary(summary, selected);
+    const none = prefix ? "No liked post begins like this." : `No ${nounOf(kind)}s in this time.`;
+    const isBlank = summary.all.likes === 0;
+    showPosts(ranking.posts, !ranking.isComplete ? "Posts may be missing, because so many have downvotes." : ranking.posts.length || isBlank ? "" : none);
+    byId("nothing").hidden = !isBlank;
+  }
+
+  field.addEventListener("input", select);
+  byId("open").addEventListener("submit", (event) => {
+    event.preventDefault();
+    location.href = pageOf("post", field.value);
+  });
+  const polling = poll(sparing(load), {
+    interval: INTERVAL,
+    onLost(problem) {
+      showFailure(problem);
+      // The likes of the other shards would look like all. After any other problem, the last answer stays.
+      if (problem.type !== "shard-unreachable") return;
+      kept = null;
+      for (const name of ["figure", "total"]) say(find(name), "–");
+      for (const name of ["downvotes", "total-kinds"]) say(find(name), "");
+      showPosts([], sentence(problem.message));
+      byId("nothing").hidden = true;
+    },
+  });
+}
+
+/** @type {(summary: Awaited<ReturnType<typeof loadSummary>>, scope: Scope) => void} */
+function showSummary({ steps, total, ever, figure }, { period, kind, prefix }) {
+  const noun = nounOf(kind);
+  const when = period === "all" ? "of all time" : `in the last ${find("period").querySelector("[aria-pressed=true]")?.textContent}`;
+  say(byId("history-title"), `${kind === DOWNVOTE ? "Downvotes" : "Likes"}${prefix && ` of ${prefix}`} ${when}`);
+  say(byId("top-title"), kind === DOWNVOTE ? "Most downvoted posts" : "Most liked posts");
+  say(find("figure"), count(figure.likes));
+  say(find("downvotes"), figure.downvotes ? `not counting ${counted(figure.downvotes, "downvote")}` : "");
+  showSteps(steps, figure.likes, noun);
+  say(find("total"), `${counted(ever.likes, noun)}${andDownvotes(ever.downvotes)} on ${counted(total.posts, "post")}`);
+  const kinds = ranked(total.kinds ?? { [kind]: total.likes }).slice(0, KINDS_SHOWN);
+  showRows(find("total-kinds"), kinds, (kind) => h("li", {}, chip(kind), h("span", { class: "likes" })));
+}
+
+/** @type {(posts: { post: string, likes: number }[], note: string) => void} */
+function showPosts(posts, note) {
+  showRows(find("top"), posts.map(({ post, likes }) => [post, likes]), (post) =>
+    h("li", { "data-post": post }, h("a", { title: post }, h("bdi", { text: post })), h("span", { class: "likes" })));
+  for (const link of find("top").querySelectorAll("a")) mark(link, { href: pageOf("post", link.title) });
+  say(byId("nothing-new"), note);
+  byId("nothing-new").hidden = !note;
+}
+
+/** Shows names and counts on bars, the largest first. @type {(place: Element, rows: [string, number][], make: (name: string) => Element) => void} */
+function showRows(place, rows, make) {
+  list(place, rows, {
+    key: ([name]) => name,
+    make: ([name]) => make(name),
+    fill(row, [, likes]) {
+      say(row.lastChild, count(likes));
+      row.style.setProperty("--share", likes / (rows[0][1] || 1));
+    },
+  });
+}
