@@ -12,10 +12,10 @@ use crate::time::At;
 #[serde(tag = "type", rename_all = "lowercase")]
 #[schema(as = FeedChange)]
 pub enum Change<'a> {
-    /// Overwrite the row with this `id`, or delete it if `liked` is false.
+    /// A like has changed. Overwrite your row with this `id`, or delete the row if `liked` is false.
     #[schema(title = "FeedLike")]
     Like {
-        /// A keyed hash of post, kind and user.
+        /// The key of the like: a hash of its post, kind and user.
         #[serde(borrow)]
         id: Cow<'a, str>,
         /// The post.
@@ -35,13 +35,14 @@ pub enum Change<'a> {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<String>, format = DateTime)]
         at: Option<At>,
-        /// Whether a replay has found it. It may still be new to the consumer.
+        /// Whether the item is part of a replay. The like may still be new to you.
         replay: bool,
-        /// Store it with the row, for sweeps.
+        /// The label of a replay. Store it with the row, because a `sweep` refers to it.
         #[serde(borrow)]
         source: Cow<'a, str>,
     },
-    /// Delete the rows of this post and kind up to `version`; given an `id`, only that row.
+    /// A clear, a deletion or an erasure has removed likes. Delete your rows of this post and kind whose version is at most
+    /// `version`. If the item has an `id`, that applies only to the row with this `id`.
     #[schema(title = "FeedRemoved")]
     Removed {
         /// The id of the like, or null for those of all users.
@@ -55,7 +56,7 @@ pub enum Change<'a> {
         /// Rows with a higher version stay.
         version: u64,
     },
-    /// Overwrite the count of this post and kind.
+    /// A count has changed. Overwrite your count of this post and kind.
     #[schema(title = "FeedCount")]
     Count {
         /// The post.
@@ -66,14 +67,14 @@ pub enum Change<'a> {
         kind: Cow<'a, str>,
         /// How many users like the post now.
         likes: u64,
-        /// Store it with the count, for sweeps.
+        /// The label of a replay. Store it with the count, because a `sweep` refers to it.
         #[serde(borrow)]
         source: Cow<'a, str>,
     },
-    /// Delete the rows, and zero the counts, whose source is null or not in `keep`.
+    /// A replay has ended. Delete each row whose `source` is missing or not in `keep`, and set each such count to zero.
     #[schema(title = "FeedSweep")]
     Sweep {
-        /// The present sources.
+        /// The values of `source` that are still valid.
         keep: Vec<Cow<'a, str>>,
     },
 }

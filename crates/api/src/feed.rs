@@ -33,14 +33,14 @@ pub struct FeedPost<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(maximum = 9_007_199_254_740_991i64)]
     pub version: Option<u64>,
-    /// Who of the users in `among` likes it. Absent if the request has no `among`.
+    /// Which of the users in `among` like the post. Absent if the request has no `among`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub among: Option<AmongAnswer>,
     /// The newest likes, if the request asks for them and for one kind.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub newest: Option<Vec<LikeOfPost>>,
-    /// Only if the request asks for several kinds: the 200 with the most likes, and those that `user` has liked or unliked.
-    /// With `*` and a `user`, also each kind that was cleared, and each group that was, under its name such as `vote:`.
+    /// The likes of each kind, if the request asks for several kinds. The map has the 200 kinds with the most likes, and the
+    /// kinds that `user` has liked or unliked. With `*` and a `user`, it also has each cleared kind and each cleared group.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(with = "by_name")]
     #[schema(value_type = Option<BTreeMap<String, FeedKind>>)]
@@ -50,16 +50,16 @@ pub struct FeedPost<'a> {
 /// One kind of a post.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct FeedKind {
-    /// How many users like the post so.
+    /// How many users like the post with this kind.
     pub likes: u64,
-    /// Whether the `user` of the request does. Absent if the request names no user.
+    /// Whether the `user` of the request likes the post with this kind. Absent if the request names no user.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub liked: Option<bool>,
     /// The version of that user's like. Send it as `seen` with the next write.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(maximum = 9_007_199_254_740_991i64)]
     pub version: Option<u64>,
-    /// Who of the users in `among` does. Absent if the request has no `among`, or the kind is private to the caller.
+    /// Which of the users in `among` like the post with this kind. Absent if the request has no `among`, or the kind is private to the caller.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub among: Option<AmongAnswer>,
     /// The newest likes, if the request asks for them and the kind is not private to the caller.
@@ -67,12 +67,12 @@ pub struct FeedKind {
     pub newest: Option<Vec<LikeOfPost>>,
 }
 
-/// Who of some users likes a post.
+/// Which of the users in `among` like a post.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Among)]
 pub struct AmongAnswer {
-    /// How many of them.
+    /// How many of these users like the post.
     pub likes: u64,
-    /// Up to 10 of them, the newest like first.
+    /// The ids of up to 10 of these users, the newest like first.
     pub users: Vec<String>,
 }

@@ -30,10 +30,10 @@ pub struct ProblemDocument {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = json!({"a": "answered", "b": "not reached", "c": "catching up, without a vote"}))]
     pub voters: Option<BTreeMap<String, String>>,
-    /// 0. Only with `nothing-accepted`, like `changed`, `rejected` and `errors`, which a bulk write returns too.
+    /// How many lines of a bulk write were accepted, which is 0. Only with `nothing-accepted`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accepted: Option<u64>,
-    /// 0. Only with `nothing-accepted`.
+    /// How many lines changed something, which is 0. Only with `nothing-accepted`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub changed: Option<u64>,
     /// How many lines were rejected. Only with `nothing-accepted`.

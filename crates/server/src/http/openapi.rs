@@ -1,4 +1,4 @@
-//! The OpenAPI description, generated from the handlers and the table of routes.
+//! The OpenAPI description, generated from the handlers and the table of routes. A test turns it into the API reference.
 
 use std::sync::LazyLock;
 
@@ -7,6 +7,8 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use likewise_access::permission::RequiredPermission;
 use likewise_api::problem::ProblemDocument;
+use serde_json::Value;
+use utoipa::openapi::extensions::Extensions;
 use utoipa::openapi::path::{Operation, PathItem};
 use utoipa::openapi::response::ResponseBuilder;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
@@ -18,43 +20,59 @@ use crate::http::request::call::Call;
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::{ApiError, PROBLEM_JSON};
 
+mod problems;
+
 #[derive(OpenApi)]
 #[openapi(
-    info(
-        title = "Likewise",
-        description = "Counts likes exactly once on any number of nodes, without a leader. \
-            Every response has the name of its node in the Likewise-Node header. Errors are problem documents \
-            (RFC 9457) with a stable type, except for malformed HTTP (400) and request heads over 16 KiB or \
-            100 headers (431). If the node has a rate limit, responses carry RateLimit-Policy and RateLimit, except \
-            those for operators, and requests beyond the limit get a 429 with Retry-After. If the node has a tokens \
-            file, the keys of a JWT issuer, `--public` or `--anonymous`, each operation requires a permission: `read`, `like`, `write` or `admin`. \
-            Each includes those before it, but `like` can't export. Otherwise all operations are public.",
-    ),
+    info(title = "Likewise"),
     servers((url = "/")),
     tags(
-        (name = "likes", description = "Like, unlike and read single likes"),
-        (name = "posts", description = "Counts and lists"),
-        (name = "users", description = "What users like"),
-        (name = "original", description = "Plain-text routes, kept for compatibility"),
-        (name = "pages", description = "Web pages"),
-        (name = "operation", description = "For operators"),
+        (name = "likes", description = "These routes like and unlike posts, read likes, and follow their changes."),
+        (name = "posts", description = "These routes count and list the likes of posts, and delete posts."),
+        (name = "users", description = "These routes read what a user likes, erase users, and create anonymous visitors."),
+        (name = "operation", description = "These routes are for operators: health, the cluster, and backups."),
+        (name = "original", description = "These plain-text routes are kept for compatibility. New clients don't need them."),
+        (name = "pages", description = "These routes serve the web pages and the like button."),
     ),
     components(schemas(ProblemDocument)),
     modifiers(&Routes),
 )]
 struct Document;
 
-fn add_problem(operation: &mut Operation) {
+/// One extension. `Extensions` is a hash map, so several of them on one object would have no stable order.
+fn extension(name: &str, value: Value) -> Extensions {
+    Extensions::from_iter([(name, value)])
+}
+
+/// Adds the error response, with the value of `x-problems`.
+fn add_problem(operation: &mut Operation, problems: Value) {
     let schema = Ref::from_schema_name("Problem");
     let content = ContentBuilder::new().schema(Some(schema)).build();
     let response = ResponseBuilder::new()
         .description("An error. Its type says what went wrong, and whether the outcome is unknown")
         .content(PROBLEM_JSON, content)
+        .extensions(Some(extension("x-problems", problems)))
         .build();
     operation.responses.responses.insert("default".to_owned(), RefOr::T(response));
 }
 
-/// Adds the operations from the table of routes, each with its required permission and its error response.
+/// Who may call an operation on a node with access control, for the extension `x-callers`.
+const fn callers(required: RequiredPermission) -> &'static str {
+    use RequiredPermission::*;
+    match required {
+        Public => "none. The route needs no token.",
+        ReadPosts => "`read`. A visitor can call the route too, and sees what the node discloses.",
+        ReadAsUser => "`read`, or a visitor who is this user.",
+        Read => "`read`.",
+        Export => "`read`, `write` or `admin`, but not `like`.",
+        WriteAsUser => "`like`, or a visitor who is this user.",
+        ClearAsUser => "`write`, or a visitor who is this user.",
+        Write => "`write`.",
+        Admin => "`admin`.",
+    }
+}
+
+/// Adds the introduction, and the operations from the table of routes, each with its required permission and its errors.
 struct Routes;
 
 /// The name of the security scheme.
@@ -63,6 +81,8 @@ const SCHEME: &str = "bearer";
 impl Modify for Routes {
     fn modify(&self, document: &mut utoipa::openapi::OpenApi) {
         document.merge(Operations::openapi());
+        document.info.description = Some(include_str!("openapi/introduction.md").to_owned());
+        document.extensions = Some(extension("x-common-problems", problems::common()));
         let scheme = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(
             "A token from the node's tokens file, a JWT of an issuer that the node accepts, or a token from \
              `POST /v1/visitors`. The last two grant `read` for named posts, and `read` and `like` for the likes of \
@@ -70,24 +90,22 @@ impl Modify for Routes {
         ));
         let scheme = SecurityScheme::Http(scheme.build());
         document.components.get_or_insert_default().add_security_scheme(SCHEME, scheme);
-        for (template, method, required) in required_permissions() {
-            let item = document.paths.paths.get_mut(template);
-            let operation = item.and_then(|item| operation_of(item, &method));
-            let operation = operation.expect("every method of every route is documented");
-            let permission = required
-                .permission()
-                .map(|permission| SecurityRequirement::new(SCHEME, [permission.as_str()]));
-            add_problem(operation);
-            operation.security = Some(permission.into_iter().collect());
+        for route in routes() {
+            for entry in &route.methods {
+                let item = document.paths.paths.get_mut(route.template);
+                let operation = item.and_then(|item| operation_of(item, &entry.method));
+                let operation = operation.expect("every method of every route is documented");
+                let permission = entry
+                    .required
+                    .permission()
+                    .map(|permission| SecurityRequirement::new(SCHEME, [permission.as_str()]));
+                operation.security = Some(permission.into_iter().collect());
+                operation.extensions = Some(extension("x-callers", callers(entry.required).into()));
+                let problems = problems::of(&route, entry, operation);
+                add_problem(operation, problems);
+            }
         }
     }
-}
-
-fn required_permissions() -> impl Iterator<Item = (&'static str, Method, RequiredPermission)> {
-    routes().into_iter().flat_map(|route| {
-        let template = route.template;
-        route.methods.into_iter().map(move |entry| (template, entry.method, entry.required))
-    })
 }
 
 fn operation_of<'a>(item: &'a mut PathItem, method: &Method) -> Option<&'a mut Operation> {
@@ -138,7 +156,8 @@ mod tests {
         let all = ids.len();
         ids.sort_unstable();
         ids.dedup();
-        assert_eq!((ids.len(), all), (required_permissions().count(), all));
+        let methods: usize = routes().iter().map(|route| route.methods.len()).sum();
+        assert_eq!((ids.len(), all), (methods, methods));
     }
 
     #[test]

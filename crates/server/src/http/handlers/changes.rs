@@ -48,9 +48,15 @@ pub(crate) struct ChangesAnswer<'a> {
 
 /// Reads the next page of the change feed.
 ///
-/// The feed has the latest value of every like and count at least once, at any node, with shards, and across restarts and
-/// lost nodes. Values in between may be skipped. If the node that a cursor follows is lost, or no longer has the changes, the
-/// feed replays the likes of that shard, and ends with a `sweep`. Apply each page and save `next` in one transaction.
+/// The feed delivers the latest value of every like and every count at least once. It may skip the values in between.
+/// Any node accepts a cursor, and a cursor never expires.
+///
+/// Apply the items of a page in order, save `next` in the same transaction, and send `next` as `after` in the following
+/// request. Do so even if the page is empty. When `more` is false you have caught up, so add `wait` to wait for a change.
+/// The timeout of your HTTP library must be longer than `wait`.
+///
+/// Without `after`, the feed begins with a *replay* of all existing likes, which ends with a `sweep` item. The feed also
+/// replays likes if the node that a cursor follows is lost, or no longer has the changes.
 ///
 /// A node of a cluster adds the header `Likewise-Alone: true` if it has no link to any other node, or if its answers may be
 /// old. Prefer a node without it.

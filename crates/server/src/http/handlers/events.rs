@@ -65,7 +65,7 @@ pub(crate) async fn of_post(call: Call<'_>) -> Result<Response, ApiError> {
 
 /// Streams the changes and counts of several posts, or of all posts.
 ///
-/// Works like the stream of one post. The stream starts with the counts of the posts in `post`.
+/// This stream works like the stream of one post. The stream starts with the counts of the posts in `post`.
 /// Without `post`, it covers all posts, sends the count of a post only when it changes, and does
 /// not support `changes=false`. If such a stream is interrupted between a change and its count, the
 /// count follows with the post's next change. At most 1,000 posts and kinds are counted at once.

@@ -47,12 +47,12 @@ pub(crate) struct Query<'a> {
     #[serde(borrow, default)]
     #[schema(value_type = Option<String>)]
     user: Option<Id<'a>>,
-    /// The kind of the likes, `like` by default. `*` is all kinds, only with consistency `local`. A group such as `vote:` is
-    /// its choices.
+    /// The kind of the likes, `like` by default. A group such as `vote:` means all its choices. `*` means all kinds, and
+    /// needs consistency `local`.
     #[serde(default)]
     #[schema(min_length = 1, max_length = 255)]
     kind: Option<String>,
-    /// Users, up to 5000, such as the friends of `user`: for each post the answer says who of them likes it. Only with
+    /// Up to 5000 users, such as the friends of `user`. The response says which of them like each post. Only with
     /// consistency `local`.
     #[serde(borrow, default)]
     #[schema(value_type = Option<Vec<String>>, max_items = 5000)]
@@ -66,6 +66,13 @@ pub(crate) struct Query<'a> {
 parameters!(ToQuery: KIND.about("The kind of like if the body has none, `like` by default"), CONSISTENCY_OF_POSTS, TIMEOUT);
 
 /// Counts the likes of many posts, and returns which of them a user likes.
+///
+/// One request has all that a feed of posts needs: the counts, and the `version` for the user's next click on each post.
+/// The request changes nothing, so it is always safe to repeat.
+///
+/// If the query has a `user` and several kinds, take the `seen` for a kind from the entry of that kind in `kinds`. Without
+/// such an entry, use the entry of its group, or else the `version` of the post. To switch a vote, take the highest
+/// version of all choices in the group, and round it up to an even number.
 ///
 /// With consistency `linearizable`, the posts are read concurrently and each is consistent by itself; together they are
 /// not a snapshot. If the voters don't agree on one post, the whole query fails.

@@ -44,6 +44,8 @@ parameters!(ToRead: POST, LIKER, SEEN, KIND.about("The kind of like, `like` by d
 /// Retrying the request is safe. With `seen`, the version from an earlier response, it stays safe
 /// even if the retry arrives after the user has changed their mind.
 ///
+/// If `kind` is a choice such as `vote:down`, the like replaces the user's other choice in that group.
+///
 /// With consistency `quorum` or `linearizable`, the response arrives once the like is durable on a
 /// majority of the voters. It contains `liked` and `version` as of this write, but no count. A late
 /// retry with `seen` gets the same response, even if the user has unliked the post since.

@@ -87,15 +87,16 @@ pub(crate) const USER: Parameter =
 pub(crate) const LIKER: Parameter = Parameter { place: Place::Path(4), ..USER };
 pub(crate) const KIND: Parameter = query("kind", Form::Kind, "The kind of like, `like` by default");
 pub(crate) const KINDS: Parameter = KIND.about(
-    "The kind of like, `like` by default. `*` is all kinds, and a group such as `vote:` is its choices",
+    "The kind of like, `like` by default. `*` means all kinds, and a group such as `vote:` means all its choices",
 );
 pub(crate) const PREFIX: Parameter =
     query("prefix", Form::Example("photo/"), "Only posts whose ids begin with this");
 pub(crate) const SEEN: Parameter =
-    query("seen", Form::Version, "The last version that the client has seen");
+    query("seen", Form::Version, "The last `version` of this like that the client knows");
 pub(crate) const LIMIT: Parameter =
     query("limit", Form::PageSize, "Users per page, 100 by default");
-pub(crate) const CURSOR: Parameter = query("cursor", Form::Text, "`next` from the previous page");
+pub(crate) const CURSOR: Parameter =
+    query("cursor", Form::Text, "The value of `next` from the previous page");
 pub(crate) const SINCE: Parameter =
     query("since", Form::Example("24h"), "How long ago, or a time such as 2026-03-01T00:00:00Z");
 pub(crate) const CONSISTENCY: Parameter = query(
@@ -113,7 +114,10 @@ pub(crate) const TIMEOUT: Parameter = query(
     Form::Example("500ms"),
     "How long to wait for the voters: 1ms to 30s, 2s by default. Not allowed with `consistency=local`",
 );
-pub(crate) const IF_NONE_MATCH: Parameter = header("If-None-Match", "ETags of cached versions");
+pub(crate) const IF_NONE_MATCH: Parameter = header(
+    "If-None-Match",
+    "The `ETag` of an earlier response. If nothing has changed, the status is 304",
+);
 
 pub(crate) const fn segment(
     at: usize,

@@ -122,7 +122,7 @@ pub(crate) struct WriteLine<'a> {
     #[serde(borrow)]
     #[schema(value_type = String)]
     user: Id<'a>,
-    /// Whether the user likes the post; false to unlike it.
+    /// Whether the user likes the post. The default is true, and false unlikes the post.
     #[serde(default = "is_liked_by_default")]
     liked: bool,
     /// The last version that the client has seen.
@@ -133,7 +133,7 @@ pub(crate) struct WriteLine<'a> {
     #[serde(default)]
     #[schema(value_type = Option<String>, format = DateTime)]
     at: Option<At>,
-    /// The kind of the like.
+    /// The kind of the like, `like` by default. A group is not allowed.
     #[serde(borrow, default = "kind_by_default")]
     #[schema(value_type = String, min_length = 1, max_length = 255)]
     kind: Cow<'a, str>,

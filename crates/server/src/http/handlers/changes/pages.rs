@@ -25,12 +25,12 @@ use crate::timestamp;
 pub(crate) const AFTER: Parameter = query(
     "after",
     Form::Text,
-    "The last `next`. `start`, the default, begins with a replay of all likes, and `now` with the next change",
+    "The `next` of the previous page. For the first page, `start` (the default) begins with a replay of all likes, and `now` begins with the next change",
 );
 pub(crate) const ENTRIES: Parameter = query(
     "limit",
     Form::Count(LIMIT_MAX),
-    "Entries to examine, 1,000 by default. Counts are extra",
+    "The approximate number of items on a page, 1,000 by default. A page can have fewer items or more",
 );
 pub(crate) const WAIT: Parameter =
     query("wait", Form::Example("10s"), "How long to wait for a change: 0 by default, at most 30s");
