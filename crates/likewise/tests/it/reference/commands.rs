@@ -1,17 +1,22 @@
 //! The page of commands, from the definition of the command line.
 
+use std::collections::BTreeMap;
+
 use clap::builder::PossibleValue;
 use clap::{Arg, Command};
 
 use super::{check_page, row};
 
-/// The options that the page lists only once.
+/// The options of every command that connects to a node.
 const CONNECTION: [&str; 3] = ["url", "ca-file", "token-file"];
+
+/// The page lists an option only once if at least this many commands have it with the same help.
+const SHARED_MIN: usize = 5;
 
 const OUTPUT: &str = "
 ## Words in the output
 
-`likewise members --json` prints the response of `GET /v1/cluster`, which [openapi.json](../openapi.json) describes.
+`likewise members --json` prints the response of `GET /v1/cluster`, which the [API reference](api.md#get-cluster) describes.
 
 | word | meaning |
 |---|---|
@@ -66,14 +71,33 @@ fn table<'a>(arguments: impl Iterator<Item = &'a Arg>) -> String {
     }
 }
 
-fn section(command: &mut Command) -> String {
+/// The options that many commands share, by their table, except those of the connection.
+fn shared_options(commands: &[Command]) -> BTreeMap<String, Arg> {
+    let arguments = commands.iter().flat_map(Command::get_arguments);
+    let mut uses: BTreeMap<String, Vec<&Arg>> = BTreeMap::new();
+    for option in arguments.filter(|arg| !arg.is_positional() && !is_of_connection(arg)) {
+        uses.entry(table([option].into_iter())).or_default().push(option);
+    }
+    uses.retain(|table, uses| !table.is_empty() && uses.len() >= SHARED_MIN);
+    uses.into_iter().map(|(table, uses)| (table, uses[0].clone())).collect()
+}
+
+fn section(command: &mut Command, shared: &BTreeMap<String, Arg>) -> String {
     let usage = command.render_usage().to_string().replace("Usage: ", "");
     let name = command.get_bin_name().unwrap();
     let mut text = format!("\n## {name}\n\n```text\n{usage}\n```\n");
     if let Some(about) = command.get_long_about() {
         text += &format!("\n{about}\n");
     }
-    text += &table(command.get_arguments().filter(|arg| !is_of_connection(arg)));
+    let arguments = command.get_arguments().filter(|arg| !is_of_connection(arg));
+    let (common, own): (Vec<&Arg>, Vec<&Arg>) =
+        arguments.partition(|&arg| shared.contains_key(&table([arg].into_iter())));
+    text += &table(own.into_iter());
+    if !common.is_empty() {
+        let names = common.iter().map(|arg| format!("`--{}`", arg.get_long().unwrap()));
+        let names = Vec::from_iter(names).join(", ");
+        text += &format!("\n[Shared options](#shared-options): {names}.\n");
+    }
     if let Some(more) = command.get_after_long_help().or_else(|| command.get_after_help()) {
         text += &format!("\n```text\n{more}\n```\n");
     }
@@ -92,10 +116,13 @@ fn the_page_of_commands_is_up_to_date() {
         let connects = if command.get_arguments().any(is_of_connection) { "yes" } else { "" };
         page += &row(&[&link, &command.get_about().unwrap().to_string(), connects]);
     }
-    page += "\nThe commands that connect to a node also take these options:\n";
+    page += &format!("\n```text\n{}\n```\n", program.get_after_help().unwrap());
+    page += "\n## Shared options\n\nAll commands that connect to a node take these options:\n";
     let like = program.find_subcommand("like").unwrap();
     page += &table(like.get_arguments().filter(|arg| is_of_connection(arg)));
-    page += &format!("\n```text\n{}\n```\n", program.get_after_help().unwrap());
-    page.extend(commands.iter_mut().map(section));
+    let shared = shared_options(&commands);
+    page += "\nA command takes one of the following options if its section names it as a shared option:\n";
+    page += &table(shared.values());
+    page.extend(commands.iter_mut().map(|command| section(command, &shared)));
     check_page("commands", &(page + OUTPUT));
 }

@@ -15,7 +15,7 @@ const INTRODUCTION: &str = "\
 
 These are all metrics of `GET /metrics`. [monitoring.md](../operating/monitoring.md#metrics) says which values need attention.
 
-Some metrics exist only on some nodes. `likewise_votes_*` (quorum requests) need `--voters`, `likewise_shard_*` need `--shards`, and `likewise_trace_*` need `--trace-endpoint`. Journal and snapshot metrics need a data folder, `likewise_memory_*` need a memory limit, and `process_*` need Linux.
+Some metrics exist only on some nodes. `likewise_votes_*` (quorum requests) need `--voters`, and `likewise_trace_*` need `--trace-endpoint`. `likewise_shard_*` appear once the cluster has a named shard, whether from `--shard`, `--shards` or `likewise shard open`. Journal and snapshot metrics need a data folder, `likewise_memory_*` need a memory limit, and `process_*` need Linux.
 
 An *entry* is one change, such as a like. A *link* is a connection to a peer, and an *outbox* is the queue of entries for a peer. *Gossip* is how nodes learn which members are up. *Repair* finds and sends the entries that a peer has missed.
 
