@@ -61,7 +61,8 @@ screenshots: lab ## Take the pictures of the documentation anew, in Chromium; ne
 	rm -f target/screenshots/split-*.png
 	CI=true cargo test -p likewise-browser
 	mkdir -p docs/images
-	cp target/screenshots/dashboard-light-wide.png docs/images/dashboard.png
+	cp target/screenshots/sample.png docs/images/dashboard.png
+	cp target/screenshots/buttons.png docs/images/buttons.png
 	img2webp -loop 0 -lossy -q 55 -d 170 target/screenshots/split-*[02468].png -o docs/images/split.webp
 
 hooks: ## Let git check each commit
