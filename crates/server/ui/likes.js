@@ -59,6 +59,8 @@ export function likes({ type, selector, request }) {
 
   function apply(change) {
     const added = entry(change, change.kind ?? "like", true);
+    // The stream repeats the visitor's own like, which must stay in view.
+    if (change.liked && items.get(added[0])?.at === added[1].at) return;
     items.delete(added[0]);
     if (!change.liked) return;
     if (order.value() === "newest") items = new Map([added, ...items]);
