@@ -48,7 +48,8 @@ pub(crate) async fn clear(mut call: Call<'_>) -> Result<Response, ApiError> {
 
 /// Deletes a post with its likes of all kinds.
 ///
-/// Later likes are refused with `post-deleted` (410) until the post is opened again. Retrying is safe.
+/// Later likes are refused with `post-deleted` (410) until the post is opened again. Retry a failed request at
+/// once, because a late retry can undo a reopening.
 #[utoipa::path(
     delete, path = "/v1/posts/{post}", operation_id = "deletePost", tag = "posts",
     params(ToChange),

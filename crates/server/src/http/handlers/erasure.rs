@@ -42,7 +42,8 @@ pub(crate) async fn clear(mut call: Call<'_>) -> Result<Response, ApiError> {
 
 /// Erases a user: removes all likes, and the id.
 ///
-/// Later likes of the user are refused with `user-erased` (410) until the user is opened again. Retrying is safe.
+/// Later likes of the user are refused with `user-erased` (410) until the user is opened again. Retry a failed
+/// request at once, because a late retry can undo a reopening.
 #[utoipa::path(
     delete, path = "/v1/users/{user}", operation_id = "eraseUser", tag = "users",
     params(ToChange),

@@ -41,8 +41,8 @@ parameters!(ToRead: POST, LIKER, SEEN, KIND.about("The kind of like, `like` by d
 
 /// Likes a post.
 ///
-/// Retrying the request is safe. With `seen`, the version from an earlier response, it stays safe
-/// even if the retry arrives after the user has changed their mind.
+/// Retrying the request never counts the like twice. With [the right `seen`](#versions-and-safe-clicks), a retry that
+/// arrives late can't undo a newer click either.
 ///
 /// If `kind` is a choice such as `vote:down`, the like replaces the user's other choice in that group.
 ///
