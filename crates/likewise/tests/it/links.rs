@@ -64,8 +64,9 @@ fn relative_links(page: &str) -> Vec<String> {
     for line in prose(page) {
         // Every second part is inline code, which can look like a link.
         let without_code: String = line.split('`').step_by(2).collect();
-        for rest in without_code.split("](").skip(1) {
-            let target = rest.split([')', ' ']).next().unwrap();
+        let images = without_code.split("<img src=\"").skip(1);
+        for rest in without_code.split("](").skip(1).chain(images) {
+            let target = rest.split([')', ' ', '"']).next().unwrap();
             if !target.contains(':') {
                 links.push(target.to_owned());
             }
