@@ -95,7 +95,7 @@ function words(steps, all, noun) {
   return [
     `${sum ? counted(sum, noun) : `No ${noun}s`} since ${steps[0].name}.`,
     sum && `Most in one ${most.unit}: ${count(most.likes)} (${most.name}).`,
-    others > 0 && `${count(others)} more ${others === 1 ? "is older or has" : "are older or have"} no known time.`,
+    others > 0 && `${count(others)} more ${others === 1 ? "is outside this period or has" : "are outside this period or have"} no known time.`,
   ].filter(Boolean).join(" ");
 }
 

@@ -39,6 +39,12 @@ async function downvotesOf(post, period, since) {
   return sumOf(await loadSteps(`${path}/history`, period, { kind: DOWNVOTE, since }), "likes");
 }
 
+/** If a selector has only one kind besides downvotes, the node can rank by that kind. @type {(selector: string, kinds?: object) => string} */
+function kindToRank(selector, kinds = {}) {
+  const others = Object.keys(kinds).filter((kind) => kind !== DOWNVOTE);
+  return others.length === 1 ? others[0] : selector;
+}
+
 /** Starts to show the likes. `onScope` gets what the user has selected. @param {(scope: Scope) => void} onScope */
 export function overview(onScope) {
   const periods = choice(find("period"), select);
@@ -52,6 +58,8 @@ export function overview(onScope) {
 
   function select() {
     isSelected = true;
+    // The numbers on the page are still those of the earlier selection.
+    if (kept?.key !== query(scope())) say(byId("history-title"), "Loading …");
     onScope(scope());
     polling.now();
   }
@@ -62,7 +70,7 @@ export function overview(onScope) {
     const [key, prefix] = [query(selected), field.value];
     const summary = isSelected && kept?.key === key ? kept.summary : await loadSummary(selected);
     [kept, isSelected] = [{ key, summary }, false];
-    const ranking = await top({ prefix, kind, since: summary.since }, (post) => downvotesOf(post, period, summary.since));
+    const ranking = await top({ prefix, kind: kindToRank(kind, summary.total.kinds), since: summary.since }, (post) => downvotesOf(post, period, summary.since));
     // The user may have selected something else meanwhile.
     if (key !== query(scope()) || prefix !== field.value) return load();
     menu.offer(ranked(summary.all.kinds).map(([kind]) => kind));

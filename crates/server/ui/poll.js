@@ -5,6 +5,9 @@ import { LikewiseError } from "./client.js";
 /** The longest wait after a failure, in milliseconds. */
 const BACKOFF_MAX = 10_000;
 
+/** The longest rest after an expensive request, in milliseconds. */
+const REST_MAX = 15_000;
+
 /**
  * Calls `request` again `interval` milliseconds after each answer; `request` may return a longer interval. `onLive()`
  * is called after each success, `onLost(error, milliseconds)` after each failure, with the time until the next
@@ -52,9 +55,9 @@ export function poll(request, { interval, onLive = () => {}, onLost = () => {} }
   };
 }
 
-/** Wraps an expensive request for `poll`, so that it takes at most 5% of the node's time. */
+/** Wraps an expensive request for `poll`, so that it takes about 5% of the node's time, unless the page would get too old. */
 export const sparing = (request) => async () => {
   const began = performance.now();
   await request();
-  return 20 * (performance.now() - began);
+  return Math.min(20 * (performance.now() - began), REST_MAX);
 };

@@ -189,7 +189,7 @@ mod tests {
     /// The API reference, which a test generates. Its text counts towards neither of the limits above.
     const REFERENCE: &str = "reference.html";
 
-    /// The size of the API reference, in bytes. Browsers get it compressed to about a sixth.
+    /// The size of the API reference with its own style sheet, in bytes. Browsers get it compressed to about a sixth.
     const REFERENCE_BYTES_MAX: usize = 180_000;
 
     /// The page and all files that it loads, directly or through other files; links to other pages don't count.
@@ -234,7 +234,8 @@ mod tests {
             assert!(bytes < PAGE_BYTES_MAX, "{page} loads {bytes} bytes: {loaded:?}");
         }
         let sources: usize = TEXTS.iter().map(|(_, source)| source.len()).sum();
-        let reference = TEXTS.iter().find(|(name, _)| *name == REFERENCE).unwrap().1.len();
+        let of_reference = TEXTS.iter().filter(|(name, _)| name.starts_with("reference."));
+        let reference: usize = of_reference.map(|(_, source)| source.len()).sum();
         assert!(reference < REFERENCE_BYTES_MAX, "{REFERENCE} has {reference} bytes");
         let bytes = sources - reference + elements::script().len();
         assert!(bytes < BYTES_MAX, "{bytes} bytes");

@@ -70,6 +70,10 @@ fn the_figure_the_chart_and_the_ranking_have_one_period() {
             wait_for_chart(browser, likes);
             wait_for_top(browser, &posts[first..]);
         }
+        let click = "document.querySelector('[data-test=period] [value=\"7d\"]').click();
+                     return document.querySelector('#history-title').textContent";
+        assert_eq!(browser.script(click, vec![]).unwrap(), "Loading …");
+        browser.wait_for_text("#history-title", "last 7 days");
         assert_eq!(browser.attributes("[aria-label=Period]", "role").unwrap().len(), 1);
         let bottom =
             "return document.querySelector('[data-test=top] li').getBoundingClientRect().bottom";
@@ -141,6 +145,20 @@ fn the_ranking_is_right_when_very_many_posts_have_downvotes() {
     browse("the_ranking_is_right_when_very_many_posts_have_downvotes", site, |browser, site| {
         browser.open(&site.page(""));
         wait_for_top(browser, &["liked 3", "disputed 2"]);
+        assert!(!browser.is_visible("#nothing-new").unwrap(), "the search has given up");
+    });
+}
+
+#[test]
+fn upvotes_are_ranked_right_behind_very_many_posts_with_more_downvotes() {
+    let site = || {
+        let hated = (0..DOWNVOTED + 100).map(|post| given(&format!("p-{post}"), "vote:down", 3, 2));
+        site_with(&Vec::from_iter(hated.chain([given("liked", "vote:up", 2, 2)])))
+    };
+    let name = "upvotes_are_ranked_right_behind_very_many_posts_with_more_downvotes";
+    browse(name, site, |browser, site| {
+        browser.open(&site.page(""));
+        wait_for_top(browser, &["liked 2"]);
         assert!(!browser.is_visible("#nothing-new").unwrap(), "the search has given up");
     });
 }

@@ -148,9 +148,9 @@ fn a_post_page_shows_the_history_of_the_post() {
         browser.open(&site.page("post.html?post=hello"));
         let bars = format!("{} rect:not([height=\"0\"])", at("history"));
         for (period, words, others, unit) in [
-            ("30d", "3 likes since", "2 more are older", "day"),
-            ("24h", "2 likes since", "3 more are older", "hour"),
-            ("52w", "4 likes since", "1 more is older", "week"),
+            ("30d", "3 likes since", "2 more are outside", "day"),
+            ("24h", "2 likes since", "3 more are outside", "hour"),
+            ("52w", "4 likes since", "1 more is outside", "week"),
         ] {
             browser.click(&format!("{} [value=\"{period}\"]", at("period")));
             browser.wait_for_text("#history-words", words);
