@@ -18,9 +18,10 @@ pub struct WrittenAnswer<'a> {
     pub kind: Option<&'a str>,
     /// Whether the user likes the post. With consistency `quorum` or `linearizable`, as of this write.
     pub liked: bool,
-    /// How often the like has changed: odd means liked, even means not liked. Send it as `seen`
-    /// with the next write. To switch to another choice of a group, first round it up to an even number. With consistency `quorum` or `linearizable`, this is the version that
-    /// this write produced; later writes may have changed it since.
+    /// How often the like has changed: odd means liked, even means not liked. For a whole group, such as `vote:`, the
+    /// version is always even. Send it as `seen` with the next write. To switch to another choice of a group, first
+    /// round it up to an even number. With consistency `quorum` or `linearizable`, this is the version that this write
+    /// produced; later writes may have changed it since.
     #[schema(maximum = 9_007_199_254_740_991i64)]
     pub version: u64,
     /// Whether this request changed anything. Absent with consistency `quorum` or `linearizable`: deciding which of two

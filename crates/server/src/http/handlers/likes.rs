@@ -368,7 +368,8 @@ pub(crate) struct LikeAnswer<'a> {
     choice: Option<&'a str>,
     /// Whether the user likes the post.
     liked: bool,
-    /// How often the like has changed: odd means liked, even means not liked. Send it as `seen` with the next write.
+    /// How often the like has changed: odd means liked, even means not liked. For a whole group, such as `vote:`, the
+    /// version is always even. Send it as `seen` with the next write.
     #[schema(maximum = 9_007_199_254_740_991i64)]
     version: u64,
     /// When the user liked the post. Absent if the user doesn't like it, or if the time is unknown.

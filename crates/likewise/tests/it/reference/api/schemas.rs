@@ -77,7 +77,8 @@ fn fields(object: &Value) -> String {
         .sort_by_key(|(name, _)| required.iter().position(|one| one == name).unwrap_or(usize::MAX));
     let mut table = "\n| field | type | meaning |\n|---|---|---|\n".to_owned();
     for (name, field) in fields {
-        let may_be_null = items(&field["type"]).any(|name| name == "null");
+        let may_be_null = items(&field["type"]).any(|name| name == "null")
+            || items(&field["oneOf"]).any(|one| one["type"] == "null");
         let presence = match (required.contains(&name), may_be_null) {
             (false, _) => ", optional",
             (true, true) => " or null",
