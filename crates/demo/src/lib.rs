@@ -3,7 +3,7 @@
 //! Each node is a process of this program with its own data folder. The nodes stop when this process ends, even if it
 //! is killed: each of them watches its standard input, which is a pipe from here.
 //!
-//! With `--playground`, users can cut links and stop nodes in a browser. `playground` has the commands, `sample`
+//! With `--playground`, users can cut links and stop nodes in a browser. `playground` has the commands, `observation`
 //! collects the state of the nodes, `front` is the HTTP server, and `proxy` forwards requests to the nodes.
 //!
 //! With `--shards`, `shards` names the nodes and shows what each of them holds. With `--sample`, `made_up` sends a
@@ -33,7 +33,7 @@ mod node;
 mod shards;
 mod made_up;
 mod playground;
-mod sample;
+mod observation;
 mod proxy;
 mod front;
 

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::STOPPING;
 use crate::node::{Condition, Node};
-use crate::sample::{Repair, reset_cost, sample};
+use crate::observation::{Repair, observe, reset_cost};
 
 /// A link: the indexes of its two nodes, the smaller one first.
 type Pair = (usize, usize);
@@ -110,7 +110,7 @@ impl Playground {
     /// The state of all nodes and links, with the likes of `post` on each node.
     pub(crate) async fn state(&self, post: &str, kind: &str) -> Value {
         let Self { nodes, cuts, repair, .. } = self;
-        let (nodes_now, repair) = sample(repair, nodes, post, kind).await;
+        let (nodes_now, repair) = observe(repair, nodes, post, kind).await;
         let cuts = cuts.lock().clone();
         let link = |(a, b): Pair| {
             let state = if cuts.contains(&(a, b)) { "cut" } else { "up" };

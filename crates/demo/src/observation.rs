@@ -59,7 +59,7 @@ pub(crate) async fn reset_cost(repair: &Mutex<Repair>, nodes: &[Arc<Node>]) {
 }
 
 /// The state of all nodes, and the cost of repair.
-pub(crate) async fn sample(
+pub(crate) async fn observe(
     repair: &Mutex<Repair>,
     nodes: &[Arc<Node>],
     post: &str,
