@@ -9,6 +9,8 @@ use likewise_api::scopes::TotalAnswer;
 use likewise_api::wording::counted;
 use likewise_cli::error::ClientError;
 use likewise_cli::output::print;
+use rand::rngs::SmallRng;
+use rand::{RngExt, SeedableRng};
 use serde::Serialize;
 
 use crate::{Cluster, wait};
@@ -95,17 +97,6 @@ struct Like {
     at: String,
 }
 
-/// A linear congruential generator.
-struct Dice(u64);
-
-impl Dice {
-    /// The next number below `end`.
-    const fn below(&mut self, end: u64) -> u64 {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
-        (self.0 >> 33) % end
-    }
-}
-
 /// Waits until the cluster is ready, sends it the likes, and says where to see them.
 pub(crate) fn show(cluster: &Cluster) -> Result<(), ClientError> {
     cluster.connect(|view| {
@@ -132,17 +123,20 @@ pub(crate) fn show(cluster: &Cluster) -> Result<(), ClientError> {
 
 /// The likes of the month before `now`, which is in seconds since 1970.
 fn month(now: u64) -> Vec<Like> {
-    let mut dice = Dice(1);
+    let mut random = SmallRng::seed_from_u64(1);
     let mut likes = Vec::new();
     let this_hour = now / HOUR;
     for (rank, (post, days)) in (0..).zip(POSTS) {
-        let (mut user, stride) = (dice.below(USERS), 1 + dice.below(USERS - 1));
+        let (mut user, stride) = (random.random_range(0..USERS), random.random_range(1..USERS));
         for hours_ago in 0..HOURS.min(days * 24) {
             let hour = this_hour.saturating_sub(hours_ago);
             let expected = thousandths_of_likes(rank, days * 24 - hours_ago, hour);
-            for _ in 0..(dice.below(2 * expected + 1) + dice.below(1_000)) / 1_000 {
+            // The second number rounds the thousandths up or down, so that the average stays right.
+            let thousandths = random.random_range(0..=2 * expected) + random.random_range(0..1_000);
+            for _ in 0..thousandths / 1_000 {
                 user = (user + stride) % USERS;
-                let (kind, second) = (kind_of(post, &mut dice), hour * HOUR + dice.below(HOUR));
+                let kind = kind_of(post, &mut random);
+                let second = hour * HOUR + random.random_range(0..HOUR);
                 if second <= now {
                     let at = UNIX_EPOCH + Duration::from_secs(second);
                     let at = humantime::format_rfc3339_seconds(at).to_string();
@@ -163,8 +157,8 @@ const fn thousandths_of_likes(rank: u64, age: u64, hour: u64) -> u64 {
     appeal * attention * busy / 1_000_000
 }
 
-fn kind_of(post: &str, dice: &mut Dice) -> &'static str {
-    let mut percent = dice.below(100);
+fn kind_of(post: &str, random: &mut SmallRng) -> &'static str {
+    let mut percent = random.random_range(0..100);
     for (kind, usual, disputed) in KINDS {
         let share = if post == DISPUTED { disputed } else { usual };
         if percent < share {
