@@ -51,7 +51,7 @@ export function likes({ type, selector, request }) {
    */
   let late = null;
 
-  /** @returns {[string, object]} */
+  /** @returns {[string, { id: string, kind: string, at: string, isNew: boolean }]} */
   function entry(like, kind, isNew) {
     // Kinds have no control characters.
     return [`${kind}\n${like[type]}`, { id: like[type], kind, at: like.at ?? "", isNew }];
