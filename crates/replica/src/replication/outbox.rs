@@ -114,7 +114,8 @@ impl Outbox {
         self.announced = Some(self.end());
     }
 
-    /// Whether the peer has yet to acknowledge an entry that a reply of repair has told it to expect.
+    /// Whether the peer has yet to acknowledge an entry that a reply of repair has told it to expect. A later
+    /// bulk transfer counts too, until its last chunk is acknowledged.
     pub(crate) fn owes_announced(&self) -> bool {
         self.announced.is_some_and(|mark| !self.has_delivered(mark))
     }

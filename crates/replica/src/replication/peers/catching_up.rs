@@ -9,11 +9,12 @@
 //! peer accepts no sketch of a further round until the entries of the last round are acknowledged. After two rounds,
 //! this node therefore has all that the first round found.
 //!
-//! A round can still overlook a slot, or find more than an outbox holds. That is good enough for a node that has its
-//! own data. But once a new node is ready, an operator may destroy the peer. So a new node also needs a confirmation
-//! from the peer, which knows exactly what was acknowledged. The peer tracks that in a [`Delivery`]. Its heartbeat says
-//! [`StillSending`](Heartbeat::StillSending) until the delivery is done. The confirmation is the first heartbeat with a
-//! digest, [`Heartbeat::Fit`]. Every node plays both roles, so this file has both sides.
+//! A round can still overlook a slot, and the peer's outbox can overflow and drop the missing entries. That is good
+//! enough for a node that has its own data. But once a new node is ready, an operator may destroy the peer. So a new
+//! node also needs a confirmation from the peer, which knows exactly what was acknowledged. The peer tracks that in a
+//! [`Delivery`]. Its heartbeat says [`StillSending`](Heartbeat::StillSending) until the delivery is done. The
+//! confirmation is the first heartbeat with a digest, [`Heartbeat::Fit`]. Every node plays both roles, so this file has
+//! both sides.
 //!
 //! A node relies only on rounds that it has begun itself. Such a round describes the peer at some time after the
 //! round's last request was sent, and this node knows when that was. A request from the peer proves nothing: it may
