@@ -1,7 +1,6 @@
 //! `likewise demo --sample`: a month of made-up likes, reactions and votes.
 //!
-//! The likes come from a fixed seed. Only their times, and the hours and weekdays that follow from them, depend on when
-//! the demo starts.
+//! The seed is fixed, but the likes follow the hours and weekdays. So they depend on the hour in which the demo starts.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 

@@ -52,5 +52,8 @@ export const time = (moment) => clock.format(new Date(moment));
 /** A moment as day and time. */
 export const dayAndTime = (moment) => day.format(new Date(moment));
 
+/** @param {string} words */
+export const capitalized = (words) => `${words[0].toUpperCase()}${words.slice(1)}`;
+
 /** The message of a problem, which starts in lower case and has no full stop, as a sentence. */
-export const sentence = (message) => `${message[0].toUpperCase()}${message.slice(1)}.`;
+export const sentence = (message) => `${capitalized(message)}.`;

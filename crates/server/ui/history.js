@@ -3,7 +3,7 @@
 import { get } from "./api.js";
 import { byId, find, h, list, mark, say, svg } from "./dom.js";
 import { less, withDownvotes } from "./downvotes.js";
-import { count, counted, sentence } from "./format.js";
+import { capitalized, count, counted, sentence } from "./format.js";
 import { query } from "./subject.js";
 
 /** The time zone of days and weeks: the browser's, or "" for UTC if the node does not know that one. */
@@ -70,7 +70,7 @@ export function showSteps(steps, all, noun) {
   const filled = steps.filter(({ likes }) => likes > 0).reverse();
   say(byId("history-words"), words(steps, all, noun));
   draw(steps, noun);
-  say(byId("numbers-unit"), sentence(steps[0].unit).slice(0, -1));
+  say(byId("numbers-unit"), capitalized(steps[0].unit));
   list(byId("numbers").querySelector("tbody"), filled, {
     key: ({ name }) => name,
     make: ({ name }) => h("tr", {}, h("th", { scope: "row", text: name }), h("td", { class: "number" })),
@@ -113,9 +113,10 @@ function draw(steps, noun) {
       svg("title", {}, `${name}: ${counted(likes, noun)}`));
   });
   const picture = find("history");
-  mark(picture, { viewBox: `0 0 ${steps.length} ${HEIGHT}`, "aria-label": `${sentence(noun).slice(0, -1)}s by ${steps[0].unit}` });
+  mark(picture, { viewBox: `0 0 ${steps.length} ${HEIGHT}`, "aria-label": `${capitalized(noun)}s by ${steps[0].unit}` });
   picture.replaceChildren(...bars);
   find("scale").replaceChildren(...[top, top / 2, 0].map((likes) => h("span", { text: count(likes) })));
   const every = Math.ceil(steps.length / TICKS_MAX);
-  byId("ticks").replaceChildren(...steps.map(({ tick }, index) => h("span", { text: index % every === (every - 1) >> 1 ? tick : "" })));
+  const middle = Math.floor((every - 1) / 2);
+  byId("ticks").replaceChildren(...steps.map(({ tick }, index) => h("span", { text: index % every === middle ? tick : "" })));
 }

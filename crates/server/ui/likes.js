@@ -128,7 +128,8 @@ export function likes({ type, selector, request }) {
     byId("empty").hidden = !isLoaded || Boolean(all || downvotes || refusal) || items.size > 0;
     byId("more").hidden = !hasMore || limit >= LIKES_MAX;
     const isPart = shown.size > 0 && all !== null && all + downvotes > shown.size;
-    const part = isPart ? `${isNewest ? "Newest" : "Oldest"} ${count(shown.size)} of ${counted(all, nounOf(selector()))}${andDownvotes(downvotes)}` : "";
+    const listed = `${isNewest ? "Newest" : "Oldest"} ${count(shown.size)}`;
+    const part = isPart ? `${listed} of ${counted(all, nounOf(selector()))}${andDownvotes(downvotes)}` : "";
     say(byId("likes-note"), refusal || part);
   }
 

@@ -45,6 +45,12 @@ function kindToRank(selector, kinds = {}) {
   return others.length === 1 ? others[0] : selector;
 }
 
+/** The line below the ranking. `none` is that of an empty ranking. @type {(ranking: Awaited<ReturnType<typeof top>>, none: string) => string} */
+function noteOn({ posts, isComplete }, none) {
+  if (!isComplete) return "Posts may be missing, because so many have downvotes.";
+  return posts.length ? "" : none;
+}
+
 /** Starts to show the likes. `onScope` gets what the user has selected. @param {(scope: Scope) => void} onScope */
 export function overview(onScope) {
   const periods = choice(find("period"), select);
@@ -54,10 +60,10 @@ export function overview(onScope) {
   const scope = () => ({ period: periods.value(), kind: menu.value(), prefix: field.value.endsWith("/") ? field.value : "" });
   /** The summary of a scope, which a search for a post does not load again. @type {{ key: string, summary: any } | null} */
   let kept = null;
-  let isSelected = false;
+  let mayReuseSummary = false;
 
   function select() {
-    isSelected = true;
+    mayReuseSummary = true;
     // The numbers on the page are still those of the earlier selection.
     if (kept?.key !== query(scope())) say(byId("history-title"), "Loading …");
     onScope(scope());
@@ -67,17 +73,20 @@ export function overview(onScope) {
   async function load() {
     const selected = scope();
     const { period, kind } = selected;
-    const [key, prefix] = [query(selected), field.value];
-    const summary = isSelected && kept?.key === key ? kept.summary : await loadSummary(selected);
-    [kept, isSelected] = [{ key, summary }, false];
-    const ranking = await top({ prefix, kind: kindToRank(kind, summary.total.kinds), since: summary.since }, (post) => downvotesOf(post, period, summary.since));
+    const key = query(selected);
+    const prefix = field.value;
+    const summary = mayReuseSummary && kept?.key === key ? kept.summary : await loadSummary(selected);
+    kept = { key, summary };
+    mayReuseSummary = false;
+    const toRank = { prefix, kind: kindToRank(kind, summary.total.kinds), since: summary.since };
+    const ranking = await top(toRank, (post) => downvotesOf(post, period, summary.since));
     // The user may have selected something else meanwhile.
     if (key !== query(scope()) || prefix !== field.value) return load();
     menu.offer(ranked(summary.all.kinds).map(([kind]) => kind));
     showSummary(summary, selected);
     const none = prefix ? "No liked post begins like this." : `No ${nounOf(kind)}s in this time.`;
     const isBlank = summary.all.likes === 0;
-    showPosts(ranking.posts, !ranking.isComplete ? "Posts may be missing, because so many have downvotes." : ranking.posts.length || isBlank ? "" : none);
+    showPosts(ranking.posts, noteOn(ranking, isBlank ? "" : none));
     byId("nothing").hidden = !isBlank;
   }
 
