@@ -316,7 +316,7 @@ const CHECKED: &[Mistake] = &[
         found_by: &["an erased id leaves"],
     },
     // Voters and coordinators.
-    Mistake { name: "a read returns the merged state", run: (Default, 24), found_by: &[POST] },
+    Mistake { name: "a read returns the merged state", run: (Default, 31), found_by: &[POST] },
     Mistake {
         name: "requests about one user read only one like",
         run: (Default, 1),
