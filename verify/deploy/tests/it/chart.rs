@@ -28,6 +28,7 @@ const EXCLUDED_SETTINGS: [&str; 24] = [
     "redis",
     "shard",
     "shards",
+    "test-join-timeout",
     "tls-certificate-file",
     "tls-key-file",
     "tokens-file",
