@@ -29,6 +29,9 @@ impl<D: Disk> Journal<D> {
     /// If the journal was used.
     pub fn adopt(&mut self, state: &State) -> Result<(), JournalError> {
         assert!(self.is_unused(), "the snapshot would replace records");
+        // A reader may have followed this node while it was empty. No record will tell that reader of the image, so its
+        // bookmark must be refused from now on. The reader then gets a replay.
+        self.forget_runs()?;
         // An earlier attempt may have begun segment 2.
         if self.active.number == 1 {
             self.rotate(0)?;

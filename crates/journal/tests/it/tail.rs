@@ -98,6 +98,20 @@ fn damaged_runs_or_missing_removals_refuse_earlier_readers_and_lose_no_like() {
 }
 
 #[test]
+fn a_reader_of_an_empty_node_is_refused_once_the_node_has_adopted_an_image() {
+    let disk = MemoryDisk::default();
+    let of_empty_node = start(&disk, 1, 0).0.tail().end();
+    let (mut journal, image) = start(&disk, 5, 0);
+    assert!(journal.tail().read(of_empty_node, ALL).is_ok());
+    image.merge_delta(&delta_of(0..3));
+    journal.adopt(&image).unwrap();
+    assert!(matches!(journal.tail().read(of_empty_node, ALL), Err(TailError::Diverged)));
+    drop(journal);
+    let (restarted, _) = start(&all_lost(&disk), 9, 0);
+    assert!(matches!(restarted.tail().read(of_empty_node, ALL), Err(TailError::Diverged)));
+}
+
+#[test]
 fn segments_are_retained_for_their_time_also_across_a_restart() {
     let disk = MemoryDisk::default();
     let (journal, bookmarks) = with_retained(&disk);

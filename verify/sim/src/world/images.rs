@@ -36,7 +36,10 @@ impl World {
         if let Some(damage) = Audit::of(&state, 0, 1).damage() {
             self.fail("the image of a sound node passes its audit", format!("n{donor}: {damage}"));
         }
-        self.machines[machine].has_fresh_image = true;
+        let host = &mut self.machines[machine];
+        host.has_fresh_image = true;
+        // A consumer of an earlier process needs a replay, because no record has the likes of the image.
+        host.may_have_lost_records |= host.epoch > 0;
         match journal.as_mut().map(|journal| journal.adopt(&state)) {
             Some(Err(error)) => return error.is_transient().then_some(recovered),
             Some(Ok(())) if self.options.has_feed() => {

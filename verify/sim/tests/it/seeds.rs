@@ -17,6 +17,7 @@ use super::*;
 const FOUND: &[(Scenario, u64, &str)] = &[
     (Health, 1_798_583_635, "the check took a peer for silent that had just opened a new link"),
     (Health, 1_799_302_340, "a node took other changes for the entries that repair had announced"),
+    (Copies, 1_799_604_006, "a consumer of an empty node missed the image that the node then got"),
     (Moving, 1_799_302_186, "the check did not let other shards leave a node that was unsure"),
     (Default, 23_317, "the simulated consumer rested through the last check"),
     (Default, 13, "a repair that overflowed the outbox restarted in an endless loop"),
