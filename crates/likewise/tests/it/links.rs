@@ -42,14 +42,20 @@ fn prose(page: &str) -> Vec<&str> {
     lines
 }
 
+/// The anchor that GitHub gives to a heading.
+pub(crate) fn anchor(heading: &str) -> String {
+    let mut anchor = heading.to_lowercase().replace(' ', "-");
+    anchor.retain(|letter| letter.is_alphanumeric() || matches!(letter, '-' | '_'));
+    anchor
+}
+
 /// The anchors that GitHub gives to the headings of a page.
 fn anchors(page: &str) -> HashSet<String> {
     let mut anchors = HashSet::new();
     let mut uses: HashMap<String, usize> = HashMap::new();
     for line in prose(page) {
         let Some(heading) = line.strip_prefix('#') else { continue };
-        let mut anchor = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
-        anchor.retain(|letter| letter.is_alphanumeric() || matches!(letter, '-' | '_'));
+        let anchor = anchor(heading.trim_start_matches('#').trim());
         // A repeated heading gets a number: `limits`, `limits-1`, and so on.
         let earlier = uses.entry(anchor.clone()).or_default();
         anchors.insert(if *earlier == 0 { anchor } else { format!("{anchor}-{earlier}") });

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, Options, Parser, Tag, TagEnd, html};
 
 use super::markdown::{ERRORS_PAGE, EXAMPLE};
-use super::schemas::anchor;
+use crate::links::anchor;
 use crate::reference::UPDATE;
 
 /// The page, with the places `{update}`, `{navigation}` and `{content}`.
@@ -81,7 +81,7 @@ impl<'a> Page<'a> {
         self.events.push(Event::Html(html.into()));
     }
 
-    /// Adds the first of these events, or the element that begins with it. Returns the number of events that it has used.
+    /// Adds the first of these events, or the element that begins with that event. Returns the number of events used.
     fn add(&mut self, events: &[Event<'a>]) -> usize {
         use Event::{Code, End, Start, Text};
         match events {

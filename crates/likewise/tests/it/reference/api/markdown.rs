@@ -4,7 +4,8 @@ use likewise_server::http::response::problem;
 use serde_json::Value;
 
 use super::description::{Description, Operation, entries, items, text};
-use super::schemas::{Objects, anchor, sentence, type_of};
+use super::schemas::{Objects, sentence, type_of};
+use crate::links::anchor;
 use crate::reference::row;
 
 /// The heading before the example of a route.

@@ -5,17 +5,11 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::description::{Description, entries, items, text};
+use crate::links::anchor;
 use crate::reference::row;
 
 /// The largest integer that JSON carries exactly. As a maximum, it says nothing that a reader needs.
 const EXACT_MAX: u64 = (1 << 53) - 1;
-
-/// The anchor that GitHub gives to a heading.
-pub(super) fn anchor(heading: &str) -> String {
-    let mut anchor = heading.to_lowercase().replace(' ', "-");
-    anchor.retain(|letter| letter.is_alphanumeric() || matches!(letter, '-' | '_'));
-    anchor
-}
 
 /// The description of something, with a full stop at its end.
 pub(super) fn sentence(described: &Value) -> String {
