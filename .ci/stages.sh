@@ -4,23 +4,24 @@
 # Compiling takes most of the time. Cargo compiles a crate again for other features, and `-p` often changes those, so tests
 # are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
 
-# In the order in which they run: first those that need the least compiling.
-change=(hooks dependencies lint test build examples clients clusters drills simulator)
+# In the order in which they run.
+change=(hooks dependencies lint build test examples clients clusters drills simulator)
 # The stages in the first line rarely break. The others need the binary of a release, or check outside tools.
 release=(
     smoke long-clusters long-drills wheels npm nextjs mirror imports s3 pages verify counts macos searches
     manifests proxies generated-clients redis-clients http2-clients benchmarks update package image kubernetes sweep
 )
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
-computing=(counts simulator macos searches sweep)
+computing=(lint counts simulator macos searches sweep)
 
 # Compiles for a stage while earlier ones run.
 build_ahead() {
     case $1 in
         smoke | wheels | npm | nextjs | long-clusters | mirror | imports | long-drills | s3) use_optimized_binary ;;
         pages) use_optimized_binary && .ci/lab ;;
-        update) .ci/previous-release && .ci/previous-release 0.2.0 ;;
-        kubernetes) .ci/previous-release ;;
+        proxies | generated-clients | redis-clients | http2-clients | benchmarks | package | image) use_release_binary ;;
+        update) use_release_binary && .ci/previous-release && .ci/previous-release 0.2.0 ;;
+        kubernetes) use_release_binary && .ci/previous-release ;;
     esac
 }
 
@@ -71,10 +72,14 @@ stage_lint() {
     .ci/scripts || status=1
     .ci/pages || status=1
     # The excluded packages repeat the sources of shipped crates. They are linted as dependencies, but without their tests.
-    cargo clippy --workspace --exclude 'likewise-*-mistakes' --exclude 'likewise-*-schedules' \
+    # Cargo runs one build at a time in a folder. With a folder of its own, clippy holds up no other stage.
+    cargo clippy --target-dir target/clippy --workspace --exclude 'likewise-*-mistakes' --exclude 'likewise-*-schedules' \
         --all-targets --features likewise-drills/update --keep-going -- -D warnings || status=1
     return "$status"
 }
+
+# The server and the simulator are each a chain of crates that wait for each other. In one build, the two chains run side by side.
+stage_build() { test_workspace --no-run --test corpus --test it --test processes --test drills --test simulator; }
 
 stage_test() {
     install_for_nodes
@@ -82,9 +87,6 @@ stage_test() {
     ulimit -Sn 256
     env -u LIKEWISE_BINARY cargo test --no-fail-fast
 }
-
-# Cargo runs one build at a time. Without this stage, the clusters would wait for the simulator's build in the background.
-stage_build() { test_workspace --no-run --test processes --test drills --test simulator; }
 
 stage_smoke() { .ci/smoke; }
 

@@ -31,7 +31,7 @@ jobs:
         # The stages of a job share most of what they compile.
         include:
           - stages: hooks dependencies lint manifests macos
-          - stages: test build examples clients clusters drills simulator
+          - stages: build test examples clients clusters drills simulator
           - stages: smoke wheels npm nextjs verify searches sweep counts
           - stages: long-clusters long-drills mirror imports s3 pages
           - stages: proxies generated-clients redis-clients http2-clients benchmarks package image
