@@ -106,7 +106,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a member that was marked down does not rejoin",
-        run: (Default, 4),
+        run: (Default, 8),
         // Two such nodes may also mark each other down repeatedly.
         found_by: &["all nodes converge", "a run ends"],
     },
