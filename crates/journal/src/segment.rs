@@ -184,7 +184,11 @@ pub(crate) fn load<D: Disk>(
     if size > SEGMENT_BYTES_MAX {
         return Err(JournalError::corrupt(name, 0, Corruption::Length(size), SEGMENT.remedy));
     }
-    bytes.resize(size as usize, 0);
+    if bytes.len() != size as usize {
+        // The allocator hands out pages of zeros for free. In the unoptimized build of the tests, `resize` would write
+        // each byte alone, which takes longer than all the rest of a node's start.
+        *bytes = vec![0; size as usize];
+    }
     file.read_at(0, bytes).map_err(failed)?;
     Ok(file)
 }
