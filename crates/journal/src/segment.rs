@@ -186,7 +186,7 @@ pub(crate) fn load<D: Disk>(
     }
     if bytes.len() != size as usize {
         // The allocator hands out pages of zeros for free. In the unoptimized build of the tests, `resize` would write
-        // each byte alone, which takes longer than all the rest of a node's start.
+        // each byte alone, which takes more CPU time than all the rest of a node's start.
         *bytes = vec![0; size as usize];
     }
     file.read_at(0, bytes).map_err(failed)?;
