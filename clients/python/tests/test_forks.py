@@ -63,7 +63,7 @@ class Forks(Case):
     def test_a_child_does_not_wait_for_a_lock_of_its_parent(self) -> None:
         likes = self.client(self.node().url)
         # No public method holds the lock for long enough to fork at that moment.
-        with likes._routes._versions.get()._lock:
+        with likes._routes._clicks.get()._lock:
             self.in_child(lambda: likes.like("p", "ann"))
         self.assertEqual(likes.count("p")["likes"], 1)
 

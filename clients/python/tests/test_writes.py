@@ -24,7 +24,7 @@ class Writes(BothClients):
     def test_each_click_takes_one_request(self) -> None:
         clicks = [self.likes.like, self.likes.like, self.likes.unlike, self.likes.like]
         self.assertEqual([click("p", "ann")["version"] for click in clicks], [1, 1, 2, 3])
-        self.assertEqual([request[-1] for request in self.between.requests], ["0", "1", "1", "2"])
+        self.assertEqual([request[-1] for request in self.between.requests], ["0", "0", "1", "2"])
 
     def test_the_version_of_the_previous_choice_switches_a_vote_unless_it_is_replayed(self) -> None:
         for first, second in [("vote:up", "vote:down"), ("vote:down", "vote:up")]:

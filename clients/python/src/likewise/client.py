@@ -8,16 +8,18 @@ from typing import Concatenate, ParamSpec, Self, TypeVar
 from . import answers
 from .bulk import BATCH_MAX, ERRORS_MAX
 from .changes import Changes
+from .clicks import RESENDS_MAX
 from .driver import Driver
 from .export import ExportReader
 from .forks import take_over
 from .ids import Id
 from .listing import Listing, Pages
 from .methods import described_as
-from .routes import CLICKS_AHEAD_MAX, RESENDS_MAX, Consistency, Moment, Order, Routes
+from .routes import Consistency, Moment, Order, Routes
 from .steps import Steps
 from .stream import Stream
 from .transport import Token
+from .versions import CLICKS_AHEAD_MAX
 
 # Programs import all these names from this module.
 __all__ = [

@@ -9,18 +9,20 @@ from functools import partial
 from typing import Any, Literal, cast
 
 from . import answers
+from .attempts import Attempts
 from .bulk import BATCH_MAX, BulkWrite
 from .changes import FeedReader
+from .clicks import Clicks, Sender, Wish
 from .deadline import Deadline
-from .errors import Refused, Unavailable
+from .errors import Refused
 from .export import ExportReader
 from .forks import PerProcess
 from .ids import Id, id_text, id_texts
 from .listing import Page, Pages
-from .steps import Request, Steps
+from .steps import Request, Response, Steps
 from .stream import EventReader
 from .transport import Transport, json_of, target
-from .versions import Versions, group
+from .versions import group
 
 # A time, or how long ago. As text: "2026-03-01T00:00:00Z" or "24h".
 Moment = datetime | timedelta | str | None
@@ -28,10 +30,6 @@ Order = Literal["newest", "oldest"]
 # None is the node's default, or `local` for reads that are only offered so.
 Consistency = Literal["local", "quorum", "linearizable"] | None
 
-# A version that is further ahead of a write comes from a clear or a reopening, and not from the user's clicks.
-CLICKS_AHEAD_MAX = 100
-# How often a click is sent again with a newer `seen`.
-RESENDS_MAX = 3
 # Seconds of silence after which an attempt fails, unless the caller sets another time.
 TIMEOUT = 5
 
@@ -51,7 +49,7 @@ class Routes:
         urls = [urls] if isinstance(urls, str) else urls
         self._reserves_time = timeout is None and len(urls) > 1
         self._transport = Transport(urls, TIMEOUT if timeout is None else timeout, retry_for)
-        self._versions = PerProcess(lambda: Versions(versions_max))
+        self._clicks = PerProcess(lambda: Clicks(versions_max))
 
     def request(self, /, method: str, *path: Id, body: object = None, **query: object) -> Steps[Any]:
         """Calls any JSON route below /v1, such as `request("GET", "cluster")`. The request may be sent repeatedly."""
@@ -120,15 +118,31 @@ class Routes:
             raise ValueError(f"{kind!r} is a group; name the choice that the old table had, such as '{kind}up'")
         deadline = self._begin_call()
         # An import writes version 1. A like outside a group agrees with that row, and needs no protection from it.
-        if group(kind) or not liked:
-            # These values give an unlike version 2. In a group, they give 3 or 4, which beats every imported choice.
-            seen = (2 if liked else 3) if group(kind) else 1
-            line = {"post": id_text(post), "user": id_text(user), "kind": kind, "liked": liked, "seen": seen}
-            # With `anew`, the version counts from the last clear, like that of `likewise import --anew`.
-            # If the node rejects the line, it also refuses the click below, and with a more exact error.
-            yield from self._write_batch(deadline, [line], anew="all")
-        # The write above has no effect on a like that has changed in Likewise before.
-        return (yield from self._click(deadline, post, user, kind, liked, None, False, None))
+        if liked and not group(kind):
+            return (yield from self._click(deadline, post, user, kind, liked, None, False, None))
+        post, user = id_text(post), id_text(user)
+        send = self._sender(deadline, post, user, None)
+        # These values give an unlike version 2. In a group, they give 3 or 4, which beats every imported choice.
+        seen = (2 if liked else 3) if group(kind) else 1
+        lines = [{"post": post, "user": user, "kind": kind, "liked": liked, "seen": seen}]
+
+        # The line has no effect on a like that has changed in Likewise before, so the click is needed too.
+        # The line is a part of the click, so that the next click beats both, even if that one begins in between.
+        def send_after_line(method: str, kind: str, seen: int | None, attempts: Attempts) -> Steps[answers.Written]:
+            if lines:
+                # With `anew`, the version counts from the last clear, like that of `likewise import --anew`.
+                # If the node rejects the line, it also refuses the click, and with a more exact error.
+                yield from self._write_batch(deadline, [lines.pop()], anew="all")
+            return (yield from send(method, kind, seen, attempts))
+
+        with self._clicks.get().knowledge_of(post, user, kind) as knowledge:
+            retract = knowledge.expect(kind, liked, seen)
+        try:
+            return (yield from self._clicks.get().save(post, user, Wish(kind, liked), send_after_line))
+        except Refused:
+            with self._clicks.get().knowledge_of(post, user, kind):
+                retract()
+            raise
 
     def _click(
         self,
@@ -143,35 +157,26 @@ class Routes:
     ) -> Steps[answers.Written]:
         if replay and seen is None:
             raise ValueError("replay=True needs `seen`; store the version together with the request")
-        key = (id_text(post), id_text(user), kind)
-        base = self._versions.get().seen(*key, liked) if seen is None else seen
-        for _ in range(1 + RESENDS_MAX):
-            try:
-                like: answers.Written = yield from self._request(
-                    deadline,
-                    "PUT" if liked else "DELETE",
-                    *("posts", post, "likes", user),
-                    kind=kind,
-                    seen=base,
-                    consistency=consistency,
-                )
-            except (Refused, Unavailable, GeneratorExit) as error:
-                # A node may still run a write that has failed or was cancelled, so the next click must beat it.
-                # That can't work in a group, where a node refuses to remove a choice that it has not heard of.
-                if not isinstance(error, Refused) and not group(kind):
-                    self._versions.get().note(*key, base if base % 2 == liked else base + 1)
-                # A cluster that was restored or emptied would refuse the remembered version permanently.
-                problem = error.__cause__ or error
-                if isinstance(problem, Refused) and problem.type in ("/problems/behind", "/problems/seen-too-far"):
-                    self._versions.get().forget(*key)
-                raise
-            self._versions.get().note(*key, like["version"])
-            was_cleared = like["version"] > base + CLICKS_AHEAD_MAX
-            is_still_wanted = seen is None or (was_cleared and not replay)
-            if like["liked"] == liked or not (is_still_wanted or (_is_switch(like, base) and not replay)):
-                break
-            base = like["version"]
-        return like
+        post, user = id_text(post), id_text(user)
+        send = self._sender(deadline, post, user, consistency)
+        return (yield from self._clicks.get().save(post, user, Wish(kind, liked, seen, replay), send))
+
+    def _sender(self, deadline: Deadline | None, post: str, user: str, consistency: Consistency) -> Sender:
+        def send(method: str, kind: str, seen: int | None, attempts: Attempts) -> Steps[answers.Written]:
+            def is_repetition(response: Response) -> bool:
+                written = json_of(response)
+                return written.get("changed") is False and written["liked"] == (method == "PUT")
+
+            query = {"kind": kind, "seen": seen, "consistency": consistency}
+            request = Request(method, target(["posts", post, "likes", user], query), deadline=deadline)
+            response = yield from self._transport.send(request, attempts=attempts, is_repetition=is_repetition)
+            return cast(answers.Written, json_of(response))
+
+        return send
+
+    def _remember(self, post: str, user: str, kind: str, version: int) -> None:
+        with self._clicks.get().knowledge_of(post, user, kind) as knowledge:
+            knowledge.confirm(kind, version)
 
     def begin_write(self) -> BulkWrite:
         return BulkWrite(partial(self._write_batch, self._begin_call(stays_with_node=True)))
@@ -195,9 +200,9 @@ class Routes:
             "GET", "posts", post, "likes", user, kind=kind, consistency=consistency
         )
         if "choice" in like:
-            self._versions.get().note(like["post"], like["user"], like["choice"], like["version"] - 1)
+            self._remember(like["post"], like["user"], like["choice"], like["version"] - 1)
         else:
-            self._versions.get().note(like["post"], like["user"], kind, like["version"])
+            self._remember(like["post"], like["user"], kind, like["version"])
         return like
 
     def count(self, post: Id, *, kind: str = "like", consistency: Consistency = None) -> Steps[answers.Count]:
@@ -232,7 +237,9 @@ class Routes:
             for post in feed:
                 kinds: dict[str, answers.FeedKind] = post.get("kinds", {}) if is_several else {kind: post}
                 for name, like in kinds.items():
-                    self._versions.get().note(post["post"], user, name, like.get("version", 0))
+                    # Untouched likes would push the others out of the memory.
+                    if like.get("version"):
+                        self._remember(post["post"], user, name, like["version"])
         return feed
 
     def likers(
@@ -371,16 +378,6 @@ class Routes:
     def reopen_user(self, user: Id, *, consistency: Consistency = None) -> Steps[None]:
         """Lets an erased user like posts again."""
         yield from self.request("PUT", "users", user, consistency=consistency)
-
-
-def _is_switch(lost: answers.Written, seen: int) -> bool:
-    """Whether a like has lost only because `seen` is the version of the choice that it is meant to replace.
-
-    Of two choices with the same version, the one with the greater name wins. A like that has lost against a smaller
-    name has therefore lost against a later click.
-    """
-    has_same_version = seen % 2 == 1 and lost["version"] == seen + 1
-    return has_same_version and lost.get("choice", "") > lost.get("kind", "like")
 
 
 def _level(consistency: Consistency, *, is_local: bool) -> Consistency:

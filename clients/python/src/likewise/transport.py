@@ -13,6 +13,7 @@ from urllib.parse import quote, urlencode, urlsplit
 
 from urllib3.exceptions import TimeoutError as AttemptTimeout
 
+from .attempts import Attempts
 from .errors import Refused, Unavailable
 from .ids import Id, id_text
 from .rotation import Rotation
@@ -35,6 +36,8 @@ ALONE = "Likewise-Alone"
 class _Progress:
     """What the attempts of one request have found out so far."""
 
+    attempts: Attempts
+    is_repetition: Callable[[Response], bool] | None
     failure: Exception = field(default_factory=lambda: TimeoutError("the earlier requests have used up the time"))
     # The node of the last outcome.
     node: int = 0
@@ -57,13 +60,23 @@ class Transport:
         self._timeout = timeout
         self._retry_for = retry_for
 
-    def send(self, request: Request, *, prefers_linked: bool = False) -> Steps[Response]:
-        """Returns the first successful response. `prefers_linked` is for the change feed: see `_prefer_linked`."""
+    def send(
+        self,
+        request: Request,
+        *,
+        prefers_linked: bool = False,
+        attempts: Attempts | None = None,
+        is_repetition: Callable[[Response], bool] | None = None,
+    ) -> Steps[Response]:
+        """Returns the first successful response. `prefers_linked` is for the change feed: see `_prefer_linked`.
+
+        `attempts` and `is_repetition` are for clicks: see `_prefer_original`.
+        """
         deadline = request.deadline
         # The time for which a node has held the request must not use up the time for retries.
         retry_until = None if request.held else time.monotonic() + self._retry_for
         backoff = BACKOFF_MIN
-        progress = _Progress()
+        progress = _Progress(attempts or Attempts(), is_repetition)
         while (response := (yield from self._try_each_node(request, progress))) is None:
             wait = max(backoff * random.uniform(0.5, 1), progress.retry_after)
             if retry_until is None:
@@ -91,6 +104,7 @@ class Transport:
                 if deadline and not deadline.left():
                     raise self._miss_deadline(request, running, progress.failure) from progress.failure
                 node = untried.popleft()
+                progress.attempts.began()
                 started: Attempt = yield self._start(request, node)
                 running[started] = node
             attempt = yield from self._wait(request, running, progress, has_next_node=bool(untried))
@@ -100,6 +114,7 @@ class Transport:
             outcome = attempt.result()
             if isinstance(outcome, Exception):
                 progress.failure = outcome
+                progress.attempts.failed(outcome)
                 self._rotation.failed(progress.node)
                 continue
             if outcome.status not in TEMPORARY and running:
@@ -108,7 +123,7 @@ class Transport:
                     self._rotation.failed(overtaken)
             self._note_marks(outcome, progress.node)
             if outcome.status < 300:
-                return outcome
+                return (yield from _prefer_original(request, outcome, list(running), progress))
             _note_refusal(outcome, progress)
             if outcome.status == 429:
                 # Each node has its own limits, so moving on would evade them.
@@ -174,9 +189,30 @@ class Transport:
             self._rotation.succeeded(node)
 
 
+def _prefer_original(
+    request: Request, response: Response, running: list[Attempt], progress: _Progress
+) -> Steps[Response]:
+    """If a response says that another attempt may have done the work, waits for the other attempts until the deadline.
+
+    Only the node that has made a change can report that change.
+    """
+    deadline, is_repetition = request.deadline, progress.is_repetition
+    if not (running and deadline and is_repetition and is_repetition(response)):
+        return response
+    while running and deadline.left():
+        yield Wait(running, deadline.left())
+        for attempt in [attempt for attempt in running if attempt.done()]:
+            running.remove(attempt)
+            other = attempt.result()
+            if isinstance(other, Response) and other.status < 300 and not is_repetition(other):
+                return other
+    return response
+
+
 def _note_refusal(response: Response, progress: _Progress) -> None:
     """Raises the refusal, unless a retry may help."""
     progress.failure = Refused(response.status, response.data, response.headers.get("Location"))
+    progress.attempts.failed(progress.failure)
     if response.status not in TEMPORARY:
         raise progress.failure
     retry_after = response.headers.get("Retry-After", "")

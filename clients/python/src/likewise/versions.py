@@ -1,10 +1,18 @@
-"""The versions that a client has seen, from which it takes the `seen` of its writes."""
+"""What a client knows about one like, or about a user's choice in one group, and the `seen` that follows from it.
+
+knowledge.js in the TypeScript package is the same in JavaScript.
+"""
 
 import re
-from collections import OrderedDict
-from threading import Lock
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from typing import NamedTuple
 
 GROUP = re.compile(r"[a-z0-9_-]{1,32}:")
+# Clicks alone lead to no higher version. A clear or a reopening always does.
+CLICKS_VERSION_MAX = 2**31 - 1
+# A clear raises a version by more than this.
+CLICKS_AHEAD_MAX = 100
 
 
 def group(kind: str) -> str | None:
@@ -13,38 +21,106 @@ def group(kind: str) -> str | None:
     return found[0] if found else None
 
 
-class Versions:
-    """Keeps one entry for each post, user, and kind or group. Beyond `size_max`, the least recently seen one goes."""
+def end_of_round(version: int) -> int:
+    """Rounds a version up to even. The next like then starts a new round, and so beats every other kind of its group."""
+    return version + version % 2
 
-    def __init__(self, size_max: int) -> None:
-        self._size_max = size_max
-        # (round, kind, version), which is the order in which nodes merge. Versions 1 and 2 are round 1, and so on.
-        self._entries: OrderedDict[tuple[str, str, str], tuple[int, str, int]] = OrderedDict()
-        self._lock = Lock()
 
-    def note(self, post: str, user: str, kind: str, version: int) -> None:
-        """Remembers a version unless a later one is known: nodes may lag, and answers may overtake each other."""
-        if version == 0:
-            return
-        key = (post, user, group(kind) or kind)
-        entry = ((version + 1) // 2, kind, version)
-        with self._lock:
-            self._entries[key] = max(entry, self._entries.pop(key, entry))
-            if len(self._entries) > self._size_max:
-                self._entries.popitem(last=False)
+def is_cleared(version: int, seen: int) -> bool:
+    """Whether a clear or a reopening has made a write void. A node makes the same test for the field `void`."""
+    return version > CLICKS_VERSION_MAX and version > seen + CLICKS_AHEAD_MAX
 
-    def seen(self, post: str, user: str, kind: str, liked: bool) -> int:
-        """The `seen` for a like or an unlike; 0 if nothing is known."""
-        with self._lock:
-            rounds, chosen, version = self._entries.get((post, user, group(kind) or kind), (0, kind, 0))
-        if chosen == kind:
-            return version
-        # A group has the version at the end of the round, whichever kind is chosen.
+
+class Version(NamedTuple):
+    """A kind with its version. An odd version is a like. A group as `kind` stands for a choice whose name is unknown."""
+
+    kind: str
+    version: int
+
+    def beats(self, other: "Version") -> bool:
+        """The order in which nodes merge: first the round, then the name of the kind, then the version."""
+        return self.version > 0 and (end_of_round(self.version), self) > (end_of_round(other.version), other)
+
+
+@dataclass(frozen=True)
+class _Sent:
+    """What the writes of this client produce if they arrive, which they may do at any later time."""
+
+    newest: Version
+    # The highest `seen` of an unlike of the whole group.
+    group_seen: int = 0
+
+
+class Knowledge:
+    """The caller must keep other threads away."""
+
+    def __init__(self, kind: str) -> None:
+        self._nothing = Version(group(kind) or kind, 0)
+        # The newest version that a node has reported.
+        self._confirmed = self._nothing
+        self._sent = _Sent(self._nothing)
+        # Whether a node has reported a version. Otherwise `seen` rests on the guess that the like is untouched.
+        self.is_from_node = False
+
+    @property
+    def _is_pending(self) -> bool:
+        return self._sent.newest.beats(self._confirmed)
+
+    @property
+    def newest(self) -> Version:
+        return self._sent.newest if self._is_pending else self._confirmed
+
+    @property
+    def possible_choice(self) -> str | None:
+        """The kind that is liked, or that a pending write could leave liked."""
+        kind, version = self.newest
+        may_be_liked = version % 2 == 1 or self._is_pending
+        return kind if may_be_liked and kind != group(kind) else None
+
+    def confirm(self, kind: str, version: int) -> None:
+        """Takes a version from a node, unless a newer one is known: nodes may lag, and answers may overtake each other."""
+        self.is_from_node = True
+        if Version(kind, version).beats(self._confirmed):
+            self._confirmed = Version(kind, version)
+
+    def seen_for(self, kind: str, liked: bool) -> int:
+        """The `seen` with which a click beats everything that is known, pending writes included."""
+        known = self.newest
+        group_seen = self._sent.group_seen
+        if liked:
+            # The same wish repeats the known like, unless an unlike of the group may remove that like.
+            is_repeat = known.kind == kind and known.version % 2 == 1 and known.version > group_seen
+            return known.version - 1 if is_repeat else max(end_of_round(known.version), group_seen)
+        # A node refuses to remove a choice that it has not heard of, so a pending choice does not count here.
         if kind == group(kind):
-            return 2 * rounds
-        # A new choice starts a new round. An unlike stays behind the entry, so that it can't remove another choice.
-        return 2 * rounds if liked else 2 * rounds - 2
+            return end_of_round(self._confirmed.version)
+        if kind == known.kind:
+            return known.version
+        # The unlike of another kind must not remove the known choice. If that choice is pending, it may never arrive,
+        # so the unlike has to end the round before it.
+        return end_of_round(known.version) - 2 if self._is_pending else 0
 
-    def forget(self, post: str, user: str, kind: str) -> None:
-        with self._lock:
-            self._entries.pop((post, user, group(kind) or kind), None)
+    def expect(self, kind: str, liked: bool, seen: int) -> Callable[[], None]:
+        """Counts what a write would produce as known. Returns a function to call if the write has had no effect."""
+        before = self._sent
+        if kind == group(kind):
+            after = replace(before, group_seen=max(before.group_seen, seen))
+        else:
+            produced = Version(kind, seen + 1 if liked else end_of_round(seen))
+            after = replace(before, newest=produced if produced.beats(before.newest) else before.newest)
+        self._sent = after
+
+        def retract() -> None:
+            # If a later write has built on this one, both have to stay.
+            if self._sent is after:
+                self._sent = before
+
+        return retract
+
+    def forget(self, kind: str, seen: int) -> None:
+        """Reacts to nodes that keep refusing a `seen` as too new, as a restored or emptied cluster would do forever."""
+        # Nodes that only lack a choice still accept the unlike of that choice by name, so the choice becomes pending.
+        lacks_only_choice = kind == group(kind) and seen <= CLICKS_VERSION_MAX and self.possible_choice is not None
+        self._sent = replace(self._sent, newest=self.newest) if lacks_only_choice else _Sent(self._nothing)
+        self._confirmed = self._nothing
+        self.is_from_node = False
