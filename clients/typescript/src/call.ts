@@ -2,6 +2,14 @@
 
 import { type Connection, Deadline, LikewiseError, type Request, pause } from "./embedded/connection.js";
 
+/** How the caller takes part in the attempts of a request. */
+export interface Hooks<T> {
+  /** Each attempt passes through this function. */
+  watch?: (attempt: Promise<T>) => Promise<T>;
+  /** Whether an answer says that another attempt may have done the work. The call then waits for the answers of those. */
+  isRepetition?: (answer: T) => boolean;
+}
+
 export class Call {
   readonly #connection: Connection;
   readonly #milliseconds: number | undefined;
@@ -16,14 +24,14 @@ export class Call {
   }
 
   /** Sends a request with retries, and returns the JSON of the response. */
-  async request<T>(request: Request): Promise<T> {
+  async request<T>(request: Request, { watch = (attempt) => attempt, isRepetition }: Hooks<T> = {}): Promise<T> {
     const milliseconds = this.#milliseconds;
-    if (milliseconds === undefined) return this.#connection.request(request);
+    if (milliseconds === undefined) return this.#connection.retry(() => watch(this.#connection.attempt<T>(request)), request.signal);
     const deadline = new Deadline(request.signal);
     const timeLeft = () => Math.ceil(this.#began + milliseconds - performance.now());
     if (timeLeft() > 0) deadline.start(timeLeft());
     else deadline.abort();
-    const race = new Race<T>(this.#connection, request, deadline.signal);
+    const race = new Race<T>(this.#connection, request, deadline.signal, watch);
     let asked = 0;
     let failure: Error | undefined;
     const attempt = async () => {
@@ -33,7 +41,9 @@ export class Call {
       return race.attempt(patience).catch((error: Error) => Promise.reject((failure = error)));
     };
     try {
-      return await this.#connection.retry(attempt, deadline.signal);
+      const answer = await this.#connection.retry(attempt, deadline.signal);
+      if (!isRepetition?.(answer)) return answer;
+      return await race.firstAnswer((other) => !isRepetition(other)).catch(() => answer);
     } catch (error) {
       if (!deadline.signal.aborted || request.signal?.aborted) throw error;
       const reason = failure?.message ?? "its earlier requests have used up the time";
@@ -54,8 +64,11 @@ class Race<T> {
   readonly #own: Deadline;
   /** The first answer to any attempt so far. If all attempts fail, it has the error of the last one. */
   #answer: Promise<T> | undefined;
+  readonly #begun: Promise<T>[] = [];
+  readonly #watch: (attempt: Promise<T>) => Promise<T>;
 
-  constructor(connection: Connection, request: Request, signal: AbortSignal) {
+  constructor(connection: Connection, request: Request, signal: AbortSignal, watch: (attempt: Promise<T>) => Promise<T>) {
+    this.#watch = watch;
     this.#connection = connection;
     this.#own = new Deadline(request.signal);
     this.#attempts = new Deadline(signal);
@@ -69,7 +82,8 @@ class Race<T> {
   async attempt(patience?: number): Promise<T> {
     const { signal } = this.#attempts;
     const node = this.#connection.rotation.inUse;
-    const latest = this.#connection.attempt<T>(this.#request, signal);
+    const latest = this.#watch(this.#connection.attempt<T>(this.#request, signal));
+    this.#begun.push(latest);
     const earlier = this.#answer ? orElse(this.#answer, latest) : latest;
     const answer = (this.#answer = Promise.race([earlier, orElse(latest, earlier)]));
     if (patience === undefined) return answer;
@@ -79,6 +93,11 @@ class Race<T> {
     if (!isSilent || signal.aborted) return answer;
     this.#connection.rotation.failed(node);
     throw new LikewiseError(`no answer within ${Math.round(patience)} ms`);
+  }
+
+  /** The first answer that passes a test. Throws if all attempts have ended without one, as they do at the deadline. */
+  firstAnswer(passes: (answer: T) => boolean): Promise<T> {
+    return Promise.any(this.#begun.map((attempt) => attempt.then((answer) => (passes(answer) ? answer : Promise.reject(answer)))));
   }
 
   end() {

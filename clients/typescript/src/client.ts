@@ -5,9 +5,10 @@ import type { IdValue } from "./api.js";
 import { writeLines } from "./bulk.js";
 import { Call } from "./call.js";
 import { readChanges } from "./changes.js";
+import { Clicks, type Sender } from "./embedded/clicks.js";
 import { Connection, LikewiseError, resolveUrl, segment } from "./embedded/connection.js";
 import { streamEvents } from "./embedded/events.js";
-import { endOfRound, groupOf, isCleared } from "./embedded/kind.js";
+import { endOfRound, groupOf } from "./embedded/kind.js";
 import { readExport } from "./export.js";
 import { type WithIdValues, idText } from "./ids.js";
 import type * as options from "./options.js";
@@ -18,6 +19,7 @@ type Query = options.Abortable & { kind?: string; consistency?: api.Consistency 
 /** A client of a Likewise cluster. Every request is retried, at the next URL if there are several. */
 export class Likewise {
   readonly #connection: Connection;
+  readonly #clicks = new Clicks();
   readonly #deadline: number | undefined;
   /** How many nodes may work on one request at the same time. */
   readonly #nodesAtOnce: number;
@@ -58,20 +60,34 @@ export class Likewise {
     if (kind === group) throw new TypeError(`"${kind}" is a group; name the choice that the old table had, such as "${kind}up"`);
     const call = this.#beginCall();
     // An import writes version 1. A like outside a group agrees with that row, and needs no protection from it.
-    if (group || !liked) {
-      // These values give an unlike version 2. In a group, they give 3 or 4, which beats every imported choice.
-      const seenInGroup = liked ? 2 : 3;
-      const body = [{ post: idText(post), user: idText(user), kind, liked, seen: group ? seenInGroup : 1 }];
+    if (liked && !group) return this.#write(post, user, liked, { kind, signal }, call);
+    // These values give an unlike version 2. In a group, they give 3 or 4, which beats every imported choice.
+    const seenInGroup = liked ? 2 : 3;
+    const line = { post: idText(post), user: idText(user), kind, liked, seen: group ? seenInGroup : 1 };
+    const writeLine = async () => {
       try {
         // With `anew`, the version counts from the last clear, like that of `likewise import --anew`.
-        await call.request({ method: "POST", path: "v1/likes", query: { anew: "all" }, body, signal });
+        await call.request({ method: "POST", path: "v1/likes", query: { anew: "all" }, body: [line], signal });
       } catch (error) {
         // If the node rejects the line, it also refuses the click below, and with a more exact error.
         if (!(error instanceof LikewiseError && error.type === "nothing-accepted")) throw error;
       }
+    };
+    const send = sender(call, likePath(post, user), { kind }, signal);
+    const subject = [line.post, line.user];
+    const retract = this.#clicks.knowledgeOf(subject, kind).expect(kind, liked, line.seen);
+    let lineWritten: Promise<void> | undefined;
+    try {
+      // The line has no effect on a like that has changed in Likewise before, so the click is needed too.
+      // The line is a part of the click, so that the next click beats both, even if that one begins in between.
+      return await this.#clicks.save(subject, { kind, liked }, async (request) => {
+        await (lineWritten ??= writeLine());
+        return send(request);
+      });
+    } catch (error) {
+      if (error instanceof LikewiseError && !error.isTemporary) retract();
+      throw error;
     }
-    // The write above has no effect on a like that has changed in Likewise before.
-    return this.#write(post, user, liked, { kind, signal }, call);
   }
 
   /**
@@ -85,7 +101,12 @@ export class Likewise {
 
   /** Whether a user likes a post. With a group as `kind`, `choice` says which kind. */
   async state(post: IdValue, user: IdValue, options: options.ReadOptions = {}): Promise<api.Like> {
-    return this.#request("GET", likePath(post, user), options);
+    const like = await this.#request<api.Like>("GET", likePath(post, user), options);
+    const kind = like.choice ?? options.kind ?? "like";
+    // The version of a group is the even number after the version of its choice.
+    const version = like.choice === undefined ? like.version : like.version - 1;
+    this.#clicks.knowledgeOf([idText(post), idText(user)], kind).confirm(kind, version);
+    return like;
   }
 
   async count(post: IdValue, options: options.ReadOptions = {}): Promise<api.Count> {
@@ -98,7 +119,9 @@ export class Likewise {
     // Voters don't answer `among` and `newest`.
     if (among || newest) rest.consistency ??= "local";
     const body = { posts: posts.map(idText), user: optionalId(user), kind, newest, among: among?.map(idText) };
-    return (await this.#request<api.Feed>("POST", "v1/query", rest, body)).posts;
+    const feed = await this.#request<api.Feed>("POST", "v1/query", rest, body);
+    if (body.user !== undefined) this.#rememberVersions(feed.posts, body.user, kind ?? "like");
+    return feed.posts;
   }
 
   /** The users who like a post, the newest like first. */
@@ -211,15 +234,24 @@ export class Likewise {
   async #write(post: IdValue, user: IdValue, liked: boolean, options: options.WriteOptions, call = this.#beginCall()) {
     const { seen: given, replay, signal, ...query } = options;
     if (replay && given === undefined) throw new TypeError("`replay` needs `seen`; store the version with the write");
-    const path = likePath(post, user);
-    const method = liked ? "PUT" : "DELETE";
-    const send = (seen: number) => call.request<api.Written>({ method, path, query: { ...query, seen }, signal });
-    let seen = given ?? (await call.request<api.Like>({ method: "GET", path, query, signal })).version;
-    // The given version may be that of the previous choice, which only a later round is sure to beat.
-    if (liked && given !== undefined && groupOf(query.kind ?? "")) seen = endOfRound(given);
-    const written = await send(seen);
-    const isVoid = written.liked !== liked && isCleared(written.version, seen);
-    return isVoid && !replay ? send(written.version) : written;
+    const send = sender(call, likePath(post, user), query, signal);
+    const kind = query.kind ?? "like";
+    // A program without types may pass null, or the text of a form's field.
+    let seen = given === undefined || given === null ? undefined : Number(given);
+    // A replay is never sent again. Its version may be that of the previous choice, which only a later round is sure to beat.
+    if (replay && liked && seen !== undefined && groupOf(kind)) seen = endOfRound(seen);
+    return this.#clicks.save([idText(post), idText(user)], { kind, liked, seen, replay }, send);
+  }
+
+  /** Saves the next click a request. Untouched likes are left out, because they would push the others out of the memory. */
+  #rememberVersions(posts: api.FeedPost[], user: string, selector: string) {
+    const isSeveral = selector === "*" || selector === groupOf(selector);
+    for (const post of posts) {
+      const kinds = isSeveral ? (post.kinds ?? {}) : { [selector]: post };
+      for (const [kind, { version }] of Object.entries(kinds)) {
+        if (version) this.#clicks.knowledgeOf([post.post, user], kind).confirm(kind, version);
+      }
+    }
   }
 
   #list<Item>(path: string, field: "likes" | "posts", parameters: Query & { order?: string }): Pages<Item> {
@@ -248,6 +280,17 @@ const optionalId = (id?: IdValue | null) => (id === undefined || id === null ? u
 const postPath = (post: IdValue) => `v1/posts/${segment(idText(post))}`;
 const userPath = (user: IdValue) => `v1/users/${segment(idText(user))}`;
 const likePath = (post: IdValue, user: IdValue) => `${postPath(post)}/likes/${segment(idText(user))}`;
+
+/** Sends the requests of a click to the route of its like. */
+function sender(call: Call, path: string, parameters: Query, signal: AbortSignal | undefined): Sender {
+  return ({ method, kind, seen, watch }) => {
+    // If two nodes work on a write, only the node that was first can report `changed` and `replaced`.
+    const isRepetition = (written: api.Written) => written.changed === false && written.liked === (method === "PUT");
+    // A request without a kind is about `like`.
+    const query = { ...parameters, kind: parameters.kind && kind, seen };
+    return call.request<api.Written>({ method, path, query, signal }, { watch, isRepetition });
+  };
+}
 
 /** Voters don't answer for all kinds, so such a read must not fall back to the node's default consistency. */
 function localIfAll<Given extends Query>(given: Given): Given {

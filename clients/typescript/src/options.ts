@@ -40,7 +40,7 @@ export interface ConsistencyOptions extends Abortable {
 export interface ReadOptions extends KindOptions, ConsistencyOptions {}
 
 export interface WriteOptions extends KindOptions, ConsistencyOptions {
-  /** The version that the user saw. Without it, the client reads the version first. */
+  /** The version that the user saw, so that the click loses against later ones. Without it, this is a new click. */
   seen?: number;
   /** For a write that may be old, such as one from a queue: a clear since `seen` leaves it void. */
   replay?: boolean;

@@ -161,7 +161,7 @@ test("retries repeat `seen`, and a late duplicate changes nothing", async (t) =>
   const { likes, proxy } = await start(t);
   Object.assign(proxy, { faulty: /^PUT/, faults: ["lose", 503] });
   equal((await likes.like("p", "ann")).version, 1);
-  deepEqual(proxy.requests.slice(1), Array(3).fill("PUT /v1/posts/p/likes/ann?seen=0"));
+  deepEqual(proxy.requests, Array(3).fill("PUT /v1/posts/p/likes/ann?seen=0"));
   await likes.unlike("p", "ann", { seen: 1 });
   equal((await likes.like("p", "ann", { seen: 0 })).liked, false);
 });
@@ -229,6 +229,7 @@ test("a write that lacks copies goes to the next node at once", async (t) => {
 test("a rate limit is waited for", async (t) => {
   const { likes, proxy } = await start(t, "--rate-limit", "1", "--rate-limit-burst", "1");
   equal((await likes.like("p", "ann")).likes, 1);
+  equal((await likes.like("p", "bob")).likes, 2);
   ok(proxy.requests.length <= 3, proxy.requests.join());
 });
 

@@ -30,10 +30,11 @@ test("the deadline ends every kind of waiting", async (t) => {
 
 test("the requests of a call share the deadline", async (t) => {
   const { url } = await startNode(t);
-  // A like takes two requests, and this dual write takes three. The deadline has no room for the last one.
+  await new Likewise(url).unlike("unliked", "ann", { seen: 1 });
+  // Each of these calls takes two requests. The deadline has no room for the last one.
   const token = () => setTimeout(200, "");
-  await givesUp(new Likewise(url, { deadline: 350, token }).like("p", "ann"));
-  await givesUp(new Likewise(url, { deadline: 550, token }).dualWrite("p", "ann", { liked: false }));
+  await givesUp(new Likewise(url, { deadline: 350, token }).like("unliked", "ann"));
+  await givesUp(new Likewise(url, { deadline: 350, token }).dualWrite("p", "ann", { liked: false }));
 });
 
 test("the next call has a new deadline, and avoids the silent node", async (t) => {

@@ -88,23 +88,28 @@ export function counter({ post, selector, onSaved, onRefused }) {
   }
 
   /** @type {(kind: string, liked?: boolean) => Promise<void>} */
-  async function press(kind, liked = !own.likes(kind)) {
+  async function press(kind, liked = !isPressed(kind)) {
     const author = own;
     if (!author.user) {
       tell("Enter your name to like this.");
       field.focus();
     }
-    if (!author.user || wanted) return;
+    // A click can overrule the one that is being saved. A click on an unrelated kind is ignored until then.
+    const isUnrelated = wanted && (groupOf(wanted.kind) ?? wanted.kind) !== (groupOf(kind) ?? kind);
+    if (!author.user || isUnrelated) return;
     const isNew = !counts.has(kind);
     if (isNew) counts.set(kind, 0);
-    wanted = { kind, liked };
+    const click = { kind, liked };
+    wanted = click;
     const before = streamed;
     const expected = [...counts.keys()].map((kind) => ({ kind, likes: countOf(kind), wasLiked: own.likes(kind) }));
     tell();
     show();
     try {
-      const saved = await author.write(kind, liked, ({ message }) => tell(`${sentence(message)} Retrying …`));
-      if (own !== author) return;
+      const saved = await author.write(kind, liked, ({ message }) => {
+        if (wanted === click) tell(`${sentence(message)} Retrying …`);
+      });
+      if (wanted !== click) return;
       for (const other of expected) {
         if (streamed === before && saved.liked === liked) counts.set(other.kind, other.likes);
         if (other.wasLiked && !own.likes(other.kind)) onSaved({ user: own.user, kind: other.kind, liked: false });
@@ -116,7 +121,7 @@ export function counter({ post, selector, onSaved, onRefused }) {
       // The node may spell an emoji differently.
       if ((saved.kind ?? "like") !== kind) counts.delete(kind);
     } catch (error) {
-      if (own !== author) return;
+      if (wanted !== click) return;
       wanted = null;
       if (isNew && !counts.get(kind)) counts.delete(kind);
       tell(error.isTemporary
@@ -163,7 +168,7 @@ export function counter({ post, selector, onSaved, onRefused }) {
     if (key !== "Enter" || isComposing || !field.value) return;
     // Next to other kinds, the user may have meant one of those.
     const isMeant = !isSeveral(selector()) || (!heart.hidden && find("kinds").children.length === 0);
-    if (await rename() && isMeant && !own.likes(heartKind())) press(heartKind());
+    if (await rename() && isMeant && !own.likes(heartKind())) press(heartKind(), true);
   });
 
   return {

@@ -1,8 +1,11 @@
 // The likes of one user on one post: their versions, and the writes that build on them.
 
-import { del, node, post as send, put, segment } from "./api.js";
-import { endOfRound, groupOf, isCleared } from "./client.js";
+import { del, get, node, post as send, put, segment } from "./api.js";
+import { Clicks } from "./clicks.js";
+import { endOfRound, groupOf } from "./client.js";
 import { query } from "./subject.js";
+
+const clicks = new Clicks();
 
 /**
  * Returns the post as a feed has it, with the user's like of each kind.
@@ -58,19 +61,20 @@ export function ownLikes(post, user) {
    * @param {(problem: Error) => void} onRetry
    */
   async function write(kind, liked, onRetry) {
-    if (base === null) await load();
-    const group = groupOf(kind);
-    const seen = Math.max(versions.get(kind) ?? base ?? 0, liked && group ? roundEnd(group) : 0);
+    const knowledge = clicks.knowledgeOf([post, user], kind);
+    const name = groupOf(kind) ?? kind;
+    if (base !== null) knowledge.confirm(name, base);
+    for (const [other, version] of versions) {
+      if ((groupOf(other) ?? other) === name) knowledge.confirm(other, version);
+    }
     const path = `v1/posts/${segment(post)}/likes/${segment(user)}`;
-    const attempt = (seen) => (liked ? put : del)(`${path}${query({ kind, seen })}`).catch((error) => {
-      if (error.isTemporary) onRetry(error);
-      throw error;
+    const saved = await clicks.save([post, user], { kind, liked }, ({ method, kind, seen = "", watch }) => {
+      const request = { GET: get, PUT: put, DELETE: del }[method];
+      return node.retry(() => watch(request(`${path}${query({ kind, seen })}`)).catch((error) => {
+        if (error.isTemporary) onRetry(error);
+        throw error;
+      }));
     });
-    // All attempts have the same `seen`, which makes it safe to repeat the write.
-    const save = (seen) => node.retry(() => attempt(seen));
-    let saved = await save(seen);
-    // A clear has made the version void, but the click still stands.
-    if (saved.liked !== liked && isCleared(saved.version, seen)) saved = await save(saved.version);
     update(saved);
     return saved;
   }

@@ -1,16 +1,21 @@
 // A user's choice on a post: one kind or none, among the kinds of an exclusive group or of a single kind.
-// A click shows at once, and rolls back if the node refuses it. Each write sends the version that it is based on as
-// `seen`, and retries send the same one, so a write whose answer was lost counts once.
-/** @import { FeedPost, Like } from "../api.js" */
+// A click shows at once, and rolls back if it can't be saved. clicks.js decides which requests save it.
+/** @import { FeedPost, Written } from "../api.js" */
+/** @import { ClickRequest } from "./clicks.js" */
 /** @import { Session } from "./session.js" */
 /** @import { Report } from "./tally.js" */
+import { Clicks, RESENDS_MAX } from "./clicks.js";
 import { LikewiseError, segment } from "./connection.js";
-import { endOfRound, isCleared } from "./kind.js";
+import { groupOf } from "./kind.js";
+import { retryWhenOnline } from "./offline.js";
 import { Tally } from "./tally.js";
 import { createVisitor } from "./visitor.js";
 
-/** Writes for one click that the node may answer with another state, before the click rolls back. */
-const CONFLICTS_MAX = 6;
+/** The visitors as whom one click is tried. A node with a new secret, or another tab, can replace the visitor. */
+const VISITORS_MAX = 3;
+
+/** All elements share this, because several of them may show the same like or the same group. */
+const pageClicks = new Clicks();
 
 /**
  * @typedef {{ type: "show" }
@@ -18,8 +23,6 @@ const CONFLICTS_MAX = 6;
  *   | { type: "error", kind: string, error: Error }
  *   | { type: "change", kind: string, source: "here" | "elsewhere" }} Notice
  */
-
-/** @typedef {{ kind: string, version: number }} Write a write, and the version that it tries to reach */
 
 export class Choice {
   #notify;
@@ -30,16 +33,21 @@ export class Choice {
    * @type {string | null | undefined}
    */
   #wanted;
-  /** The kind of the last click. */
-  #clicked;
-  #isSaving = false;
   /**
-   * The last write. It may still arrive, even after its last retry.
-   * @type {Write}
+   * The click that is being saved. The next click aborts it, which ends its retries.
+   * @type {AbortController | null}
    */
-  #sent;
-  /** Whether the outcome of the last write is unknown. */
-  #isUncertain = false;
+  #saving = null;
+  /**
+   * The choice that the page has last heard of, while a click is being saved.
+   * @type {string | null}
+   */
+  #announced = null;
+  /**
+   * The last click, if it has failed and may have arrived anyway.
+   * @type {{ kind: string, wanted: string | null } | null}
+   */
+  #unconfirmed = null;
   /** Whether a live stream has the post. Its counts are newer than those in the response to a request. */
   isLive = false;
 
@@ -56,8 +64,6 @@ export class Choice {
     this.#notify = notify;
     this.#tally = new Tally(kinds);
     this.#user = session.user;
-    this.#clicked = kinds[0];
-    this.#sent = { kind: kinds[0], version: 0 };
   }
 
   get chosen() {
@@ -78,8 +84,7 @@ export class Choice {
     if (this.#user === this.session.user) return;
     this.#user = this.session.user;
     this.#tally.forgetUser();
-    this.#sent = { kind: this.kinds[0], version: 0 };
-    this.#isUncertain = false;
+    this.#unconfirmed = null;
   }
 
   /**
@@ -118,102 +123,122 @@ export class Choice {
    */
   async set(kind, liked) {
     const other = this.chosen === kind ? null : this.chosen;
-    this.#wanted = liked ? kind : other;
-    this.#clicked = kind;
+    const wanted = liked ? kind : other;
+    // The unlike of a kind changes nothing about another choice that is being saved.
+    if (this.#saving && !liked && wanted !== null) return;
+    if (!this.#saving) this.#announced = this.#tally.chosen;
+    this.#saving?.abort();
+    const saving = new AbortController();
+    this.#saving = saving;
+    this.#wanted = wanted;
+    this.#unconfirmed = null;
     this.#notify({ type: "show" });
-    // The loop in #save() reads the wanted choice again after each answer.
-    if (this.#isSaving) return;
-    this.#isSaving = true;
-    this.#isUncertain = false;
-    const before = this.#tally.chosen;
-    const error = await this.session.retry(() => this.#save()).catch((/** @type {Error} */ error) => error);
-    this.#isSaving = false;
+    const error = await this.#save(kind, liked, saving.signal).catch((/** @type {Error} */ error) => error);
+    if (this.#saving !== saving) return;
+    this.#saving = null;
     this.#wanted = undefined;
-    if (error) return this.#notify({ type: "error", kind: this.#clicked, error });
-    const after = this.#tally.chosen;
-    this.#notify({ type: "saved", kind: this.#clicked });
+    const mayHaveArrived = error instanceof LikewiseError && error.isTemporary;
+    // The stream may have shown the click, although all responses were lost.
+    if (error && !(mayHaveArrived && this.#isStored(wanted))) {
+      if (mayHaveArrived) this.#unconfirmed = { kind, wanted };
+      return this.#notify({ type: "error", kind, error });
+    }
+    const [before, after] = [this.#announced, this.#tally.chosen];
+    this.#notify({ type: "saved", kind });
     this.#announce(before, after, "here");
   }
 
-  /** Sends writes until the node has the wanted choice. Throws after a request that fails. */
-  async #save() {
-    const isNewVisitor = !this.session.user;
-    if (isNewVisitor) await createVisitor(this.session.base);
-    this.followUser();
-    // A new visitor has liked nothing. Reading the version would only delay the write, while the reader may be leaving.
-    if (isNewVisitor) this.#tally.addOtherVersion(0, []);
-    for (let conflicts = 0; conflicts < CONFLICTS_MAX; ) {
-      if (this.#tally.version === undefined) await this.#request("GET", this.#clicked);
-      if (this.#wasCleared) this.#isUncertain = false;
-      const wanted = this.#wanted ?? null;
-      const isDone = this.#isUncertain ? choiceOf(this.#sent) === wanted && !this.#isPending : this.#tally.chosen === wanted;
-      if (isDone) return;
-      await this.#write(this.#nextWrite(wanted));
-      // A version newer than a retried write may be a later change from elsewhere, which wins.
-      if (this.#isUncertain && this.#wanted === wanted && !this.#wasCleared) return;
-      this.#isUncertain = false;
-      if (this.#tally.chosen !== wanted) conflicts++;
-    }
-    throw new Error("the like keeps changing elsewhere");
-  }
-
-  /** Whether a clear has made all earlier writes void. The click still stands, and needs the new version. */
-  get #wasCleared() {
-    return isCleared(this.#tally.version ?? 0, this.#sent.version);
-  }
-
-  /** Whether the node is not known to have reached the version of the last write. */
-  get #isPending() {
-    return (this.#tally.versionOf(this.#sent.kind) ?? 0) < this.#sent.version;
-  }
-
   /**
-   * Builds on a pending write as if it had succeeded, so that it can't undo the next one if it arrives late.
-   * @param {string | null} wanted
-   * @returns {Write}
-   */
-  #nextWrite(wanted) {
-    const known = this.#tally.version ?? 0;
-    const sent = this.#sent;
-    const isAhead = this.#isPending && sent.version >= known;
-    if (isAhead && choiceOf(sent) === wanted) return sent;
-    const end = endOfRound(Math.max(known, sent.version));
-    if (wanted !== null) return { kind: wanted, version: end + 1 };
-    return { kind: isAhead ? sent.kind : (this.#tally.chosen ?? sent.kind), version: end };
-  }
-
-  /** @param {Write} write */
-  async #write(write) {
-    const previous = this.#sent;
-    this.#sent = write;
-    try {
-      await this.#request(choiceOf(write) === null ? "DELETE" : "PUT", write.kind, write.version - 1);
-    } catch (error) {
-      // A request that was refused, or that hit the rate limit, has written nothing.
-      const mayHaveWritten = error instanceof LikewiseError && error.isTemporary && error.status !== 429;
-      // After a change of the visitor, the write is no longer ours.
-      if (this.#sent !== write) throw error;
-      if (mayHaveWritten) this.#isUncertain = true;
-      else this.#sent = previous;
-      throw error;
-    }
-  }
-
-  /**
-   * @param {string} method
+   * Saves a click as the session's user, and creates a visitor if there is none.
    * @param {string} kind
-   * @param {number} [seen]
+   * @param {boolean} liked
+   * @param {AbortSignal} signal
    */
-  async #request(method, kind, seen) {
-    const user = this.#user;
-    if (user === null) throw new LikewiseError("the visitor was removed in another tab");
+  async #save(kind, liked, signal) {
+    // Of the clicks that a script makes at once, only the last one is sent.
+    await Promise.resolve();
+    for (let visitors = 1; ; visitors++) {
+      const isNewVisitor = !this.session.user;
+      if (isNewVisitor) await retryWhenOnline(this.session, () => createVisitor(this.session.base), signal);
+      signal.throwIfAborted();
+      this.followUser();
+      // A new visitor has liked nothing.
+      if (isNewVisitor) this.#tally.addOtherVersion(0, []);
+      const user = this.#user;
+      try {
+        if (user === null) throw new LikewiseError("the visitor was removed in another tab");
+        // The user wants no choice. The click that would have replaced an earlier choice may never have been sent.
+        const earlier = this.#knowledgeOf(user).possibleChoice;
+        const removesEarlier = this.#wanted === null && earlier !== null && earlier !== kind && this.kinds.includes(earlier);
+        const removal = removesEarlier ? this.#saveAs(user, earlier, false, signal) : null;
+        await Promise.all([removal, this.#saveAs(user, kind, liked, signal)]);
+        return;
+      } catch (error) {
+        const hasSameUser = user !== null && user === this.session.user;
+        if (hasSameUser || visitors === VISITORS_MAX) throw error;
+      }
+    }
+  }
+
+  /**
+   * @param {string} user
+   * @param {string} kind
+   * @param {boolean} liked
+   * @param {AbortSignal} signal
+   */
+  async #saveAs(user, kind, liked, signal) {
+    let writes = 0;
+    const written = await pageClicks.save([this.session.base, this.post, user], { kind, liked }, (request) => {
+      if (request.method !== "GET") writes++;
+      return retryWhenOnline(this.session, () => this.#attempt(user, request), signal);
+    });
+    if (written.liked !== liked && writes > RESENDS_MAX) throw new Error("the like keeps changing elsewhere");
+  }
+
+  /**
+   * @param {string} user
+   * @param {ClickRequest} request
+   */
+  async #attempt(user, { method, kind, seen, watch }) {
+    const checkUser = () => {
+      if (user !== this.session.user) throw new Error("the visitor was replaced");
+    };
+    checkUser();
     const path = `v1/posts/${segment(this.post)}/likes/${segment(user)}`;
     const query = { kind: kind === "like" ? null : kind, seen };
-    /** @type {Like} */
-    const like = await this.session.attempt({ method, path, query, keepalive: seen !== undefined });
-    if (user !== this.#user) throw new LikewiseError("the visitor was replaced in another tab");
-    this.#tally.add({ ...like, kind: like.kind ?? kind }, { isNewest: !this.isLive, isReply: true });
+    /** @type {Written} */
+    const like = await watch(this.session.attempt({ method, path, query, keepalive: seen !== undefined }));
+    checkUser();
+    // A response that a later response has overtaken has an old count.
+    const isOvertaken = like.version < (this.#tally.versionOf(kind) ?? 0);
+    this.#tally.add({ ...like, kind: like.kind ?? kind }, { isNewest: !this.isLive && !isOvertaken, isReply: true });
     this.#notify({ type: "show" });
+    return like;
+  }
+
+  /**
+   * What the page knows about the user's choice, including the versions from this element's queries and stream.
+   * @param {string} user
+   */
+  #knowledgeOf(user) {
+    const [first] = this.kinds;
+    const knowledge = pageClicks.knowledgeOf([this.session.base, this.post, user], first);
+    const { version, chosen } = this.#tally;
+    if (version !== undefined) knowledge.confirm(groupOf(first) ?? first, version);
+    for (const kind of [...this.kinds, chosen ?? first]) {
+      const ofKind = this.#tally.versionOf(kind);
+      if (ofKind !== undefined) knowledge.confirm(kind, ofKind);
+    }
+    return knowledge;
+  }
+
+  /**
+   * Whether the node has reported this choice, and no write that is still on its way can change it.
+   * @param {string | null} wanted
+   */
+  #isStored(wanted) {
+    if (this.#user === null || this.#tally.version === undefined) return false;
+    return this.#tally.chosen === wanted && !this.#knowledgeOf(this.#user).isPending;
   }
 
   /**
@@ -232,7 +257,12 @@ export class Choice {
     const before = this.#tally.chosen;
     update();
     this.#notify({ type: "show" });
-    if (isNews && !this.#isSaving) this.#announce(before, this.#tally.chosen, "elsewhere");
+    if (this.#unconfirmed && this.#isStored(this.#unconfirmed.wanted)) {
+      const { kind } = this.#unconfirmed;
+      this.#unconfirmed = null;
+      this.#notify({ type: "saved", kind });
+    }
+    if (isNews && !this.#saving) this.#announce(before, this.#tally.chosen, "elsewhere");
   }
 
   /**
@@ -246,9 +276,4 @@ export class Choice {
       if (kind !== null && this.kinds.includes(kind)) this.#notify({ type: "change", kind, source });
     }
   }
-}
-
-/** @param {Write} write */
-function choiceOf({ kind, version }) {
-  return version % 2 === 1 ? kind : null;
 }

@@ -92,6 +92,11 @@ export class LikeElement extends BaseElement {
   #key = "";
   #status = make("span", { role: "status" });
   #message = make("span", { part: "message", role: "alert" });
+  /**
+   * The choice whose failure the message reports.
+   * @type {Choice | null}
+   */
+  #failedChoice = null;
   #onPage = () => this.#attach();
   #onVisitor = () => {
     for (const choice of this.#choices) choice.followUser();
@@ -278,6 +283,8 @@ export class LikeElement extends BaseElement {
     this.render();
     if (notice.type === "change") this.#dispatch("change", choice, notice.kind, { source: notice.source });
     if (notice.type === "saved") {
+      // A click that has failed can turn out to have arrived.
+      if (choice === this.#failedChoice) this.#message.textContent = "";
       this.onState("idle");
       this.#status.textContent = this.describe(notice.kind);
       retryTokens();
@@ -289,6 +296,7 @@ export class LikeElement extends BaseElement {
       const { error } = notice;
       const { status, problem } = error instanceof LikewiseError ? error : { status: 0, problem: null };
       this.onState("error");
+      this.#failedChoice = choice;
       this.#message.textContent = this.#labelOfError(error);
       logError(`a click on ${JSON.stringify(choice.post)} was not saved: ${error.message}`);
       this.#dispatch("error", choice, notice.kind, { status, problem, message: error.message });

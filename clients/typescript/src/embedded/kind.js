@@ -1,6 +1,8 @@
 // Names of kinds, and the arithmetic of versions.
 
-/** A version that is further ahead of a write comes from a clear or a reopening, and not from the user's clicks. */
+/** Clicks alone lead to no higher version. A clear or a reopening always does. */
+export const CLICKS_VERSION_MAX = 2 ** 31 - 1;
+/** A clear raises a version by more than this. */
 const CLICKS_AHEAD_MAX = 100;
 
 /**
@@ -17,6 +19,17 @@ export function groupOf(kind) {
  */
 export function plainKind(kind) {
   return kind.replaceAll("\uFE0F", "");
+}
+
+/**
+ * Whether a kind comes after another one in the order of a node, which compares the bytes of UTF-8.
+ * @param {string} kind
+ * @param {string} other
+ */
+export function sortsAfter(kind, other) {
+  // The operator compares units of UTF-16, which have another order. So each unit of these texts is one byte.
+  const bytesOf = (/** @type {string} */ text) => String.fromCharCode(...new TextEncoder().encode(text));
+  return bytesOf(kind) > bytesOf(other);
 }
 
 /**
@@ -39,10 +52,10 @@ export function endOfRound(version) {
 }
 
 /**
- * Whether a clear or a reopening has made a write void.
+ * Whether a clear or a reopening has made a write void. A node makes the same test for the field `void`.
  * @param {number} version the version on the node
  * @param {number} seen the version that the write was based on
  */
 export function isCleared(version, seen) {
-  return version > seen + CLICKS_AHEAD_MAX;
+  return version > CLICKS_VERSION_MAX && version > seen + CLICKS_AHEAD_MAX;
 }

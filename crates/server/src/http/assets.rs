@@ -53,6 +53,7 @@ assets! {
     "button.html"
     "button.js"
     "choice.js"
+    "clicks.js"
     "client.js"
     "connection.js"
     "counter.js"
@@ -115,6 +116,9 @@ static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
 fn served_text(name: &str, source: &str) -> String {
     if name == elements::CLIENT_FILE {
         return elements::client(source);
+    }
+    if name == elements::CLICKS_FILE {
+        return elements::clicks(source);
     }
     if !name.ends_with(".js") {
         return source.to_owned();
@@ -184,7 +188,7 @@ mod tests {
     const PAGE_BYTES_MAX: usize = 100_000;
 
     /// The size of all files, which are part of every binary, in bytes.
-    const BYTES_MAX: usize = 260_000;
+    const BYTES_MAX: usize = 270_000;
 
     /// The API reference, which a test generates. Its text counts towards neither of the limits above.
     const REFERENCE: &str = "reference.html";

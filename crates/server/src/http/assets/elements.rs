@@ -3,7 +3,8 @@
 //! One file needs one request and no further route for other origins, and a site can keep a copy of it. Joining the
 //! modules here keeps Node.js out of the build. The folder `elements` is a link into `clients/typescript`.
 //!
-//! The node's own pages use a few of the same modules, which are joined in the same way into `ui/client.js`.
+//! The node's own pages use a few of the same modules, which are joined in the same way into `ui/client.js` and
+//! `ui/clicks.js`.
 
 /// The name of the script.
 pub(crate) const FILE: &str = "like-button.js";
@@ -13,6 +14,15 @@ pub(super) const CLIENT_FILE: &str = "client.js";
 
 /// The number of modules, from the start of the table, that the pages need.
 const CLIENT_MODULES: usize = 4;
+
+/// The name of the file through which the pages with buttons import the rule for clicks.
+pub(super) const CLICKS_FILE: &str = "clicks.js";
+
+/// The modules of [`CLICKS_FILE`].
+const CLICKS_MODULES: [&str; 3] = ["kind.js", "knowledge.js", "clicks.js"];
+
+/// What those modules need of `connection.js`. With a copy of that class, they would not recognize the errors of the pages.
+const CLICKS_IMPORT: &str = "import { LikewiseError } from \"./client.js\";\n";
 
 macro_rules! modules {
     ($($name:literal)*) => {
@@ -37,6 +47,9 @@ modules! {
     "token.js"
     "session.js"
     "tally.js"
+    "knowledge.js"
+    "clicks.js"
+    "offline.js"
     "choice.js"
     "feed.js"
     "schedule.js"
@@ -60,6 +73,13 @@ pub(super) fn script() -> String {
 /// The text of [`CLIENT_FILE`]: the modules that the file imports, and then the file's own `source`.
 pub(super) fn client(source: &str) -> String {
     join(&MODULES[..CLIENT_MODULES]) + &join(&[(CLIENT_FILE, source)])
+}
+
+/// The text of [`CLICKS_FILE`], in the same way.
+pub(super) fn clicks(source: &str) -> String {
+    let modules = MODULES.iter().copied().filter(|(name, _)| CLICKS_MODULES.contains(name));
+    let modules = Vec::from_iter(modules.chain([(CLICKS_FILE, source)]));
+    CLICKS_IMPORT.to_owned() + &join(&modules)
 }
 
 fn join(modules: &[(&str, &str)]) -> String {
@@ -125,6 +145,17 @@ mod tests {
         for line in source.lines().filter(|line| line.starts_with("import ")) {
             let is_from = |(from, _): &(&str, &str)| line.ends_with(&format!("/{from}\";"));
             assert!(MODULES[..CLIENT_MODULES].iter().any(is_from), "raise CLIENT_MODULES: {line}");
+        }
+    }
+
+    #[test]
+    fn the_clicks_of_the_pages_have_all_that_their_modules_import() {
+        for (name, text) in MODULES.iter().filter(|(name, _)| CLICKS_MODULES.contains(name)) {
+            for line in text.lines().filter(|line| line.starts_with("import ")) {
+                let is_from = |from: &&str| line.ends_with(&format!("\"./{from}\";"));
+                let is_shared = line.replace("connection.js", CLIENT_FILE) == CLICKS_IMPORT.trim();
+                assert!(is_shared || CLICKS_MODULES.iter().any(is_from), "{name}: {line}");
+            }
         }
     }
 

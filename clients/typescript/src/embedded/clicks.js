@@ -1,0 +1,270 @@
+// The rule that makes the user's last click stand. The elements, the client and the pages of a node all use this module,
+// and clicks.py in the Python package follows the same rule. The stories in clients/stories.json test all of them.
+//
+// 1. Remember the newest version of a like. What a write would produce counts from the moment that it is sent.
+// 2. Choose `seen` so that the click beats that version, and use the same value in each retry.
+// 3. If the response is not what the user asked for, send the click again with the version of the response.
+//    `isWorthResending` has the exceptions.
+/** @import { Written } from "../api.js" */
+import { LikewiseError } from "./connection.js";
+import { endOfRound, groupOf, isCleared, sortsAfter } from "./kind.js";
+import { Knowledge } from "./knowledge.js";
+
+/** How often a click is sent again with a newer `seen`. */
+export const RESENDS_MAX = 3;
+/** The likes that a client remembers, besides those with a click in progress. The least recently used one goes first. */
+const REMEMBERED_MAX = 10_000;
+/** The temporary problems with which a node refuses a click before it writes anything. */
+const NOTHING_WRITTEN = ["behind", "keys-unavailable", "memory-full", "not-ready", "overloaded", "shutting-down"];
+
+/**
+ * @typedef {object} Wish
+ * @property {string} kind for an unlike, this may be a group
+ * @property {boolean} liked
+ * @property {number} [seen] the version that the user saw. The click then loses against later clicks
+ * @property {boolean} [replay] whether the click may be old, and must never be sent again with a newer `seen`
+ */
+
+/**
+ * A request to the route of the like. The sender may make any number of attempts, and passes each through `watch`.
+ * @typedef {object} ClickRequest
+ * @property {string} method
+ * @property {string} kind
+ * @property {number} [seen]
+ * @property {<T>(attempt: Promise<T>) => Promise<T>} watch
+ */
+
+/** @typedef {(request: ClickRequest) => Promise<Written>} Sender */
+/** @typedef {{ knowledge: Knowledge, running: Set<Click> }} Remembered */
+
+/** The clicks of one client. `subject` lists the texts that name a like apart from its kind, such as post and user. */
+export class Clicks {
+  /**
+   * In the order of use.
+   * @type {Map<string, Remembered>}
+   */
+  #idle = new Map();
+  /** @type {Map<string, Remembered>} */
+  #busy = new Map();
+
+  /**
+   * What is known about a like, or about the group of its kind.
+   * @param {string[]} subject
+   * @param {string} kind
+   */
+  knowledgeOf(subject, kind) {
+    const key = keyOfLike(subject, kind);
+    const like = this.#find(key, kind);
+    this.#store(key, like);
+    return like.knowledge;
+  }
+
+  /**
+   * Saves a click, and returns the state of the like afterwards. The order of the calls is the order of the clicks.
+   * @param {string[]} subject
+   * @param {Wish} wish
+   * @param {Sender} send
+   */
+  async save(subject, wish, send) {
+    const key = keyOfLike(subject, wish.kind);
+    const like = this.#find(key, wish.kind);
+    const click = new Click(like.knowledge, wish, send);
+    const earlier = [...like.running];
+    for (const other of earlier) {
+      if (!wish.replay && contradict(wish, other.wish)) other.isOutdated = true;
+    }
+    like.running.add(click);
+    this.#store(key, like);
+    try {
+      const written = await click.save();
+      // Earlier clicks with the same wish have nothing left to do.
+      for (const other of earlier) {
+        const isSame = other.wish.kind === wish.kind && other.wish.liked === wish.liked;
+        if (isSame && wish.seen === undefined) other.isOutdated = true;
+      }
+      return written;
+    } finally {
+      like.running.delete(click);
+      this.#store(key, like);
+    }
+  }
+
+  /**
+   * @param {string} key
+   * @param {string} kind
+   * @returns {Remembered}
+   */
+  #find(key, kind) {
+    return this.#busy.get(key) ?? this.#idle.get(key) ?? { knowledge: new Knowledge(kind), running: new Set() };
+  }
+
+  /**
+   * @param {string} key
+   * @param {Remembered} like
+   */
+  #store(key, like) {
+    this.#busy.delete(key);
+    this.#idle.delete(key);
+    (like.running.size ? this.#busy : this.#idle).set(key, like);
+    if (this.#idle.size > REMEMBERED_MAX) {
+      const [oldest = key] = this.#idle.keys();
+      this.#idle.delete(oldest);
+    }
+  }
+}
+
+/** One click, from its first request to its last response. */
+class Click {
+  #knowledge;
+  #send;
+  /** Whether a later click has taken over. An outdated click starts no further write. */
+  isOutdated = false;
+
+  /**
+   * @param {Knowledge} knowledge
+   * @param {Wish} wish
+   * @param {Sender} send
+   */
+  constructor(knowledge, wish, send) {
+    this.#knowledge = knowledge;
+    this.wish = wish;
+    this.#send = send;
+  }
+
+  /** @returns {Promise<Written>} */
+  async save() {
+    const { kind, seen } = this.wish;
+    const written = await this.#saveKind(kind);
+    // The unlike of a group removes only a choice that the node has. A choice that is still on its way needs an unlike
+    // by name, which a node accepts in advance.
+    const choice = this.#knowledge.possibleChoice;
+    if (kind !== groupOf(kind) || seen !== undefined || written.liked || choice === null || this.isOutdated) return written;
+    const { liked, version } = await this.#saveKind(choice);
+    return { ...written, liked, version: Math.max(written.version, endOfRound(version)) };
+  }
+
+  /** @param {string} kind */
+  async #saveKind(kind) {
+    const { liked } = this.wish;
+    let seen = this.wish.seen ?? this.#knowledge.seenFor(kind, liked);
+    for (let resends = 0; ; resends++) {
+      const { isFromNode, newest } = this.#knowledge;
+      const { written, wasRepeated } = await this.#write(kind, seen);
+      if (written.liked === liked || resends === RESENDS_MAX || this.isOutdated) return written;
+      const sent = { kind, seen, known: newest.version, mayBeUndone: wasRepeated && isFromNode };
+      if (!isWorthResending(this.wish, sent, written)) return written;
+      seen = Math.max(written.version, this.#knowledge.seenFor(kind, liked));
+    }
+  }
+
+  /**
+   * Sends one write with its retries. `wasRepeated` says whether another attempt than the answered one may have arrived.
+   * @param {string} kind
+   * @param {number} version the version that the write builds on
+   */
+  async #write(kind, version) {
+    const { liked } = this.wish;
+    // A like with an odd `seen` has the same effect as one with the even number below, but would get no time.
+    const seen = liked && version % 2 === 1 ? version - 1 : version;
+    const retract = this.#knowledge.expect(kind, liked, seen);
+    let unrefused = 0;
+    /** @type {ClickRequest["watch"]} */
+    const watch = (attempt) => {
+      unrefused++;
+      return attempt.catch((error) => {
+        if (!mayHaveWritten(error)) unrefused--;
+        throw error;
+      });
+    };
+    let written;
+    try {
+      written = await this.#send({ method: liked ? "PUT" : "DELETE", kind, seen, watch });
+    } catch (error) {
+      if (unrefused === 0) retract();
+      if (this.wish.seen === undefined && isSeenTooNew(error)) this.#knowledge.forget(kind, seen);
+      throw error;
+    }
+    const isRemoval = kind === groupOf(kind) && !written.liked;
+    this.#knowledge.confirm(isRemoval ? (written.replaced ?? kind) : kind, written.version);
+    // Only the response of voters lacks `changed`. It has the version of this write, even if the like has a newer one.
+    const mayHideNewer = written.changed === undefined && written.liked === liked && this.wish.seen === undefined;
+    if (mayHideNewer && !this.isOutdated) written = await this.#readAfter(kind, written);
+    return { written, wasRepeated: unrefused > 1 };
+  }
+
+  /**
+   * @param {string} kind
+   * @param {Written} written
+   */
+  async #readAfter(kind, written) {
+    try {
+      const like = await this.#send({ method: "GET", kind, watch: (attempt) => attempt });
+      this.#knowledge.confirm(kind, like.version);
+      return like.liked === written.liked && like.version <= written.version ? written : like;
+    } catch (error) {
+      // A token may be allowed to write, but not to read.
+      if (error instanceof LikewiseError && error.status === 403) return written;
+      throw error;
+    }
+  }
+}
+
+/**
+ * Whether to send a click again whose wish is not the state of the like.
+ * @param {Wish} wish
+ * @param {{ kind: string, seen: number, known: number, mayBeUndone: boolean }} sent `known` is the newest version that was
+ *   known then. `mayBeUndone`: the version came from a node, and an attempt with an unknown outcome came before the response
+ * @param {Written} written
+ */
+function isWorthResending(wish, { kind, seen, known, mayBeUndone }, written) {
+  if (wish.replay) return false;
+  if (wish.seen !== undefined) {
+    // Of two choices with the same version, the later name wins. So a like that has lost against a later name has only
+    // been sent with the version of the choice that it is meant to replace.
+    const hasSameVersion = wish.liked && seen % 2 === 1 && written.version === seen + 1;
+    return isCleared(written.version, seen) || (hasSameVersion && sortsAfter(written.choice ?? "", kind));
+  }
+  // The unlike of a group can run into a choice of this client that was pending.
+  const isOwnChoice = kind === groupOf(kind) && written.version <= endOfRound(known);
+  // The unknown attempt may have arrived, and another device may have undone it since. That later click must stand.
+  // After a guess, it is far more likely that the guess was wrong.
+  return !mayBeUndone || isOwnChoice || isCleared(written.version, known);
+}
+
+/**
+ * Whether two wishes for one like or group exclude each other. The unlike of one choice leaves room for another choice.
+ * @param {Wish} later
+ * @param {Wish} earlier
+ */
+function contradict(later, earlier) {
+  if (later.liked) return !earlier.liked || earlier.kind !== later.kind;
+  return earlier.liked && (later.kind === earlier.kind || later.kind === groupOf(later.kind));
+}
+
+/**
+ * Whether an attempt that has failed may take effect anyway.
+ * @param {unknown} error
+ */
+function mayHaveWritten(error) {
+  if (!(error instanceof LikewiseError)) return true;
+  // Node.js reports the reason of a network failure as the cause of its own error.
+  const isUnconnected = Object(Object(error.cause).cause).code === "ECONNREFUSED";
+  return error.isTemporary && error.status !== 429 && !isUnconnected && !NOTHING_WRITTEN.includes(error.type ?? "");
+}
+
+/**
+ * Whether the nodes have refused `seen`. The error of a missed deadline has the last refusal as its cause.
+ * @param {unknown} error
+ */
+function isSeenTooNew(error) {
+  const { type, cause } = Object(error);
+  return ["behind", "seen-too-far"].includes(type ?? cause?.type);
+}
+
+/**
+ * @param {string[]} subject
+ * @param {string} kind
+ */
+function keyOfLike(subject, kind) {
+  return JSON.stringify([...subject, groupOf(kind) ?? kind]);
+}

@@ -1,0 +1,137 @@
+// What a client knows about one like, or about a user's choice in one group, and the `seen` that follows from it.
+// versions.py in the Python package is the same in Python.
+import { CLICKS_VERSION_MAX, endOfRound, groupOf, sortsAfter } from "./kind.js";
+
+/**
+ * A kind with its version. An odd version is a like. A group as `kind` stands for a choice whose name is unknown.
+ * @typedef {{ kind: string, version: number }} Version
+ */
+
+/**
+ * What the writes of this client produce if they arrive, which they may do at any later time.
+ * @typedef {object} Sent
+ * @property {Version} newest
+ * @property {number} groupSeen the highest `seen` of an unlike of the whole group
+ */
+
+export class Knowledge {
+  /** @type {Version} */
+  #nothing;
+  /**
+   * The newest version that a node has reported.
+   * @type {Version | null}
+   */
+  #confirmed = null;
+  /** @type {Sent} */
+  #sent;
+
+  /** @param {string} kind */
+  constructor(kind) {
+    this.#nothing = { kind: groupOf(kind) ?? kind, version: 0 };
+    this.#sent = { newest: this.#nothing, groupSeen: 0 };
+  }
+
+  /** Whether a node has reported a version. Otherwise `seen` rests on the guess that the like is untouched. */
+  get isFromNode() {
+    return this.#confirmed !== null;
+  }
+
+  /** Whether a write that was sent could still change what the nodes have reported. */
+  get isPending() {
+    return beats(this.#sent.newest, this.#confirmed ?? this.#nothing);
+  }
+
+  get newest() {
+    return this.isPending ? this.#sent.newest : (this.#confirmed ?? this.#nothing);
+  }
+
+  /** The kind that is liked, or that a pending write could leave liked. */
+  get possibleChoice() {
+    const { kind, version } = this.newest;
+    const mayBeLiked = version % 2 === 1 || this.isPending;
+    return mayBeLiked && kind !== groupOf(kind) ? kind : null;
+  }
+
+  /**
+   * Takes a version from a node, unless a newer one is known. Nodes may lag, and responses may overtake each other.
+   * @param {string} kind
+   * @param {number} version
+   */
+  confirm(kind, version) {
+    this.#confirmed = newerOf(this.#confirmed ?? this.#nothing, { kind, version });
+  }
+
+  /**
+   * The `seen` with which a click beats everything that is known, pending writes included.
+   * @param {string} kind
+   * @param {boolean} liked
+   */
+  seenFor(kind, liked) {
+    const known = this.newest;
+    const { groupSeen } = this.#sent;
+    if (liked) {
+      // The same wish repeats the known like, unless an unlike of the group may remove that like.
+      const isRepeat = known.kind === kind && known.version % 2 === 1 && known.version > groupSeen;
+      return isRepeat ? known.version - 1 : Math.max(endOfRound(known.version), groupSeen);
+    }
+    // A node refuses to remove a choice that it has not heard of, so a pending choice does not count here.
+    if (kind === groupOf(kind)) return endOfRound(this.#confirmed?.version ?? 0);
+    if (kind === known.kind) return known.version;
+    // The unlike of another kind must not remove the known choice. If that choice is pending, it may never arrive, so
+    // the unlike has to end the round before it.
+    return this.isPending ? endOfRound(known.version) - 2 : 0;
+  }
+
+  /**
+   * Counts what a write would produce as known. Returns a function to call if the write has certainly had no effect.
+   * @param {string} kind
+   * @param {boolean} liked
+   * @param {number} seen
+   */
+  expect(kind, liked, seen) {
+    const before = this.#sent;
+    const after = { ...before };
+    if (kind === groupOf(kind)) {
+      if (seen > before.groupSeen) after.groupSeen = seen;
+    } else {
+      const version = liked ? seen + 1 : endOfRound(seen);
+      after.newest = newerOf(before.newest, { kind, version });
+    }
+    this.#sent = after;
+    return () => {
+      // A later write has built on this one, and then both have to stay.
+      if (this.#sent === after) this.#sent = before;
+    };
+  }
+
+  /**
+   * Reacts to nodes that keep refusing a `seen` as too new. A cluster that was restored or emptied would do so forever.
+   * @param {string} kind
+   * @param {number} seen
+   */
+  forget(kind, seen) {
+    // Nodes that only lack a choice still accept the unlike of that choice by name, so the choice becomes pending.
+    const lacksOnlyChoice = kind === groupOf(kind) && seen <= CLICKS_VERSION_MAX && this.possibleChoice !== null;
+    this.#sent = lacksOnlyChoice ? { ...this.#sent, newest: this.newest } : { newest: this.#nothing, groupSeen: 0 };
+    this.#confirmed = null;
+  }
+}
+
+/**
+ * The order in which nodes merge: first the round, then the name of the kind, then the version.
+ * @param {Version} one
+ * @param {Version} other
+ */
+function beats(one, other) {
+  const lead = endOfRound(one.version) - endOfRound(other.version);
+  if (lead !== 0 || one.version === 0) return lead > 0;
+  return one.kind === other.kind ? one.version > other.version : sortsAfter(one.kind, other.kind);
+}
+
+/**
+ * @param {Version} known
+ * @param {Version} other
+ */
+function newerOf(known, other) {
+  return beats(other, known) ? other : known;
+}
