@@ -1,0 +1,89 @@
+// Clicks of the client in situations that stories.test.ts can't play, such as several URLs.
+
+import { deepEqual, equal, rejects } from "node:assert/strict";
+import { test } from "node:test";
+import { setTimeout } from "node:timers/promises";
+
+import { Likewise } from "likewise";
+
+import { send } from "./gate.js";
+import { serve, startNode, startProxy } from "./nodes.js";
+
+test("of calls that begin together, the last one wins", async (t) => {
+  const likes = new Likewise((await startNode(t)).url);
+  await Promise.all([likes.like("a", "ann"), likes.unlike("a", "ann")]);
+  await Promise.all([likes.unlike("b", "ann"), likes.like("b", "ann")]);
+  await Promise.all([likes.dualWrite("c", "ann", { liked: false }), likes.dualWrite("c", "ann", { liked: true })]);
+  deepEqual((await likes.query(["a", "b", "c"])).map((post) => post.likes), [0, 1, 1]);
+});
+
+test("a click reports its change, although a second node has answered first", async (t) => {
+  const { url } = await startNode(t);
+  const second = await startProxy(t, url);
+  const slow = await serve(t, async ({ method = "", url: path = "" }, response) => {
+    const asked = second.requests.length;
+    const { body } = await send(url, { method, path });
+    while (second.requests.length === asked) await setTimeout(10);
+    // This gives the answer of the second node a lead.
+    await setTimeout(200);
+    response.end(body);
+  });
+  await new Likewise(url).like("p", "ann", { kind: "vote:down" });
+  const { changed, replaced } = await new Likewise([slow, second.url], { deadline: 3000 }).like("p", "ann", { kind: "vote:up" });
+  deepEqual([changed, replaced], [true, "vote:down"]);
+});
+
+test("a click that changes nothing succeeds, although the first node never answers", async (t) => {
+  const likes = new Likewise([await serve(t, () => {}), (await startNode(t)).url], { deadline: 2000 });
+  equal((await likes.unlike("p", "ann")).changed, false);
+});
+
+test("a node that is down is no reason to give up a click", async (t) => {
+  const [first, second] = [await startNode(t), await startNode(t)];
+  const likes = new Likewise([first.url, second.url]);
+  await likes.like("p", "ann");
+  await first.kill();
+  await send(second.url, { method: "DELETE", path: "/v1/posts/p/likes/ann?seen=1" });
+  equal((await likes.like("p", "ann")).version, 3);
+});
+
+test("a click with voters needs no permission to read", async (t) => {
+  const node = await startNode(t, "--name", "a", "--cluster", "127.0.0.1:0", "--voters", "a");
+  const proxy = Object.assign(await startProxy(t, node.url), { faulty: /^GET/, faults: [403] });
+  equal((await new Likewise(proxy.url).like("p", "ann", { consistency: "quorum" })).liked, true);
+  deepEqual(proxy.faults, []);
+});
+
+test("a replay with the version of the previous choice switches the vote", async (t) => {
+  const likes = new Likewise((await startNode(t)).url);
+  const { version } = await likes.like("p", "ann", { kind: "vote:up" });
+  equal((await likes.like("p", "ann", { kind: "vote:down", seen: version, replay: true })).replaced, "vote:up");
+});
+
+test("versions from a replaced cluster are forgotten", async (t) => {
+  const proxy = await startProxy(t, (await startNode(t)).url);
+  const likes = new Likewise(proxy.url, { attempts: 1 });
+  await likes.clearPost("cleared");
+  await likes.like("cleared", "ann");
+  await likes.like("p", "ann", { kind: "vote:up" });
+  proxy.target = (await startNode(t)).url;
+  await rejects(likes.like("cleared", "ann"), { type: "behind" });
+  equal((await likes.like("cleared", "ann")).version, 1);
+  await rejects(likes.unlike("p", "ann", { kind: "vote:" }), { type: "behind" });
+  // The choice may only be late, so this unlike still beats it.
+  equal((await likes.unlike("p", "ann", { kind: "vote:" })).version, 2);
+});
+
+test("the client remembers the latest 10,000 likes", async (t) => {
+  const proxy = await startProxy(t, (await startNode(t, "--in-memory")).url);
+  const likes = new Likewise(proxy.url);
+  for (let first = 0; first <= 10_000; first += 1000) {
+    const posts = Array.from({ length: Math.min(1000, 10_001 - first) }, (_, index) => first + index);
+    await likes.write(posts.map((post) => ({ post, user: "ann" })));
+    await likes.query(posts, { user: "ann" });
+  }
+  proxy.requests = [];
+  await likes.unlike(1, "ann");
+  await likes.unlike(0, "ann");
+  deepEqual(proxy.requests.map((request) => request.slice(-6)), ["seen=1", "seen=0", "seen=1"]);
+});
