@@ -82,13 +82,13 @@ class Clicks:
         with self._lock:
             like = self._find(key)
             click = _Click(like.knowledge, self._lock, wish, send)
+            # This is under the same lock, so that the next click of another thread builds on this write.
+            first = click.prepare(wish.kind, wish.seen)
             earlier = list(like.running)
             for other in earlier:
                 other.is_outdated |= not wish.replay and wish.contradicts(other.wish)
             like.running.append(click)
             self._store(key, like)
-            # This is under the same lock, so that the next click of another thread builds on this write.
-            first = click.prepare(wish.kind, wish.seen)
         try:
             written = yield from click.save(first)
             with self._lock:
