@@ -27,7 +27,7 @@ use likewise_node::memory::MemoryLimit;
 use likewise_node::node::{Node, NodeThread, Role};
 use likewise_node::traces::Traces;
 use likewise_replica::cluster::identities::PersistedIdentities;
-use likewise_replica::cluster::member::{NodeId, PROTOCOL, Peer};
+use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::shards::moving::placement::Saved;
 use likewise_server::api::{Api, ApiConfig};
@@ -327,7 +327,6 @@ fn me(
         shard: config.own_shard.shard.clone(),
         can_move: config.voters.is_none(),
         started_empty: state.root_digest() == Digest::default(),
-        protocol: PROTOCOL,
         copies: config.copies.clone(),
     })
 }

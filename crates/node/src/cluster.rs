@@ -89,7 +89,6 @@ pub mod image;
 pub mod leaving;
 mod gossip;
 pub(crate) mod hello;
-mod release;
 mod handshake_limit;
 pub(crate) mod metadata;
 mod links;

@@ -167,7 +167,7 @@ pub const REPAIR_COMPARISONS_MAX: u32 = 8;
 /// many. Both sides need 20 bytes an entry meanwhile, 5 MB. A slot with more entries is a portion of its own.
 pub const SKETCH_ENTRIES_MAX: usize = 262_144;
 
-/// Entries that are hashed before the node does its other work: under 1 ms, or 3 ms for a peer of release 0.4.0.
+/// Entries that are hashed before the node does its other work: under 1 ms.
 pub const SKETCH_STEP: usize = 8_192;
 
 /// How long a node keeps the hashes of users after its last sketch. The next portion of a round comes within a round trip.

@@ -141,7 +141,8 @@ pub enum Message {
     },
     /// Symbols of a sketch.
     Sketch {
-        /// The number of the first symbol. Since version 4 it is 0, because a larger sketch replaces the smaller one.
+        /// The number of the first symbol. It is always 0, because a larger sketch replaces the smaller one. Only
+        /// versions before 4 appended symbols.
         first: u64,
         /// The symbols.
         symbols: Vec<u64>,

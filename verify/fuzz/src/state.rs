@@ -194,22 +194,18 @@ fn chunk_seeds() -> Vec<Vec<u8>> {
         .to_vec()
 }
 
-/// The sketches of both versions of the protocol.
-const SKETCHES: [fn(u64) -> Sketch; 2] = [Sketch::of_version_3, Sketch::new];
-
 /// The symbols of a peer, at a node without entries. Decoding ends, and finds no more elements than the symbols can hold.
 pub fn sketch(data: &[u8]) {
     let symbols: Vec<u64> =
         data.as_chunks().0.iter().map(|bytes| u64::from_le_bytes(*bytes)).collect();
-    for mut sketch in SKETCHES.map(|new_sketch| new_sketch(7)) {
-        assert!(sketch.encode(symbols.len(), usize::MAX));
-        match sketch.decode(&symbols) {
-            Ok(found) => {
-                assert!(found.is_sorted() && found.len() <= 2 * symbols.len() + 8, "{found:?}");
-                assert_eq!(found.is_empty(), symbols.iter().all(|&symbol| symbol == 0));
-            }
-            Err(next) => assert!(next > symbols.len(), "{next} symbols after {}", symbols.len()),
+    let mut sketch = Sketch::new(7);
+    assert!(sketch.encode(symbols.len(), usize::MAX));
+    match sketch.decode(&symbols) {
+        Ok(found) => {
+            assert!(found.is_sorted() && found.len() <= symbols.len(), "{found:?}");
+            assert_eq!(found.is_empty(), symbols.iter().all(|&symbol| symbol == 0));
         }
+        Err(next) => assert!(next > symbols.len(), "{next} symbols after {}", symbols.len()),
     }
 }
 
@@ -251,12 +247,11 @@ fn sketch_seeds() -> Vec<Vec<u8>> {
             let _ = state.raise(like, |_| Some(CausalLength::LIKED_ONCE));
         }
         let slot = state.slot(PostId::new("p").expect("this is an id"));
-        for mut sketch in SKETCHES.map(|new_sketch| new_sketch(7)) {
-            let (mut reader, mut users) = (SlotReader::new(&state, slot), UserHashes::default());
-            while sketch.read(&mut reader, &state, &mut users, usize::MAX) > 0 {}
-            sketch.encode(2 * likes + 3, usize::MAX);
-            seeds.push(sketch.take_symbols().into_iter().flat_map(u64::to_le_bytes).collect());
-        }
+        let mut sketch = Sketch::new(7);
+        let (mut reader, mut users) = (SlotReader::new(&state, slot), UserHashes::default());
+        while sketch.read(&mut reader, &state, &mut users, usize::MAX) > 0 {}
+        sketch.encode(2 * likes + 3, usize::MAX);
+        seeds.push(sketch.take_symbols().into_iter().flat_map(u64::to_le_bytes).collect());
     }
     seeds
 }

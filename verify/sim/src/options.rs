@@ -9,7 +9,6 @@ use std::fmt;
 use std::time::Duration;
 
 use likewise_journal::journal::Durability;
-use likewise_replica::cluster::member::PROTOCOL;
 use likewise_replica::limits::{Bounds, JOIN_TIMEOUT};
 
 use crate::rng::Rng;
@@ -281,16 +280,10 @@ impl Options {
         self.seed.wrapping_add(machine as u64).is_multiple_of(2)
     }
 
-    /// The version of the protocol on all links. One run in seven has that of the previous release.
-    #[must_use]
-    pub const fn protocol(&self) -> u8 {
-        if self.seed % 7 == 3 { PROTOCOL - 1 } else { PROTOCOL }
-    }
-
     /// Whether an empty node begins with the image of a peer, as in four runs in eleven. Real nodes do so if the peer is large.
     #[must_use]
     pub const fn has_images(&self) -> bool {
-        self.seed % 11 < 4 && self.protocol() == PROTOCOL
+        self.seed % 11 < 4
     }
 
     /// Whether posts and users are cleared, deleted and reopened, as in three runs in ten, and in more of those with zones.

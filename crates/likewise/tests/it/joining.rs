@@ -5,7 +5,6 @@ use likewise_node::cluster::handshake::{self, SecureChannel, Versions};
 use likewise_node::cluster::secret::Secret;
 use likewise_node::fuzz::hello_of;
 use likewise_replica::cluster::member::{NodeId, Peer};
-use serde_json::Value;
 use tokio::net::TcpStream;
 
 #[test]
@@ -48,21 +47,17 @@ async fn a_handshake_that_the_peer_abandons_does_not_replace_its_link() {
     }
 }
 
-/// Release 0.3.0 speaks the same version of the protocol, but sends queries that this release has retired.
+/// Releases 0.3.0 and 0.4.0 speak version 3 of the protocol, and release 0.5.0 speaks versions 3 and 4.
 #[tokio::test]
-async fn a_peer_of_release_0_3_0_is_refused_with_the_remedy_and_one_of_0_4_0_is_linked() {
+async fn a_peer_of_release_0_4_0_is_refused_with_the_remedy_and_one_of_0_5_0_is_accepted() {
     let folder = tempfile::tempdir().unwrap();
     let mut node = Setup::new("a", folder.path()).start();
-    let mut hello: Value = serde_json::from_slice(&hello_of_peer()).unwrap();
-    for (release, is_linked) in [("0.3.0", false), ("0.4.0", true)] {
-        hello["version"] = release.into();
-        let mut link = dial(&node, hello.to_string().as_bytes()).await;
-        link.writer.write(&[]).unwrap();
-        // The node may have closed the connection already.
-        let _ = link.writer.flush().await;
-        let frame = link.reader.next().await;
-        assert_eq!(matches!(frame, Ok(Some(_))), is_linked, "{release}: {frame:?}");
+    for (newest, expected) in [(3, Err("version")), (4, Ok(4))] {
+        let stream = TcpStream::connect(&node.address).await.unwrap();
+        let versions = Versions { oldest: 3, newest };
+        let opened = handshake::open(stream, &secret(), &hello_of_peer(), versions).await;
+        assert_eq!(opened.map(|link| link.version).map_err(|error| error.reason()), expected);
     }
-    let line = node.wait_for_log("the node peer runs release 0.3.0");
-    assert!(line.contains("update all nodes to 0.4.0 first, or stop all nodes"), "{line}");
+    let line = node.wait_for_log("the peer runs a release before 0.5.0");
+    assert!(line.contains("one release at a time, or stop all nodes"), "{line}");
 }

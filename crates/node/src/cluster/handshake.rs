@@ -47,9 +47,8 @@ pub struct Versions {
 }
 
 impl Versions {
-    /// The versions that this release speaks: its own, and that of the previous release. Release 0.3.0 has
-    /// version 3 too, so [`release`](super::release) refuses such a peer after the handshake.
-    pub const SPOKEN: Self = Self { oldest: 3, newest: PROTOCOL };
+    /// The versions that this release speaks: its own, and that of the previous release. Both have version 4.
+    pub const SPOKEN: Self = Self { oldest: 4, newest: PROTOCOL };
 }
 
 /// How long the accepter waits for the preamble. A node sends it as soon as it has connected. Anything else that

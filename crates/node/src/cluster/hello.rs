@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use likewise_replica::cluster::copies::{CopySettings, Storage};
-use likewise_replica::cluster::member::{NodeId, PROTOCOL, Peer};
+use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
 use likewise_state::digest::{Digest, DigestKey};
 use serde::{Deserialize, Serialize};
@@ -51,7 +51,7 @@ pub(crate) struct Hello {
     /// Whether it had no entries when it started. Such a node wants to hear which members belong to its shard.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     started_empty: bool,
-    /// Whether it opens no link, but asks for an [image](super::image). Only in version 4 of the protocol.
+    /// Whether it opens no link, but asks for an [image](super::image).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     wants_image: bool,
     /// Its zone. Left out by a node that is a zone of its own.
@@ -172,7 +172,6 @@ impl Hello {
             shard,
             can_move,
             started_empty,
-            protocol: PROTOCOL,
             copies,
         };
         Ok((peer, metadata))

@@ -86,7 +86,7 @@ pub(crate) async fn carry(
     let _ = commands.send(Command::LinkOpened { peer: peer.clone(), notices: notify }).await;
     let SecureChannel { reader, writer, version, .. } = stream;
     tracing::debug!(peer = peer.name, ?direction, version, "link opened");
-    let link = node.link_opened(Peer { protocol: version, ..peer }, direction, outgoing);
+    let link = node.link_opened(peer, direction, outgoing);
     let guard = LinkGuard { node, link };
     tokio::select! {
         ended = receive(&guard, commands, reader, faults.clone()) => ended,

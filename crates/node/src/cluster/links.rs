@@ -35,7 +35,6 @@ use crate::cluster::image::donor;
 use crate::cluster::link::{self, Connection, CountBytes, LinkStream};
 use crate::cluster::link_error::LinkError;
 use crate::cluster::log_limiter::LogLimiter;
-use crate::cluster::release::{self, OldRelease};
 use crate::cluster::secret::Secret;
 use crate::cluster::{Shared, handshake};
 
@@ -76,8 +75,6 @@ enum OpenError {
     Link(#[from] LinkError),
     #[error(transparent)]
     Hello(#[from] HelloError),
-    #[error(transparent)]
-    Release(#[from] OldRelease),
     #[error("another node ({0}) now has this address")]
     WrongNode(NodeId),
     #[error(
@@ -99,7 +96,6 @@ impl OpenError {
             Self::Timeout => "slow",
             Self::Link(error) => error.reason(),
             Self::Hello(_) => "hello",
-            Self::Release(_) => "version",
             Self::WrongNode(_) => "stranger",
             Self::DuplicateId => "twin",
             Self::TooManyHandshakes | Self::TooManyLinks => "too-many",
@@ -320,9 +316,6 @@ impl Links {
         let (peer, metadata) = Hello::read(hello, &self.secret.digest_key(), own)?;
         if peer.node == self.shared.me.node {
             return Err(OpenError::DuplicateId);
-        }
-        if let Some(version) = &metadata.version {
-            release::check(&peer.name, version)?;
         }
         let wants_image = metadata.wants_image;
         if !wants_image {

@@ -51,19 +51,11 @@ pub struct Peer {
     pub can_move: bool,
     /// Whether it had no entries when it started.
     pub started_empty: bool,
-    /// The version of the protocol on the link to it.
-    pub protocol: u8,
     /// Its zone, and how it stores writes.
     pub copies: CopySettings,
 }
 
 impl Peer {
-    /// Whether the link to this peer has version 3 of the protocol, because one end runs release 0.4.0.
-    #[must_use]
-    pub const fn speaks_version_3(&self) -> bool {
-        self.protocol < 4
-    }
-
     /// A node in its first incarnation, without an HTTP address, trace contexts or shards: for simulations and tests.
     #[must_use]
     pub fn named(node: NodeId, name: impl Into<String>) -> Self {
@@ -77,7 +69,6 @@ impl Peer {
             shard: Shard::default(),
             can_move: true,
             started_empty: false,
-            protocol: PROTOCOL,
             copies: CopySettings::default(),
         }
     }

@@ -22,11 +22,7 @@ impl Membership {
         let mut notices = vec![self.view_for(peer, own)];
         let mut members = self.remembered(now);
         members.retain(|member| member.name.is_some() && member.identity.node != peer.node);
-        // Release 0.4.0 logs a warning about this notice, so it is sent only if a member is gone or replaced.
-        let matters = |member: &Remembered| {
-            member.gone_for.is_some() || member.name.as_ref() == Some(&peer.name)
-        };
-        if peer.started_empty && members.iter().any(matters) {
+        if peer.started_empty && !members.is_empty() {
             notices.push(Notice::MemberNames { receiver: peer.name.clone(), members }.encode());
         }
         notices

@@ -43,7 +43,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use likewise_state::digest::Digest;
-use likewise_state::sketch::{UserHashes, salted};
+use likewise_state::sketch::{Sketch, UserHashes, salted};
 use likewise_state::slot::SLOTS;
 use likewise_state::state::State;
 
@@ -513,7 +513,7 @@ impl Repair {
         // The request leaves before the sketch is made, so that both nodes hash their entries at the same time.
         peers.send(round.link, &request);
         let slot_sketch = SlotSketch::new(slots, salt, is_push, round.link, peers);
-        let size = slot_sketch.sketch.size_for(differences).min(SYMBOLS_MAX);
+        let size = Sketch::size_for(differences).min(SYMBOLS_MAX);
         round.stage = Stage::Sketching(slot_sketch, size);
         self.round = Some(round);
     }
@@ -526,8 +526,7 @@ impl Repair {
         if !slot_sketch.advance(&peers.state, &mut self.user_hashes, Some(*size)) {
             return;
         }
-        let first = slot_sketch.sketch.first_symbol() as u64;
-        let message = Message::Sketch { first, symbols: slot_sketch.sketch.take_symbols() };
+        let message = Message::Sketch { first: 0, symbols: slot_sketch.sketch.take_symbols() };
         let link = round.link;
         round.last_message_at = peers.now;
         let stage = std::mem::replace(&mut round.stage, Stage::Comparing);

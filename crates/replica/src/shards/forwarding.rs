@@ -75,8 +75,6 @@ pub struct Question {
     pub(crate) bytes: Arc<[u8]>,
     /// Whether a second execution does no harm.
     pub(crate) is_repeatable: bool,
-    /// Whether a peer with version 3 of the protocol can't read the question.
-    pub(crate) needs_version_4: bool,
     /// The only node that can answer. `None` if any node that serves the slots can.
     pub(crate) node: Option<NodeId>,
     /// The slots that it is about.
@@ -114,15 +112,7 @@ impl Question {
     fn of_encoded(read: &[u8], slots: Slots) -> Self {
         let bytes = [&[READ], read].concat().into();
         let slots = Box::new(slots);
-        Self {
-            bytes,
-            is_repeatable: true,
-            needs_version_4: false,
-            node: None,
-            slots,
-            names_slots: true,
-            is_whole: false,
-        }
+        Self { bytes, is_repeatable: true, node: None, slots, names_slots: true, is_whole: false }
     }
 
     /// The same question for one node that serves all its slots, even if some of them were last asked of another node.
@@ -174,16 +164,7 @@ impl Question {
         let names_slots =
             writes.concerns_floors() && writes.iter().any(|write| write.entry().post().is_none());
         let slots = Box::new(slots);
-        let needs_version_4 = writes.has_unlike_of_group();
-        Self {
-            bytes: bytes.into(),
-            is_repeatable,
-            needs_version_4,
-            node: None,
-            slots,
-            names_slots,
-            is_whole: false,
-        }
+        Self { bytes: bytes.into(), is_repeatable, node: None, slots, names_slots, is_whole: false }
     }
 }
 

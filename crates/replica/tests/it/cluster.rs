@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use likewise_replica::cluster::copies::CopySettings;
 use likewise_replica::cluster::identities::PersistedIdentities;
-use likewise_replica::cluster::member::{Direction, LinkId, NodeId, PROTOCOL, Peer};
+use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::input::Input;
@@ -57,8 +57,6 @@ pub(crate) struct Cluster {
     pub(crate) other_bytes: u64,
     /// The receivers of trace contexts.
     pub(crate) contexts_to: Vec<usize>,
-    /// The version of the protocol on links that open from now on.
-    pub(crate) protocol: u8,
     /// The one-way latency of the network.
     pub(crate) latency: Duration,
     links: u64,
@@ -107,7 +105,7 @@ impl Cluster {
 
     pub(crate) fn with_bounds(nodes: usize, bounds: Bounds) -> Self {
         let nodes = (0..nodes).map(|number| TestNode::new(number, bounds)).collect();
-        Self { nodes, protocol: PROTOCOL, latency: LATENCY, bounds, ..Self::default() }
+        Self { nodes, latency: LATENCY, bounds, ..Self::default() }
     }
 
     /// A connected cluster whose first `voters` nodes are voters. Runs until they are active.
@@ -298,7 +296,6 @@ impl Cluster {
             takes_contexts: described.takes_contexts,
             shard: described.shard.clone(),
             copies: described.copies.clone(),
-            protocol: self.protocol,
             ..peer(described.namesake)
         }
     }

@@ -37,29 +37,23 @@ fn equal_states_exchange_less_than_200_bytes() {
 #[test]
 fn repair_finds_any_difference_in_both_directions() {
     for only in [[1, 0], [0, 1], [1, 1], [100, 3], [700, 900], [5_000, 5_000], [20_000, 0]] {
-        for protocol in [3, 4] {
-            let mut cluster = diverged(10_000, only);
-            cluster.protocol = protocol;
-            cluster.connect(0, 1);
-            cluster.run_until_equal();
-            cluster.assert_equal();
-            let likes = (10_000 + only[0] + only[1]) as u64;
-            assert_eq!(cluster.nodes[0].likes(), likes, "{only:?} in version {protocol}");
-        }
+        let mut cluster = diverged(10_000, only);
+        cluster.connect(0, 1);
+        cluster.run_until_equal();
+        cluster.assert_equal();
+        let likes = (10_000 + only[0] + only[1]) as u64;
+        assert_eq!(cluster.nodes[0].likes(), likes, "{only:?}");
     }
 }
 
 #[test]
-fn one_missed_like_takes_no_more_bytes_and_requests_than_in_version_3() {
+fn one_missed_like_takes_few_bytes_and_requests() {
     for only in [[1, 0], [0, 1]] {
-        let [older, newer] = [3, 4].map(|protocol| {
-            let mut cluster = diverged(10_000, only);
-            cluster.protocol = protocol;
-            cluster.connect(0, 1);
-            cluster.run_until_equal();
-            (cluster.repair_bytes, cluster.repair_requests)
-        });
-        assert!(newer.0 <= older.0 && newer.1 <= older.1, "{newer:?} after {older:?}");
+        let mut cluster = diverged(10_000, only);
+        cluster.connect(0, 1);
+        cluster.run_until_equal();
+        let (bytes, requests) = (cluster.repair_bytes, cluster.repair_requests);
+        assert!(bytes <= 400 && requests <= 3, "{bytes} bytes in {requests} requests");
     }
 }
 

@@ -19,7 +19,6 @@
 //! | `element` | the number that stands for an entry |
 //! | `hashes` | the hash of an entry, from the hashes of its post and its user |
 //! | `table` | the symbols |
-//! | `version3` | the hashes and the symbols that peers of release 0.4.0 use |
 
 use std::ops::Range;
 
@@ -32,33 +31,9 @@ use crate::store::scan::{BLOCK_ENTRIES, Numbered, Scan};
 mod element;
 mod hashes;
 mod table;
-mod version3;
 
 pub use element::{element, salted};
 pub use hashes::UserHashes;
-
-/// A scheme that turns entries into symbols, and symbols into elements again. Version 3 of the protocol has another
-/// scheme than later versions.
-trait Scheme: Send {
-    /// Appends the hash of each entry of a block. An entry whose post or user was removed may get any hash.
-    fn hash(&self, block: Block<'_>, users: &mut UserHashes, hashes: &mut Vec<u64>);
-
-    /// How many symbols are likely to reveal this many differences.
-    fn size_for(&self, differences: f64) -> usize;
-
-    /// The index of the first symbol to send after a sketch of this size has failed.
-    ///
-    /// The present scheme sends a whole new sketch, and so returns 0. The scheme of version 3 appends symbols to those
-    /// that it has sent.
-    fn first_symbol_after(&self, size: usize) -> usize;
-
-    /// Adds the elements with these indexes to `symbols`. That slice is the part of the sketch from the index `first`
-    /// on.
-    fn add(&mut self, elements: &[u64], indexes: Range<usize>, first: usize, symbols: &mut [u64]);
-
-    /// The sorted elements that only one node has, from the combined symbols of both nodes. The error is the size to try next.
-    fn decode(&mut self, symbols: Vec<u64>) -> Result<Vec<u64>, usize>;
-}
 
 /// Some entries of a copy of a slot.
 #[derive(Clone, Copy)]
@@ -94,7 +69,6 @@ impl SlotReader {
 
 /// The sketch of one node. All work on it can be done in steps: first [`Self::read`], then [`Self::encode`].
 pub struct Sketch {
-    scheme: Box<dyn Scheme>,
     salt: u64,
     /// The entries, and the element of each one at the same index.
     entries: Vec<EntryRef>,
@@ -111,12 +85,8 @@ impl Sketch {
     /// An empty sketch. Both nodes must use the same salt.
     #[must_use]
     pub fn new(salt: u64) -> Self {
-        Self::with_scheme(Box::new(table::Table), salt)
-    }
-
-    fn with_scheme(scheme: Box<dyn Scheme>, salt: u64) -> Self {
         let (entries, elements, block, symbols) = Default::default();
-        Self { scheme, salt, entries, elements, block, size: 0, symbols, added: 0 }
+        Self { salt, entries, elements, block, size: 0, symbols, added: 0 }
     }
 
     /// Makes room for this many entries, which is cheaper than growing.
@@ -146,7 +116,7 @@ impl Sketch {
             && scan.read(posts, max.min(BLOCK_ENTRIES), &mut self.block)
         {
             let block = Block { state, posts, entries: &self.block };
-            self.scheme.hash(block, users, &mut self.elements);
+            users.hash_entries(block, &mut self.elements);
             let reference =
                 |entry: &Numbered| EntryRef::new(PostRef::new(*slot, entry.post), entry.user);
             self.entries.extend(self.block.iter().map(reference));
@@ -166,8 +136,8 @@ impl Sketch {
 
     /// The size, in symbols, that is likely to reveal this many differences.
     #[must_use]
-    pub fn size_for(&self, differences: f64) -> usize {
-        self.scheme.size_for(differences)
+    pub fn size_for(differences: f64) -> usize {
+        table::size_for(differences)
     }
 
     /// The size of the last attempt, in symbols, or 0 before the first one.
@@ -176,27 +146,19 @@ impl Sketch {
         self.size
     }
 
-    /// The index of the first symbol that the next attempt sends. It is always 0, except with a peer of protocol
-    /// version 3.
-    #[must_use]
-    pub fn first_symbol(&self) -> usize {
-        self.scheme.first_symbol_after(self.size)
-    }
-
     /// Adds up to `max` elements to the symbols for a sketch of this size. Returns whether the symbols are complete.
     /// The size must stay the same until the symbols are taken.
     pub fn encode(&mut self, size: usize, max: usize) -> bool {
-        let first = self.first_symbol();
-        self.symbols.resize(size.saturating_sub(first), 0);
+        self.symbols.resize(size, 0);
         let end = self.elements.len().min(self.added.saturating_add(max));
-        self.scheme.add(&self.elements, self.added..end, first, &mut self.symbols);
+        table::add(&self.elements[self.added..end], &mut self.symbols);
         self.added = end;
         end == self.elements.len()
     }
 
     /// Takes the symbols that [`Self::encode`] has completed, for the other node.
     pub fn take_symbols(&mut self) -> Vec<u64> {
-        self.size = self.first_symbol() + self.symbols.len();
+        self.size = self.symbols.len();
         self.added = 0;
         std::mem::take(&mut self.symbols)
     }
@@ -209,7 +171,7 @@ impl Sketch {
     pub fn decode(&mut self, theirs: &[u64]) -> Result<Vec<u64>, usize> {
         let mut symbols = self.take_symbols();
         symbols.iter_mut().zip(theirs).for_each(|(ours, theirs)| *ours ^= theirs);
-        self.scheme.decode(symbols)
+        table::decode(symbols)
     }
 
     /// Finds the entries of this node whose elements have one of these values as their lower 32 bits. Returns each element

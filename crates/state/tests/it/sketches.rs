@@ -1,4 +1,4 @@
-//! Sketches of both versions find exactly the entries in which two states differ.
+//! Sketches find exactly the entries in which two states differ.
 
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Like, PostId, UserId};
@@ -11,8 +11,6 @@ use proptest::prelude::*;
 
 use crate::erasure::{self, Model, any_step};
 use crate::states::node;
-
-const VERSIONS: [fn(u64) -> Sketch; 2] = [Sketch::of_version_3, Sketch::new];
 
 /// Reads some slots into a sketch, in steps that end in the middle of posts.
 pub(crate) fn sketch_of(
@@ -29,9 +27,9 @@ pub(crate) fn sketch_of(
 }
 
 /// Gives each state what only the other one has. Returns the number of differences.
-fn reconcile(states: [&State; 2], new_sketch: fn(u64) -> Sketch) -> usize {
-    let [mut ours, mut theirs] = states.map(|state| sketch_of(state, 0..SLOTS, new_sketch(7)));
-    let mut size = ours.size_for(1.0);
+fn reconcile(states: [&State; 2]) -> usize {
+    let [mut ours, mut theirs] = states.map(|state| sketch_of(state, 0..SLOTS, Sketch::new(7)));
+    let mut size = Sketch::size_for(1.0);
     let found = loop {
         while !ours.encode(size, 100) {}
         assert!(theirs.encode(size, usize::MAX));
@@ -78,32 +76,27 @@ fn each_part_of_an_entry_makes_a_difference() {
         (["p", "like", "ann"], 3, 100),
         (["p", "like", "ann"], 1, 99),
     ];
-    for new_sketch in VERSIONS {
-        for other in others {
-            let [ours, theirs] = [1, 2].map(node);
-            for (state, (ids, length, seconds)) in [(&ours, entry), (&theirs, other)] {
-                fill(state);
-                set(state, ids, length, seconds);
-            }
-            assert_eq!(reconcile([&ours, &theirs], new_sketch), 2, "{other:?}");
-            assert_eq!(ours.root_digest(), theirs.root_digest(), "{other:?}");
+    for other in others {
+        let [ours, theirs] = [1, 2].map(node);
+        for (state, (ids, length, seconds)) in [(&ours, entry), (&theirs, other)] {
+            fill(state);
+            set(state, ids, length, seconds);
         }
+        assert_eq!(reconcile([&ours, &theirs]), 2, "{other:?}");
+        assert_eq!(ours.root_digest(), theirs.root_digest(), "{other:?}");
     }
 }
 
 /// Nodes of different releases must agree on the symbols, so these numbers never change.
 #[test]
-fn the_symbols_of_each_version_are_fixed() {
+fn the_symbols_are_fixed() {
     let state = State::new(Keys::for_tests());
     fill(&state);
     let user = Floor::User(UserId::new("user-7").unwrap());
     assert!(state.change_floor(user, FloorChange::Close, 1_000).changed());
-    let symbols = VERSIONS.map(|new_sketch| {
-        let mut sketch = sketch_of(&state, 0..SLOTS, new_sketch(7));
-        assert!(sketch.encode(6, usize::MAX));
-        sketch.take_symbols()[4]
-    });
-    assert_eq!(symbols, [1_850_163_954_534_868_680, 12_126_369_014_644_508_265]);
+    let mut sketch = sketch_of(&state, 0..SLOTS, Sketch::new(7));
+    assert!(sketch.encode(6, usize::MAX));
+    assert_eq!(sketch.take_symbols()[4], 12_126_369_014_644_508_265);
 }
 
 proptest! {
@@ -112,13 +105,12 @@ proptest! {
     #[test]
     fn one_exchange_makes_any_two_states_equal(
         steps in prop::collection::vec((0..2usize, any_step()), 0..40),
-        version in 0..VERSIONS.len(),
     ) {
         let (states, mut models) = ([1, 2].map(node), [Model::default(), Model::default()]);
         for (node, step) in &steps {
             let _ = erasure::change(step, &states[*node], &mut models[*node]);
         }
-        reconcile([&states[0], &states[1]], VERSIONS[version]);
+        reconcile([&states[0], &states[1]]);
         prop_assert_eq!(states[0].root_digest(), states[1].root_digest());
     }
 }

@@ -196,7 +196,7 @@ fn sketch() {
     let [mut ours, mut theirs] =
         [990, 1_010].map(|likes| sketch_of(&Shape { posts: 1, likes }.state()));
     let found = counted(|| {
-        let size = ours.size_for(20.0);
+        let size = Sketch::size_for(20.0);
         assert!(ours.encode(size, usize::MAX) && theirs.encode(size, usize::MAX));
         ours.decode(&theirs.take_symbols())
     });

@@ -161,7 +161,6 @@ impl World {
             shard: self.shard_of(machine),
             can_move: self.options.quorum.is_none(),
             started_empty: found.was_empty,
-            protocol: self.options.protocol(),
             copies: self.options.copy_settings(machine, self.machines[machine].durability),
             ..Peer::named(node, format!("n{machine}"))
         }

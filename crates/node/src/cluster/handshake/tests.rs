@@ -132,11 +132,11 @@ async fn each_release_connects_to_the_previous_and_the_next_one() {
 }
 
 #[tokio::test]
-async fn this_release_speaks_version_3_and_tells_how_to_update_older_peers() {
-    let release = |newest| Versions { oldest: 1, newest };
-    assert_eq!(spoken(release(3), Versions::SPOKEN).await, Some(3));
-    assert_eq!(spoken(Versions::SPOKEN, release(3)).await, Some(3));
-    for theirs in [release(1), release(2)] {
+async fn this_release_speaks_version_4_and_tells_how_to_update_older_peers() {
+    let previous = Versions { oldest: 3, newest: 4 };
+    assert_eq!(spoken(previous, Versions::SPOKEN).await, Some(4));
+    assert_eq!(spoken(Versions::SPOKEN, previous).await, Some(4));
+    for theirs in [1, 2, 3].map(|newest| Versions { oldest: 1, newest }) {
         assert_eq!(spoken(theirs, Versions::SPOKEN).await, None);
         assert_eq!(spoken(Versions::SPOKEN, theirs).await, None);
         let text = LinkError::Version { theirs, ours: Versions::SPOKEN }.to_string();

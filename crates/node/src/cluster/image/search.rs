@@ -107,11 +107,6 @@ impl Newcomer {
         let mut channel =
             handshake::open(stream, &self.secret, &hello, self.versions).await.ok()?;
         let (donor, _) = Hello::read(&channel.hello, &key, &self.own_shard).ok()?;
-        // A node of release 0.4.0 waits for the first frame of a link, and says nothing if the connection ends instead.
-        let donor = Peer { protocol: channel.version, ..donor };
-        if donor.speaks_version_3() {
-            return None;
-        }
         match Message::decode(&channel.reader.next().await.ok()??).ok()? {
             Message::Offer { memory_bytes } if donor.shard == self.me.shard => {
                 let own_address = self.address;

@@ -1,8 +1,7 @@
 //! The heartbeat that a node sends each peer once a second, and what the peer learns from it.
 //!
 //! On the wire, a heartbeat is the message [`Status`](Message::Status), which has only a digest. A node that has
-//! something else to say sends one of four reserved digests. Release 0.4.0 knows only `Stalled` and `CatchingUp`. That
-//! release takes the other two for the digest of a state that differs, and merely compares states.
+//! something else to say sends one of four reserved digests.
 
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
@@ -107,9 +106,7 @@ impl Peers {
         };
         let link = receiver.link;
         self.send(link, &Message::Status { root: heartbeat.encode() });
-        if let Some(catch_up) = self.readiness.catch_up
-            && self.links.get(&link).is_some_and(|known| !known.peer.speaks_version_3())
-        {
+        if let Some(catch_up) = self.readiness.catch_up {
             self.send(link, &Message::CatchUp(catch_up));
         }
     }

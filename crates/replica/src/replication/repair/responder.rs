@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
+use likewise_state::sketch::Sketch;
 use likewise_state::state::entry_ref::EntryRef;
 
 use super::push::view_of;
@@ -174,8 +175,7 @@ impl Repair {
         let response = self.response.as_mut().filter(|response| response.link == link);
         // Without a response, this node has replied `TransferSlots` or `Busy` while the symbols were on their way.
         let Some(response) = response else { return };
-        if response.received.is_some() || response.slot_sketch.sketch.first_symbol() as u64 != first
-        {
+        if response.received.is_some() || first != 0 {
             self.response = None;
             let reason = "symbols of a sketch out of order".to_owned();
             return peers.close(link, reason);
@@ -189,10 +189,7 @@ impl Repair {
         let Some(response) = self.response.as_mut().filter(|open| open.has_work()) else {
             return;
         };
-        let size = response
-            .received
-            .as_ref()
-            .map(|theirs| response.slot_sketch.sketch.first_symbol() + theirs.len());
+        let size = response.received.as_ref().map(Vec::len);
         self.user_hashes_until = Some(peers.now + USER_HASHES_TIME);
         if response.slot_sketch.advance(&peers.state, &mut self.user_hashes, size) && size.is_some()
         {
@@ -212,7 +209,7 @@ impl Repair {
         let found = match sketch.decode(&response.received.take().unwrap_or_default()) {
             Ok(found) => found,
             Err(next) => {
-                let size = next.max(sketch.size_for(ours.abs_diff(response.theirs) as f64));
+                let size = next.max(Sketch::size_for(ours.abs_diff(response.theirs) as f64));
                 if is_transfer_cheaper(ours, response.theirs, size) {
                     let sent = if response.is_push { 0 } else { ours };
                     return exchange_slots(link, response.slot_sketch.slots(), sent, peers);

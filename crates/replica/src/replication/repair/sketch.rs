@@ -33,8 +33,7 @@ impl SlotSketch {
         link: LinkId,
         peers: &Peers,
     ) -> Self {
-        let is_older = peers.links.get(&link).is_some_and(|link| link.peer.speaks_version_3());
-        let mut sketch = if is_older { Sketch::of_version_3(salt) } else { Sketch::new(salt) };
+        let mut sketch = Sketch::new(salt);
         let view = view_of(peers, link, is_push);
         sketch.reserve(view.entries_in_all(&peers.state, &slots));
         Self { view, step: sketch_step(peers, is_push), slots, read: 0, reader: None, sketch }

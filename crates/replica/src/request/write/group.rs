@@ -13,7 +13,7 @@ use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
 use likewise_state::state::{OnChange, Raised, State};
 
-use super::{Change, Refusal, Write, Writes};
+use super::{Change, Refusal, Writes};
 use crate::request::memory::Memory;
 
 /// What the unlike of a group has done.
@@ -37,11 +37,6 @@ pub(crate) fn unlike_of_choice<'a>(
 }
 
 impl Writes {
-    /// Whether any write is the unlike of a group.
-    pub(crate) fn has_unlike_of_group(&self) -> bool {
-        self.iter().any(|write| matches!(write, Write::Like(like, _) if like.kind.is_group()))
-    }
-
     #[cold]
     pub(super) fn unlike_group(
         &self,

@@ -39,7 +39,10 @@ pub enum Refusal {
          repeat it, read the version again, and send that as `seen`"
     )]
     Behind,
-    /// The node that holds the post speaks version 3 of the protocol, which lacks the unlike of a group. Nothing was done.
+    /// The node that holds the post runs a release that lacks this write. Nothing was done.
+    ///
+    /// The previous release knows all writes, so no node gives this refusal at present. It stays to keep the positions
+    /// of the refusals after it.
     #[error(
         "some members run a release that doesn't understand this request: update all members, then repeat the request"
     )]

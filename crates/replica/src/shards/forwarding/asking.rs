@@ -18,7 +18,6 @@ use crate::message::{Message, Numbered};
 use crate::request::answer::{Answer, Lookup, Read};
 use crate::request::error::RequestError;
 use crate::request::id::Origin;
-use crate::request::write::Refusal;
 use crate::shards::moving::Moving;
 
 /// The asking side.
@@ -235,10 +234,6 @@ impl Asking {
             self.routes.choose(link, &slots, now);
         }
         let route = self.routes.links.get_mut(&link).expect("only open links are chosen");
-        if open.question.needs_version_4 && route.peer.speaks_version_3() {
-            // The peer would take the write for an invalid one, and close the link.
-            return self.answer(number, Answer::Write(Err(Refusal::OlderMembers.into())), now);
-        }
         if open.question.is_write() {
             // Nodes that can write are preferred, so no other node of the shard can write either.
             if !route.can_write(now) {

@@ -32,8 +32,6 @@ use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default, tagged_json};
 use crate::timestamp;
 
-mod version3;
-
 const LEVEL: Parameter = CONSISTENCY.about("`local` asks this node only. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting");
 
 parameters!(ToWrite: POST, LIKER, SEEN, KIND, LEVEL, TIMEOUT);
@@ -169,12 +167,7 @@ async fn remove_choice(
     requester.may_like_as(group.user)?;
     visitor.map(|visitor| visitor.take_changes(1)).transpose()?;
     let permitted = Permitted { like: group, seen, _kinds: None };
-    let written = match commit(api, permitted, Action::Unlike, voters).await {
-        Err(error) if version3::is_refusal(&error) => {
-            version3::remove_choice(api, group, seen).await?
-        }
-        written => written?,
-    };
+    let written = commit(api, permitted, Action::Unlike, voters).await?;
     // The version of a group is always even: the `seen` that switches or removes the choice. So the odd version of a
     // choice that has stayed is rounded up.
     Ok(json(&WrittenAnswer { version: written.version.next_multiple_of(2), ..written }))

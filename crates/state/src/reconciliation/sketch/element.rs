@@ -25,7 +25,7 @@ pub(super) const fn is_element(symbol: u64) -> bool {
 }
 
 /// A mixer of 64 bits (S. Vigna's splitmix64): every bit of the input moves every bit of the output.
-pub(super) const fn mix(mut z: u64) -> u64 {
+const fn mix(mut z: u64) -> u64 {
     z = z.wrapping_add(0x9e37_79b9_7f4a_7c15);
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);

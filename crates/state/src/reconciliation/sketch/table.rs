@@ -20,10 +20,7 @@
 //! Source: D. Eppstein, M. Goodrich, F. Uyeda and G. Varghese, "What's the difference? Efficient set reconciliation
 //! without prior context", SIGCOMM 2011.
 
-use std::ops::Range;
-
 use super::element::{is_element, salted};
-use super::{Block, Scheme, UserHashes};
 
 /// The parts of a table.
 const PARTS: usize = 3;
@@ -38,8 +35,6 @@ const CELLS_PER_DIFFERENCE: f64 = 1.3;
 /// cells, and an estimate of few differences is often wrong.
 const SPARE_CELLS: f64 = 4.0;
 
-pub(super) struct Table;
-
 /// The cells of an element in a table of this size. They differ for each size, so a second table does not fail for the
 /// same reason as the first.
 #[inline]
@@ -51,54 +46,46 @@ fn cells_of(element: u64, size: usize) -> [usize; PARTS] {
     })
 }
 
-impl Scheme for Table {
-    fn hash(&self, block: Block<'_>, users: &mut UserHashes, hashes: &mut Vec<u64>) {
-        users.hash_entries(block, hashes);
-    }
+/// How many cells are likely to reveal this many differences.
+pub(super) fn size_for(differences: f64) -> usize {
+    let spare = SPARE_CELLS * (differences - 1.0).max(0.0).sqrt();
+    let cells = (CELLS_PER_DIFFERENCE * differences + spare) as usize;
+    cells.div_ceil(PARTS).max(1).saturating_mul(PARTS)
+}
 
-    fn size_for(&self, differences: f64) -> usize {
-        let spare = SPARE_CELLS * (differences - 1.0).max(0.0).sqrt();
-        let cells = (CELLS_PER_DIFFERENCE * differences + spare) as usize;
-        cells.div_ceil(PARTS).max(1).saturating_mul(PARTS)
+/// Adds elements to a table.
+pub(super) fn add(elements: &[u64], table: &mut [u64]) {
+    if table.is_empty() {
+        return;
     }
-
-    /// A larger table replaces the smaller one.
-    fn first_symbol_after(&self, _: usize) -> usize {
-        0
-    }
-
-    fn add(&mut self, elements: &[u64], indexes: Range<usize>, _: usize, table: &mut [u64]) {
-        if table.is_empty() {
-            return;
-        }
-        for &element in &elements[indexes] {
-            for cell in cells_of(element, table.len()) {
-                table[cell] ^= element;
-            }
+    for &element in elements {
+        for cell in cells_of(element, table.len()) {
+            table[cell] ^= element;
         }
     }
+}
 
-    fn decode(&mut self, mut table: Vec<u64>) -> Result<Vec<u64>, usize> {
-        let size = table.len();
-        let (mut found, mut unchecked) = (Vec::new(), Vec::from_iter(0..size));
-        // A table reveals at most one element for each cell. The bound keeps forged cells from looping.
-        while let Some(cell) = unchecked.pop().filter(|_| found.len() < size) {
-            let element = table[cell];
-            let cells = cells_of(element, size);
-            // A mix of several elements rarely has a valid checksum, and even more rarely belongs into this very cell.
-            if is_element(element) && cells.contains(&cell) {
-                found.push(element);
-                cells.into_iter().for_each(|cell| table[cell] ^= element);
-                unchecked.extend(cells);
-            }
+/// The sorted elements that only one node has, from the combined tables of both nodes. The error is the size to try next.
+pub(super) fn decode(mut table: Vec<u64>) -> Result<Vec<u64>, usize> {
+    let size = table.len();
+    let (mut found, mut unchecked) = (Vec::new(), Vec::from_iter(0..size));
+    // A table reveals at most one element for each cell. The bound keeps forged cells from looping.
+    while let Some(cell) = unchecked.pop().filter(|_| found.len() < size) {
+        let element = table[cell];
+        let cells = cells_of(element, size);
+        // A mix of several elements rarely has a valid checksum, and even more rarely belongs into this very cell.
+        if is_element(element) && cells.contains(&cell) {
+            found.push(element);
+            cells.into_iter().for_each(|cell| table[cell] ^= element);
+            unchecked.extend(cells);
         }
-        // A cell that is not empty still holds differences, so `found` would be only a part of them.
-        if size < PARTS || table.iter().any(|&cell| cell != 0) {
-            return Err(2 * size.max(PARTS));
-        }
-        found.sort_unstable();
-        Ok(found)
     }
+    // A cell that is not empty still holds differences, so `found` would be only a part of them.
+    if size < PARTS || table.iter().any(|&cell| cell != 0) {
+        return Err(2 * size.max(PARTS));
+    }
+    found.sort_unstable();
+    Ok(found)
 }
 
 #[cfg(test)]
@@ -108,7 +95,7 @@ mod tests {
 
     fn table_of(elements: &[u64], size: usize) -> Vec<u64> {
         let mut table = vec![0; size];
-        Table.add(elements, 0..elements.len(), 0, &mut table);
+        add(elements, &mut table);
         table
     }
 
@@ -121,20 +108,19 @@ mod tests {
                 let mut elements =
                     Vec::from_iter((0..differences).map(|n| element(n, salted(salt, 1))));
                 elements.sort_unstable();
-                Table.decode(table_of(&elements, Table.size_for(differences as f64)))
-                    == Ok(elements)
+                decode(table_of(&elements, size_for(differences as f64))) == Ok(elements)
             };
             let successes = (0..200).filter(is_revealed).count();
             assert!(successes >= successes_min, "{differences} differences: {successes} of 200");
         }
-        assert_eq!(Table.size_for(1.0), 3);
+        assert_eq!(size_for(1.0), 3);
     }
 
     #[test]
     fn a_table_that_is_too_small_asks_for_a_larger_one() {
         let elements = Vec::from_iter((0..100).map(|n| element(n, 7)));
         for size in [0, 1, 2, 3, 99] {
-            let next = Table.decode(table_of(&elements, size)).unwrap_err();
+            let next = decode(table_of(&elements, size)).unwrap_err();
             assert!(next >= 2 * size && next >= PARTS, "{next} after {size}");
         }
     }
@@ -144,6 +130,6 @@ mod tests {
         let mut table = vec![0; 30];
         let forged = element(1, 7);
         table[cells_of(forged, 30)[0]] = forged;
-        assert!(Table.decode(table).is_err());
+        assert!(decode(table).is_err());
     }
 }
