@@ -67,8 +67,10 @@ fn record_cluster(release: &Version, scratch: &Path) {
     }
     nodes.iter_mut().for_each(Node::kill);
     for node in &nodes {
-        // The file has the ports of this run, which may belong to other programs when a test starts the node.
-        std::fs::remove_file(node.setup.data.join("peers")).unwrap();
+        // These files have the ports of this run, which may belong to other programs when a test starts the node.
+        for file in ["peers", "members"] {
+            std::fs::remove_file(node.setup.data.join(file)).unwrap();
+        }
         pack(release, &node.setup.name, &node.setup.data);
     }
 }
