@@ -15,7 +15,7 @@ const LIKES: usize = 104_000;
 /// The user who is erased. No other id has this text.
 const ERASED: &str = "john.smith";
 
-const COPIED: &str = "copied the image of a peer";
+pub(crate) const COPIED: &str = "copied the image of a peer";
 
 /// Writes the likes with these numbers. `ids` returns the post and the user of each.
 pub(crate) fn write(node: &Node, likes: usize, ids: impl Fn(usize) -> (String, String)) {

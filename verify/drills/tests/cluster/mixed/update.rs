@@ -218,7 +218,7 @@ fn a_member_of_the_previous_release_that_is_down_during_deletions_can_return() {
     }
 }
 
-/// The node has enough likes for an image, which the previous release can neither give nor take.
+/// The first node has enough likes for an image, so the second node begins with an image of the other release.
 #[test]
 fn a_node_of_either_release_joins_and_is_repaired_by_one_of_the_other_release() {
     let write = |node: &Node, likes, name: &str| {
@@ -233,6 +233,7 @@ fn a_node_of_either_release_joins_and_is_repaired_by_one_of_the_other_release() 
         let mut second = Setup { binary: of_second, ..Setup::new("second", folder.path()) }
             .join(&first.address)
             .start();
+        second.wait_for_log(crate::images::COPIED);
         second.wait_until_ready();
         assert_eq!(metric(&second.url, "likewise_likes"), Ok(110_000.0));
         // Each node takes likes while the other one is down, and loses its backlog.
