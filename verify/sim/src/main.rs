@@ -244,6 +244,10 @@ fn print_totals(totals: &Totals) {
         stats.voters_rolled_back,
         stats.voters_recovered
     ));
+    print(&format!(
+        "plain clicks: {} acknowledged, {} of them beyond the promise; {} given up by a proxy",
+        stats.plain_clicks, stats.exempt_clicks, stats.abandoned_clicks
+    ));
 }
 
 fn print_shrunk(spec: &RunSpec, failure: &Failure, runs_max: usize) {

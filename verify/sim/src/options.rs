@@ -15,6 +15,7 @@ use crate::rng::Rng;
 use crate::scenario::Scenario;
 use crate::schedule::Kind;
 
+mod clicks;
 mod copies;
 mod health;
 mod quorum;
@@ -22,6 +23,9 @@ mod quorum;
 pub use copies::CopyOptions;
 pub use health::HealthOptions;
 pub use quorum::QuorumOptions;
+
+/// The nodes of each shard in the production recipe.
+pub(crate) const RECIPE_NODES: usize = 3;
 
 /// The fraction of runs with so many users and such long names that snapshots and slot transfers take more than one
 /// chunk (64 KiB). Requests with many writes still fit.
@@ -111,6 +115,8 @@ pub struct Options {
     pub copies: Option<CopyOptions>,
     /// What the runs about health have.
     pub health: Option<HealthOptions>,
+    /// Whether users click without `seen`, and their last clicks must stand.
+    pub has_stories: bool,
 }
 
 /// Something that can be left out of a run: its name, and the change to the options.
@@ -126,6 +132,7 @@ impl Options {
             Scenario::Moving => drawn.with_moves().with_journals(),
             Scenario::Copies => drawn.with_copies(),
             Scenario::Health => drawn.with_health(),
+            Scenario::Clicks => drawn.with_stories(),
         }
     }
 
@@ -183,6 +190,7 @@ impl Options {
             quorum: None,
             copies: None,
             health: None,
+            has_stories: false,
         };
         // A batch has room for each request. Else clients would repeat it forever.
         let request_bytes = drawn.writes * (2 * drawn.padding + ENTRY_BYTES_MAX);
@@ -307,6 +315,13 @@ impl Options {
         may_have && self.health.is_none() && self.seed % 3 == 1 && keeps_data
     }
 
+    /// How many nodes a new node expects in its shard, itself included. `None` in the runs without that setting.
+    #[must_use]
+    pub fn expect_nodes(&self) -> Option<usize> {
+        let of_recipe = self.has_stories.then_some(RECIPE_NODES);
+        self.health.map(|health| health.expect_nodes).or(of_recipe)
+    }
+
     /// The number of posts, including those for requests to voters, which come last.
     #[must_use]
     pub fn all_posts(&self) -> usize {
@@ -343,8 +358,8 @@ impl Options {
         ("all-but-one-post", |run| run.posts = 1),
         ("all-but-two-users", |run| run.users = run.users.min(2)),
         ("shards", |run| {
-            // A shard of a run about health must keep the nodes that a new node expects.
-            if run.health.is_none() {
+            // A shard must keep the nodes that a new node expects.
+            if run.expect_nodes().is_none() {
                 (run.shards, run.first_shards, run.moves) = (1, 1, 0);
             }
         }),

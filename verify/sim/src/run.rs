@@ -204,6 +204,9 @@ impl Totals {
         sum.dropped_slots += run.dropped_slots;
         sum.replaced += run.replaced;
         sum.images += run.images;
+        sum.plain_clicks += run.plain_clicks;
+        sum.exempt_clicks += run.exempt_clicks;
+        sum.abandoned_clicks += run.abandoned_clicks;
         sum.lines += run.lines;
     }
 }

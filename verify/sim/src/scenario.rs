@@ -16,6 +16,8 @@ pub enum Scenario {
     Copies,
     /// Nodes are half alive, and a script replaces a node whenever all are ready. Half of the runs wait for copies
     Health,
+    /// Users click without `seen` at nodes of the production recipe, whose links are cut often
+    Clicks,
 }
 
 impl Scenario {
@@ -29,6 +31,7 @@ impl Scenario {
             Self::Moving => 1_000_000_000,
             Self::Copies => 2_000_000_000,
             Self::Health => 3_000_000_000,
+            Self::Clicks => 4_000_000_000,
         })
     }
 }

@@ -1,6 +1,7 @@
 //! The schedule of faults. It is drawn before the run, so that parts of it can be left out.
 
 use std::fmt;
+use std::ops::Range;
 use std::time::Duration;
 
 use likewise_replica::limits::JOIN_TIMEOUT;
@@ -253,7 +254,7 @@ pub fn schedule(options: &Options) -> Vec<Planned> {
     let count = if enabled.is_empty() { 0 } else { options.faults };
     let mut planned: Vec<Planned> = (0..count)
         .map(|_| {
-            let at = rng.duration(FIRST..options.fault_phase);
+            let at = rng.duration(fault_times(options));
             Planned { at, fault: fault(&mut rng, &enabled, options) }
         })
         .collect();
@@ -262,9 +263,16 @@ pub fn schedule(options: &Options) -> Vec<Planned> {
     planned.extend(crashes_of_the_followed(options));
     planned.extend(lost_zones(options));
     planned.extend(failed_disk(options));
+    planned.extend(cut_links(options));
     planned.extend(gray::faults(options));
     planned.sort_by_key(|planned| planned.at);
     planned
+}
+
+/// When faults may begin. In a run about plain clicks, the cluster has formed by then, and takes writes.
+const fn fault_times(options: &Options) -> Range<Duration> {
+    let first = if options.has_stories { JOIN_TIMEOUT } else { FIRST };
+    first..options.fault_phase
 }
 
 /// Faults of voters, with a random stream of their own.
@@ -286,7 +294,7 @@ fn replaced_voters(options: &Options) -> Vec<Planned> {
             down: rng.duration(second / 20..second / 2),
             apart: rng.duration(second * 4..second * 20),
         };
-        Planned { at: rng.duration(FIRST..options.fault_phase), fault }
+        Planned { at: rng.duration(fault_times(options)), fault }
     };
     (0..quorum.replaced_voters).map(succession).collect()
 }
@@ -301,7 +309,7 @@ fn full_memories(options: &Options) -> Vec<Planned> {
             level: *rng.choose(&[Memory::Full, Memory::Critical, Memory::Exhausted]),
             lasts: rng.duration(Duration::from_millis(100)..Duration::from_secs(15)),
         };
-        Planned { at: rng.duration(FIRST..options.fault_phase), fault }
+        Planned { at: rng.duration(fault_times(options)), fault }
     };
     (0..count).map(full).collect()
 }
@@ -314,7 +322,7 @@ fn crashes_of_the_followed(options: &Options) -> Vec<Planned> {
     let kinds = &kinds[..if options.may_roll_back() { 3 } else { 2 }];
     let alone = Options { machines: 1, ..options.clone() };
     let crash = |_| {
-        let at = rng.duration(FIRST..options.fault_phase);
+        let at = rng.duration(fault_times(options));
         let fault = fault(&mut rng, kinds, &alone);
         let second = Duration::from_secs(1);
         let (then, other) = match fault {
@@ -346,7 +354,9 @@ fn lost_zones(options: &Options) -> Vec<Planned> {
     }
     let mut rng = Rng::new(options.seed, "zones");
     let second = Duration::from_secs(1);
-    for _ in 0..1 + rng.below(2) {
+    // A replaced node takes no clicks for a while, so only some runs about plain clicks have one.
+    let losses = if options.has_stories { usize::from(rng.chance(0.3)) } else { 1 + rng.below(2) };
+    for _ in 0..losses {
         let at = rng.duration(JOIN_TIMEOUT..options.fault_phase);
         if rng.chance(0.6) {
             let doomed = (0..options.machines).filter(|&machine| options.is_doomed(machine));
@@ -376,6 +386,23 @@ fn failed_disk(options: &Options) -> Option<Planned> {
     let mut rng = Rng::new(options.seed, "failed disk");
     let at = JOIN_TIMEOUT + rng.duration(Duration::from_secs(1)..Duration::from_secs(6));
     Some(Planned { at, fault: Fault::SyncFails { machine: rng.below(options.machines) } })
+}
+
+/// In a run about plain clicks, two nodes of a shard often lose each other. Both still take writes, and each lags behind
+/// the other.
+fn cut_links(options: &Options) -> Vec<Planned> {
+    let mut rng = Rng::new(options.seed, "cut links");
+    let count = if options.has_stories { 1 + rng.below(options.machines) } else { 0 };
+    let second = Duration::from_secs(1);
+    let cut = |_| {
+        let one = rng.below(options.machines);
+        let other = (one + options.shards) % options.machines;
+        let (period, lasts) =
+            (rng.duration(second / 5..second * 3), rng.duration(second..second * 4));
+        let at = rng.duration(fault_times(options));
+        Planned { at, fault: Fault::Flap { one, other, period, lasts } }
+    };
+    (0..count).map(cut).collect()
 }
 
 fn fault(rng: &mut Rng, enabled: &[Kind], options: &Options) -> Fault {

@@ -43,6 +43,7 @@ mod shards;
 mod moves;
 mod handovers;
 mod returning;
+mod stories;
 mod quorum_calls;
 mod voters;
 mod recovery;
@@ -64,6 +65,7 @@ use handovers::Handovers;
 use moves::Moves;
 use quorum_calls::Step;
 use returning::Returning;
+use stories::Stories;
 
 /// The most events of a run. Successful runs need a tenth of it.
 const EVENTS_MAX: u64 = 3_000_000;
@@ -97,6 +99,8 @@ pub struct World {
     moves: Option<Moves>,
     handovers: Option<Handovers>,
     returning: Option<Returning>,
+    /// Exists in the runs about plain clicks.
+    stories: Option<Stories>,
     model: Model,
     planned: Vec<Planned>,
     rng: Rng,
@@ -135,6 +139,7 @@ enum Event {
     Choice,
     Consume { attempts: u64 },
     Returning,
+    Story { post: usize },
     ReadElsewhere,
     ReadBack { machine: usize, key: Key },
     ChangeShards,
@@ -224,6 +229,12 @@ pub struct Stats {
     pub replaced: u64,
     /// Empty nodes that began with the image of a peer.
     pub images: u64,
+    /// Acknowledged steps in the stories of plain clicks.
+    pub plain_clicks: u64,
+    /// Those of them that were beyond the promise, and so were not checked.
+    pub exempt_clicks: u64,
+    /// Plain clicks that a proxy has given up on.
+    pub abandoned_clicks: u64,
     /// Lines of the trace.
     pub lines: u64,
     /// The hash of the trace.
@@ -258,6 +269,7 @@ impl World {
             moves: Moves::of(&options),
             handovers: Handovers::of(&options),
             returning: Returning::of(&options),
+            stories: Stories::of(&options),
             planned,
             rng: Rng::new(options.seed, "world"),
             merge_rng: Rng::new(options.seed, "merges"),
@@ -314,6 +326,7 @@ impl World {
         if self.returning.is_some() {
             self.after(Duration::from_millis(400), Event::Returning);
         }
+        self.begin_stories();
     }
 
     /// Runs both phases.
@@ -398,6 +411,7 @@ impl World {
             Event::Choice => self.choose(),
             Event::Consume { attempts } => self.consume(attempts),
             Event::Returning => self.return_owner(),
+            Event::Story { post } => self.continue_story(post),
             Event::ReadElsewhere => self.read_elsewhere(),
             Event::ReadBack { machine, key } => self.read_like(machine, key),
             Event::ChangeShards => self.change_shards(),

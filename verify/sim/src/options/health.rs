@@ -5,11 +5,8 @@ use std::time::Duration;
 use likewise_journal::journal::Durability;
 use likewise_replica::limits::{Bounds, JOIN_TIMEOUT};
 
-use super::{CopyOptions, Options};
+use super::{CopyOptions, Options, RECIPE_NODES};
 use crate::rng::Rng;
-
-/// The nodes of each shard in the production recipe.
-const RECIPE_NODES: usize = 3;
 
 /// What a run about health has.
 #[derive(Clone, Copy, Debug)]

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use likewise_replica::limits::JOIN_TIMEOUT;
 
-use super::{FIRST, Fault, Planned};
+use super::{Fault, Planned, fault_times};
 use crate::options::Options;
 use crate::rng::Rng;
 
@@ -25,7 +25,7 @@ pub(super) fn faults(options: &Options) -> Vec<Planned> {
         true => Fault::HungDisk { machine, lasts },
         false => Fault::OneWayLinks { machine, is_inbound: rng.chance(0.5), lasts },
     };
-    vec![Planned { at: rng.duration(FIRST..options.fault_phase), fault }]
+    vec![Planned { at: rng.duration(fault_times(options)), fault }]
 }
 
 /// One sick machine at a time, as the production recipe promises to survive. Sometimes the storage of all machines hangs.

@@ -10,7 +10,7 @@ use likewise_replica::limits::RECENT_CHANGES_MAX;
 use likewise_replica::membership::{Event as MemberEvent, EventKind, MemberState};
 use likewise_replica::request::memory::Memory;
 
-use super::{Event, World, returning};
+use super::{Event, World, returning, stories};
 use crate::clients::CLIENT_TIMEOUT;
 use crate::model::RETURNING_POSTS;
 use crate::options::ENTRY_BYTES_MAX;
@@ -39,6 +39,9 @@ const TIMERS_MAX: usize = 10;
 
 /// The most timers a member. Most belong to suspicions that it has refuted.
 const TIMERS_OF_ONE_MAX: usize = 10;
+
+// The stories of plain clicks take the place of the returning users. Each story has an entry and a floor.
+const _: () = assert!(2 * stories::STORIES_MAX <= returning::USERS_MAX);
 
 /// The most entries of posts that are deleted in some runs: 6 users and their floors for each of two kinds.
 const DELETED_ENTRIES_MAX: usize = 3 * 30 + returning::USERS_MAX * (RETURNING_POSTS.len() + 1);
@@ -197,6 +200,7 @@ impl World {
             self.check_clicks_stand(machine, &state);
             self.check_deletions_stand(machine, &state);
             self.check_choices_stand(machine, &state);
+            self.check_stories(machine, &state);
             if self.must_repeat_old_deletions(machine) {
                 self.check_deleted_are_empty(machine, &state);
             }

@@ -50,9 +50,9 @@ impl World {
     pub(super) fn expect_nodes(&mut self, machine: usize) {
         let host = &mut self.machines[machine];
         let node = host.node.as_mut().expect("the node has just started");
-        host.is_joining |= node.me.started_empty && self.options.health.is_some();
+        host.is_joining |= node.me.started_empty && self.options.expect_nodes().is_some();
         if host.is_joining || host.has_fresh_image {
-            let peers = self.options.health.map_or(0, |health| health.expect_nodes - 1);
+            let peers = self.options.expect_nodes().map_or(0, |nodes| nodes - 1);
             node.replica.handle(Input::Joining { peers }, Duration::ZERO);
         }
     }

@@ -107,6 +107,7 @@ impl World {
     /// A node answers.
     pub(super) fn answer(&mut self, machine: usize, request: RequestId, answer: Answer) {
         if self.choice_answered(machine, request, &answer)
+            || self.story_answered(machine, request, &answer)
             || self.wait_ended(machine, request, &answer)
         {
             return;
