@@ -205,6 +205,7 @@ stage_sweep() {
     target/debug/likewise-sim --runs 1000 --scenario moving
     target/debug/likewise-sim --runs 1000 --scenario copies
     target/debug/likewise-sim --runs 1000 --scenario health
+    target/debug/likewise-sim --runs 1000 --scenario clicks
 }
 
 stage_macos() { .ci/macos; }

@@ -327,6 +327,7 @@ fn me(
         shard: config.own_shard.shard.clone(),
         can_move: config.voters.is_none(),
         started_empty: state.root_digest() == Digest::default(),
+        reports_newer: true,
         copies: config.copies.clone(),
     })
 }

@@ -136,8 +136,23 @@ pub const SETTLING_TIME: Duration = Duration::from_secs(3);
 pub const LAG_IN_SYNC_MAX: Duration = Duration::from_secs(2);
 
 /// How long a merged write waits for its [copies](crate::cluster::copies). Its client then hears that the outcome is
-/// unknown. This is less than [`FORWARDED_WRITE_TIMEOUT`], so that a node that has forwarded the write hears it too.
+/// unknown. A click that is redone waits twice. That is still less than [`FORWARDED_WRITE_TIMEOUT`], so that a node that
+/// has forwarded the write hears it too.
 pub const COPIES_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How long after its arrival a click without `seen` may be redone. Later, its client hears that the outcome is unknown.
+///
+/// This is longer than a sync and a round trip take, and shorter than the timeouts of proxies. After such a timeout, the
+/// user may have clicked again.
+pub const REDO_TIME: Duration = Duration::from_millis(500);
+
+/// A replica with peers gets an input at least with each heartbeat. After a gap of this length, its process has stood still
+/// for longer than [`REDO_TIME`].
+pub const PAUSE_BETWEEN_INPUTS: Duration = HEARTBEAT_INTERVAL.saturating_add(REDO_TIME);
+
+/// Bytes at which the report about a write set goes on in another message. Only the longest ids get that far. A frame of
+/// a link has at most 4 MiB.
+pub const REPORT_BYTES: usize = 1 << 20;
 
 // Repair.
 

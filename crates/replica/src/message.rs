@@ -9,6 +9,14 @@
 //! A <── Ack {frame: 7} ─────── B   all frames up to 7 are durable
 //! ```
 //!
+//! **Copies**, if A waits for them before it answers its clients:
+//!
+//! ```text
+//! A ── WriteSet {frame: 8} ──> B   B merges the entries and makes them durable
+//! A <── Newer {frame: 8} ───── B   only if B knows more of these likes than A does
+//! A <── Ack {frame: 8} ─────── B
+//! ```
+//!
 //! **Repair**, every few seconds and after every reconnect; `repair` explains it:
 //!
 //! ```text
@@ -64,8 +72,10 @@ pub mod moving;
 mod repair;
 mod quorum;
 mod forwarded;
+mod write_set;
 
 pub use forwarded::Numbered;
+pub use write_set::WriteSet;
 
 use forwarded::{numbered, put_numbered};
 use quorum::{copy_state, identities, state_copied, voters_hash};
@@ -236,6 +246,21 @@ pub enum Message {
     Moving(Box<MoveMessage>),
     /// Follows a status while the sender is in a long repair. Since version 4.
     CatchUp(CatchUp),
+    /// A frame whose acknowledgement clients wait for. Only for peers that
+    /// [report newer entries](crate::cluster::member::Peer::reports_newer). Other peers get its entries as a [`Self::Delta`].
+    WriteSet {
+        /// The number of the frame on this link.
+        frame: u64,
+        /// The write sets of one or more requests.
+        write_set: WriteSet,
+    },
+    /// The sender knows more of some likes than a [`Self::WriteSet`] does. Precedes the acknowledgement of that frame.
+    Newer {
+        /// The number of that frame.
+        frame: u64,
+        /// The entries of these likes, and the floors that cover them.
+        delta: Delta,
+    },
 }
 
 impl Message {
@@ -244,7 +269,11 @@ impl Message {
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = vec![self.tag()];
         match self {
-            Self::Delta { frame, delta } => {
+            Self::WriteSet { frame, write_set } => {
+                put_varint(&mut bytes, *frame);
+                write_set.put(&mut bytes);
+            }
+            Self::Delta { frame, delta } | Self::Newer { frame, delta } => {
                 put_varint(&mut bytes, *frame);
                 bytes.extend_from_slice(delta.as_bytes());
             }
@@ -349,6 +378,8 @@ impl Message {
             Self::PushSlots { .. } => (22, "PushSlots"),
             Self::Moving(message) => (23, message.name()),
             Self::CatchUp(_) => (24, "CatchUp"),
+            Self::WriteSet { .. } => (25, "WriteSet"),
+            Self::Newer { .. } => (26, "Newer"),
         }
     }
 
@@ -397,10 +428,7 @@ impl Message {
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let message = match reader.byte()? {
-            1 => {
-                let frame = reader.varint()?;
-                Self::Delta { frame, delta: Delta::decode(reader.rest().to_vec())? }
-            }
+            1 => Self::Delta { frame: reader.varint()?, delta: delta(&mut reader)? },
             2 => {
                 let frame = reader.varint()?;
                 let first = reader.byte()? != 0;
@@ -438,8 +466,12 @@ impl Message {
                 is_copying: reader.byte()? != 0,
                 percent: reader.byte()?.min(99),
             }),
+            25 => {
+                Self::WriteSet { frame: reader.varint()?, write_set: WriteSet::read(&mut reader)? }
+            }
+            26 => Self::Newer { frame: reader.varint()?, delta: delta(&mut reader)? },
             tag => {
-                return Err(reader.error(DecodeCause::UnknownVersion { found: tag, known: 24 }));
+                return Err(reader.error(DecodeCause::UnknownVersion { found: tag, known: 26 }));
             }
         };
         if reader.is_at_end() {
@@ -448,6 +480,11 @@ impl Message {
             Err(reader.error(DecodeCause::NumberTooLarge))
         }
     }
+}
+
+/// Reads entries up to the end of a message.
+fn delta(reader: &mut Reader<'_>) -> Result<Delta, DecodeError> {
+    Delta::decode(reader.rest().to_vec())
 }
 
 /// Reads items up to the end of a message. More than `items_max` are an error.

@@ -210,7 +210,7 @@ impl Replica {
     pub fn poll_output(&mut self) -> Option<Output> {
         // 1. Answers go first, because clients wait for them. A step of an erasure can produce one.
         self.replication.sweep();
-        self.replication.answer_copied();
+        self.replication.answer_copied(|| self.role.answered());
         if let Some(answer) = self.next_answer() {
             return Some(answer);
         }
@@ -291,7 +291,7 @@ impl Replica {
         }
         for paused in self.replication.pauses.take_resumed(self.replication.now()) {
             match paused {
-                Paused::Client(origin, writes) => self.replication.write(origin, &writes),
+                Paused::Client(origin, writes) => self.replication.write(origin, writes),
                 Paused::Target(target) => {
                     self.with_quorum(|quorum, replication| quorum.write(target, replication))
                 }
@@ -338,7 +338,13 @@ impl Replica {
     /// A peer has sent a message. The whole message is decoded and checked before any part of it takes effect.
     fn received(&mut self, link: LinkId, bytes: &[u8]) {
         let (number, entries) = match Message::decode(bytes) {
-            Ok(Message::Delta { frame, delta }) => (frame, Entries::Delta(delta, None)),
+            Ok(Message::Delta { frame, delta }) => (frame, Entries::Delta(delta)),
+            Ok(Message::WriteSet { frame, write_set }) => {
+                (frame, Entries::WriteSet(Box::new(write_set)))
+            }
+            Ok(Message::Newer { frame, delta }) => {
+                return self.replication.report_received(link, frame, delta);
+            }
             Ok(Message::Chunk { frame, first, chunk }) => (frame, Entries::Chunk { first, chunk }),
             Ok(message) if message.is_quorum() => {
                 return self.quorum_message(link, message);
@@ -360,7 +366,8 @@ impl Replica {
                 return self.replication.peers.close(link, format!("invalid message: {error}"));
             }
         };
-        self.replication.frame_received(link, ReceivedFrame { number, entries });
+        self.replication
+            .frame_received(link, ReceivedFrame { number, entries, paused_until: None });
     }
 
     fn quorum_message(&mut self, link: LinkId, message: Message) {

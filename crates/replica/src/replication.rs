@@ -19,7 +19,8 @@
 //! | [`shared_batch`] | request threads merge the writes of clients |
 //! | `group_commit` | all changes that arrive during one sync share the next sync |
 //! | [`peers`], `outbox`, `backlogs` | the links, and the changes that wait for each peer |
-//! | `pending_copies` | with `min_copies` above 1, clients also wait for the disks of other zones |
+//! | `pending_copies`, `write_set` | with `min_copies` above 1, clients also wait for the disks of other zones |
+//! | `redo` | a click runs again if a peer knows a newer click of its user |
 //! | `repair` | anti-entropy |
 //! | `pace` | how fast slots move |
 //! | `sweeping`, `old_deletions` | the work that deletions leave |
@@ -41,7 +42,7 @@ use likewise_state::value::Value;
 
 use crate::cluster::directory::Directory;
 use crate::cluster::member::{LinkId, NodeId};
-use crate::limits::{Bounds, ERASED_ID_TIME, SWEEP_STEP};
+use crate::limits::{Bounds, ERASED_ID_TIME, PAUSE_BETWEEN_INPUTS, REDO_TIME, SWEEP_STEP};
 use crate::output::{BatchId, Output};
 use crate::replication::group_commit::{GroupCommit, JournalState, Waiter};
 use crate::replication::old_deletions::OldDeletions;
@@ -66,6 +67,8 @@ pub mod peers;
 pub(crate) mod outbox;
 mod backlogs;
 pub(crate) mod pending_copies;
+mod write_set;
+mod redo;
 pub(crate) mod repair;
 pub(crate) mod pace;
 mod sweeping;
@@ -80,6 +83,10 @@ pub(crate) struct Replication {
     pub(crate) commit: GroupCommit,
     pub(crate) peers: Peers,
     pub(crate) pending_copies: PendingCopies,
+    /// How many requests have waited for copies.
+    first_runs: u64,
+    /// Until when the inputs may be ones that have waited for the end of a pause of this process.
+    waking_until: Duration,
     pub(crate) repair: Repair,
     /// Frames of peers that have not been merged yet, in order: at most [`Bounds::frames_in_flight`] a link.
     frames: VecDeque<(LinkId, ReceivedFrame)>,
@@ -107,6 +114,8 @@ impl Replication {
         Self {
             peers: Peers::new(me, state.clone(), bounds),
             pending_copies: PendingCopies::default(),
+            first_runs: 0,
+            waking_until: Duration::ZERO,
             repair: Repair::default(),
             state,
             commit: GroupCommit::new(shared),
@@ -136,6 +145,9 @@ impl Replication {
 
     /// An input comes in at `now`. Does what has become due since the last input.
     pub(crate) fn begin_input(&mut self, now: Duration) {
+        if now > self.now() + PAUSE_BETWEEN_INPUTS {
+            self.waking_until = now + REDO_TIME;
+        }
         self.peers.begin_input(now);
         self.sweeping.begin_input();
         if self.commit.has_begun_to_hang(now) {
@@ -247,7 +259,7 @@ impl Replication {
     /// The time of the next timer.
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
         let frame = self.frames.front().and_then(|(_, frame)| match frame.entries {
-            Entries::Delta(_, until) => until,
+            Entries::Delta(_) | Entries::WriteSet(_) => frame.paused_until,
             Entries::Chunk { .. } => Some(self.moved_chunk_due),
         });
         let frame = frame.filter(|&until| until > self.now());

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | [`id`] | the number of a request |
 //! | [`write`](mod@write), [`condition`] | likes, unlikes and deletions, and what they do to the state |
+//! | [`client`] | whether the client of a write still waits |
 //! | [`memory`] | the writes that a node refuses when its memory is full |
 //! | [`majority`] | requests that a majority of the voters answers |
 //! | [`answer`], [`error`] | the results |
@@ -13,6 +14,7 @@
 pub mod id;
 pub mod write;
 pub mod condition;
+pub mod client;
 pub mod memory;
 pub mod majority;
 pub mod answer;

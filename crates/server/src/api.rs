@@ -17,6 +17,7 @@ use crate::budgets::Budgets;
 use crate::consistency::Consistency;
 use crate::limits::{BACKUPS_MAX, CONSUMERS_MAX, EXPORTS_MAX, ServeLimits, WAITING_CONSUMERS_MAX};
 use crate::metrics::Metrics;
+use crate::presence::Writer;
 
 /// How a node serves its clients. The default has no access control and no TLS.
 #[derive(Default)]
@@ -42,6 +43,7 @@ pub struct Api(pub(crate) Arc<Shared>);
 /// The fields of [`Api`].
 pub struct Shared {
     pub(crate) node: Node,
+    pub(crate) writer: Writer,
     pub(crate) cluster: Cluster,
     pub(crate) consistency: Consistency,
     pub(crate) tls: Option<Reloaded<ServerConfig>>,
@@ -92,6 +94,7 @@ impl Api {
             waiting_consumers: Semaphore::new(WAITING_CONSUMERS_MAX),
             budgets: Budgets::new(&limits, metrics.budgets.clone()),
             metrics,
+            writer: Writer::new(node.clone()),
             node,
             cluster,
             consistency,

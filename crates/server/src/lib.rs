@@ -14,6 +14,7 @@ pub mod limits;
 pub mod budgets;
 mod client_key;
 mod permit;
+mod presence;
 mod audit;
 pub mod metrics;
 pub mod consistency;

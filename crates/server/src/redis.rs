@@ -21,6 +21,7 @@ use tokio::sync::watch;
 use crate::api::Api;
 use crate::listener::{accept, close};
 use crate::metrics::open::OpenGuard;
+use crate::presence::{Presence, SharedSocket};
 use crate::redis::connected::Connected;
 use crate::redis::limits::KEEPALIVE_TIME;
 use crate::redis::session::Session;
@@ -93,14 +94,16 @@ async fn serve_client(
     stopped: watch::Receiver<()>,
 ) {
     let _open = OpenGuard::new(&api.metrics.redis.connections);
+    let stream = SharedSocket::new(stream);
+    let presence = stream.presence();
     let served = match (client, api.tls.clone()) {
         (Err(error), _) => Err(error),
-        (Ok(client), None) => serve_stream(stream, api, client, stopped).await,
+        (Ok(client), None) => serve_stream(stream, api, client, presence, stopped).await,
         (Ok(client), Some(tls)) => {
             let handshake = tls::handshake(stream, tls.now(), api.limits.handshake_time);
             match handshake.await {
                 // The TLS state is large. Boxing it keeps the futures of plain connections small.
-                Ok(stream) => Box::pin(serve_stream(stream, api, client, stopped)).await,
+                Ok(stream) => Box::pin(serve_stream(stream, api, client, presence, stopped)).await,
                 Err(error) => {
                     api.metrics.tls_handshakes_failed.inc();
                     Err(error)
@@ -118,10 +121,11 @@ pub(crate) async fn serve_stream(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     api: Api,
     client: Connected,
+    presence: Presence,
     stopped: watch::Receiver<()>,
 ) -> io::Result<()> {
     let own = client.client();
-    let session = Session::new(api, client);
+    let session = Session::new(api, client, presence);
     tokio::select! {
         served = connection::serve(stream, session, gone(stopped)) => served,
         () = own.killed() => Ok(()),

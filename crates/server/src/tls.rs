@@ -13,7 +13,7 @@ use rustls::ServerConfig;
 use rustls::crypto::ring;
 use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use tokio::net::TcpStream;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
@@ -145,11 +145,11 @@ fn read(setting: &'static str, file: &Path) -> Result<Vec<u8>, TlsError> {
 ///
 /// # Errors
 /// If the client takes longer than `time`, does not speak TLS, or rejects the certificate.
-pub(crate) async fn handshake(
-    stream: TcpStream,
+pub(crate) async fn handshake<S: AsyncRead + AsyncWrite + Unpin>(
+    stream: S,
     config: Arc<ServerConfig>,
     time: Duration,
-) -> io::Result<TlsStream<TcpStream>> {
+) -> io::Result<TlsStream<S>> {
     let handshake = timeout(time, TlsAcceptor::from(config).accept(stream)).await;
     handshake.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
 }

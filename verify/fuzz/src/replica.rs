@@ -7,7 +7,7 @@ use likewise_replica::cluster::health::CatchUp;
 use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::input::Input;
 use likewise_replica::limits::CONTEXTS_MAX;
-use likewise_replica::message::Message;
+use likewise_replica::message::{Message, WriteSet};
 use likewise_replica::output::{BatchId, Output};
 use likewise_replica::replica::Replica;
 use likewise_replica::request::id::RequestId;
@@ -77,8 +77,13 @@ pub fn replica_message(data: &[u8]) {
 fn message_seeds() -> Vec<Vec<u8>> {
     let root = Digest::from_bytes([7; 16]);
     let groups = [3, 127].map(|number| (number, [5; 8])).to_vec();
+    let mut write_set = WriteSet::default();
+    write_set.entries = some_likes(0, 5);
+    some_likes(5, 5).likes().for_each(|(like, _)| write_set.push_untouched(like));
     let messages = [
         Message::Delta { frame: 300, delta: some_likes(0, 20) },
+        Message::WriteSet { frame: 1, write_set },
+        Message::Newer { frame: 1, delta: some_likes(0, 5) },
         Message::Chunk { frame: 1, first: true, chunk: vec![1, 0] },
         Message::Ack { frame: 127 },
         Message::Status { root },

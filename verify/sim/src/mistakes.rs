@@ -1,6 +1,6 @@
 //! How the simulator finds each planted mistake.
 
-use crate::scenario::Scenario::{self, Copies, Default, Health, Moving};
+use crate::scenario::Scenario::{self, Clicks, Copies, Default, Health, Moving};
 
 mod asserted;
 mod variants;
@@ -38,6 +38,8 @@ const DROPPED: &str = "what is dropped is on the disks";
 const GOES_BACK: &str = "no count goes back while links live";
 
 const CLICK: &str = "an acknowledged click";
+
+const LAST_CLICK: &str = "the last click stands";
 
 const JOINED: &str = "a new node is ready only";
 
@@ -444,6 +446,22 @@ const CHECKED: &[Mistake] = &[
         name: "a node that has missed a reopening drops an unlike",
         run: (Default, 879),
         found_by: &[CLICK],
+    },
+    // Plain clicks.
+    Mistake { name: "no click is redone", run: (Clicks, 0), found_by: &[LAST_CLICK] },
+    Mistake {
+        name: "an untouched like is confirmed alone",
+        run: (Clicks, 0),
+        found_by: &[LAST_CLICK],
+    },
+    Mistake { name: "a report overlooks a rival", run: (Clicks, 0), found_by: &[LAST_CLICK] },
+    Mistake { name: "an older click is redone", run: (Clicks, 0), found_by: &[LAST_CLICK] },
+    Mistake { name: "a redo beats a later clear", run: (Clicks, 0), found_by: &[LAST_CLICK] },
+    Mistake { name: "a click is redone however late", run: (Clicks, 0), found_by: &[LAST_CLICK] },
+    Mistake {
+        name: "a click is redone after its client has gone",
+        run: (Clicks, 0),
+        found_by: &[LAST_CLICK],
     },
     // Copies and zones.
     Mistake { name: "one disk is enough", run: (Copies, 0), found_by: &[CLICK] },

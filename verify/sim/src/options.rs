@@ -288,6 +288,13 @@ impl Options {
         self.seed.wrapping_add(machine as u64).is_multiple_of(2)
     }
 
+    /// Whether a machine reports newer entries. In one run in seven, every second machine has the previous release, which
+    /// does not. The promise about plain clicks needs this release on all nodes.
+    #[must_use]
+    pub const fn reports_newer(&self, machine: usize) -> bool {
+        self.has_stories || self.seed % 7 != 3 || (machine / self.shards).is_multiple_of(2)
+    }
+
     /// Whether an empty node begins with the image of a peer, as in four runs in eleven. Real nodes do so if the peer is large.
     #[must_use]
     pub const fn has_images(&self) -> bool {

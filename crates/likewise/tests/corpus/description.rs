@@ -40,6 +40,9 @@ impl Side {
                 format!("salt {salt:016x}, root {}, marks {}", digest_hex(root), hex(&marks[..]))
             }
             Message::Equal { bootstrapped } => format!("settled {bootstrapped}"),
+            Message::WriteSet { .. } | Message::Newer { .. } => {
+                unreachable!("the recorded nodes wait for no copies")
+            }
             Message::CatchUp(catch_up) => catch_up.to_string(),
             Message::Busy => String::new(),
             Message::Slots { bootstrapped, groups } => {

@@ -54,6 +54,9 @@ pub(crate) struct Hello {
     /// Whether it opens no link, but asks for an [image](super::image).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     wants_image: bool,
+    /// Whether it reports the entries that are newer than a write set. Left out by nodes of release 0.5.0.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    reports_newer: bool,
     /// Its zone. Left out by a node that is a zone of its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     zone: Option<String>,
@@ -109,6 +112,7 @@ impl Hello {
             can_move: me.can_move,
             started_empty: me.started_empty,
             wants_image: metadata.wants_image,
+            reports_newer: me.reports_newer,
             zone: me.copies.zone.clone(),
             min_copies: (me.copies.min_copies > 1).then_some(me.copies.min_copies),
             syncs: me.copies.storage == Storage::SyncedDisk,
@@ -172,6 +176,7 @@ impl Hello {
             shard,
             can_move,
             started_empty,
+            reports_newer: hello.reports_newer,
             copies,
         };
         Ok((peer, metadata))

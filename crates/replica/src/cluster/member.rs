@@ -51,6 +51,9 @@ pub struct Peer {
     pub can_move: bool,
     /// Whether it had no entries when it started.
     pub started_empty: bool,
+    /// Whether it takes the message [`WriteSet`](crate::message::Message::WriteSet), and reports newer entries. Nodes of
+    /// release 0.5.0 don't.
+    pub reports_newer: bool,
     /// Its zone, and how it stores writes.
     pub copies: CopySettings,
 }
@@ -69,6 +72,7 @@ impl Peer {
             shard: Shard::default(),
             can_move: true,
             started_empty: false,
+            reports_newer: true,
             copies: CopySettings::default(),
         }
     }

@@ -85,7 +85,7 @@ impl Replica {
         received: Received<'_>,
     ) -> Result<(), Invalid> {
         let state = self.replication.state.clone();
-        let answered = self.role.moving().map_or(Slots::ALL, |moving| moving.placement.answered());
+        let answered = self.role.answered();
         let slots = named.unwrap_or(answered);
         let needed = match &received {
             Received::Read(_) => slots,

@@ -1,5 +1,7 @@
 //! The role of a node decides which state machines run beside replication.
 
+use likewise_state::slot::Slots;
+
 use crate::quorum::Quorum;
 use crate::shards::forwarding::Forwarding;
 use crate::shards::moving::Moving;
@@ -20,6 +22,11 @@ pub(super) enum Role {
 }
 
 impl Role {
+    /// The slots for which this node takes requests now.
+    pub(super) fn answered(&self) -> Slots {
+        self.moving().map_or(Slots::ALL, |moving| moving.placement.answered())
+    }
+
     #[inline]
     pub(super) fn quorum(&self) -> Option<&Quorum> {
         match self {

@@ -59,7 +59,7 @@ pub(crate) struct GroupCommit {
 pub(crate) enum Waiter {
     /// A client, with the outcomes of its writes.
     Client(Origin, Vec<Outcome>),
-    /// A client who also waits for copies. Its outcomes are with its [write set](crate::replication::pending_copies).
+    /// A client who also waits for copies. Its outcomes are with its [request](crate::replication::pending_copies).
     Copies,
     /// This node, which is new and is ready only when the likes that it has copied are on its disk.
     Join,

@@ -19,7 +19,6 @@ use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use likewise_state::chunk::ChunkWriter;
-use likewise_state::delta::Delta;
 use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
@@ -256,11 +255,10 @@ impl Outbox {
         Some(Message::Chunk { frame, first: self.chunks_sent == 1, chunk })
     }
 
-    /// Makes the next frame from write sets, which bypass the queue of entries. The caller must check
-    /// [`Self::may_send`] first.
-    pub(crate) fn frame_of(&mut self, delta: Delta, now: Duration) -> Message {
-        let frame = self.next_frame(Some(self.taken), Vec::new(), delta.as_bytes().len(), now);
-        Message::Delta { frame, delta }
+    /// Adds a frame of write sets to the window, and returns its number. Write sets bypass the queue of entries. The
+    /// caller must check [`Self::may_send`] first.
+    pub(crate) fn add_frame(&mut self, bytes: usize, now: Duration) -> u64 {
+        self.next_frame(Some(self.taken), Vec::new(), bytes, now)
     }
 
     /// Adds a frame to the window, and returns its number.

@@ -5,11 +5,8 @@
 //!   └─────> write set ──> each peer of the shard ──> its disk ──> Ack ┴─> enough zones: the client is answered
 //! ```
 //!
-//! The *write set* of a request is the set of entries that its answer depends on. For a new like, that is the like. For
-//! a repeated like, it is the entry that this node already had, with the floors that cover it.
-//!
-//! A peer that has acknowledged the write set has the write on disk, or a later version of it. The module `write_sets`
-//! of [`peers`](super::peers) sends the write sets, and counts the zones that have acknowledged them.
+//! The [write set](super::write_set) of a request has the entries that its answer depends on. The module `write_sets` of
+//! [`peers`](super::peers) sends the write sets, and counts the zones that have acknowledged them.
 //!
 //! The changes also travel through the outboxes. But the acknowledgement of an outbox can't prove a copy:
 //!
@@ -18,65 +15,16 @@
 //! - An outbox holds references. If a floor removes the entry first, the frame leaves without the entry.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::time::Duration;
 
 use likewise_state::delta::Delta;
-use likewise_state::entry::Entry;
-use likewise_state::floor::Floor;
-use likewise_state::mistake;
-use likewise_state::state::State;
 
 use crate::limits::Bounds;
+use crate::message::WriteSet;
 use crate::output::BatchId;
 use crate::request::id::Origin;
-use crate::request::write::{Outcome, Write, Writes};
-
-/// Makes the write set of a request whose writes were just merged. No other thread may have written since.
-pub(super) fn write_set_of(writes: &Writes, outcomes: &[Outcome], state: &State) -> Delta {
-    let mut write_set = Delta::default();
-    for (write, outcome) in writes.iter().zip(outcomes) {
-        // A refused write promises the client nothing, so it needs no copy.
-        let Ok(written) = outcome else { continue };
-        mistake!("a write that changes nothing needs no copies" => if !written.changed { continue });
-        match write {
-            // This is the usual case, and it does not need to read the state.
-            Write::Like(like, _) if written.changed && like.kind.group().is_none() => {
-                write_set.push(like, written.value);
-            }
-            // The floor of a user from a backup has only a pseudonym. The state looks floors up by the user's id, so
-            // this floor is copied from the request.
-            Write::Entry(floor @ Entry::Floor(Floor::Pseudonym(_, None)), value) => {
-                write_set.push(floor, value)
-            }
-            _ => add_deciding_entries(write.entry(), state, &mut write_set),
-        }
-    }
-    write_set
-}
-
-/// Adds the entries that decide the present value of a like or a floor on this node: the floors that cover it, and the
-/// entry of the like if there is one.
-fn add_deciding_entries(entry: Entry<'_>, state: &State, write_set: &mut Delta) {
-    // The floor of a user is sent with the user's id, as long as this node remembers the id. Without the id, each peer
-    // would have to search all users.
-    if !mistake!("a write set lacks the floors") {
-        write_set.append(&mut state.floor_entries(entry));
-    }
-    let Entry::Like(like) = entry else { return };
-    // Kinds such as `vote:up` and `vote:down` exclude each other, and a user has only one entry for all of them. If
-    // that entry is of another kind than this write, it is called the *rival*, and it decides the value of this like.
-    //
-    // So when a user changes a vote, the write set needs only the new vote, which replaces the old one at the peer. Two
-    // entries, one for each vote, could end up in different frames. Between those frames, the peer would show no vote.
-    let mut rival = state.rival_entry(like);
-    if !rival.is_empty() {
-        return write_set.append(&mut rival);
-    }
-    let value = state.value(like);
-    if value.length() > state.floors_of(like).length() {
-        write_set.push(like, value);
-    }
-}
+use crate::request::write::{Outcome, Writes};
 
 /// The queue of the requests that wait for copies, with their write sets. Peers and the disk acknowledge in order, so
 /// the requests leave the queue in order.
@@ -85,10 +33,32 @@ pub(crate) struct PendingCopies {
     requests: VecDeque<PendingRequest>,
     /// The write sets of these requests, in pieces that each fit a frame. All pieces since the start of the node are
     /// numbered in order, so one number tells how far a peer has come.
-    pieces: VecDeque<Delta>,
+    pieces: VecDeque<WriteSet>,
     /// The number of the first piece in `pieces`.
     first_piece: u64,
+    /// What peers have reported about these write sets: the numbers of the pieces that a report is about, and the entries
+    /// that this node has not merged yet. A report leaves the queue with its last piece.
+    reports: Vec<(Range<u64>, Delta)>,
+    /// The bytes of the pieces.
     bytes: usize,
+}
+
+/// What a request that was merged needs before it may be answered.
+#[derive(Debug)]
+pub(crate) struct Unconfirmed {
+    pub(super) write_set: WriteSet,
+    /// `None` after a [redo](super::redo), because no click runs a third time.
+    pub(super) first_run: Option<FirstRun>,
+}
+
+/// The writes of a request that have run once, and that may have to run again.
+#[derive(Debug)]
+pub(super) struct FirstRun {
+    /// A later request has a greater number.
+    pub(super) number: u64,
+    pub(super) writes: Writes,
+    /// Until when a plain click may change a like again.
+    pub(super) redo_until: Duration,
 }
 
 /// A request that waits for its copies.
@@ -100,6 +70,7 @@ pub(super) struct PendingRequest {
     /// The end of the write set: a peer has the whole write set once it has confirmed all pieces before this number.
     pub(super) end: u64,
     pub(super) deadline: Duration,
+    pub(super) first_run: Option<FirstRun>,
 }
 
 impl PendingCopies {
@@ -125,9 +96,9 @@ impl PendingCopies {
     }
 
     /// Adds the write set of the next request, and returns the [`PendingRequest::end`] for that request.
-    pub(super) fn push_write_set(&mut self, write_set: Delta, frame_entries: usize) -> u64 {
-        for piece in split(write_set, frame_entries) {
-            self.bytes += piece.as_bytes().len();
+    pub(super) fn push_write_set(&mut self, write_set: WriteSet, frame_entries: usize) -> u64 {
+        for piece in write_set.split(frame_entries) {
+            self.bytes += piece.bytes();
             self.pieces.push_back(piece);
         }
         self.end()
@@ -146,38 +117,57 @@ impl PendingCopies {
     pub(super) fn pop(&mut self) -> Option<PendingRequest> {
         let request = self.requests.pop_front()?;
         for piece in self.pieces.drain(..(request.end - self.first_piece) as usize) {
-            self.bytes -= piece.as_bytes().len();
+            self.bytes -= piece.bytes();
         }
         self.first_piece = request.end;
+        self.reports.retain(|(pieces, _)| pieces.end > request.end);
         debug_assert!(self.len() > 0 || self.bytes == 0, "a write set leaves with its request");
         Some(request)
     }
 
-    /// The entries of the next frame for a link that has sent the pieces before `sent`. Also returns the link's next value
+    /// Keeps the report of a peer about these pieces. The report of a slow peer is dropped, because its requests have left.
+    pub(super) fn add_report(&mut self, pieces: Range<u64>, entries: Delta) {
+        if pieces.end > self.first_piece {
+            self.reports.push((pieces, entries));
+        }
+    }
+
+    /// Whether a report may concern the clicks of the oldest request.
+    pub(super) fn is_first_reported(&self) -> bool {
+        let first = self.first().filter(|first| first.first_run.is_some());
+        first.is_some_and(|first| self.reports.iter().any(|(pieces, _)| pieces.start < first.end))
+    }
+
+    /// Takes the reported entries that may concern the oldest request. The reports stay, because they may also concern
+    /// the requests after it.
+    pub(super) fn take_reported_entries(&mut self) -> Delta {
+        let end = self.first().map_or(0, |first| first.end);
+        let mut reported = Delta::default();
+        for (_, entries) in self.reports.iter_mut().filter(|(pieces, _)| pieces.start < end) {
+            reported.append(entries);
+        }
+        reported
+    }
+
+    /// The waiting requests that have run once, each with its outcomes.
+    pub(super) fn first_runs(&self) -> impl Iterator<Item = (&FirstRun, &[Outcome])> {
+        let requests = self.requests.iter();
+        requests.filter_map(|request| Some((request.first_run.as_ref()?, &request.outcomes[..])))
+    }
+
+    /// The write sets of the next frame for a link that has sent the pieces before `sent`. Also returns the link's next value
     /// of `sent`.
-    pub(super) fn next_frame(&self, sent: u64, frame_entries: usize) -> (Delta, u64) {
+    pub(super) fn next_frame(&self, sent: u64, frame_entries: usize) -> (WriteSet, u64) {
         let mut end = sent.max(self.first_piece);
-        let mut frame = Delta::default();
+        let mut frame = WriteSet::default();
         for piece in self.pieces.range((end - self.first_piece) as usize..) {
             if frame.len() + piece.len() > frame_entries {
                 break;
             }
-            frame.append(&mut piece.clone());
+            frame.append(piece);
             end += 1;
         }
         debug_assert!(!frame.is_empty(), "each piece has entries, and fits into a frame");
         (frame, end)
     }
-}
-
-/// Divides a write set into pieces of at most this many entries.
-fn split(write_set: Delta, entries_max: usize) -> Vec<Delta> {
-    if write_set.len() <= entries_max {
-        return vec![write_set];
-    }
-    let mut pieces = vec![Delta::default(); write_set.len().div_ceil(entries_max)];
-    for (number, (entry, value)) in write_set.entries().enumerate() {
-        pieces[number / entries_max].push(entry, value);
-    }
-    pieces
 }

@@ -1,6 +1,6 @@
 //! The frames of peers: this node merges them, and acknowledges them when they are durable.
 //!
-//! A frame has entries from the [outbox](super::outbox) of a peer, [write sets](super::pending_copies), or a chunk of a
+//! A frame has entries from the [outbox](super::outbox) of a peer, [write sets](super::write_set), or a chunk of a
 //! bulk transfer. The peer takes the acknowledgement as proof that this node has a copy. So this node acknowledges a
 //! frame only when the next batch is durable. That holds even for a frame that has changed nothing: another peer may
 //! have brought the same entries a moment earlier, and they may not be on disk yet.
@@ -15,23 +15,31 @@ use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
+use likewise_state::state::Raised;
+use likewise_state::value::Value;
 
 use super::Replication;
 use super::group_commit::Waiter;
+use super::write_set::Report;
 use crate::cluster::member::LinkId;
 use crate::limits::{BATCH_BYTES_WHEN_FULL, MOVED_CHUNK_SYNC_DELAY, SWEEP_STEP, WRITE_PAUSE};
+use crate::message::{Message, WriteSet};
 use crate::request::memory::Memory;
 
 /// A frame of a peer.
 pub(crate) struct ReceivedFrame {
     pub(crate) number: u64,
     pub(crate) entries: Entries,
+    /// Until when a write pause delays the frame. `None` until the pauses have been checked.
+    pub(crate) paused_until: Option<Duration>,
 }
 
 /// The content of a frame.
 pub(crate) enum Entries {
-    /// Changed entries, and until when a write pause delays them. The time is `None` until the pauses have been checked.
-    Delta(Delta, Option<Duration>),
+    /// Changed entries.
+    Delta(Delta),
+    /// Write sets, whose sender wants a report.
+    WriteSet(Box<WriteSet>),
     /// A part of a bulk transfer, and whether it is the first part.
     Chunk { first: bool, chunk: Vec<u8> },
 }
@@ -42,14 +50,45 @@ impl Replication {
     /// The node that got the entries from a client sends them to all peers itself. So this node passes them on only if
     /// their slot is moving, and then only to the nodes of the new shard.
     pub(crate) fn merge(&mut self, entries: &Delta) {
+        self.merge_each(entries, |_, _, _| {});
+    }
+
+    /// Like [`Self::merge`], and tells `on_merged` how the state has taken each entry.
+    fn merge_each(&mut self, entries: &Delta, mut on_merged: impl FnMut(Entry<'_>, Value, Raised)) {
         let state = self.state.clone();
         for (entry, value) in state.prefetch(entries.entries()) {
-            state.merge_entry(entry, value, |entry, value, entry_ref| {
+            let raised = state.merge_entry(entry, value, |entry, value, entry_ref| {
                 self.commit_entry(entry, value, entry_ref);
                 self.peers.changed_by_peer(entry_ref);
             });
+            on_merged(entry, value, raised);
         }
         state.begin_erased_user_search(SWEEP_STEP);
+    }
+
+    /// Merges the write sets of a frame, and reports to their sender what this node knows beyond them. The report
+    /// leaves at once, and so before the acknowledgement of the frame.
+    fn merge_write_set(&mut self, link: LinkId, frame: u64, write_set: &WriteSet) {
+        let state = self.state.clone();
+        let mut report = Report::default();
+        self.merge_each(&write_set.entries, |entry, value, raised| {
+            if let Entry::Like(like) = entry {
+                report.entry_merged(like, value, raised, &state);
+            }
+        });
+        for like in write_set.untouched() {
+            report.look_up(like, &state);
+        }
+        for delta in report.parts {
+            self.peers.send(link, &Message::Newer { frame, delta });
+        }
+    }
+
+    /// A peer has reported entries that are newer than the write sets in a frame of this node.
+    pub(crate) fn report_received(&mut self, link: LinkId, frame: u64, entries: Delta) {
+        if let Some(pieces) = self.peers.pieces_in_frame(link, frame) {
+            self.pending_copies.add_report(pieces, entries);
+        }
     }
 
     /// A peer has sent a frame. Frames of a link are merged in order.
@@ -117,13 +156,14 @@ impl Replication {
         if self.pauses.is_empty() {
             return false;
         }
-        let Some((_, ReceivedFrame { entries: Entries::Delta(delta, until), .. })) =
-            self.frames.get_mut(index)
-        else {
-            return false;
+        let Some((_, frame)) = self.frames.get_mut(index) else { return false };
+        let delta = match &frame.entries {
+            Entries::Delta(delta) => delta,
+            Entries::WriteSet(write_set) => &write_set.entries,
+            Entries::Chunk { .. } => return false,
         };
         let now = self.peers.now;
-        let until = until.get_or_insert_with(|| {
+        let until = frame.paused_until.get_or_insert_with(|| {
             let slots = delta.entries().map(|(entry, _)| self.state.slot_of(entry));
             if self.pauses.covers_any(slots, now) { now + WRITE_PAUSE } else { now }
         });
@@ -139,9 +179,13 @@ impl Replication {
         // Merge the frame. The result is `Ok(Some(len))` for a delta of `len` entries, `Ok(None)` for a chunk, and an
         // error for an invalid chunk.
         let delta_len = match frame.entries {
-            Entries::Delta(delta, _) => {
+            Entries::Delta(delta) => {
                 self.merge(&delta);
                 Ok(Some(delta.len()))
+            }
+            Entries::WriteSet(write_set) => {
+                self.merge_write_set(link, frame.number, &write_set);
+                Ok(Some(write_set.entries.len()))
             }
             Entries::Chunk { first, chunk } => self.merge_chunk(link, first, &chunk).map(|()| None),
         };

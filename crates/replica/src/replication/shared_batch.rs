@@ -41,6 +41,7 @@ use parking_lot::Mutex;
 use crate::cluster::directory::Directory;
 use crate::limits::{Bounds, WRITES_MAX};
 use crate::output::BatchId;
+use crate::replication::pending_copies::Unconfirmed;
 use crate::request::division::{Divided, Division};
 use crate::request::majority::Consistency;
 use crate::request::memory::Memory;
@@ -74,7 +75,7 @@ pub struct Merged {
     /// The batch that makes the writes durable, together with every earlier change that they have found in the state.
     pub(crate) batch: BatchId,
     /// What peers must confirm before the client is answered, if anything.
-    pub(crate) write_set: Option<Box<Delta>>,
+    pub(crate) unconfirmed: Option<Box<Unconfirmed>>,
     /// The rest of the request, if other shards hold some of its posts.
     pub(crate) division: Option<Box<Divided>>,
 }
@@ -163,7 +164,7 @@ impl SharedBatch {
         let (outcomes, trace) = writes.merge(&self.state, Memory::Available, on_change);
         // Each change that this request has made or has seen is in this batch, or in an earlier one.
         let batch = BatchId(self.next.load(Ordering::Relaxed));
-        Some(Merged { outcomes, trace, batch, write_set: None, division: None })
+        Some(Merged { outcomes, trace, batch, unconfirmed: None, division: None })
     }
 
     fn push(&self, displaced: Option<Delta>, entry: Entry<'_>, value: Value, at: EntryRef) {

@@ -9,8 +9,10 @@ use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::state::sweep::{Erased, SweepDue};
 
 use crate::limits::{EMPTY_KINDS_TIME, SWEEP_STEP};
+use crate::replication::pending_copies::FirstRun;
 use crate::replication::shared_batch::Merged;
 use crate::request::id::Origin;
+use crate::request::write::Outcome;
 
 /// The progress of [`State::sweep`] at one replica.
 #[derive(Default)]
@@ -36,6 +38,14 @@ impl Sweeping {
 
     pub(crate) const fn waiting(&self) -> usize {
         self.waiting.len()
+    }
+
+    /// The waiting requests that will also wait for copies, each with its outcomes.
+    pub(super) fn first_runs(&self) -> impl Iterator<Item = (&FirstRun, &[Outcome])> {
+        self.waiting.iter().filter_map(|(_, merged, _)| {
+            let first_run = merged.unconfirmed.as_ref()?.first_run.as_ref()?;
+            Some((first_run, &merged.outcomes[..]))
+        })
     }
 
     /// Does a step if one is due, and returns the requests that need not wait any more.

@@ -4,8 +4,8 @@
 //! |---|---|
 //! | 1. Refuse the request if the disk can't write, if too few zones are reachable, or if the queues are full. | `admit` |
 //! | 2. Merge the writes. Each change goes into the next *batch*, which the journal writes as one record, and into the [outbox](super::outbox) of each peer. | `write` |
-//! | 3. Let the client wait for that batch. With `min_copies` above 1, also queue the entries of the request, its [write set](super::pending_copies), for the peers. | `wait_for_disk` |
-//! | 4. With `min_copies` above 1, answer when enough zones have acknowledged the write set, or when the time is up. | `answer_copied` |
+//! | 3. Let the client wait for that batch. With `min_copies` above 1, also queue the entries of the request, its [write set](super::write_set), for the peers. | `wait_for_disk` |
+//! | 4. With `min_copies` above 1, answer when enough zones have acknowledged the write set, or when the time is up. If a peer knew a newer click, first [redo](super::redo) the request. | `answer_copied` |
 //!
 //! Most requests take a shortcut. The server's thread that handles the request, the *request thread*, admits and merges
 //! the writes [by itself](super::shared_batch). The replica then adds the changes to the outboxes in `fill_outboxes`,
@@ -21,13 +21,16 @@ use likewise_state::entry::Entry;
 use likewise_state::floor::Floor;
 use likewise_state::id::Like;
 use likewise_state::mistake;
+use likewise_state::slot::Slots;
+use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::value::Value;
 
 use super::Replication;
 use super::group_commit::Waiter;
-use super::pending_copies::{PendingRequest, write_set_of};
+use super::pending_copies::{PendingRequest, Unconfirmed};
 use super::shared_batch::Merged;
 use super::write_pause::Paused;
+use super::write_set::write_set_of;
 use crate::limits::{COPIES_TIMEOUT, SWEEP_STEP, WRITES_MAX};
 use crate::request::answer::Answer;
 use crate::request::error::RequestError;
@@ -45,7 +48,7 @@ impl Replication {
         assert!(writes.len() <= WRITES_MAX, "a request of {} writes", writes.len());
         let slots = writes.iter().map(|write| self.state.slot_of(write.entry()));
         if !self.pauses.covers_any(slots, self.now()) {
-            self.write(origin, &writes);
+            self.write(origin, writes);
         } else if self.may_pause() {
             self.pauses.wait(Paused::Client(origin, writes));
         } else {
@@ -63,13 +66,28 @@ impl Replication {
     ///
     /// A write that changes nothing waits for the disk too. The write may repeat an earlier change that is not durable yet,
     /// and a crash would then lose a like that the client was told of.
-    pub(crate) fn write(&mut self, origin: Origin, writes: &Writes) {
+    pub(crate) fn write(&mut self, origin: Origin, writes: Writes) {
         mistake!("a barrier does not wait for the batch" => if writes.is_empty() && self.commit.is_writable() {
             return self.answer(origin, Answer::written(Vec::new()));
         });
-        if let Err(error) = self.admit(writes) {
+        if let Err(error) = self.admit(&writes) {
             return self.answer(origin, Answer::Write(Err(error)));
         }
+        let (mut merged, last_changed) = self.merge_writes(&writes);
+        let is_erasing = self.is_still_erasing(&writes);
+        if let Some(unconfirmed) = &mut merged.unconfirmed {
+            unconfirmed.first_run = Some(self.first_run_of(writes));
+        }
+        if is_erasing {
+            // The answer to an erasure says how many likes were removed. So the answer waits until the sweep has
+            // removed them all.
+            return self.sweeping.wait(origin, merged, last_changed);
+        }
+        self.wait_for_disk(origin, merged);
+    }
+
+    /// Merges writes into the state, the next batch and the outboxes. Also returns the entry that has changed last.
+    pub(super) fn merge_writes(&mut self, writes: &Writes) -> (Merged, Option<EntryRef>) {
         let state = self.state.clone();
         let memory = self.peers.readiness.memory();
         let mut last_changed = None;
@@ -82,18 +100,22 @@ impl Replication {
         state.begin_erased_user_search(SWEEP_STEP);
         let needs_copies =
             self.peers.copy_settings.min_copies > 1 && !mistake!("one disk is enough");
-        let write_set = needs_copies.then(|| Box::new(write_set_of(writes, &outcomes, &state)));
-        let merged =
-            Merged { outcomes, trace, batch: self.commit.next(), write_set, division: None };
-        if state.is_erasing()
+        let unconfirmed = needs_copies.then(|| {
+            let write_set = write_set_of(writes, &outcomes, &state);
+            Box::new(Unconfirmed { write_set, first_run: None })
+        });
+        let batch = self.commit.next();
+        (Merged { outcomes, trace, batch, unconfirmed, division: None }, last_changed)
+    }
+
+    /// Whether the last write erases a user whose likes are not all gone yet.
+    fn is_still_erasing(&self, writes: &Writes) -> bool {
+        if self.state.is_erasing()
             && let Some(Write::Floor(Floor::User(user), ..)) = writes.iter().last()
-            && state.is_erasing_user(user)
         {
-            // The answer to an erasure says how many likes were removed. So the answer waits until the sweep has
-            // removed them all.
-            return self.sweeping.wait(origin, merged, last_changed);
+            return self.state.is_erasing_user(user);
         }
-        self.wait_for_disk(origin, merged);
+        false
     }
 
     /// Checks that this node can take these writes now.
@@ -141,8 +163,8 @@ impl Replication {
     ///
     /// If the request has a write set, this also queues the write set for the peers, and sets the deadline for their
     /// copies. [`Self::answer_copied`] then answers the client.
-    fn wait_for_disk(&mut self, origin: Origin, merged: Merged) {
-        let Merged { outcomes, trace, batch, write_set, .. } = merged;
+    pub(super) fn wait_for_disk(&mut self, origin: Origin, merged: Merged) {
+        let Merged { outcomes, trace, batch, unconfirmed, .. } = merged;
         if outcomes.contains(&Err(Refusal::Behind)) {
             // The client has seen a clear, a deletion or a reopening that this node has missed. So this node plans a
             // repair, which fetches that change for the client's retry.
@@ -153,20 +175,20 @@ impl Replication {
             self.fill_outboxes();
             self.peers.trace(context);
         }
-        // The write set is empty if the answer depends on no entry. An example is the unlike of a like that never
-        // existed.
-        if let Some(write_set) = write_set
-            && !write_set.is_empty()
+        // The write set is empty if the answer depends on nothing, for example because all writes were refused.
+        if let Some(unconfirmed) = unconfirmed
+            && !unconfirmed.write_set.is_empty()
         {
+            let Unconfirmed { write_set, first_run } = *unconfirmed;
             if !self.commit.is_durable(batch) {
                 // The replica hands a batch to the journal only if the batch has entries or a waiter. This waiter makes
                 // sure that even an empty batch becomes durable.
                 self.commit.add_client(batch, Waiter::Copies);
             }
             let end =
-                self.pending_copies.push_write_set(*write_set, self.peers.bounds.frame_entries);
+                self.pending_copies.push_write_set(write_set, self.peers.bounds.frame_entries);
             let deadline = self.now() + COPIES_TIMEOUT;
-            let request = PendingRequest { origin, outcomes, batch, end, deadline };
+            let request = PendingRequest { origin, outcomes, batch, end, deadline, first_run };
             return self.pending_copies.push(request);
         }
         if self.commit.is_durable(batch) {
@@ -182,14 +204,26 @@ impl Replication {
     /// its deadline has passed, or when the disk can't write.
     ///
     /// The disk and each peer confirm in order. So while the oldest request must wait, all later requests must wait too.
+    ///
+    /// `answered` returns the slots for which this node takes requests at present.
     #[inline]
-    pub(crate) fn answer_copied(&mut self) {
+    pub(crate) fn answer_copied(&mut self, answered: impl Fn() -> Slots) {
         while let Some(first) = self.pending_copies.first() {
             let is_durable = self.commit.is_durable(first.batch)
                 || mistake!("the own disk counts before its sync");
             // The zone of this node is one of the copies, so the write must be on this disk first.
             let has_copies = is_durable && self.peers.has_enough_copies(first.end);
             let is_writable = self.commit.is_writable();
+            let is_reported = has_copies && self.pending_copies.is_first_reported();
+            if is_reported && self.takes_entries() {
+                let reported = self.pending_copies.take_reported_entries();
+                self.merge(&reported);
+                let request = self.pending_copies.pop().expect("the queue has a first request");
+                self.redo(request, &answered());
+                continue;
+            }
+            // Until this node has room for the reported entries, it does not know whether the outcomes are right.
+            let has_copies = has_copies && !is_reported;
             if !has_copies && is_writable && self.now() < first.deadline {
                 return;
             }

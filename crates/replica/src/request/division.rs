@@ -97,9 +97,7 @@ impl ShardWrites {
     }
 
     fn without_writes(&self) -> Self {
-        let mut writes = Writes::default().made_at(self.writes.now);
-        writes.trace = self.writes.trace;
-        Self { writes, numbers: Vec::new(), slots: Slots::NONE }
+        Self { writes: self.writes.without_writes(), numbers: Vec::new(), slots: Slots::NONE }
     }
 }
 

@@ -68,6 +68,12 @@ pub enum RequestError {
     /// The only write of a request to the voters was refused.
     #[error(transparent)]
     Refused(#[from] Refusal),
+    /// The client of a click without `seen` has closed its connection while the node stood still. Nothing was done.
+    #[error(
+        "the node stood still for a while, and the client has closed its side of the connection meanwhile, so the user may \
+         have clicked again; nothing was written; if the write is still wanted, retry it"
+    )]
+    Abandoned,
     /// The node is shutting down. The outcome of this write is unknown; retrying is safe.
     #[error("the node is shutting down; retry on another node, which is safe")]
     ShuttingDown,
@@ -77,7 +83,9 @@ impl RequestError {
     /// The outcome of each write for one shard, if only that part of a request has failed.
     pub(crate) const fn of_each_write(&self) -> Refusal {
         match self {
-            Self::Overloaded | Self::ShardOverloaded(_) => Refusal::ShardOverloaded,
+            Self::Overloaded | Self::ShardOverloaded(_) | Self::Abandoned => {
+                Refusal::ShardOverloaded
+            }
             Self::ReadOnly(_) | Self::TooFewCopies(_) | Self::ShardReadOnly(_) => {
                 Refusal::ShardReadOnly
             }

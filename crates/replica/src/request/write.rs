@@ -1,5 +1,7 @@
 //! Writes of clients and their outcomes: likes and unlikes, and entries of a backup.
 
+use std::sync::Weak;
+
 use likewise_state::entry::Entry;
 use likewise_state::floor::{CLICKS_AHEAD_MAX, Floor, FloorChange, Floors, Rule};
 use likewise_state::id::Like;
@@ -12,12 +14,14 @@ use likewise_state::value::{Time, Value};
 use serde::{Deserialize, Serialize};
 
 use crate::limits::SEEN_AHEAD_MAX;
+use crate::request::client::{Client, ClientRef};
 use crate::request::condition::Condition;
 use crate::request::majority::Consistency;
 use crate::request::memory::Memory;
 use crate::request::trace::TraceContext;
 
 mod anew;
+mod click;
 mod group;
 mod refusal;
 mod wire;
@@ -149,6 +153,8 @@ pub struct Writes {
     pub(crate) now: Option<Time>,
     pub(crate) trace: Option<TraceContext>,
     pub(crate) consistency: Consistency,
+    /// `None` if this node can't see the client, for example because another node has forwarded the writes.
+    pub(crate) client: Option<ClientRef>,
     /// Whether any write changes, implies or overrules a floor.
     concerns_floors: bool,
 }
@@ -201,6 +207,18 @@ impl Writes {
         self
     }
 
+    /// The same writes, for a client that waits as long as `client` exists and has not gone.
+    #[must_use]
+    pub fn awaited_by(mut self, client: Weak<dyn Client>) -> Self {
+        self.client = Some(ClientRef(client));
+        self
+    }
+
+    /// An empty list for a part of the same request: it has the same time, trace and client.
+    pub(crate) fn without_writes(&self) -> Self {
+        Self { now: self.now, trace: self.trace, client: self.client.clone(), ..Self::default() }
+    }
+
     /// Appends a like or unlike. An unlike whose kind is a group, such as `vote:`, removes whichever choice the user has.
     ///
     /// `seen` is the length that the client last saw. It makes the write a target that can be repeated safely, at any
@@ -250,7 +268,7 @@ impl Writes {
     }
 
     #[inline]
-    pub(super) fn add(&mut self, write: Write<'_>) {
+    pub(crate) fn add(&mut self, write: Write<'_>) {
         self.concerns_floors |= write.concerns_floor();
         let (entry, number, at) = write.encode();
         self.packed.push(entry, number, at);

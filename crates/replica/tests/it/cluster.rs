@@ -57,6 +57,8 @@ pub(crate) struct Cluster {
     pub(crate) other_bytes: u64,
     /// The receivers of trace contexts.
     pub(crate) contexts_to: Vec<usize>,
+    /// The node that each message `WriteSet` was sent to.
+    pub(crate) write_sets_to: Vec<usize>,
     /// The one-way latency of the network.
     pub(crate) latency: Duration,
     links: u64,
@@ -90,6 +92,8 @@ pub(crate) struct TestNode {
     pub(crate) placement: Option<Vec<u8>>,
     /// Whether the node accepts trace contexts on links that peers open from now on.
     pub(crate) takes_contexts: bool,
+    /// False for a node of the previous release.
+    pub(crate) reports_newer: bool,
     /// The spans that the node has reported: the sender of the writes, their duration, and their contexts.
     pub(crate) applied: Vec<(String, Duration, Vec<TraceContext>)>,
     /// The node's shard, if there are several.
@@ -294,6 +298,7 @@ impl Cluster {
         Peer {
             node: described.id.unwrap_or(NodeId(node as u64)),
             takes_contexts: described.takes_contexts,
+            reports_newer: described.reports_newer,
             shard: described.shard.clone(),
             copies: described.copies.clone(),
             ..peer(described.namesake)
@@ -351,6 +356,9 @@ impl Cluster {
         }
         if matches!(decoded, Message::Contexts { .. }) {
             self.contexts_to.push(to);
+        }
+        if matches!(decoded, Message::WriteSet { .. }) {
+            self.write_sets_to.push(to);
         }
         let bytes = match decoded {
             Message::Delta { .. } | Message::Chunk { .. } => &mut self.frame_bytes,
@@ -505,6 +513,7 @@ impl TestNode {
             identities: None,
             placement: None,
             takes_contexts: false,
+            reports_newer: true,
             applied: Vec::new(),
             shard: Shard::default(),
             copies: CopySettings::default(),

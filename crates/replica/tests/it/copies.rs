@@ -141,7 +141,7 @@ fn requests_beyond_the_bound_of_the_queue_are_refused() {
 }
 
 /// Nodes 0, 2 and 4 are of shard a, and the others of shard b. Returns a post of shard b too.
-fn two_shards() -> (Cluster, String) {
+pub(crate) fn two_shards() -> (Cluster, String) {
     let cluster =
         start(&["x", "x", "y", "y", "z", "z"].map(in_zone), &["a", "b"], Bounds::default());
     let node = &cluster.nodes[0];

@@ -9,7 +9,7 @@ use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::{CONTEXTS_MAX, QUORUM_MESSAGE_ITEMS_MAX};
 use likewise_replica::message::moving::MoveMessage;
 use likewise_replica::message::voter::{RoundId, VoterReply, VoterRequest};
-use likewise_replica::message::{GROUP_SLOTS, GROUPS, Message};
+use likewise_replica::message::{GROUP_SLOTS, GROUPS, Message, WriteSet};
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::request::majority::PostKey;
 use likewise_replica::request::trace::TraceContext;
@@ -116,6 +116,16 @@ fn moving_messages() -> Vec<Message> {
     ]
 }
 
+/// The messages of a node that waits for copies, and of its peers.
+fn copy_messages() -> Vec<Message> {
+    let mut write_set = WriteSet::default();
+    write_set.entries.push(like("ann"), liked());
+    write_set.push_untouched(like("bob"));
+    write_set.push_untouched(Like { kind: Kind::new_or_group("vote:").unwrap(), ..like("bob") });
+    let delta = write_set.entries.clone();
+    vec![Message::WriteSet { frame: 300, write_set }, Message::Newer { frame: 300, delta }]
+}
+
 fn all_messages() -> impl Iterator<Item = Message> {
     let between_shards = every_shard_message();
     every_message()
@@ -123,6 +133,7 @@ fn all_messages() -> impl Iterator<Item = Message> {
         .chain(every_quorum_message())
         .chain(between_shards)
         .chain(moving_messages())
+        .chain(copy_messages())
         .chain([contexts(2), Message::CatchUp(CatchUp { is_copying: true, percent: 40 })])
 }
 
@@ -146,6 +157,7 @@ fn messages_match_the_golden_files() {
     compare_with_golden("contexts-1.bin", &[contexts(2)]);
     compare_with_golden("shards-2.bin", &every_shard_message());
     compare_with_golden("moving-3.bin", &moving_messages());
+    compare_with_golden("copies-4.bin", &copy_messages());
 }
 
 /// Peers no longer send version 2, but old journals and backups have such deltas.

@@ -16,6 +16,7 @@ use crate::api::{Api, ApiConfig};
 use crate::http::middleware::Middleware;
 use crate::http::router::Router;
 use crate::http::transport::{self, Arrival};
+use crate::presence::Presence;
 use crate::redis::Clients;
 
 /// A node that stores nothing on disk and serves one connection at a time.
@@ -59,7 +60,8 @@ impl Service {
         let mut stream = tokio::io::join(requests, Vec::new());
         let (_stop, stopped) = watch::channel(());
         let arrival = Arrival { address: Ipv4Addr::LOCALHOST.into(), age_max: None };
-        transport::serve_stream(&mut stream, arrival, &self.router, stopped).await;
+        transport::serve_stream(&mut stream, arrival, &Presence::Assumed, &self.router, stopped)
+            .await;
         stream.into_inner().1
     }
 
@@ -72,7 +74,8 @@ impl Service {
         let (_stop, stopped) = watch::channel(());
         let address = (Ipv4Addr::LOCALHOST, 0).into();
         let client = Clients::default().connect(1, address, address);
-        crate::redis::serve_stream(&mut stream, self.router.api.clone(), client, stopped).await
+        let api = self.router.api.clone();
+        crate::redis::serve_stream(&mut stream, api, client, Presence::Assumed, stopped).await
     }
 
     /// Stops the node.

@@ -35,6 +35,7 @@ use crate::http::response::error::{ApiError, excerpt};
 use crate::http::response::sse;
 use crate::http::route::{Property, Route, Shedding};
 use crate::metrics::RouteMeter;
+use crate::presence::Presence;
 
 /// The header with the name of the node, part of every response.
 pub(crate) static NODE_HEADER: HeaderName = HeaderName::from_static("likewise-node");
@@ -56,6 +57,7 @@ struct Exchange<'a> {
     body: Body,
     /// The other end of the connection.
     peer: IpAddr,
+    presence: &'a Presence,
     client: ClientKey,
     span: Option<RequestSpan>,
     /// Set once the request is within the budgets of a visitor.
@@ -78,7 +80,12 @@ impl Router {
     }
 
     /// Answers a request that has arrived on a connection from `peer`.
-    pub(crate) async fn answer(&self, request: Request<Body>, peer: IpAddr) -> Response {
+    pub(crate) async fn answer(
+        &self,
+        request: Request<Body>,
+        peer: IpAddr,
+        presence: &Presence,
+    ) -> Response {
         let begun = Instant::now();
         let (api, middleware) = (&self.api, &self.middleware);
         let (head, body) = request.into_parts();
@@ -87,8 +94,9 @@ impl Router {
         let address =
             middleware.proxies.as_ref().map(|proxies| proxies.client(peer, &head.headers));
         let span = self.span(route, &head);
+        let client = client_key(address);
         let mut exchange =
-            Exchange { route, head, body, peer, client: client_key(address), span, visitor: None };
+            Exchange { route, head, body, peer, presence, client, span, visitor: None };
 
         let was_stale = api.node.is_stale(begun);
         let mut response = match admission::admit(api, route.shedding, &exchange.head) {
@@ -192,7 +200,7 @@ impl Router {
         if audit::is_audited(method.required) && !is_later_page {
             audit::log_request(route.template, head, caller.as_ref());
         }
-        let requester = Requester::new(api, caller);
+        let requester = Requester::new(api, caller, exchange.presence.clone());
         let answer = (method.handler)(Call {
             api,
             requester: &requester,

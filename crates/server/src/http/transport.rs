@@ -35,6 +35,7 @@ use crate::http::router::{NODE_HEADER, Router};
 use crate::http::transport::client_stream::{ClientStream, Progress};
 use crate::metrics::Shed;
 use crate::metrics::open::OpenGuard;
+use crate::presence::{Presence, SharedSocket};
 use crate::{listener, tls};
 
 mod client_stream;
@@ -97,8 +98,12 @@ async fn serve(
         tracing::debug!(%error, "the connection closed before the first request");
         return;
     }
+    let stream = SharedSocket::new(stream);
     match api.tls.clone() {
-        None => serve_stream(stream, arrival, &router, stopped).await,
+        None => {
+            let presence = stream.presence();
+            serve_stream(stream, arrival, &presence, &router, stopped).await;
+        }
         // The TLS state is large. Boxing it keeps the futures of plain connections small.
         Some(tls) => Box::pin(serve_tls(stream, tls, arrival, &router, stopped)).await,
     }
@@ -106,13 +111,14 @@ async fn serve(
 
 /// Performs the TLS handshake, then serves the connection.
 async fn serve_tls(
-    stream: TcpStream,
+    stream: SharedSocket,
     tls: Reloaded<ServerConfig>,
     arrival: Arrival,
     router: &Arc<Router>,
     mut stopped: watch::Receiver<()>,
 ) {
     let api = &router.api;
+    let presence = stream.presence();
     let handshake = tls::handshake(stream, tls.now(), api.limits.handshake_time);
     let result = tokio::select! {
         result = handshake => result,
@@ -121,13 +127,15 @@ async fn serve_tls(
     };
     match result {
         Ok(stream) if stream.get_ref().1.alpn_protocol() == Some(tls::HTTP_2) => {
-            let answer = |request| {
+            let answer = |request: hyper::Request<Body>| {
                 let router = router.clone();
-                async move { router.answer(request, arrival.address).await }
+                let is_cancelled = request.extensions().get::<http2::Cancelled>().is_some();
+                let presence = if is_cancelled { Presence::Cancelled } else { presence.clone() };
+                async move { router.answer(request, arrival.address, &presence).await }
             };
             http2::serve(stream, arrival.age_max, answer, &api.limits, stopped).await;
         }
-        Ok(stream) => serve_stream(stream, arrival, router, stopped).await,
+        Ok(stream) => serve_stream(stream, arrival, &presence, router, stopped).await,
         Err(error) => {
             api.metrics.tls_handshakes_failed.inc();
             tracing::debug!(client = %arrival.address, %error, "TLS handshake failed");
@@ -139,6 +147,7 @@ async fn serve_tls(
 pub(crate) async fn serve_stream(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     arrival: Arrival,
+    presence: &Presence,
     router: &Router,
     mut stopped: watch::Receiver<()>,
 ) {
@@ -150,7 +159,7 @@ pub(crate) async fn serve_stream(
         progress.begin_request();
         let request =
             request.map(|body| if body.is_end_stream() { Body::empty() } else { Body::new(body) });
-        let answer = router.answer(request, arrival.address);
+        let answer = router.answer(request, arrival.address, presence);
         answer.map(move |response| Ok::<_, Infallible>(progress.of_response(response)))
     });
     // Don't enable `pipeline_flush`: with it, hyper holds back a response while it has unread

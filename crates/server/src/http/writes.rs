@@ -17,6 +17,7 @@ use crate::http::limits::BULK_BYTES_MAX;
 use crate::http::quorum::{QuorumOptions, Retry};
 use crate::http::response::error::ApiError;
 use crate::metrics::Shed;
+use crate::presence::Presence;
 
 /// The outcome of writes that are in the queue of the node.
 pub(crate) type PendingOutcome =
@@ -24,8 +25,12 @@ pub(crate) type PendingOutcome =
 
 impl Api {
     /// Writes, and returns once the writes are durable. If that takes too long, the outcome is unknown.
-    pub(crate) async fn write(&self, writes: Writes) -> Result<Vec<Outcome>, ApiError> {
-        self.write_with(writes, None, Retry::Unchanged).await
+    pub(crate) async fn write(
+        &self,
+        writes: Writes,
+        client: &Presence,
+    ) -> Result<Vec<Outcome>, ApiError> {
+        self.write_with(writes, client, None, Retry::Unchanged).await
     }
 
     /// Like [`Self::write`], and on a majority of the voters if the client wants that. `retry` is the advice for the
@@ -33,6 +38,7 @@ impl Api {
     pub(crate) async fn write_with(
         &self,
         writes: Writes,
+        client: &Presence,
         voters: Option<QuorumOptions>,
         retry: Retry,
     ) -> Result<Vec<Outcome>, ApiError> {
@@ -42,16 +48,16 @@ impl Api {
         let voters_time = voters.map_or(Duration::ZERO, |options| options.timeout);
         // A deletion asks the voters twice.
         let time = self.limits.write_time + 2 * voters_time;
-        match timeout(time, self.node.write(writes, consistency)).await {
+        match timeout(time, self.writer.write(writes, consistency, client)).await {
             Ok(result) => result.map_err(|error| retry.advise(error, voters_time)),
             Err(_) => Err(ApiError::Unanswered { seconds: time.as_secs() }),
         }
     }
 
     /// Starts to write, so that the caller can read more of its body meanwhile.
-    pub(crate) async fn submit(&self, writes: Writes) -> PendingOutcome {
+    pub(crate) async fn submit(&self, writes: Writes, client: Presence) -> PendingOutcome {
         let api = self.clone();
-        let mut outcome: PendingOutcome = Box::pin(async move { api.write(writes).await });
+        let mut outcome: PendingOutcome = Box::pin(async move { api.write(writes, &client).await });
         // The first poll puts the writes into the node's queue. Polling here, and not in a task, keeps the calls in order.
         match poll_fn(|context| Poll::Ready(outcome.as_mut().poll(context))).await {
             Poll::Ready(outcomes) => Box::pin(ready(outcomes)),

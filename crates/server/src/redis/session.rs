@@ -17,6 +17,7 @@ use crate::budgets::Exceeded;
 use crate::budgets::pool::{Lease, Resource};
 use crate::budgets::visitor::{Visitor, in_turn};
 use crate::permit::Refused;
+use crate::presence::Presence;
 use crate::redis::commands::short_reads::PendingReads;
 use crate::redis::commands::transaction::{Queue, Transaction};
 use crate::redis::commands::wait::Copies;
@@ -44,6 +45,7 @@ pub(crate) enum Next {
 pub(crate) struct Session {
     pub(crate) api: Api,
     pub(crate) client: Connected,
+    pub(crate) presence: Presence,
     pub(crate) replies: Replies,
     pub(crate) pending: Pending,
     pub(crate) copies: Copies,
@@ -67,7 +69,7 @@ pub(crate) type CommandError = Cow<'static, str>;
 
 impl Session {
     /// The session of a new client.
-    pub(crate) fn new(api: Api, client: Connected) -> Self {
+    pub(crate) fn new(api: Api, client: Connected, presence: Presence) -> Self {
         Self {
             replies: Replies::default(),
             pending: Pending::default(),
@@ -77,6 +79,7 @@ impl Session {
             // Predicting these numbers gains an attacker nothing.
             rng: SmallRng::seed_from_u64(api.node.state().instance_id() ^ client.number),
             client,
+            presence,
             api,
             login: None,
         }

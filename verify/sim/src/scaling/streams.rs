@@ -58,8 +58,10 @@ impl Streams {
         now: Duration,
     ) -> (Purpose, Duration) {
         let purpose = match Message::decode(message).expect("messages of a replica are valid") {
-            Message::Delta { .. } | Message::Chunk { .. } => Purpose::Replication,
-            Message::Ack { .. } => Purpose::Acknowledgement,
+            Message::Delta { .. } | Message::Chunk { .. } | Message::WriteSet { .. } => {
+                Purpose::Replication
+            }
+            Message::Ack { .. } | Message::Newer { .. } => Purpose::Acknowledgement,
             Message::Status { .. } | Message::CatchUp(_) => Purpose::Status,
             Message::Forward { .. } | Message::Forwarded { .. } => Purpose::Forwarding,
             message if message.is_repair() => Purpose::Repair,

@@ -161,6 +161,7 @@ impl World {
             shard: self.shard_of(machine),
             can_move: self.options.quorum.is_none(),
             started_empty: found.was_empty,
+            reports_newer: self.options.reports_newer(machine),
             copies: self.options.copy_settings(machine, self.machines[machine].durability),
             ..Peer::named(node, format!("n{machine}"))
         }

@@ -251,7 +251,12 @@ impl World {
         }
         let name = decoded.name();
         let mut entries = Lengths::new();
-        if let Message::Delta { delta, .. } = &decoded {
+        let frame = match &decoded {
+            Message::Delta { frame, delta } => Some((*frame, delta)),
+            Message::WriteSet { frame, write_set } => Some((*frame, &write_set.entries)),
+            _ => None,
+        };
+        if let Some((_, delta)) = frame {
             let known = delta.likes().filter_map(|(like, to)| Some((self.model.key(like)?, to)));
             entries = known.map(|(key, to)| (key, to.length().value())).collect();
         }
@@ -265,7 +270,10 @@ impl World {
                 format!("n{machine} did not"),
             );
         }
-        if let Message::Delta { frame, .. } = decoded {
+        if matches!(decoded, Message::WriteSet { .. }) && !self.options.reports_newer(machine) {
+            self.fail("only peers that report receive write sets", format!("n{machine} does not"));
+        }
+        if let Some((frame, _)) = frame {
             let node = self.machines[machine].node.as_mut().expect("the node runs");
             node.frames.insert((link, frame), entries);
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use likewise_sim::options::Options;
 use likewise_sim::run::Totals;
-use likewise_sim::scenario::Scenario::{self, Copies, Default, Health, Moving};
+use likewise_sim::scenario::Scenario::{self, Clicks, Copies, Default, Health, Moving};
 use likewise_sim::schedule::{Fault, Kind, Planned};
 use likewise_sim::world::World;
 
@@ -114,6 +114,13 @@ fn runs_with_zones_pass_and_lose_disks() {
         "{:?}",
         sum.stats
     );
+}
+
+#[test]
+fn runs_with_plain_clicks_pass_and_check_most_clicks() {
+    let Totals { runs, stats, .. } = totals_of(Clicks, 0..RUNS / 4);
+    assert!(stats.plain_clicks > 50 * runs && stats.abandoned_clicks > runs, "{stats:?}");
+    assert!(stats.exempt_clicks < stats.plain_clicks / 5, "{stats:?}");
 }
 
 #[test]

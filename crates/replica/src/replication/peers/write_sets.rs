@@ -1,7 +1,7 @@
-//! Sends [write sets](crate::replication::pending_copies) to the peers, and counts the [copies](crate::cluster::copies)
+//! Sends [write sets](crate::replication::write_set) to the peers, and counts the [copies](crate::cluster::copies)
 //! that the peers have acknowledged.
 //!
-//! This node sends each write set to all peers of its shard, in ordinary frames, and notes which frames each peer has
+//! This node sends each write set to all peers of its shard, in frames, and notes which frames each peer has
 //! acknowledged. A write has its copies when this node and the peers that have acknowledged it are in `min_copies` zones.
 //!
 //! A peer gets write sets only while it is [fit](super::readiness), which means that it has caught up and is not
@@ -10,6 +10,7 @@
 //! write sets too, and so believe too early that it has caught up.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::time::Duration;
 
 use likewise_state::mistake;
@@ -18,8 +19,9 @@ use super::contacts::Contact;
 use super::heartbeat::Heartbeat;
 use super::{Peers, Receiver};
 use crate::cluster::copies::{CopySettings, CopyStatus, count_zones};
-use crate::cluster::member::NodeId;
+use crate::cluster::member::{Direction, LinkId, NodeId};
 use crate::limits::TICK_MIN;
+use crate::message::Message;
 use crate::replication::pending_copies::PendingCopies;
 
 /// How far one peer of this shard has come with the queue of write sets, which is divided into numbered *pieces*.
@@ -29,8 +31,8 @@ use crate::replication::pending_copies::PendingCopies;
 pub(super) struct WriteSetProgress {
     /// The pieces before this number were sent, or have left the queue.
     sent: u64,
-    /// The frames that the peer has not acknowledged: the number of each frame, and the value of `sent` after that frame.
-    in_flight: VecDeque<(u64, u64)>,
+    /// The frames that the peer has not acknowledged: the number of each frame, and the numbers of its pieces.
+    in_flight: VecDeque<(u64, Range<u64>)>,
     /// The value of `sent` after the last frame that the peer has acknowledged. The peer has the write set of each
     /// waiting request that ends at this number or earlier.
     confirmed: u64,
@@ -41,7 +43,9 @@ pub(super) struct WriteSetProgress {
 impl WriteSetProgress {
     /// The peer has made all frames up to this one durable.
     pub(super) fn acknowledged(&mut self, frame: u64) {
-        while let Some((_, end)) = self.in_flight.pop_front_if(|(number, _)| *number <= frame) {
+        while let Some((_, Range { end, .. })) =
+            self.in_flight.pop_front_if(|(number, _)| *number <= frame)
+        {
             debug_assert!(
                 self.confirmed < end && end <= self.sent,
                 "pieces are confirmed in order"
@@ -81,9 +85,8 @@ impl Peers {
     pub(super) fn update_copy_status(&mut self) {
         let (wanted, now) = (self.copy_settings.min_copies, self.now);
         let wanted_by_peers = self.links.values().map(|link| link.peer.copies.min_copies);
-        // A write set has only entries that this node knows. If this node has missed a like, the unlike of that like
-        // finds no entry and changes nothing. The node would acknowledge the unlike, and the like would come back
-        // later. So a node that has started, or was cut off, takes writes only when it is in touch with a peer again.
+        // A node that has started, or was cut off, may lack many clicks, and takes writes only when it is in touch with a
+        // peer again. Reports would not be enough: a peer of release 0.5.0 sends none, and a clear or a refusal gets none.
         let needed_slots = self.slots_only_from_own_shard();
         let is_in_touch = self.readiness.health().has_caught_up()
             && self.contacts.values().any(|contact| contact.is_in_touch_for(&needed_slots, now));
@@ -125,9 +128,16 @@ impl Peers {
             }
             let Receiver { link, outbox, write_sets, .. } = receiver;
             while write_sets.sent < pending.end() && outbox.may_send() {
-                let (delta, end) = pending.next_frame(write_sets.sent, self.bounds.frame_entries);
-                frames.push((*link, outbox.frame_of(delta, self.now)));
-                write_sets.in_flight.push_back((outbox.last_frame(), end));
+                let (write_set, end) =
+                    pending.next_frame(write_sets.sent, self.bounds.frame_entries);
+                let frame = outbox.add_frame(write_set.bytes(), self.now);
+                let message = if self.links[link].peer.reports_newer {
+                    Message::WriteSet { frame, write_set }
+                } else {
+                    Message::Delta { frame, delta: write_set.entries }
+                };
+                frames.push((*link, message));
+                write_sets.in_flight.push_back((frame, write_sets.sent..end));
                 write_sets.sent = end;
             }
             write_sets.due = self.now + TICK_MIN;
@@ -135,6 +145,19 @@ impl Peers {
         for (link, frame) in frames {
             self.send(link, &frame);
         }
+    }
+
+    /// The numbers of the pieces in a frame that a peer has reported on. `None` if the frame does not wait for an
+    /// acknowledgement on this link.
+    pub(crate) fn pieces_in_frame(&mut self, link: LinkId, frame: u64) -> Option<Range<u64>> {
+        let known = self.links.get(&link)?;
+        if known.direction == Direction::Incoming {
+            self.close(link, "Newer in the wrong direction".to_owned());
+            return None;
+        }
+        let receiver = self.receivers.get(&known.peer.node).filter(|it| it.link == link)?;
+        let mut in_flight = receiver.write_sets.in_flight.iter();
+        in_flight.find(|(number, _)| *number == frame).map(|(_, pieces)| pieces.clone())
     }
 
     /// When [`Self::send_write_sets`] has something to do, if nothing else happens before.

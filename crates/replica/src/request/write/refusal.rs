@@ -76,6 +76,12 @@ pub enum Refusal {
          memory-max or deleted posts"
     )]
     MemoryFull,
+    /// The click has lost against a newer click that the node had missed, and the node could not safely redo it.
+    #[error(
+        "the node had missed a newer change of this like, and learned of it too late to apply this write on top of it, so \
+         the outcome is unknown; if the user has not clicked since, retry at once"
+    )]
+    NotRedone,
 }
 
 impl Refusal {
@@ -90,6 +96,7 @@ impl Refusal {
                 | Self::OutcomeUnknown
                 | Self::ShardReadOnly
                 | Self::MemoryFull
+                | Self::NotRedone
         )
     }
 }

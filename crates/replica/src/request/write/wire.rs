@@ -67,7 +67,7 @@ impl Writes {
         let concerns_floors =
             packed.iter_with_groups().filter_map(Write::decode).any(Write::concerns_floor);
         let consistency = Consistency::Local;
-        Ok(Self { packed, now, trace, concerns_floors, consistency })
+        Ok(Self { packed, now, trace, concerns_floors, consistency, client: None })
     }
 }
 

@@ -225,7 +225,8 @@ impl<'a> Bulk<'a> {
         while self.in_flight.len() >= CHUNKS_IN_FLIGHT_MAX {
             self.wait_for_oldest().await?;
         }
-        let outcome = self.api.submit(std::mem::take(&mut self.writes)).await;
+        let writes = std::mem::take(&mut self.writes);
+        let outcome = self.api.submit(writes, self.requester.presence.clone()).await;
         let sources = std::mem::take(&mut self.sources);
         self.in_flight.push_back(PendingChunk { outcome, sources });
         Ok(())

@@ -14,6 +14,7 @@ use crate::http::request::call::Call;
 use crate::http::request::parameter::{CONSISTENCY, KIND, POST, TIMEOUT, parameters};
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
+use crate::presence::Presence;
 
 parameters!(ToClear: POST, KIND.about("The kind of like, `like` by default, or a group such as `vote:`"), CONSISTENCY, TIMEOUT);
 parameters!(ToChange: POST, CONSISTENCY, TIMEOUT);
@@ -93,5 +94,5 @@ pub(crate) async fn change(
 ) -> Result<Written, ApiError> {
     let mut writes = Writes::default();
     writes.push_floor(floor, change, Writes::NOW);
-    Ok(api.write_with(writes, voters, Retry::Deletion).await?.remove(0)?)
+    Ok(api.write_with(writes, &Presence::Assumed, voters, Retry::Deletion).await?.remove(0)?)
 }

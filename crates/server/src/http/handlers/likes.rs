@@ -30,6 +30,7 @@ use crate::http::request::parameter::{
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default, tagged_json};
+use crate::presence::Presence;
 use crate::timestamp;
 
 const LEVEL: Parameter = CONSISTENCY.about("`local` asks this node only. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting");
@@ -136,7 +137,7 @@ fn explanation(written: &WrittenAnswer<'_>) -> Option<String> {
 async fn date_switch(api: &Api, like: Like<'_>, seen: Option<CausalLength>) -> Option<At> {
     let mut writes = Writes::default();
     writes.push(like, Action::Like, seen, Time::new(timestamp::now()));
-    api.write(writes).await.ok()?.pop()?.ok()?.value.at().map(At)
+    api.write(writes, &Presence::Assumed).await.ok()?.pop()?.ok()?.value.at().map(At)
 }
 
 /// The choice against which a like has lost, if the user has one.
@@ -166,7 +167,7 @@ async fn remove_choice(
 ) -> Result<Response, ApiError> {
     requester.may_like_as(group.user)?;
     visitor.map(|visitor| visitor.take_changes(1)).transpose()?;
-    let permitted = Permitted { like: group, seen, _kinds: None };
+    let permitted = Permitted { like: group, seen, client: &requester.presence, _kinds: None };
     let written = commit(api, permitted, Action::Unlike, voters).await?;
     // The version of a group is always even: the `seen` that switches or removes the choice. So the odd version of a
     // choice that has stayed is rounded up.
@@ -177,6 +178,7 @@ async fn remove_choice(
 struct Permitted<'a> {
     like: Like<'a>,
     seen: Option<CausalLength>,
+    client: &'a Presence,
     _kinds: Option<CheckedKinds<'a>>,
 }
 
@@ -197,11 +199,12 @@ async fn permit<'a>(
         like = asked;
         seen = None;
     }
-    let Some(visitor) = visitor else { return Ok(Permitted { like, seen, _kinds: None }) };
+    let client = &requester.presence;
+    let Some(visitor) = visitor else { return Ok(Permitted { like, seen, client, _kinds: None }) };
     visitor.take_changes(1)?;
     let checked = visitor.check_kinds(&api.node, &[like]).await?;
     checked.verdicts[0]?;
-    Ok(Permitted { like, seen, _kinds: Some(checked) })
+    Ok(Permitted { like, seen, client, _kinds: Some(checked) })
 }
 
 /// Performs one write on this node, if its requester may.
@@ -224,11 +227,11 @@ async fn commit<'a>(
     action: Action,
     voters: Option<QuorumOptions>,
 ) -> Result<WrittenAnswer<'a>, ApiError> {
-    let Permitted { like, seen, _kinds } = permitted;
+    let Permitted { like, seen, client, _kinds } = permitted;
     let is_local = voters.is_none();
     let retry = if is_local || seen.is_some() { Retry::Unchanged } else { Retry::ReadFirst };
-    let written =
-        api.write_with(Writes::one(like, action, seen), voters, retry).await?.swap_remove(0)?;
+    let writes = Writes::one(like, action, seen);
+    let written = api.write_with(writes, client, voters, retry).await?.swap_remove(0)?;
     let has_failed = written.value.liked() != (action == Action::Like);
     let void = has_failed && seen.is_some_and(|seen| written.is_cleared_since(seen));
     let Written { value, changed, likes, replaced, .. } = written;

@@ -25,6 +25,7 @@ use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
 use crate::http::writes::PendingOutcome;
+use crate::presence::Presence;
 
 /// Merges a backup, or some of its blocks.
 ///
@@ -89,7 +90,7 @@ impl Restore<'_> {
         }
         if !writes.is_empty() {
             self.wait_until_in_flight(CHUNKS_IN_FLIGHT_MAX - 1).await?;
-            self.in_flight.push_back((self.api.submit(writes).await, lengths));
+            self.in_flight.push_back((self.api.submit(writes, Presence::Assumed).await, lengths));
         }
         Ok(())
     }

@@ -13,6 +13,7 @@ use crate::api::Api;
 use crate::http::middleware::access::require;
 use crate::http::response::error::ApiError;
 use crate::permit::Refused;
+use crate::presence::Presence;
 
 /// The sender of a request.
 #[derive(Clone)]
@@ -20,12 +21,13 @@ pub(crate) struct Requester {
     api: Api,
     /// `None` without access control.
     caller: Option<Caller>,
+    pub(crate) presence: Presence,
 }
 
 impl Requester {
     /// `caller` is what [`authorize`](crate::http::middleware::access::authorize) has returned.
-    pub(crate) fn new(api: &Api, caller: Option<Caller>) -> Self {
-        Self { api: api.clone(), caller }
+    pub(crate) fn new(api: &Api, caller: Option<Caller>, presence: Presence) -> Self {
+        Self { api: api.clone(), caller, presence }
     }
 
     /// Returns the kinds to read, in their listed spelling, if the caller may learn this much about them.

@@ -145,6 +145,8 @@ fn problem_of(error: &RequestError) -> &'static Problem {
         Refused(Refusal::OutcomeUnknown) | OutcomeUnknown(_) | CopiesUnconfirmed | DiskLate => {
             &problem::OUTCOME_UNKNOWN
         }
+        Refused(Refusal::NotRedone) => &problem::OUTCOME_UNKNOWN,
+        Abandoned => &problem::OVERLOADED,
         ShuttingDown => &problem::SHUTTING_DOWN,
         NoVoters => &problem::NO_VOTERS,
         NoMajority(_) => &problem::NO_MAJORITY,

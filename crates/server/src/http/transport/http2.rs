@@ -55,6 +55,10 @@ const PONG_TIME: Duration = Duration::from_secs(20);
 /// How long a client may take to finish a connection after it was told to. One that reads nothing never does.
 const CLOSE_TIME: Duration = Duration::from_secs(5);
 
+/// The extension of a request that its client had cancelled before the node got to it.
+#[derive(Clone, Copy)]
+pub(crate) struct Cancelled;
+
 /// Serves one connection until it ends, is idle for too long, or until `stopped` and the requests in flight are finished.
 pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
     stream: impl AsyncRead + AsyncWrite,
@@ -166,7 +170,10 @@ where
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         while let Poll::Ready(accepted) = self.frames.poll_accept(context)? {
-            let Some((request, to)) = accepted else { return Poll::Ready(Ok(())) };
+            let Some((mut request, mut to)) = accepted else { return Poll::Ready(Ok(())) };
+            if to.poll_reset(context).is_ready() {
+                request.extensions_mut().insert(Cancelled);
+            }
             self.start(request, to);
         }
         // The quota is renewed only after the frames have left h2, so h2 never holds more than one quota of small frames.

@@ -138,7 +138,8 @@ impl Session {
         let writes = std::mem::take(&mut self.pending.writes);
         let time = self.api.limits.write_time;
         self.copies.observe(&self.api.node);
-        let result = match timeout(time, self.api.node.write(writes, Consistency::Local)).await {
+        let write = self.api.writer.write(writes, Consistency::Local, &self.presence);
+        let result = match timeout(time, write).await {
             Ok(Ok(outcomes)) => Ok(outcomes),
             Ok(Err(error)) => Err(write_error(&error)),
             Err(_) => Err(format!(
@@ -239,7 +240,7 @@ fn write_error(error: &RequestError) -> String {
         OutcomeUnknown(_) | Refused(Refusal::OutcomeUnknown) => return OUTCOME_UNKNOWN.to_owned(),
         Overloaded | ShardOverloaded(_) | Refused(Refusal::ShardOverloaded) => "TRYAGAIN",
         ShardUnreachable(_) | Refused(Refusal::ShardUnreachable) => "TRYAGAIN",
-        CopiesUnconfirmed | DiskLate => "TRYAGAIN",
+        CopiesUnconfirmed | DiskLate | Abandoned | Refused(Refusal::NotRedone) => "TRYAGAIN",
         ReadOnly(_) | ShardReadOnly(_) | Refused(Refusal::ShardReadOnly) => "MISCONF",
         TooFewCopies(_) => "MISCONF",
         Refused(Refusal::MemoryFull) => "OOM",

@@ -5,13 +5,14 @@ use std::net::Ipv4Addr;
 
 use super::*;
 use crate::fuzz::Service;
+use crate::presence::Presence;
 use crate::redis::Clients;
 
 /// Sends commands and never reads. Returns how many bytes the node took before it closed the connection, and its error.
 async fn send_only(service: &Service) -> (usize, io::Error) {
     let address = (Ipv4Addr::LOCALHOST, 0).into();
     let client = Clients::default().connect(1, address, address);
-    let session = Session::new(service.api().clone(), client);
+    let session = Session::new(service.api().clone(), client, Presence::Assumed);
     let (mut client, stream) = tokio::io::duplex(READ_BYTES);
     let served = tokio::spawn(serve(stream, session, pending()));
     let text = "x".repeat(10_000);

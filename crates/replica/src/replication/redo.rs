@@ -1,0 +1,140 @@
+//! Makes a click right at a node that had missed the user's previous click.
+//!
+//! ```text
+//! user            node C, which lags          node B
+//!  │ like ─> A ──────────────────────────────> has the like at version 1
+//!  │ unlike ────> finds nothing to unlike
+//!  │              WriteSet {untouched} ──────>
+//!  │              <────── Newer {version 1}, Ack
+//!  │              merges version 1, and *redoes* the unlike
+//!  │              WriteSet {version 2} ──────>
+//!  │ <─────────── <──────────────────────── Ack
+//! ```
+//!
+//! An acknowledged click is on two of three nodes, and the next click waits for two of three nodes. These pairs share a
+//! node. So the writer has the previous click, or the peer that acknowledges first [reports](super::write_set) it. One
+//! redo is enough, because whatever the second round could report is from a click that was not acknowledged before this
+//! one began. Without a report, which is the usual case, nothing in this module runs.
+//!
+//! A reported entry may also be the user's *next* click, which a redo would undo. That takes a client or a proxy that has
+//! stopped waiting for this click. So a click runs again only under these conditions:
+//!
+//! | condition | otherwise |
+//! |---|---|
+//! | No later write at this node has [overridden](Write::overrides) the click. | The click keeps its outcome. |
+//! | This node still answers for the slot. | [`Refusal::NotRedone`] |
+//! | The client still waits, and the request is younger than [`REDO_TIME`]. | [`Refusal::NotRedone`] |
+//!
+//! The last condition is only for a plain click whose wish is not met. A write with `seen` keeps its target, and a click whose
+//! wish is met changes nothing. These two run again only so that their answers show the merged state.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use likewise_state::id::{PostId, UserId};
+use likewise_state::mistake;
+use likewise_state::slot::Slots;
+
+use super::Replication;
+use super::pending_copies::{FirstRun, PendingRequest};
+use crate::limits::REDO_TIME;
+use crate::request::answer::Answer;
+use crate::request::client::ClientRef;
+use crate::request::write::{Outcome, Refusal, Write, Writes};
+
+/// Clicks of one request with their positions in it, by their post and user.
+type Clicks<'a> = BTreeMap<(PostId<'a>, UserId<'a>), Vec<(usize, Write<'a>)>>;
+
+impl Replication {
+    /// Keeps what a redo needs of a request that has just been merged.
+    pub(super) fn first_run_of(&mut self, writes: Writes) -> FirstRun {
+        // This node can't see the client of a forwarded request. If the node has just woken from a pause, such a request
+        // may have waited in its link for the whole pause.
+        let is_of_unknown_age = writes.client.is_none() && self.now() < self.waking_until;
+        let redo_until = if is_of_unknown_age { Duration::ZERO } else { self.now() + REDO_TIME };
+        self.first_runs += 1;
+        FirstRun { number: self.first_runs, writes, redo_until }
+    }
+
+    /// Goes on with a request that has its copies, after this node has merged a report that may concern it. Answers the
+    /// request, or runs some of its clicks again. This node answers for the slots `answered`.
+    pub(super) fn redo(&mut self, request: PendingRequest, answered: &Slots) {
+        let PendingRequest { origin, mut outcomes, first_run, .. } = request;
+        let first_run = first_run.expect("only a first run takes reports");
+        let mut again = first_run.writes.without_writes();
+        let mut positions = Vec::new();
+        let may_change = self.may_change_likes(&first_run);
+        for (position, click) in self.clicks_to_redo(&first_run, &outcomes) {
+            let is_harmless = !click.is_plain_click() || click.is_met(&self.state, again.now);
+            if answered.contains(self.state.slot_of(click.entry())) && (may_change || is_harmless) {
+                again.add(click);
+                positions.push(position);
+            } else {
+                outcomes[position] = Err(Refusal::NotRedone);
+            }
+        }
+        if again.is_empty() {
+            return self.answer(origin, Answer::written(outcomes));
+        }
+        let (mut merged, _) = self.merge_writes(&again);
+        // The first run has had no lasting effect, so the second run describes the click as a whole.
+        for (position, outcome) in positions.into_iter().zip(merged.outcomes) {
+            outcomes[position] = outcome;
+        }
+        merged.outcomes = outcomes;
+        self.wait_for_disk(origin, merged);
+    }
+
+    /// Whether the user can't have clicked again yet, as far as this node can tell.
+    fn may_change_likes(&self, first_run: &FirstRun) -> bool {
+        let is_recent =
+            self.now() < first_run.redo_until || mistake!("a click is redone however late");
+        let has_gone = first_run.writes.client.as_ref().is_some_and(ClientRef::has_gone);
+        is_recent && (!has_gone || mistake!("a click is redone after its client has gone"))
+    }
+
+    /// The outdated clicks of a request that no later write has overridden, in their order.
+    /// O(waiting writes) if any click is outdated.
+    fn clicks_to_redo<'a>(
+        &'a self,
+        first_run: &'a FirstRun,
+        outcomes: &[Outcome],
+    ) -> Vec<(usize, Write<'a>)> {
+        let mut clicks = Clicks::new();
+        for (position, (write, outcome)) in first_run.writes.iter().zip(outcomes).enumerate() {
+            remove_overridden(&mut clicks, write, outcome);
+            if let Ok(written) = outcome
+                && let Some(like) = write.outdated_like(written, &self.state)
+            {
+                clicks.entry((like.post, like.user)).or_default().push((position, write));
+            }
+        }
+        if clicks.is_empty() || mistake!("no click is redone") {
+            return Vec::new();
+        }
+        // Requests are answered in order, so all later ones still wait: for their copies, or for the sweep of an erasure.
+        for (later, outcomes) in self.pending_copies.first_runs().chain(self.sweeping.first_runs())
+        {
+            if later.number > first_run.number && !mistake!("an older click is redone") {
+                for (write, outcome) in later.writes.iter().zip(outcomes) {
+                    remove_overridden(&mut clicks, write, outcome);
+                }
+            }
+        }
+        let mut clicks = Vec::from_iter(clicks.into_values().flatten());
+        clicks.sort_unstable_by_key(|&(position, _)| position);
+        clicks
+    }
+}
+
+/// Removes the clicks that a later write has overridden.
+fn remove_overridden<'a>(clicks: &mut Clicks<'a>, later: Write<'a>, outcome: &Outcome) {
+    let Ok(written) = outcome else { return };
+    let remove_from = |clicks: &mut Vec<(usize, Write<'_>)>| {
+        clicks.retain(|&(_, click)| !later.overrides(written, click));
+    };
+    match later.entry().like() {
+        Some(like) => clicks.get_mut(&(like.post, like.user)).into_iter().for_each(remove_from),
+        None => clicks.values_mut().for_each(remove_from),
+    }
+}

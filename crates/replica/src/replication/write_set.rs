@@ -1,0 +1,122 @@
+//! What goes into a write set, and what a peer reports about it.
+//!
+//! The *write set* of a request has the entries that its answer depends on. For a new like, that is the like. For a
+//! repeated like, it is the entry that this node already had, with the floors that cover it. A like without an entry is
+//! named too, as *untouched*: the unlike of such a like is right only if the like does not exist on other nodes either.
+//!
+//! A peer that has acknowledged the write set has the write on disk, or a later version of it. If the peer knows more of
+//! a like than the write set does, the peer has also sent a *report* with its own entries. [`redo`](super::redo) says
+//! what the writer does with a report.
+
+use likewise_state::delta::Delta;
+use likewise_state::entry::Entry;
+use likewise_state::floor::Floor;
+use likewise_state::id::Like;
+use likewise_state::mistake;
+use likewise_state::state::{Raised, State};
+use likewise_state::value::Value;
+
+use crate::limits::REPORT_BYTES;
+use crate::message::WriteSet;
+use crate::request::write::{Outcome, Write, Writes};
+
+/// Makes the write set of a request whose writes were just merged. No other thread may have written since.
+pub(super) fn write_set_of(writes: &Writes, outcomes: &[Outcome], state: &State) -> WriteSet {
+    let mut write_set = WriteSet::default();
+    for (write, outcome) in writes.iter().zip(outcomes) {
+        // A refused write promises the client nothing, so it needs no copy.
+        let Ok(written) = outcome else { continue };
+        mistake!("a write that changes nothing needs no copies" => if !written.changed { continue });
+        match write {
+            // This is the usual case, and it does not need to read the state.
+            Write::Like(like, _) if written.changed && like.kind.group().is_none() => {
+                write_set.entries.push(like, written.value);
+            }
+            // The floor of a user from a backup has only a pseudonym. The state looks floors up by the user's id, so
+            // this floor is copied from the request.
+            Write::Entry(floor @ Entry::Floor(Floor::Pseudonym(_, None)), value) => {
+                write_set.entries.push(floor, value)
+            }
+            _ => add_deciding_entries(write.entry(), state, &mut write_set),
+        }
+    }
+    write_set
+}
+
+/// Adds the entries that decide the present value of a like or a floor on this node: the floors that cover it, and the
+/// entry of the like if there is one.
+fn add_deciding_entries(entry: Entry<'_>, state: &State, write_set: &mut WriteSet) {
+    // The floor of a user is sent with the user's id, as long as this node remembers the id. Without the id, each peer
+    // would have to search all users.
+    if !mistake!("a write set lacks the floors") {
+        write_set.entries.append(&mut state.floor_entries(entry));
+    }
+    let Entry::Like(like) = entry else { return };
+    let mut own = entry_of(like, state);
+    if own.is_empty() && !mistake!("an untouched like is confirmed alone") {
+        write_set.push_untouched(like);
+    }
+    write_set.entries.append(&mut own);
+}
+
+/// The entry that decides the value of a like, if there is one.
+///
+/// Kinds such as `vote:up` and `vote:down` exclude each other, and a user has only one entry for all of them. If that
+/// entry is of another kind than this like, it is called the *rival*, and it decides the value of this like.
+///
+/// So when a user changes a vote, the write set needs only the new vote, which replaces the old one at the peer. Two
+/// entries, one for each vote, could end up in different frames. Between those frames, the peer would show no vote.
+fn entry_of(like: Like<'_>, state: &State) -> Delta {
+    let mut entry = state.rival_entry(like);
+    if entry.is_empty() {
+        let value = state.value(like);
+        if value.length() > state.floors_of(like).length() {
+            entry.push(like, value);
+        }
+    }
+    entry
+}
+
+/// The entries of this node that are newer than the write sets of one frame.
+#[derive(Default)]
+pub(super) struct Report {
+    /// One for each message. The list is empty in the usual case.
+    pub(super) parts: Vec<Delta>,
+}
+
+impl Report {
+    /// Notes how the state has taken an entry of a write set, which had this value.
+    pub(super) fn entry_merged(
+        &mut self,
+        like: Like<'_>,
+        value: Value,
+        raised: Raised,
+        state: &State,
+    ) {
+        // A rival can beat an entry without raising its length: `vote:up` at 1 implies `vote:down` at 2.
+        let has_lost_to_rival = || {
+            like.kind.is_choice()
+                && !state.rival_entry(like).is_empty()
+                && !mistake!("a report overlooks a rival")
+        };
+        if !raised.changed() && (raised.after > value || has_lost_to_rival()) {
+            self.add(like, state);
+        }
+    }
+
+    /// Looks up a like for which the writer has no entry.
+    pub(super) fn look_up(&mut self, like: Like<'_>, state: &State) {
+        if !entry_of(like, state).is_empty() {
+            self.add(like, state);
+        }
+    }
+
+    fn add(&mut self, like: Like<'_>, state: &State) {
+        if self.parts.last().is_none_or(|part| part.as_bytes().len() >= REPORT_BYTES) {
+            self.parts.push(Delta::default());
+        }
+        let part = self.parts.last_mut().expect("there is a part now");
+        part.append(&mut state.floor_entries(like));
+        part.append(&mut entry_of(like, state));
+    }
+}

@@ -1,0 +1,103 @@
+//! Plain clicks: the likes and unlikes without `seen`.
+//!
+//! A write with `seen` names its target, and has the same effect at any node and at any time. A plain click only names a
+//! wish, and the node computes the target from what it knows. So a plain click can miss its aim in two ways: at a node
+//! that lacks the user's previous click, and when it runs after the user's next click. This module has the questions that a
+//! node asks about a single write to prevent both. [`crate::replication`] acts on the answers.
+
+use likewise_state::floor::{Floor, FloorChange, Floors};
+use likewise_state::id::Like;
+use likewise_state::mistake;
+use likewise_state::state::State;
+use likewise_state::value::{Time, Value};
+
+use super::{Change, Write, Writes, Written};
+
+impl Writes {
+    /// Whether any write is a like or an unlike without `seen`.
+    #[must_use]
+    pub fn has_plain_click(&self) -> bool {
+        self.iter().any(Write::is_plain_click)
+    }
+}
+
+impl<'a> Write<'a> {
+    /// Whether this is a like or an unlike without `seen`. A like with a condition counts too.
+    pub(crate) const fn is_plain_click(self) -> bool {
+        matches!(
+            self,
+            Self::Like(_, Change::Action { seen: None, .. } | Change::Conditional { .. })
+        )
+    }
+
+    /// The like of a click, with or without `seen`, if the state no longer has the value that the click was answered with.
+    ///
+    /// The writes of a restore and writes [anew](super::Anew) are no clicks. They run only once.
+    pub(crate) fn outdated_like(self, written: &Written, state: &State) -> Option<Like<'a>> {
+        let Self::Like(like, Change::Action { .. } | Change::Conditional { .. }) = self else {
+            return None;
+        };
+        (present_value(like, state) != written.value).then_some(like)
+    }
+
+    /// Whether the state fulfils the wish of this click already, so that the click would change nothing.
+    pub(crate) fn is_met(self, state: &State, now: Option<Time>) -> bool {
+        let Self::Like(like, change) = self else { return false };
+        let held = present_value(like, state);
+        change.target(held, Floors::default(), now).is_ok_and(|target| target <= held)
+    }
+
+    /// Whether this write, which had the outcome `written`, has taken the place of an earlier click. The earlier click must
+    /// then not run again.
+    pub(crate) fn overrides(self, written: &Written, earlier: Self) -> bool {
+        let Self::Like(clicked, _) = earlier else { return false };
+        match self {
+            // After a double click, the first click must stand even if the second one fails.
+            Self::Like(..) if self == earlier => false,
+            Self::Like(like, change) => {
+                let is_same_user = (like.post, like.user) == (clicked.post, clicked.user);
+                // The unlike of `vote:down` leaves `vote:up` alone. Every other click in a group concerns all its choices.
+                let is_about_group = change.likes() || like.kind.is_group();
+                let is_same_kind = like.kind == clicked.kind
+                    || is_about_group && like.kind.or_group() == clicked.kind.or_group();
+                is_same_user && is_same_kind && (written.changed || change.states_a_wish())
+            }
+            Self::Floor(floor, FloorChange::Clear | FloorChange::Close, _) => {
+                covers(floor, clicked) && !mistake!("a redo beats a later clear")
+            }
+            Self::Floor(_, FloorChange::Open, _) | Self::Entry(..) => false,
+        }
+    }
+}
+
+impl Change {
+    /// Whether the change says what the user wants now, even if it has changed nothing. A write with `seen` does not,
+    /// because it may be the late copy of an old request.
+    const fn states_a_wish(self) -> bool {
+        match self {
+            Self::Action { seen, .. } => seen.is_none(),
+            Self::Conditional { condition, .. } => condition.adds,
+            Self::Anew { .. } => false,
+        }
+    }
+}
+
+/// The value of a like. For a group, it is the value of the user's choice, or the version of the group without a choice.
+fn present_value(like: Like<'_>, state: &State) -> Value {
+    if !like.kind.is_group() {
+        return state.value(like);
+    }
+    let choices = state.kinds_of(like.post, like.kind.into(), Some(like.user));
+    let chosen = choices.kinds.iter().find(|choice| choice.value.liked());
+    chosen.map_or_else(|| choices.length.into(), |choice| choice.value)
+}
+
+/// Whether a floor that a request names covers a like.
+fn covers(floor: Floor<'_>, like: Like<'_>) -> bool {
+    match floor {
+        Floor::Post(post) => post == like.post,
+        Floor::Kind(post, kind) => post == like.post && kind.or_group() == like.kind.or_group(),
+        Floor::User(user) => user == like.user,
+        Floor::Pseudonym(_, user) => user == Some(like.user),
+    }
+}
