@@ -71,8 +71,8 @@ parameters!(ToQuery: KIND.about("The kind of like if the body has none, `like` b
 /// The request changes nothing, so it is always safe to repeat.
 ///
 /// If the query has a `user` and several kinds, take the `seen` for a kind from the entry of that kind in `kinds`. Without
-/// such an entry, use the entry of its group, or else the `version` of the post. To switch a vote, take the highest
-/// version of all choices in the group, and round it up to an even number.
+/// such an entry, use the entry of its group, which a cleared group has, or else the `version` of the post. To switch a
+/// vote, take the highest version of all choices in the group, and round it up to an even number.
 ///
 /// With consistency `linearizable`, the posts are read concurrently and each is consistent by itself; together they are
 /// not a snapshot. If the voters don't agree on one post, the whole query fails.

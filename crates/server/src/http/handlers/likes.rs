@@ -40,8 +40,8 @@ parameters!(ToRead: POST, LIKER, SEEN, KIND.about("The kind of like, `like` by d
 
 /// Likes a post.
 ///
-/// Retrying the request never counts the like twice. With [the right `seen`](#versions-and-safe-clicks), a retry that
-/// arrives late can't undo a newer click either.
+/// Retrying the request never counts the like twice. A back end usually needs no `seen`. With
+/// [the right `seen`](#versions-and-safe-clicks), a request that arrives late can't undo a newer click.
 ///
 /// If `kind` is a choice such as `vote:down`, the like replaces the user's other choice in that group.
 ///

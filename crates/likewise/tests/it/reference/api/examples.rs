@@ -53,16 +53,16 @@ const fn on(stage: Stage, operation: &'static str, steps: &'static [Step]) -> Ex
 #[rustfmt::skip]
 pub(super) const EXAMPLES: &[Example] = &[
     example("likePost", &[
-        Show("Dan likes a post for the first time.", "PUT /v1/posts/hello/likes/dan?seen=0"),
-        Show("A retry of that request changes nothing.", "PUT /v1/posts/hello/likes/dan?seen=0"),
-        Show("Ann switches her vote. Her `vote:up` has version 1, so she sends 2.", "PUT /v1/posts/poll/likes/ann?kind=vote:down&seen=2"),
+        Show("Dan likes a post for the first time.", "PUT /v1/posts/hello/likes/dan"),
+        Show("A retry of that request changes nothing.", "PUT /v1/posts/hello/likes/dan"),
+        Show("Ann switches her vote.", "PUT /v1/posts/poll/likes/ann?kind=vote:down"),
         Show("Bob tries to switch with an odd `seen`, so his old choice stands.", "PUT /v1/posts/poll/likes/bob?kind=vote:down&seen=1"),
         Prepare("DELETE /v1/posts/spam"),
         Refuse("A deleted post takes no likes.", "PUT /v1/posts/spam/likes/dan"),
     ]),
     example("unlikePost", &[
-        Show("Ann takes her like back.", "DELETE /v1/posts/hello/likes/ann?seen=1"),
-        Show("Ann removes her vote, whichever choice it is.", "DELETE /v1/posts/poll/likes/ann?kind=vote:&seen=2"),
+        Show("Ann unlikes the post.", "DELETE /v1/posts/hello/likes/ann"),
+        Show("Ann removes her vote, whichever choice it is.", "DELETE /v1/posts/poll/likes/ann?kind=vote:"),
     ]),
     example("getLike", &[
         Show("Ann likes the post.", "GET /v1/posts/hello/likes/ann"),
