@@ -389,18 +389,22 @@ fn failed_disk(options: &Options) -> Option<Planned> {
 }
 
 /// In a run about plain clicks, two nodes of a shard often lose each other. Both still take writes, and each lags behind
-/// the other.
+/// the other. Or one node loses all others for just long enough that a proxy gives up on its clicks.
 fn cut_links(options: &Options) -> Vec<Planned> {
     let mut rng = Rng::new(options.seed, "cut links");
-    let count = if options.has_stories { 1 + rng.below(options.machines) } else { 0 };
+    let count = if options.has_stories { 1 + rng.below(options.machines + 1) } else { 0 };
     let second = Duration::from_secs(1);
     let cut = |_| {
         let one = rng.below(options.machines);
-        let other = (one + options.shards) % options.machines;
-        let (period, lasts) =
-            (rng.duration(second / 5..second * 3), rng.duration(second..second * 4));
-        let at = rng.duration(fault_times(options));
-        Planned { at, fault: Fault::Flap { one, other, period, lasts } }
+        let fault = if rng.chance(0.35) {
+            let lasts = rng.duration(second / 2..second * 3 / 2);
+            Fault::Partition { side: 1 << one, one_way: false, lasts }
+        } else {
+            let other = (one + options.shards) % options.machines;
+            let period = rng.duration(second / 5..second * 3);
+            Fault::Flap { one, other, period, lasts: rng.duration(second..second * 4) }
+        };
+        Planned { at: rng.duration(fault_times(options)), fault }
     };
     (0..count).map(cut).collect()
 }

@@ -18,7 +18,7 @@ impl Options {
     /// Makes this a run about plain clicks. It has one shard, two shards, or two shards and moves.
     pub(super) fn with_stories(mut self) -> Self {
         let mut rng = Rng::new(self.seed, "clicks");
-        let shape = rng.below(8);
+        let shape = rng.below(12);
         self.has_stories = true;
         self.shards = if shape < 3 { 2 } else { 1 };
         self.moves = if shape < 2 { 1 + rng.below(2) } else { 0 };

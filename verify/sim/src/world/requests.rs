@@ -57,8 +57,10 @@ impl World {
             return self.after(wait, Event::Refused { client, operation, attempt });
         }
         let operation = &self.clients[client].operations[operation];
+        // A node that waits for copies may run a write without `seen` twice.
+        let runs = if self.options.copies.is_some() { 2 } else { 1 };
         for write in operation.writes.iter().filter(|write| write.target().is_none()) {
-            self.model.request_next(write.key);
+            (0..runs).for_each(|_| self.model.request_next(write.key));
         }
         let (trace, span) = ([client as u8; 16], [asked.operation as u8; 8]);
         let writes = operation.to_writes(&self.model).made_at(wall_clock(
