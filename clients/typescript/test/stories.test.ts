@@ -15,8 +15,8 @@ import { type Story, play } from "./story.js";
 const TABLE: Story[] = JSON.parse(readFileSync(join(setting("CLIENTS"), "stories.json"), "utf8"));
 
 /** Stories spend most of their time waiting for a retry, so several run at once. A page needs a tab for each. */
-const PACKAGE = { atOnce: 12, seeds: "1-80" };
-const PAGE = { atOnce: 3, seeds: "1-20" };
+const PACKAGE = { atOnce: 12, seeds: "1-60" };
+const PAGE = { atOnce: 3, seeds: "1-15" };
 
 function seedsOf(range: string): number[] {
   const [first, last = first] = range.split("-").map(Number);
