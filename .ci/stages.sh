@@ -101,7 +101,7 @@ stage_npm() { use_optimized_binary; .ci/npm; }
 stage_nextjs() { use_optimized_binary; .ci/nextjs; }
 
 # The tests of clusters that keep nodes under load for a long time, or that have so much data that they need an optimized binary.
-long_tests=(gray:: histories:: partition:: choices:: memory:: large_imports:: interrupted_joins::)
+long_tests=(gray:: histories:: partition:: choices:: memory:: large_imports:: interrupted_joins:: clicks::balancer::)
 
 stage_clusters() {
     install_for_nodes
@@ -111,6 +111,7 @@ stage_clusters() {
 
 stage_long_clusters() {
     install_for_nodes
+    from_debian nginx:nginx-light :libnginx-mod-stream
     use_optimized_binary
     test_workspace --test processes -- "${long_tests[@]}"
 }

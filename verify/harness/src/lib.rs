@@ -17,6 +17,7 @@ pub mod growing;
 pub mod demo;
 pub mod postgres;
 pub mod pgbouncer;
+pub mod nginx;
 pub mod mirror;
 pub mod client;
 pub mod view;

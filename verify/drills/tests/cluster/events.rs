@@ -14,7 +14,7 @@ use serde_json::Value;
 
 /// The events of a stream so far, in order.
 #[derive(Clone, Debug, Default)]
-struct Events(Arc<Mutex<Vec<(String, Value)>>>);
+pub(crate) struct Events(Arc<Mutex<Vec<(String, Value)>>>);
 
 impl Events {
     /// Subscribes to the membership events of a node.
@@ -23,7 +23,7 @@ impl Events {
     }
 
     /// Subscribes to a stream. Returns once the node has accepted the subscription, and reads until the stream ends.
-    fn at(url: &str) -> Self {
+    pub(crate) fn at(url: &str) -> Self {
         let config = ureq::Agent::config_builder().timeout_connect(Some(TIMEOUT)).build();
         let response = ureq::Agent::new_with_config(config).get(url).call().unwrap();
         let kind = response.headers()["content-type"].to_str().unwrap();
@@ -43,6 +43,12 @@ impl Events {
             }
         });
         events
+    }
+
+    /// The data of the events with this name so far.
+    pub(crate) fn named(&self, event: &str) -> Vec<Value> {
+        let events = self.0.lock().unwrap();
+        events.iter().filter(|(name, _)| name == event).map(|(_, data)| data.clone()).collect()
     }
 
     /// Waits for an event with this name about the node with this id.

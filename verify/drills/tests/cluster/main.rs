@@ -24,6 +24,7 @@ mod zones;
 mod partition;
 mod cut_links;
 mod choices;
+mod clicks;
 #[cfg(target_os = "linux")]
 mod network;
 mod voters;
