@@ -89,6 +89,12 @@ impl Secure {
         Ok(secure)
     }
 
+    /// Sends these bytes, and does not wait for an answer.
+    pub(super) fn send(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.0.write_all(bytes)?;
+        self.0.flush()
+    }
+
     /// Sends these bytes, and returns everything until the server closes the connection, in whatever way.
     pub(super) fn answer(&mut self, bytes: &[u8]) -> io::Result<Vec<u8>> {
         self.0.write_all(bytes)?;

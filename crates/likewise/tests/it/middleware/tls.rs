@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use likewise::config::settings::Settings;
 use likewise_harness::binary;
 use likewise_harness::node::Node;
+use likewise_harness::wait::{check, wait_until, wait_until_elapsed};
 
 use super::certificates::{Files, Pair, Secure};
 use super::served;
@@ -204,4 +205,40 @@ fn an_idle_http2_connection_is_closed() {
     assert!(answer.windows(goaway.len()).any(|frame| frame == goaway), "{answer:?}");
     let time = start.elapsed();
     assert!((Duration::from_secs(1)..TIMEOUT / 2).contains(&time), "{time:?}");
+}
+
+/// The connection stays open, as that of a proxy does. The tests of clusters have the same story for the other protocols.
+#[test]
+fn after_a_pause_the_click_of_a_cancelled_http2_stream_does_not_run() {
+    let frame = |kind: u8, flags: u8, stream: u8, payload: &[u8]| {
+        [&[0, 0, payload.len() as u8, kind, flags, 0, 0, 0, stream], payload].concat()
+    };
+    let put = |stream: u8, user: &str| {
+        let path = format!("/v1/posts/p/likes/{user}");
+        let head = [&b"\x02\x03PUT\x87\x01\x01t\x04"[..], &[path.len() as u8], path.as_bytes()];
+        frame(1, 5, stream, &head.concat())
+    };
+    let cancel = |stream: u8| frame(3, 0, stream, &[0, 0, 0, 8]);
+    let folder = tempfile::tempdir().unwrap();
+    let (node, pair, _) = node(folder.path(), "localhost");
+    let mut client = Secure::connect_for(&node.url, &pair, &["h2"]).unwrap();
+    client
+        .send(&[&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], &frame(4, 0, 0, &[])].concat())
+        .unwrap();
+    node.pause();
+    wait_until_elapsed(Instant::now(), Duration::from_millis(1_500));
+    // Each frame has a TLS record of its own, because a real client cancels later than it asks.
+    for frame in
+        [put(1, "gone"), put(3, "with-seen?seen=0"), cancel(1), cancel(3), put(5, "waiting")]
+    {
+        client.send(&frame).unwrap();
+    }
+    node.resume();
+    let mut reader = Secure::connect(&node.url, &pair).unwrap();
+    let users = wait_until("the later likes count", TIMEOUT, || {
+        let users = reader.get("/v1/posts/p/likes").unwrap();
+        let has_both = users.contains("with-seen") && users.contains("waiting");
+        check(has_both, || users.clone()).map(|()| users)
+    });
+    assert!(!users.contains("gone"), "{users}");
 }
