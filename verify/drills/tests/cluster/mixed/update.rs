@@ -29,7 +29,7 @@ pub(super) fn binary_in(variable: &str) -> PathBuf {
     path.into()
 }
 
-fn previous() -> PathBuf {
+pub(super) fn previous() -> PathBuf {
     binary_in("LIKEWISE_PREVIOUS_BINARY")
 }
 
@@ -50,7 +50,7 @@ fn used(shape: Shape) -> World {
     world
 }
 
-fn start_previous(node: &mut Node) {
+pub(super) fn start_previous(node: &mut Node) {
     node.setup.binary = previous();
     node.restart();
 }
