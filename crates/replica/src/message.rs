@@ -78,7 +78,7 @@ pub use forwarded::Numbered;
 pub use write_set::WriteSet;
 
 use forwarded::{numbered, put_numbered};
-use quorum::{copy_state, identities, state_copied, voters_hash};
+use quorum::{copy_state, identities, put_quorum_message, state_copied, voters_hash};
 use repair::{compare, put_ascending, put_slots, sketch, sketch_slots, slots, want};
 
 /// A comparison divides the slots into this many groups of consecutive slots.
@@ -311,29 +311,11 @@ impl Message {
                 elements.iter().for_each(|element| bytes.extend_from_slice(&element.to_le_bytes()));
             }
             Self::TransferSlots { missing } => put_varint(&mut bytes, *missing),
-            Self::VoterRequests { voters_hash, requests } => {
-                bytes.extend_from_slice(&voters_hash.to_le_bytes());
-                requests.iter().for_each(|request| request.put(&mut bytes));
-            }
-            Self::VoterReplies { voters_hash, replies } => {
-                bytes.extend_from_slice(&voters_hash.to_le_bytes());
-                replies.iter().for_each(|reply| reply.put(&mut bytes));
-            }
-            Self::Identities { voters_hash, is_active, identities } => {
-                bytes.extend_from_slice(&voters_hash.to_le_bytes());
-                bytes.push(u8::from(*is_active));
-                identities.put(&mut bytes);
-            }
-            Self::CopyState { voters_hash, generation, digests } => {
-                bytes.extend_from_slice(&voters_hash.to_le_bytes());
-                put_varint(&mut bytes, *generation);
-                digests.iter().for_each(|digest| bytes.extend_from_slice(&digest.to_bytes()));
-            }
-            Self::StateCopied { voters_hash, generation, is_active } => {
-                bytes.extend_from_slice(&voters_hash.to_le_bytes());
-                put_varint(&mut bytes, *generation);
-                bytes.push(u8::from(*is_active));
-            }
+            Self::VoterRequests { .. }
+            | Self::VoterReplies { .. }
+            | Self::Identities { .. }
+            | Self::CopyState { .. }
+            | Self::StateCopied { .. } => put_quorum_message(&mut bytes, self),
             Self::Contexts { frame, contexts } => put_contexts(&mut bytes, *frame, contexts),
             Self::Forward { questions } => put_numbered(&mut bytes, questions),
             Self::Forwarded { replies } => put_numbered(&mut bytes, replies),

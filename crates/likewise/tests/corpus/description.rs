@@ -40,9 +40,6 @@ impl Side {
                 format!("salt {salt:016x}, root {}, marks {}", digest_hex(root), hex(&marks[..]))
             }
             Message::Equal { bootstrapped } => format!("settled {bootstrapped}"),
-            Message::WriteSet { .. } | Message::Newer { .. } => {
-                unreachable!("the recorded nodes wait for no copies")
-            }
             Message::CatchUp(catch_up) => catch_up.to_string(),
             Message::Busy => String::new(),
             Message::Slots { bootstrapped, groups } => {
@@ -50,6 +47,7 @@ impl Side {
                 format!("settled {bootstrapped}, groups {}", list(groups))
             }
             Message::Moving(message) => format!("{message:?}"),
+            Message::WriteSet { .. } | Message::Newer { .. } => format!("{message:?}"),
             Message::SketchSlots { salt, slots, entries }
             | Message::PushSlots { salt, slots, entries } => {
                 let slots = list(slots.iter().map(u16::to_string));

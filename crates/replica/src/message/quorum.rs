@@ -1,6 +1,6 @@
 //! Encoding of the messages between voters and coordinators.
 
-use likewise_state::codec::{DecodeError, Reader};
+use likewise_state::codec::{DecodeError, Reader, put_varint};
 use likewise_state::digest::Digest;
 use likewise_state::slot::SLOTS;
 
@@ -28,4 +28,34 @@ pub(super) fn copy_state(reader: &mut Reader<'_>) -> Result<Message, DecodeError
 pub(super) fn state_copied(reader: &mut Reader<'_>) -> Result<Message, DecodeError> {
     let (voters_hash, generation) = (voters_hash(reader)?, reader.varint()?);
     Ok(Message::StateCopied { voters_hash, generation, is_active: reader.byte()? != 0 })
+}
+
+/// Appends the fields of a quorum message.
+pub(super) fn put_quorum_message(bytes: &mut Vec<u8>, message: &Message) {
+    match message {
+        Message::VoterRequests { voters_hash, requests } => {
+            bytes.extend_from_slice(&voters_hash.to_le_bytes());
+            requests.iter().for_each(|request| request.put(bytes));
+        }
+        Message::VoterReplies { voters_hash, replies } => {
+            bytes.extend_from_slice(&voters_hash.to_le_bytes());
+            replies.iter().for_each(|reply| reply.put(bytes));
+        }
+        Message::Identities { voters_hash, is_active, identities } => {
+            bytes.extend_from_slice(&voters_hash.to_le_bytes());
+            bytes.push(u8::from(*is_active));
+            identities.put(bytes);
+        }
+        Message::CopyState { voters_hash, generation, digests } => {
+            bytes.extend_from_slice(&voters_hash.to_le_bytes());
+            put_varint(bytes, *generation);
+            digests.iter().for_each(|digest| bytes.extend_from_slice(&digest.to_bytes()));
+        }
+        Message::StateCopied { voters_hash, generation, is_active } => {
+            bytes.extend_from_slice(&voters_hash.to_le_bytes());
+            put_varint(bytes, *generation);
+            bytes.push(u8::from(*is_active));
+        }
+        _ => unreachable!("{} is no quorum message", message.name()),
+    }
 }
