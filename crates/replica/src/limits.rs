@@ -140,7 +140,7 @@ pub const LAG_IN_SYNC_MAX: Duration = Duration::from_secs(2);
 /// has forwarded the write hears it too.
 pub const COPIES_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How long after its arrival a click without `seen` may be redone. Later, its client hears that the outcome is unknown.
+/// How long after its first run a click without `seen` may be redone. Later, its client hears that the outcome is unknown.
 ///
 /// This is longer than a sync and a round trip take, and shorter than the timeouts of proxies. After such a timeout, the
 /// user may have clicked again.

@@ -1,8 +1,9 @@
 //! How the simulator finds each planted mistake.
 
-use crate::scenario::Scenario::{self, Clicks, Copies, Default, Health, Moving};
+use crate::scenario::Scenario::{self, Copies, Default, Health, Moving};
 
 mod asserted;
+mod clicks;
 mod variants;
 
 pub use variants::VARIANTS;
@@ -39,8 +40,6 @@ const GOES_BACK: &str = "no count goes back while links live";
 
 const CLICK: &str = "an acknowledged click";
 
-const LAST_CLICK: &str = "the last click stands";
-
 const JOINED: &str = "a new node is ready only";
 
 const CONSUMER: &[&str] = &["a consumer ", "a sweep keeps", "all nodes converge"];
@@ -55,7 +54,7 @@ const JOURNALED: &[&str] = &[
 
 /// All planted mistakes.
 pub fn all() -> impl Iterator<Item = &'static Mistake> {
-    CHECKED.iter().chain(asserted::ASSERTED)
+    CHECKED.iter().chain(clicks::OF_CLICKS).chain(asserted::ASSERTED)
 }
 
 /// The mistakes that a check of the simulator finds.
@@ -446,22 +445,6 @@ const CHECKED: &[Mistake] = &[
         name: "a node that has missed a reopening drops an unlike",
         run: (Default, 879),
         found_by: &[CLICK],
-    },
-    // Plain clicks.
-    Mistake { name: "no click is redone", run: (Clicks, 0), found_by: &[LAST_CLICK] },
-    Mistake {
-        name: "an untouched like is confirmed alone",
-        run: (Clicks, 0),
-        found_by: &[LAST_CLICK],
-    },
-    Mistake { name: "a report overlooks a rival", run: (Clicks, 0), found_by: &[LAST_CLICK] },
-    Mistake { name: "an older click is redone", run: (Clicks, 0), found_by: &[LAST_CLICK] },
-    Mistake { name: "a redo beats a later clear", run: (Clicks, 0), found_by: &[LAST_CLICK] },
-    Mistake { name: "a click is redone however late", run: (Clicks, 0), found_by: &[LAST_CLICK] },
-    Mistake {
-        name: "a click is redone after its client has gone",
-        run: (Clicks, 0),
-        found_by: &[LAST_CLICK],
     },
     // Copies and zones.
     Mistake { name: "one disk is enough", run: (Copies, 0), found_by: &[CLICK] },

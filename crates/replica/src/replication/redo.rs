@@ -21,14 +21,15 @@
 //!
 //! | condition | otherwise |
 //! |---|---|
-//! | No later write at this node has [overridden](Write::overrides) the click. | The click keeps its outcome. |
+//! | No later write at this node has [overridden](Write::leaves_of) the click. | The click keeps its outcome. |
 //! | This node still answers for the slot. | [`Refusal::NotRedone`] |
-//! | The client still waits, and the request is younger than [`REDO_TIME`]. | [`Refusal::NotRedone`] |
+//! | The client still waits, and the first run is younger than [`REDO_TIME`]. | [`Refusal::NotRedone`] |
 //!
 //! The last condition is only for a plain click whose wish is not met. A write with `seen` keeps its target, and a click whose
 //! wish is met changes nothing. These two run again only so that their answers show the merged state.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::time::Duration;
 
 use likewise_state::id::{PostId, UserId};
@@ -42,8 +43,17 @@ use crate::request::answer::Answer;
 use crate::request::client::ClientRef;
 use crate::request::write::{Outcome, Refusal, Write, Writes};
 
-/// Clicks of one request with their positions in it, by their post and user.
-type Clicks<'a> = BTreeMap<(PostId<'a>, UserId<'a>), Vec<(usize, Write<'a>)>>;
+/// An outdated click.
+struct Click<'a> {
+    /// Its position in its request.
+    position: usize,
+    write: Write<'a>,
+    /// False if `write` is only what later writes have left of the click. The click then keeps its first outcome.
+    is_whole: bool,
+}
+
+/// The outdated clicks of one request, by their post and user.
+type Clicks<'a> = BTreeMap<(PostId<'a>, UserId<'a>), Vec<Click<'a>>>;
 
 impl Replication {
     /// Keeps what a redo needs of a request that has just been merged.
@@ -62,15 +72,16 @@ impl Replication {
         let PendingRequest { origin, mut outcomes, first_run, .. } = request;
         let first_run = first_run.expect("only a first run takes reports");
         let mut again = first_run.writes.without_writes();
-        let mut positions = Vec::new();
+        let mut redone = Vec::new();
         let may_change = self.may_change_likes(&first_run);
-        for (position, click) in self.clicks_to_redo(&first_run, &outcomes) {
-            let is_harmless = !click.is_plain_click() || click.is_met(&self.state, again.now);
-            if answered.contains(self.state.slot_of(click.entry())) && (may_change || is_harmless) {
-                again.add(click);
-                positions.push(position);
+        for click in self.clicks_to_redo(&first_run, &outcomes) {
+            let write = click.write;
+            let is_harmless = !write.is_plain_click() || write.is_met(&self.state, again.now);
+            if answered.contains(self.state.slot_of(write.entry())) && (may_change || is_harmless) {
+                again.add(write);
+                redone.push((click.position, click.is_whole));
             } else {
-                outcomes[position] = Err(Refusal::NotRedone);
+                outcomes[click.position] = Err(Refusal::NotRedone);
             }
         }
         if again.is_empty() {
@@ -78,8 +89,10 @@ impl Replication {
         }
         let (mut merged, _) = self.merge_writes(&again);
         // The first run has had no lasting effect, so the second run describes the click as a whole.
-        for (position, outcome) in positions.into_iter().zip(merged.outcomes) {
-            outcomes[position] = outcome;
+        for ((position, is_whole), outcome) in redone.into_iter().zip(merged.outcomes) {
+            if is_whole || outcome.is_err() {
+                outcomes[position] = outcome;
+            }
         }
         merged.outcomes = outcomes;
         self.wait_for_disk(origin, merged);
@@ -99,42 +112,54 @@ impl Replication {
         &'a self,
         first_run: &'a FirstRun,
         outcomes: &[Outcome],
-    ) -> Vec<(usize, Write<'a>)> {
+    ) -> Vec<Click<'a>> {
+        mistake!("no click is redone" => return Vec::new());
         let mut clicks = Clicks::new();
         for (position, (write, outcome)) in first_run.writes.iter().zip(outcomes).enumerate() {
             remove_overridden(&mut clicks, write, outcome);
             if let Ok(written) = outcome
                 && let Some(like) = write.outdated_like(written, &self.state)
             {
-                clicks.entry((like.post, like.user)).or_default().push((position, write));
+                let click = Click { position, write, is_whole: true };
+                clicks.entry((like.post, like.user)).or_default().push(click);
             }
         }
-        if clicks.is_empty() || mistake!("no click is redone") {
-            return Vec::new();
-        }
         // Requests are answered in order, so all later ones still wait: for their copies, or for the sweep of an erasure.
-        for (later, outcomes) in self.pending_copies.first_runs().chain(self.sweeping.first_runs())
-        {
-            if later.number > first_run.number && !mistake!("an older click is redone") {
+        let waiting = self.pending_copies.first_runs().chain(self.sweeping.first_runs());
+        for (later, outcomes) in waiting {
+            if clicks.is_empty() || mistake!("an older click is redone") {
+                break;
+            }
+            if later.number > first_run.number {
                 for (write, outcome) in later.writes.iter().zip(outcomes) {
                     remove_overridden(&mut clicks, write, outcome);
                 }
             }
         }
         let mut clicks = Vec::from_iter(clicks.into_values().flatten());
-        clicks.sort_unstable_by_key(|&(position, _)| position);
+        clicks.sort_unstable_by_key(|click| click.position);
         clicks
     }
 }
 
-/// Removes the clicks that a later write has overridden.
+/// Keeps only what a later write leaves of the clicks.
 fn remove_overridden<'a>(clicks: &mut Clicks<'a>, later: Write<'a>, outcome: &Outcome) {
     let Ok(written) = outcome else { return };
-    let remove_from = |clicks: &mut Vec<(usize, Write<'_>)>| {
-        clicks.retain(|&(_, click)| !later.overrides(written, click));
+    let is_any_left = |of_user: &mut Vec<Click<'a>>| {
+        of_user.retain_mut(|click| {
+            let Some(left) = later.leaves_of(written, click.write) else { return false };
+            click.is_whole &= left == click.write;
+            click.write = left;
+            true
+        });
+        !of_user.is_empty()
     };
-    match later.entry().like() {
-        Some(like) => clicks.get_mut(&(like.post, like.user)).into_iter().for_each(remove_from),
-        None => clicks.values_mut().for_each(remove_from),
+    let Some(like) = later.entry().like() else {
+        return clicks.retain(|_, of_user| is_any_left(of_user));
+    };
+    if let Entry::Occupied(mut of_user) = clicks.entry((like.post, like.user))
+        && !is_any_left(of_user.get_mut())
+    {
+        of_user.remove();
     }
 }

@@ -183,6 +183,17 @@ fn the_unlike_of_another_choice_does_not_override_a_vote() {
 }
 
 #[test]
+fn a_vote_that_is_taken_back_at_once_still_removes_the_choice_that_its_node_has_missed() {
+    let mut cluster = after_missed(&[("vote:up", Likes)]);
+    let mut writes = click("vote:down", Likes);
+    writes.push(of_ann("vote:down"), Unlike, None, None);
+    let outcomes = cluster.commit(LAGGING, writes).unwrap();
+    let likes = outcomes.into_iter().map(|outcome| outcome.unwrap().value.liked());
+    assert_eq!(Vec::from_iter(likes), [true, false]);
+    assert!(!final_version(&mut cluster, "vote:up").liked());
+}
+
+#[test]
 fn a_like_beats_a_clear_that_its_node_has_missed_but_no_later_clear() {
     for floor in [Floor::Post(like("ann").post), Floor::User(like("ann").user)] {
         for is_cleared_again in [false, true] {

@@ -134,7 +134,7 @@ impl Post {
 
     fn acknowledged(&mut self, open: &OpenStep) {
         let wish = match open.step.last_act() {
-            Act::Click(click) => Some(Wish::Of(click)),
+            Act::Click(click) => Some(Wish::Of(open.step.deciding_click(click))),
             Act::Floor(_, FloorChange::Clear) => (!self.was_deleted).then_some(Wish::Cleared),
             Act::Floor(owner, change) => {
                 self.deleted = (change == FloorChange::Close).then_some(owner);

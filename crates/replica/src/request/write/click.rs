@@ -7,6 +7,7 @@
 
 use likewise_state::floor::{Floor, FloorChange, Floors};
 use likewise_state::id::Like;
+use likewise_state::length::Action;
 use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::value::{Time, Value};
@@ -47,9 +48,24 @@ impl<'a> Write<'a> {
         change.target(held, Floors::default(), now).is_ok_and(|target| target <= held)
     }
 
-    /// Whether this write, which had the outcome `written`, has taken the place of an earlier click. The earlier click must
-    /// then not run again.
-    pub(crate) fn overrides(self, written: &Written, earlier: Self) -> bool {
+    /// What may still run of an earlier click, now that this write has run with the outcome `written`.
+    ///
+    /// That is the whole click or nothing, with one exception. A vote also removes the user's other choice, and the unlike
+    /// of the vote does not bring that choice back. So what is left of such a vote is the unlike of its group.
+    pub(crate) fn leaves_of(self, written: &Written, earlier: Self) -> Option<Self> {
+        if !self.overrides(written, earlier) {
+            return Some(earlier);
+        }
+        let (Self::Like(_, later), Self::Like(vote, change)) = (self, earlier) else { return None };
+        let is_taken_back = earlier.is_plain_click() && change.likes() && !later.likes();
+        let group = Like { kind: vote.kind.group()?, ..vote };
+        let unlike = Change::Action { action: Action::Unlike, seen: None, at: None };
+        (is_taken_back && !mistake!("nothing is left of a vote that was taken back"))
+            .then_some(Self::Like(group, unlike))
+    }
+
+    /// Whether this write has taken the place of an earlier click.
+    fn overrides(self, written: &Written, earlier: Self) -> bool {
         let Self::Like(clicked, _) = earlier else { return false };
         match self {
             // After a double click, the first click must stand even if the second one fails.

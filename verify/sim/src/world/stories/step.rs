@@ -134,6 +134,22 @@ impl Step {
         *self.0.iter().flatten().last().expect("a step has a write")
     }
 
+    /// The one click that says what must stand after this step, whose last write is `last`.
+    pub(super) fn deciding_click(&self, last: Click) -> Click {
+        let [Act::Click(first), _] = self.0.concat()[..] else { return last };
+        if last.likes() || !CHOICES.contains(&last.kind) {
+            return last;
+        }
+        // The unlike of one choice leaves the effect of the first click on the other choice.
+        if first.likes() && first.kind != last.kind {
+            first
+        } else if first.likes() || first.is_of_group() {
+            Click { kind: GROUP, ..last }
+        } else {
+            last
+        }
+    }
+
     /// The writes of each request, if the step begins now.
     pub(super) fn writes(&self, story: Story, now: Duration) -> Vec<Writes> {
         let of_request = |acts: &Vec<Act>| {

@@ -1,0 +1,19 @@
+//! The planted mistakes that make a plain click lose.
+
+use super::Mistake;
+use crate::scenario::Scenario::Clicks;
+
+pub(super) const OF_CLICKS: &[Mistake] = &[
+    lost_in(2, "no click is redone"),
+    lost_in(3, "an untouched like is confirmed alone"),
+    lost_in(12, "a report overlooks a rival"),
+    lost_in(25, "an older click is redone"),
+    lost_in(6, "a redo beats a later clear"),
+    lost_in(1, "nothing is left of a vote that was taken back"),
+    lost_in(80, "a click is redone however late"),
+    lost_in(54, "a click is redone after its client has gone"),
+];
+
+const fn lost_in(seed: u64, name: &'static str) -> Mistake {
+    Mistake { name, run: (Clicks, seed), found_by: &["the last click stands"] }
+}
