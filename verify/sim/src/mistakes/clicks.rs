@@ -9,7 +9,7 @@ pub(super) const OF_CLICKS: &[Mistake] = &[
     lost_in(12, "a report overlooks a rival"),
     lost_in(25, "an older click is redone"),
     lost_in(6, "a redo beats a later clear"),
-    lost_in(1, "nothing is left of a vote that was taken back"),
+    lost_in(178, "nothing is left of a vote that was taken back"),
     lost_in(80, "a click is redone however late"),
     lost_in(54, "a click is redone after its client has gone"),
 ];
