@@ -17,7 +17,9 @@ from urllib.parse import urlsplit
 # "drip" is a response whose bytes keep coming, too slowly to ever end.
 # "shorten" is a response that ends after its first line and looks complete, as nginx sends it when the node dies.
 # A redirect leads to the node. A pair is the type and the Retry-After of a node's 503.
-Fault = int | bytes | tuple[str, int] | Literal["lose", "cut", "shorten", "hang", "drip"] | Callable[[], object]
+# "stale" is the 503 `behind` of a node that says that it may lag.
+Named = Literal["lose", "cut", "shorten", "hang", "drip", "stale"]
+Fault = int | bytes | tuple[str, int] | Named | Callable[[], object]
 
 
 class Proxy(ThreadingHTTPServer):
@@ -70,6 +72,12 @@ class Handler(BaseHTTPRequestHandler):
             self.send_header("Retry-After", str(fault[1]))
             self.end_headers()
             self.wfile.write(json.dumps({"type": f"/problems/{fault[0]}"}).encode())
+            return
+        if fault == "stale":
+            self.send_response(503)
+            self.send_header("Likewise-Stale", "true")
+            self.end_headers()
+            self.wfile.write(b'{"type": "/problems/behind"}')
             return
         if isinstance(fault, bytes):
             self.send_response(200)

@@ -1,12 +1,16 @@
 """Clicks in situations that the stories of clients/stories.json can't play, such as several URLs."""
 
 import asyncio
+import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+from unittest.mock import patch
 
 import urllib3
-from likewise import AsyncLikewise, Unavailable
+from likewise import AsyncLikewise, Refused, Unavailable
 from nodes import AsyncCase, BothClients, wait_for
+from proxy import Fault
 
 
 class Clicks(BothClients):
@@ -24,11 +28,90 @@ class Clicks(BothClients):
         vote = self.client(slow.url, second.url, deadline=3).like("p", "ann", kind="vote:up")
         self.assertEqual((vote["changed"], vote.get("replaced")), (True, "vote:down"))
 
-    def test_a_click_that_changes_nothing_succeeds_although_the_first_node_never_answers(self) -> None:
+    def test_a_click_that_changes_nothing_ends_before_the_deadline_although_a_node_never_answers(self) -> None:
         node = self.node()
         silent = self.proxy(node)
         silent.faults.append("hang")
-        self.assertFalse(self.client(silent.url, node.url, deadline=2).unlike("p", "ann")["changed"])
+        likes = self.client(silent.url, node.url, deadline=4)
+        began = time.monotonic()
+        self.assertFalse(likes.unlike("p", "ann")["changed"])
+        self.assertLess(time.monotonic() - began, 3.8)
+
+    def test_a_version_that_a_node_has_reported_long_ago_is_a_guess(self) -> None:
+        node = self.node()
+        proxy = self.proxy(node)
+        likes = self.client(proxy.url)
+        likes.state("p", "ann")
+        self.client(node.url).unlike("p", "ann", seen=1)
+        proxy.faults.append(502)
+        monotonic = time.monotonic
+        with patch("time.monotonic", lambda: monotonic() + 6):
+            self.assertEqual(likes.like("p", "ann")["version"], 3)
+
+    def test_a_name_that_is_not_resolved_is_no_reason_to_give_up_a_click(self) -> None:
+        node = self.node()
+        proxy = self.proxy(node)
+        likes = self.client(proxy.url.replace("127.0.0.1", "localhost"), node.url)
+        likes.state("p", "ann")
+        # This also empties the cache of names.
+        (getattr(likes, "aclose", None) or likes.close)()
+        self.client(node.url).unlike("p", "ann", seen=1)
+        resolve = socket.getaddrinfo
+
+        def resolve_only_numbers(host: str, *arguments: Any, **options: Any) -> object:
+            if host == "localhost":
+                raise socket.gaierror(socket.EAI_NONAME, "no such name")
+            return resolve(host, *arguments, **options)
+
+        with patch("socket.getaddrinfo", resolve_only_numbers):
+            self.assertEqual(likes.like("p", "ann")["version"], 3)
+
+    def test_a_read_that_is_older_than_the_write_does_not_replace_its_answer(self) -> None:
+        proxy = self.proxy(self.node())
+        proxy.faults.extend([b'{"liked": true, "version": 1}', b'{"liked": false, "version": 0}'] * 4)
+        self.assertEqual(self.client(proxy.url).like("p", "ann"), {"liked": True, "version": 1})
+
+    def test_a_failed_read_after_a_write_with_voters_fails_the_click_only_if_an_earlier_one_may_have_won(self) -> None:
+        node = self.node("--name", "a", "--cluster", "127.0.0.1:0", "--voters", "a", "--consistency", "quorum")
+        self.client(node.url).unlike("p", "ann", seen=1)
+        proxy = self.proxy(node)
+        proxy.faults.extend([None, 502])
+        self.assertRaises(Unavailable, self.client(proxy.url, retry_for=0).like, "p", "ann")
+        proxy.faults.extend([None, None, None, 502])
+        self.assertEqual(self.client(proxy.url, retry_for=0).like("p", "ann")["version"], 3)
+
+    def test_versions_from_a_replaced_cluster_are_forgotten_within_the_call(self) -> None:
+        for deadline in (None, 1):
+            proxy = self.proxy(self.node("--durability", "never"))
+            likes = self.client(proxy.url, deadline=deadline)
+            likes.clear_post("cleared")
+            likes.like("cleared", "ann")
+            likes.like("p", "ann", kind="vote:up")
+            for seen in (900, 1800):
+                likes.like("toggled", "ann", seen=seen)
+            proxy.node = self.node("--durability", "never").url.removeprefix("http://")
+            self.assertEqual(likes.like("cleared", "ann")["version"], 1)
+            self.assertEqual(likes.like("toggled", "ann")["version"], 1)
+            # The choice may only be late, so this unlike still beats it.
+            self.assertEqual(likes.unlike("p", "ann", kind="vote:")["version"], 2)
+            self.assertRaisesRegex(Refused, "409", likes.like, "toggled", "ann", seen=1800)
+
+    def test_a_version_is_kept_if_a_node_only_lags(self) -> None:
+        node = self.node()
+        proxy = self.proxy(node)
+        cases: list[tuple[list[str], list[Fault]]] = [
+            ([proxy.url, node.url], [("behind", 1)]),
+            ([proxy.url], [("behind", 1)] * 2),
+            ([proxy.url], ["stale"] * 4),
+        ]
+        for post, (urls, faults) in enumerate(cases):
+            likes = self.client(*urls)
+            likes.clear_post(post)
+            version = likes.like(post, "ann")["version"]
+            proxy.requests.clear()
+            proxy.faults.extend(faults)
+            self.assertEqual(likes.unlike(post, "ann")["version"], version + 1)
+            self.assertEqual({request.split("seen=")[1] for request in proxy.requests}, {str(version)})
 
     def test_a_node_that_is_down_is_no_reason_to_give_up_a_click(self) -> None:
         first, second = self.node(), self.node()

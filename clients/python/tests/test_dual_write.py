@@ -4,7 +4,7 @@ import json
 import subprocess
 from itertools import product
 
-from likewise import Refused
+from likewise import Refused, Unavailable
 from nodes import BothClients, binary
 
 CLICKS = 3
@@ -56,6 +56,18 @@ class DualWrites(BothClients):
 
     def test_the_last_click_also_wins_after_a_trial_import_was_removed(self) -> None:
         self.check_every_order(was_cleared=True)
+
+    def test_the_unlike_of_one_choice_leaves_the_other_choice_also_when_it_is_repeated_after_a_failure(self) -> None:
+        proxy = self.proxy(self.node())
+        likes = self.client(proxy.url, retry_for=0)
+        for kept, kind in [("vote:down", "vote:up"), ("vote:up", "vote:down")]:
+            likes.dual_write(kept, "ann", liked=True, kind=kept)
+            likes.dual_write(kept, "ann", liked=False, kind=kind)
+            proxy.faults.append("lose")
+            self.assertRaises(Unavailable, likes.dual_write, kept, "ann", liked=False, kind=kind)
+            likes.dual_write(kept, "ann", liked=False, kind=kind)
+            likes.unlike(kept, "ann", kind=kind)
+            self.assertEqual(likes.state(kept, "ann", kind="vote:").get("choice"), kept)
 
     def test_errors_say_what_is_wrong(self) -> None:
         likes = self.client(self.node().url)

@@ -9,17 +9,20 @@ from contextlib import closing, nullcontext, suppress
 from typing import TypeVar, cast
 
 from aiohttp import (
+    ClientConnectorError,
     ClientError,
     ClientHandlerType,
     ClientRequest,
     ClientResponse,
     ClientSession,
     ClientTimeout,
+    ConnectionTimeoutError,
     DummyCookieJar,
 )
 from aiohttp.http import HttpProcessingError
 from yarl import URL
 
+from .attempts import Unconnected
 from .pools import Pool, Pools
 from .steps import Effect, Pause, Read, Response, Start, Steps, Wait
 from .transport import AsyncToken, headers_with_token
@@ -29,6 +32,10 @@ Task = asyncio.Task[Response | Exception]
 
 # `OSError` includes `TimeoutError` and the errors of TLS.
 NETWORK_FAILURES = (ClientError, HttpProcessingError, OSError)
+
+
+class _Unconnected(ClientError, Unconnected):
+    pass
 
 
 class AsyncDriver:
@@ -129,7 +136,8 @@ async def _send_once(request: ClientRequest, send: ClientHandlerType) -> ClientR
     try:
         return await send(request)
     except ClientError as error:
-        raise ClientError(f"{type(error).__name__}: {error}") from error
+        wrapper = _Unconnected if isinstance(error, (ClientConnectorError, ConnectionTimeoutError)) else ClientError
+        raise wrapper(f"{type(error).__name__}: {error}") from error
 
 
 async def _read_all(response: ClientResponse, timeout: float) -> bytes:

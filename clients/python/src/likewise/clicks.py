@@ -15,8 +15,8 @@ from dataclasses import dataclass, field
 from threading import RLock
 
 from .answers import Written
-from .attempts import Attempts
-from .errors import LikewiseError, Refused
+from .attempts import Attempts, VersionLost, is_seen_too_new
+from .errors import LikewiseError, Refused, Unavailable
 from .steps import Steps
 from .versions import Knowledge, end_of_round, group, is_cleared
 
@@ -120,7 +120,7 @@ class _Write:
     kind: str
     seen: int
     known: int
-    is_from_node: bool
+    is_known_to_change: bool
     retract: Callable[[], None]
     attempts: Attempts
 
@@ -132,11 +132,13 @@ class _Click:
         self._knowledge = knowledge
         self._lock = lock
         self._send = send
+        # Whether this click has read the like. Every version that it has not heard of is then as new as the click.
+        self._has_read = False
         self.wish = wish
         # Whether a later click has taken over. An outdated click starts no further write.
         self.is_outdated = False
 
-    def prepare(self, kind: str, version: int | None = None) -> _Write:
+    def prepare(self, kind: str, version: int | None = None, *, is_last: bool = False) -> _Write:
         """Counts a write that builds on `version` as sent, by default on the known one. The caller holds the lock."""
         liked = self.wish.liked
         if version is None:
@@ -145,7 +147,8 @@ class _Click:
         seen = version - version % 2 if liked else version
         known = self._knowledge.newest.version
         retract = self._knowledge.expect(kind, liked, seen)
-        return _Write(kind, seen, known, self._knowledge.is_from_node, retract, Attempts())
+        attempts = Attempts(may_be_lost=self.wish.seen is None and not is_last)
+        return _Write(kind, seen, known, self._knowledge.is_known_to_change(kind, liked, seen), retract, attempts)
 
     def save(self, first: _Write) -> Steps[Written]:
         written = yield from self._save_kind(first)
@@ -163,17 +166,23 @@ class _Click:
         return {**written, "liked": removed["liked"], "version": version}
 
     def _save_kind(self, write: _Write) -> Steps[Written]:
-        liked = self.wish.liked
+        kind, liked = write.kind, self.wish.liked
         written = yield from self._write(write)
-        for _ in range(RESENDS_MAX):
+        for resends in range(1, RESENDS_MAX + 1):
             with self._lock:
-                if written["liked"] == liked or self.is_outdated or not _is_worth_resending(self.wish, write, written):
+                if self.is_outdated:
                     break
-                write = self.prepare(write.kind, max(written["version"], self._knowledge.seen_for(write.kind, liked)))
+                if written is None:
+                    self._knowledge.forget(kind, write.seen)
+                elif written["liked"] == liked or not _is_worth_resending(self.wish, write, written):
+                    break
+                version = max(written["version"] if written else 0, self._knowledge.seen_for(kind, liked))
+                write = self.prepare(kind, version, is_last=resends == RESENDS_MAX)
             written = yield from self._write(write)
-        return written
+        return written or (yield from self._read(kind))
 
-    def _write(self, write: _Write) -> Steps[Written]:
+    def _write(self, write: _Write) -> Steps[Written | None]:
+        """Returns None if the nodes have lost the version."""
         liked = self.wish.liked
         try:
             written = yield from self._send("PUT" if liked else "DELETE", write.kind, write.seen, write.attempts)
@@ -181,7 +190,11 @@ class _Click:
             with self._lock:
                 if write.attempts.unrefused == 0:
                     write.retract()
-                if self.wish.seen is None and _is_seen_too_new(error):
+                if isinstance(error, VersionLost):
+                    return None
+                # `Unavailable` has the last refusal as its cause.
+                refusal = error.__cause__ if isinstance(error, Unavailable) else error
+                if self.wish.seen is None and is_seen_too_new(refusal):
                     self._knowledge.forget(write.kind, write.seen)
             raise
         is_removal = write.kind == group(write.kind) and not written["liked"]
@@ -197,15 +210,21 @@ class _Click:
 
     def _read_after(self, kind: str, written: Written) -> Steps[Written]:
         try:
-            like = yield from self._send("GET", kind, None, Attempts())
-        except Refused as error:
-            # A token may be allowed to write, but not to read.
-            if error.status == 403:
+            like = yield from self._read(kind)
+        except LikewiseError as error:
+            # A token may be allowed to write, but not to read. Any other failure matters if an earlier click may have won.
+            if (isinstance(error, Refused) and error.status == 403) or self._has_read or self.is_outdated:
                 return written
             raise
+        lead = like["version"] - written["version"]
+        return like if lead > 0 or (lead == 0 and like["liked"] != written["liked"]) else written
+
+    def _read(self, kind: str) -> Steps[Written]:
+        like = yield from self._send("GET", kind, None, Attempts())
         with self._lock:
             self._knowledge.confirm(kind, like["version"])
-        return written if like["liked"] == written["liked"] and like["version"] <= written["version"] else like
+        self._has_read = True
+        return like
 
 
 def _is_worth_resending(wish: Wish, write: _Write, written: Written) -> bool:
@@ -221,12 +240,7 @@ def _is_worth_resending(wish: Wish, write: _Write, written: Written) -> bool:
     # The unlike of a group can run into a choice of this client that was pending.
     is_own_choice = write.kind == group(write.kind) and version <= end_of_round(write.known)
     # An attempt with an unknown outcome may have arrived, and another device may have undone it since. That later click
-    # must stand. After a guess, it is far more likely that the guess was wrong.
-    may_be_undone = write.attempts.unrefused > 1 and write.is_from_node
+    # must stand. An attempt that repeats the known state leaves nothing to undo. After a guess, the guess was most
+    # likely wrong.
+    may_be_undone = write.attempts.unrefused > 1 and write.is_known_to_change
     return not may_be_undone or is_own_choice or is_cleared(version, write.known)
-
-
-def _is_seen_too_new(error: BaseException) -> bool:
-    """Whether the nodes have refused `seen`. `Unavailable` has the last refusal as its cause."""
-    problem = (error.__cause__ or error) if isinstance(error, LikewiseError) else error
-    return isinstance(problem, Refused) and problem.type in ("/problems/behind", "/problems/seen-too-far")

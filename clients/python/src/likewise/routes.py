@@ -22,7 +22,7 @@ from .listing import Page, Pages
 from .steps import Request, Response, Steps
 from .stream import EventReader
 from .transport import Transport, json_of, target
-from .versions import group
+from .versions import end_of_round, group
 
 # A time, or how long ago. As text: "2026-03-01T00:00:00Z" or "24h".
 Moment = datetime | timedelta | str | None
@@ -123,26 +123,37 @@ class Routes:
         post, user = id_text(post), id_text(user)
         send = self._sender(deadline, post, user, None)
         # These values give an unlike version 2. In a group, they give 3 or 4, which beats every imported choice.
-        seen = (2 if liked else 3) if group(kind) else 1
-        lines = [{"post": post, "user": user, "kind": kind, "liked": liked, "seen": seen}]
+        line_seen = (2 if liked else 3) if group(kind) else 1
+        lines = [{"post": post, "user": user, "kind": kind, "liked": liked, "seen": line_seen}]
 
         # The line has no effect on a like that has changed in Likewise before, so the click is needed too.
         # The line is a part of the click, so that the next click beats both, even if that one begins in between.
         def send_after_line(method: str, kind: str, seen: int | None, attempts: Attempts) -> Steps[answers.Written]:
-            if lines:
+            if not lines:
+                return (yield from send(method, kind, seen, attempts))
+            # The click has its `seen` by now. It must not build on the line, which the node skips if the user has
+            # another choice. For the same reason, the line of an unlike counts like an unlike of the group: only likes
+            # have to beat it.
+            with self._clicks.get().knowledge_of(post, user, kind) as knowledge:
+                retract = knowledge.expect(kind if liked else group(kind) or kind, liked, end_of_round(line_seen))
+
+            def forget_line() -> None:
+                with self._clicks.get().knowledge_of(post, user, kind):
+                    retract()
+
+            try:
                 # With `anew`, the version counts from the last clear, like that of `likewise import --anew`.
                 # If the node rejects the line, it also refuses the click, and with a more exact error.
                 yield from self._write_batch(deadline, [lines.pop()], anew="all")
-            return (yield from send(method, kind, seen, attempts))
+                written = yield from send(method, kind, seen, attempts)
+            except Refused:
+                forget_line()
+                raise
+            # This answer shows what has become of the line.
+            forget_line()
+            return written
 
-        with self._clicks.get().knowledge_of(post, user, kind) as knowledge:
-            retract = knowledge.expect(kind, liked, seen)
-        try:
-            return (yield from self._clicks.get().save(post, user, Wish(kind, liked), send_after_line))
-        except Refused:
-            with self._clicks.get().knowledge_of(post, user, kind):
-                retract()
-            raise
+        return (yield from self._clicks.get().save(post, user, Wish(kind, liked), send_after_line))
 
     def _click(
         self,

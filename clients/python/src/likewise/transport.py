@@ -13,7 +13,8 @@ from urllib.parse import quote, urlencode, urlsplit
 
 from urllib3.exceptions import TimeoutError as AttemptTimeout
 
-from .attempts import Attempts
+from .attempts import Attempts, VersionLost, is_seen_too_new
+from .deadline import Deadline
 from .errors import Refused, Unavailable
 from .ids import Id, id_text
 from .rotation import Rotation
@@ -26,6 +27,11 @@ TEMPORARY = (408, 429, 502, 503, 504)
 # Seconds between two rounds of attempts. The wait doubles with each round.
 BACKOFF_MIN = 0.1
 BACKOFF_MAX = 2.0
+# Seconds that a call waits for a slow node that may have made a change, after another node has answered.
+ORIGINAL_WAIT = 1.0
+# A version is lost if each node has refused it this often. The seconds between the rounds let a node catch up.
+LOST_ROUNDS = 3
+LOST_PAUSE = 0.5
 # The header of a node that is not current, and so may lack new likes.
 STALE = "Likewise-Stale"
 # The same for a page of the change feed. Nodes of earlier releases have only this header.
@@ -43,6 +49,8 @@ class _Progress:
     node: int = 0
     # The longest Retry-After of the current round, in seconds.
     retry_after: int = 0
+    # The nodes of the current round that have refused `seen` as too new, without those that say that they may lag.
+    lacking: int = 0
 
 
 class Transport:
@@ -77,7 +85,14 @@ class Transport:
         retry_until = None if request.held else time.monotonic() + self._retry_for
         backoff = BACKOFF_MIN
         progress = _Progress(attempts or Attempts(), is_repetition)
+        lost_rounds = 0
         while (response := (yield from self._try_each_node(request, progress))) is None:
+            lost_rounds = lost_rounds + 1 if progress.lacking == len(self._urls) else 0
+            if lost_rounds == LOST_ROUNDS:
+                raise VersionLost from progress.failure
+            if lost_rounds:
+                yield Pause(min(LOST_PAUSE, deadline.left() / 4) if deadline else LOST_PAUSE)
+                continue
             wait = max(backoff * random.uniform(0.5, 1), progress.retry_after)
             if retry_until is None:
                 retry_until = time.monotonic() + self._retry_for
@@ -96,7 +111,7 @@ class Transport:
         first = self._rotation.in_use
         order = [(first + offset) % len(self._urls) for offset in range(len(self._urls))]
         untried = deque(order)
-        progress.retry_after = 0
+        progress.retry_after = progress.lacking = 0
         # The attempts without an outcome, and their nodes. See `_wait` for why there can be several.
         running: dict[Attempt, int] = {}
         while untried or running:
@@ -192,15 +207,17 @@ class Transport:
 def _prefer_original(
     request: Request, response: Response, running: list[Attempt], progress: _Progress
 ) -> Steps[Response]:
-    """If a response says that another attempt may have done the work, waits for the other attempts until the deadline.
+    """If a response says that another attempt may have done the work, waits briefly for the other attempts.
 
     Only the node that has made a change can report that change.
     """
     deadline, is_repetition = request.deadline, progress.is_repetition
     if not (running and deadline and is_repetition and is_repetition(response)):
         return response
-    while running and deadline.left():
-        yield Wait(running, deadline.left())
+    # The caller may have a timeout of its own that equals the deadline, so half of the time stays unused.
+    patience = Deadline(min(ORIGINAL_WAIT, deadline.left() / 2))
+    while running and patience.left():
+        yield Wait(running, patience.left())
         for attempt in [attempt for attempt in running if attempt.done()]:
             running.remove(attempt)
             other = attempt.result()
@@ -213,7 +230,9 @@ def _note_refusal(response: Response, progress: _Progress) -> None:
     """Raises the refusal, unless a retry may help."""
     progress.failure = Refused(response.status, response.data, response.headers.get("Location"))
     progress.attempts.failed(progress.failure)
-    if response.status not in TEMPORARY:
+    if progress.attempts.may_be_lost and is_seen_too_new(progress.failure) and STALE not in response.headers:
+        progress.lacking += 1
+    elif response.status not in TEMPORARY:
         raise progress.failure
     retry_after = response.headers.get("Retry-After", "")
     if retry_after.isdecimal():

@@ -4,6 +4,7 @@ knowledge.js in the TypeScript package is the same in JavaScript.
 """
 
 import re
+import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import NamedTuple
@@ -13,6 +14,8 @@ GROUP = re.compile(r"[a-z0-9_-]{1,32}:")
 CLICKS_VERSION_MAX = 2**31 - 1
 # A clear raises a version by more than this.
 CLICKS_AHEAD_MAX = 100
+# Seconds for which a version from a node counts as known. Later it is a guess, because other clients change likes too.
+KNOWN_FOR = 5.0
 
 
 def group(kind: str) -> str | None:
@@ -42,6 +45,11 @@ class Version(NamedTuple):
         return self.version > 0 and (end_of_round(self.version), self) > (end_of_round(other.version), other)
 
 
+def _result_of(kind: str, liked: bool, seen: int) -> Version:
+    """What a write of one kind produces."""
+    return Version(kind, seen + 1 if liked else end_of_round(seen))
+
+
 @dataclass(frozen=True)
 class _Sent:
     """What the writes of this client produce if they arrive, which they may do at any later time."""
@@ -59,8 +67,7 @@ class Knowledge:
         # The newest version that a node has reported.
         self._confirmed = self._nothing
         self._sent = _Sent(self._nothing)
-        # Whether a node has reported a version. Otherwise `seen` rests on the guess that the like is untouched.
-        self.is_from_node = False
+        self._confirmed_at: float | None = None
 
     @property
     def _is_pending(self) -> bool:
@@ -79,9 +86,17 @@ class Knowledge:
 
     def confirm(self, kind: str, version: int) -> None:
         """Takes a version from a node, unless a newer one is known: nodes may lag, and answers may overtake each other."""
-        self.is_from_node = True
+        self._confirmed_at = time.monotonic()
         if Version(kind, version).beats(self._confirmed):
             self._confirmed = Version(kind, version)
+
+    def is_known_to_change(self, kind: str, liked: bool, seen: int) -> bool:
+        """Whether a node has just reported a version, and a write would change that version."""
+        if self._confirmed_at is None or time.monotonic() - self._confirmed_at > KNOWN_FOR:
+            return False
+        if kind == group(kind):
+            return self._confirmed.version % 2 == 1
+        return _result_of(kind, liked, seen).beats(self._confirmed)
 
     def seen_for(self, kind: str, liked: bool) -> int:
         """The `seen` with which a click beats everything that is known, pending writes included."""
@@ -106,7 +121,7 @@ class Knowledge:
         if kind == group(kind):
             after = replace(before, group_seen=max(before.group_seen, seen))
         else:
-            produced = Version(kind, seen + 1 if liked else end_of_round(seen))
+            produced = _result_of(kind, liked, seen)
             after = replace(before, newest=produced if produced.beats(before.newest) else before.newest)
         self._sent = after
 
@@ -123,4 +138,4 @@ class Knowledge:
         lacks_only_choice = kind == group(kind) and seen <= CLICKS_VERSION_MAX and self.possible_choice is not None
         self._sent = replace(self._sent, newest=self.newest) if lacks_only_choice else _Sent(self._nothing)
         self._confirmed = self._nothing
-        self.is_from_node = False
+        self._confirmed_at = None
