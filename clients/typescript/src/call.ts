@@ -1,13 +1,25 @@
 // One call of a method. All its requests and their retries share the client's deadline.
 
+import { VersionLost, isSeenTooNew } from "./embedded/clicks.js";
 import { type Connection, Deadline, LikewiseError, type Request, pause } from "./embedded/connection.js";
+
+/** How long a call waits for a slow node that may have made a change, after another node has answered. */
+const ORIGINAL_WAIT_MS = 1000;
+/** A version is lost if each node has refused it this often. The pause between the rounds lets a node catch up. */
+const LOST_ROUNDS = 3;
+const LOST_PAUSE_MS = 500;
+
+/** Makes one attempt of a request. `signal` is that of `Connection.attempt`. */
+type Ask<T> = (request: Request, signal?: AbortSignal) => Promise<T>;
 
 /** How the caller takes part in the attempts of a request. */
 export interface Hooks<T> {
   /** Each attempt passes through this function. */
   watch?: (attempt: Promise<T>) => Promise<T>;
-  /** Whether an answer says that another attempt may have done the work. The call then waits for the answers of those. */
+  /** Whether an answer says that another attempt may have done the work. The call then waits briefly for the answers of those. */
   isRepetition?: (answer: T) => boolean;
+  /** Whether to throw `VersionLost` if all nodes keep refusing the request's `seen`. */
+  mayBeLost?: boolean;
 }
 
 export class Call {
@@ -24,25 +36,28 @@ export class Call {
   }
 
   /** Sends a request with retries, and returns the JSON of the response. */
-  async request<T>(request: Request, { watch = (attempt) => attempt, isRepetition }: Hooks<T> = {}): Promise<T> {
+  async request<T>(request: Request, { watch = (attempt) => attempt, isRepetition, mayBeLost }: Hooks<T> = {}): Promise<T> {
+    const askOne: Ask<T> = (request, signal) => watch(this.#connection.attempt<T>(request, signal));
+    const ask = mayBeLost ? this.#askingAround(askOne) : askOne;
     const milliseconds = this.#milliseconds;
-    if (milliseconds === undefined) return this.#connection.retry(() => watch(this.#connection.attempt<T>(request)), request.signal);
+    if (milliseconds === undefined) return this.#connection.retry(() => ask(request), request.signal);
     const deadline = new Deadline(request.signal);
-    const timeLeft = () => Math.ceil(this.#began + milliseconds - performance.now());
-    if (timeLeft() > 0) deadline.start(timeLeft());
+    if (this.#timeLeft() > 0) deadline.start(this.#timeLeft());
     else deadline.abort();
-    const race = new Race<T>(this.#connection, request, deadline.signal, watch);
+    const race = new Race<T>(this.#connection, request, deadline.signal, ask);
     let asked = 0;
     let failure: Error | undefined;
     const attempt = async () => {
       // An attempt without any time would count as a failure of a node that was never asked.
       deadline.signal.throwIfAborted();
-      const patience = ++asked < this.#nodesAtOnce ? timeLeft() / 2 : undefined;
+      const patience = ++asked < this.#nodesAtOnce ? this.#timeLeft() / 2 : undefined;
       return race.attempt(patience).catch((error: Error) => Promise.reject((failure = error)));
     };
     try {
       const answer = await this.#connection.retry(attempt, deadline.signal);
       if (!isRepetition?.(answer)) return answer;
+      // The caller may have a timeout of its own that equals the deadline, so half of the time stays unused.
+      deadline.start(Math.min(ORIGINAL_WAIT_MS, this.#timeLeft() / 2));
       return await race.firstAnswer((other) => !isRepetition(other)).catch(() => answer);
     } catch (error) {
       if (!deadline.signal.aborted || request.signal?.aborted) throw error;
@@ -52,6 +67,32 @@ export class Call {
       race.end();
       deadline.release();
     }
+  }
+
+  #timeLeft() {
+    return Math.ceil(this.#began + (this.#milliseconds ?? Infinity) - performance.now());
+  }
+
+  /**
+   * Extends an attempt: if its node refuses `seen` as too new, the other nodes are asked in turn. Any other failure ends
+   * that, as does the refusal of a node that may lag, because the version may then still exist.
+   */
+  #askingAround<T>(askOne: Ask<T>): Ask<T> {
+    const { rotation, size } = this.#connection;
+    return async (request, signal = request.signal) => {
+      const first = rotation.inUse;
+      let node: number | undefined;
+      for (let refusals = 1; ; refusals++) {
+        try {
+          return await askOne({ ...request, node }, signal);
+        } catch (error) {
+          if (!(error instanceof LikewiseError && isSeenTooNew(error)) || error.isStale) throw error;
+          if (refusals === LOST_ROUNDS * size) throw new VersionLost(error.message);
+        }
+        if (refusals % size === 0) await pause(Math.min(LOST_PAUSE_MS, this.#timeLeft() / 4), signal);
+        node = (first + refusals) % size;
+      }
+    };
   }
 }
 
@@ -65,10 +106,10 @@ class Race<T> {
   /** The first answer to any attempt so far. If all attempts fail, it has the error of the last one. */
   #answer: Promise<T> | undefined;
   readonly #begun: Promise<T>[] = [];
-  readonly #watch: (attempt: Promise<T>) => Promise<T>;
+  readonly #ask: Ask<T>;
 
-  constructor(connection: Connection, request: Request, signal: AbortSignal, watch: (attempt: Promise<T>) => Promise<T>) {
-    this.#watch = watch;
+  constructor(connection: Connection, request: Request, signal: AbortSignal, ask: Ask<T>) {
+    this.#ask = ask;
     this.#connection = connection;
     this.#own = new Deadline(request.signal);
     this.#attempts = new Deadline(signal);
@@ -82,7 +123,7 @@ class Race<T> {
   async attempt(patience?: number): Promise<T> {
     const { signal } = this.#attempts;
     const node = this.#connection.rotation.inUse;
-    const latest = this.#watch(this.#connection.attempt<T>(this.#request, signal));
+    const latest = this.#ask(this.#request, signal);
     this.#begun.push(latest);
     const earlier = this.#answer ? orElse(this.#answer, latest) : latest;
     const answer = (this.#answer = Promise.race([earlier, orElse(latest, earlier)]));

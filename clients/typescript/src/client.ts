@@ -75,19 +75,26 @@ export class Likewise {
     };
     const send = sender(call, likePath(post, user), { kind }, signal);
     const subject = [line.post, line.user];
-    const retract = this.#clicks.knowledgeOf(subject, kind).expect(kind, liked, line.seen);
-    let lineWritten: Promise<void> | undefined;
-    try {
-      // The line has no effect on a like that has changed in Likewise before, so the click is needed too.
-      // The line is a part of the click, so that the next click beats both, even if that one begins in between.
-      return await this.#clicks.save(subject, { kind, liked }, async (request) => {
-        await (lineWritten ??= writeLine());
-        return send(request);
-      });
-    } catch (error) {
-      if (error instanceof LikewiseError && !error.isTemporary) retract();
-      throw error;
-    }
+    let isLineWritten = false;
+    // The line has no effect on a like that has changed in Likewise before, so the click is needed too.
+    // The line is a part of the click, so that the next click beats both, even if that one begins in between.
+    return this.#clicks.save(subject, { kind, liked }, async (request) => {
+      if (isLineWritten) return send(request);
+      // The click has its `seen` by now. It must not build on the line, which the node skips if the user has another choice.
+      // For the same reason, the line of an unlike counts like an unlike of the group: only likes have to beat it.
+      const retract = this.#clicks.knowledgeOf(subject, kind).expect(liked ? kind : (group ?? kind), liked, endOfRound(line.seen));
+      try {
+        await writeLine();
+        isLineWritten = true;
+        const written = await send(request);
+        // This answer shows what has become of the line.
+        retract();
+        return written;
+      } catch (error) {
+        if (error instanceof LikewiseError && !error.isTemporary) retract();
+        throw error;
+      }
+    });
   }
 
   /**
@@ -283,12 +290,12 @@ const likePath = (post: IdValue, user: IdValue) => `${postPath(post)}/likes/${se
 
 /** Sends the requests of a click to the route of its like. */
 function sender(call: Call, path: string, parameters: Query, signal: AbortSignal | undefined): Sender {
-  return ({ method, kind, seen, watch }) => {
+  return ({ method, kind, seen, mayBeLost, watch }) => {
     // If two nodes work on a write, only the node that was first can report `changed` and `replaced`.
     const isRepetition = (written: api.Written) => written.changed === false && written.liked === (method === "PUT");
     // A request without a kind is about `like`.
     const query = { ...parameters, kind: parameters.kind && kind, seen };
-    return call.request<api.Written>({ method, path, query, signal }, { watch, isRepetition });
+    return call.request<api.Written>({ method, path, query, signal }, { watch, isRepetition, mayBeLost });
   };
 }
 

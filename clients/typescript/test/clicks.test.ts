@@ -1,6 +1,6 @@
 // Clicks of the client in situations that stories.test.ts can't play, such as several URLs.
 
-import { deepEqual, equal, rejects } from "node:assert/strict";
+import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 
@@ -33,9 +33,33 @@ test("a click reports its change, although a second node has answered first", as
   deepEqual([changed, replaced], [true, "vote:down"]);
 });
 
-test("a click that changes nothing succeeds, although the first node never answers", async (t) => {
-  const likes = new Likewise([await serve(t, () => {}), (await startNode(t)).url], { deadline: 2000 });
+test("a click that changes nothing succeeds well before the deadline, although the first node never answers", async (t) => {
+  const likes = new Likewise([await serve(t, () => {}), (await startNode(t)).url], { deadline: 4000 });
+  const began = performance.now();
   equal((await likes.unlike("p", "ann")).changed, false);
+  ok(performance.now() - began < 3800);
+});
+
+test("a version that a node has reported long ago is a guess", async (t) => {
+  const { url } = await startNode(t);
+  const proxy = await startProxy(t, url);
+  const likes = new Likewise([proxy.url, url]);
+  await likes.state("p", "ann");
+  await send(url, { method: "DELETE", path: "/v1/posts/p/likes/ann?seen=1" });
+  const now = performance.now.bind(performance);
+  t.mock.method(performance, "now", () => now() + 6000);
+  proxy.faults.push(502);
+  equal((await likes.like("p", "ann")).version, 3);
+});
+
+test("a name that can't be resolved is no reason to give up a click", async (t) => {
+  const { url } = await startNode(t);
+  const likes = new Likewise([url, url]);
+  await likes.state("p", "ann");
+  await send(url, { method: "DELETE", path: "/v1/posts/p/likes/ann?seen=1" });
+  const cause = Object.assign(new Error("no such name"), { code: "ENOTFOUND", syscall: "getaddrinfo" });
+  t.mock.method(globalThis, "fetch").mock.mockImplementationOnce(() => Promise.reject(new TypeError("fetch failed", { cause })));
+  equal((await likes.like("p", "ann")).version, 3);
 });
 
 test("a node that is down is no reason to give up a click", async (t) => {
@@ -60,18 +84,64 @@ test("a replay with the version of the previous choice switches the vote", async
   equal((await likes.like("p", "ann", { kind: "vote:down", seen: version, replay: true })).replaced, "vote:up");
 });
 
-test("versions from a replaced cluster are forgotten", async (t) => {
-  const proxy = await startProxy(t, (await startNode(t)).url);
-  const likes = new Likewise(proxy.url, { attempts: 1 });
-  await likes.clearPost("cleared");
-  await likes.like("cleared", "ann");
-  await likes.like("p", "ann", { kind: "vote:up" });
-  proxy.target = (await startNode(t)).url;
-  await rejects(likes.like("cleared", "ann"), { type: "behind" });
-  equal((await likes.like("cleared", "ann")).version, 1);
-  await rejects(likes.unlike("p", "ann", { kind: "vote:" }), { type: "behind" });
-  // The choice may only be late, so this unlike still beats it.
-  equal((await likes.unlike("p", "ann", { kind: "vote:" })).version, 2);
+test("a read that is older than the write does not replace its answer", async (t) => {
+  const url = await serve(t, ({ method }, response) => {
+    response.end(JSON.stringify(method === "GET" ? { liked: false, version: 0 } : { liked: true, version: 1 }));
+  });
+  deepEqual(await new Likewise(url).like("p", "ann"), { liked: true, version: 1 });
+});
+
+test("a failed read after a write with voters fails the click only if an earlier click may have won", async (t) => {
+  const { url } = await startNode(t, "--name", "a", "--cluster", "127.0.0.1:0", "--voters", "a", "--consistency", "quorum");
+  await send(url, { method: "DELETE", path: "/v1/posts/p/likes/ann?seen=1" });
+  let readsLeft = 0;
+  const proxy = await serve(t, async ({ method = "", url: path = "" }, response) => {
+    if (method === "GET" && readsLeft-- <= 0) response.writeHead(502).end();
+    else response.end((await send(url, { method, path })).body);
+  });
+  await rejects(new Likewise(proxy, { attempts: 1 }).like("p", "ann"), { status: 502 });
+  readsLeft = 1;
+  equal((await new Likewise(proxy, { attempts: 1 }).like("p", "ann")).version, 3);
+});
+
+for (const settings of [{}, { deadline: 1000 }]) {
+  test(`versions from a replaced cluster are forgotten within the call, with ${JSON.stringify(settings)}`, async (t) => {
+    const proxy = await startProxy(t, (await startNode(t, "--in-memory")).url);
+    const likes = new Likewise(proxy.url, settings);
+    await likes.clearPost("cleared");
+    await likes.like("cleared", "ann");
+    await likes.like("p", "ann", { kind: "vote:up" });
+    for (const seen of [900, 1800]) await likes.like("toggled", "ann", { seen });
+    proxy.target = (await startNode(t, "--in-memory")).url;
+    equal((await likes.like("cleared", "ann")).version, 1);
+    equal((await likes.like("toggled", "ann")).version, 1);
+    // The choice may only be late, so this unlike still beats it.
+    equal((await likes.unlike("p", "ann", { kind: "vote:" })).version, 2);
+    await rejects(likes.like("toggled", "ann", { seen: 1800 }), { type: "seen-too-far" });
+  });
+}
+
+test("a version is kept if a node only lags", async (t) => {
+  const [current, lagging] = [await startNode(t, "--in-memory"), await startNode(t, "--in-memory")];
+  const refusals: Record<string, string>[] = [];
+  const first = await serve(t, async ({ method = "", url: path = "" }, response) => {
+    const headers = refusals.shift();
+    const { status, body } = await send((headers ? lagging : current).url, { method, path });
+    response.writeHead(status, headers).end(body);
+  });
+  const stale = { "Likewise-Stale": "true" };
+  const cases = [
+    { urls: [first, current.url], headers: [{}] },
+    { urls: [first], headers: [{}, {}] },
+    { urls: [first], headers: [stale, stale, stale, stale] },
+  ];
+  for (const [post, { urls, headers }] of cases.entries()) {
+    const likes = new Likewise(urls);
+    await likes.clearPost(post);
+    const { version } = await likes.like(post, "ann");
+    refusals.push(...headers);
+    equal((await likes.unlike(post, "ann")).version, version + 1);
+  }
 });
 
 test("the client remembers the latest 10,000 likes", async (t) => {

@@ -6,7 +6,7 @@ import { test } from "node:test";
 
 import { Likewise } from "likewise";
 
-import { collect, startNode } from "./nodes.js";
+import { collect, startNode, startProxy } from "./nodes.js";
 
 /** The row that a user has in the exported table, followed by the row after each click. Null is no row. */
 type History = (string | null)[];
@@ -48,6 +48,20 @@ for (const wasCleared of [false, true]) {
     deepEqual(found.sort(), expected.sort());
   });
 }
+
+test("the unlike of one choice leaves the user's other choice, also when it is repeated after a failure", async (t) => {
+  const proxy = await startProxy(t, (await startNode(t, "--in-memory")).url);
+  const likes = new Likewise(proxy.url, { attempts: 1 });
+  for (const [kept, kind] of [["vote:down", "vote:up"], ["vote:up", "vote:down"]]) {
+    await likes.dualWrite(kept, "ann", { liked: true, kind: kept });
+    await likes.dualWrite(kept, "ann", { liked: false, kind });
+    proxy.faults.push("lose");
+    await rejects(likes.dualWrite(kept, "ann", { liked: false, kind }));
+    await likes.dualWrite(kept, "ann", { liked: false, kind });
+    await likes.unlike(kept, "ann", { kind });
+    equal((await likes.state(kept, "ann", { kind: "vote:" })).choice, kept);
+  }
+});
 
 test("the errors of a dual write say what is wrong", async (t) => {
   const likes = new Likewise((await startNode(t)).url);

@@ -12,10 +12,11 @@ import { serve } from "./nodes.js";
  * - `give-up`: the call fails at once, and the request reaches the node at its release anyway.
  * - `late-answer`: the request reaches the node at once, and the client gets the answer at the release.
  * - `lose-answer`: the same, but the client gets a 502 at the release, and retries.
+ * - `lose-request`: the request reaches no node, and the client gets a 502, and retries.
  * - `overloaded`: the request is refused as a node refuses it, and the client retries.
  * - `lagging`: the request goes to a node that has heard nothing of the story.
  */
-export type Fault = "delay" | "cancel" | "give-up" | "late-answer" | "lose-answer" | "overloaded" | "lagging";
+export type Fault = "delay" | "cancel" | "give-up" | "late-answer" | "lose-answer" | "lose-request" | "overloaded" | "lagging";
 
 export interface Write {
   method: string;
@@ -98,6 +99,8 @@ export class Gate {
         const answer = await forward();
         return trap.sprung(async () => respond(trap.fault === "late-answer" ? answer : { status: 502 }));
       }
+      case "lose-request":
+        return respond({ status: 502 });
       case "overloaded":
         return respond(OVERLOADED);
       case "lagging":

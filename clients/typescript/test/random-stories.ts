@@ -86,10 +86,19 @@ function lastCallStands(dice: Dice) {
   return { steps, check };
 }
 
-/** A client knows the version, and its click arrives. Another device clicks before the retry, and that click stands. */
+/**
+ * A client knows the version, and its click arrives. Another device clicks before the retry, and that click stands.
+ * A click that has changed nothing can't be told from one that has never arrived, so it takes effect with its retry.
+ */
 function retryUndoesNothing(dice: Dice) {
   const earlier = Array.from({ length: dice.pick([0, 1, 2]) }, dice.call);
-  const steps: Step[] = [...past(dice), dice.read, ...earlier, { ...dice.call(), fault: "lose-answer" }, dice.elsewhere(), dice.elsewhere()];
-  const check = ({ choice, choiceElsewhere }: Ending) => equal(choice, choiceElsewhere, "a retry has undone a later click");
+  const before = past(dice);
+  const last = dice.call();
+  const steps: Step[] = [...before, dice.read, ...earlier, { ...last, fault: "lose-answer" }, dice.elsewhere(), dice.elsewhere()];
+  const meetsWish = (choice?: string | null) => (last.kind === "vote:" ? choice !== null : choice === last.kind) === (last.call === "like");
+  const check = ({ choice, choiceBeforeLoss, choiceElsewhere }: Ending) => {
+    if (meetsWish(choiceBeforeLoss) && !meetsWish(choiceElsewhere)) ok(meetsWish(choice), "a click has had no effect");
+    else equal(choice, choiceElsewhere, "a retry has undone a later click");
+  };
   return { steps, check };
 }

@@ -65,6 +65,8 @@ export interface Ending {
   /** By the index of the step. */
   results: Map<number, Result>;
   choice: string | null;
+  /** The choice right before the last call whose answer is lost. */
+  choiceBeforeLoss?: string | null;
   /** The choice right after the last step of another device. */
   choiceElsewhere?: string | null;
 }
@@ -93,6 +95,7 @@ export async function play(story: Story, player: Player, gate: Gate, nodes: Node
     } else if ("release" in step) {
       await release(step.release);
     } else {
+      if (step.fault === "lose-answer") ending.choiceBeforeLoss = await choiceAt(node, post);
       releases.set(index, await beginCall(step, player, gate, post, (result) => ending.results.set(index, result)));
     }
   }

@@ -31,11 +31,15 @@ const NOTHING_WRITTEN = ["behind", "keys-unavailable", "memory-full", "not-ready
  * @property {string} method
  * @property {string} kind
  * @property {number} [seen]
+ * @property {boolean} [mayBeLost] whether the sender may throw `VersionLost`
  * @property {<T>(attempt: Promise<T>) => Promise<T>} watch
  */
 
 /** @typedef {(request: ClickRequest) => Promise<Written>} Sender */
 /** @typedef {{ knowledge: Knowledge, running: Set<Click> }} Remembered */
+
+/** All nodes keep refusing a `seen` from the client's memory as too new, as they do after they were emptied or restored. */
+export class VersionLost extends Error {}
 
 /** The clicks of one client. `subject` lists the texts that name a like apart from its kind, such as post and user. */
 export class Clicks {
@@ -117,6 +121,8 @@ export class Clicks {
 class Click {
   #knowledge;
   #send;
+  /** Whether this click has read the like. Every version that it has not heard of is then as new as the click itself. */
+  #hasRead = false;
   /** Whether a later click has taken over. An outdated click starts no further write. */
   isOutdated = false;
 
@@ -146,26 +152,35 @@ class Click {
   /** @param {string} kind */
   async #saveKind(kind) {
     const { liked } = this.wish;
-    let seen = this.wish.seen ?? this.#knowledge.seenFor(kind, liked);
+    let version = this.wish.seen ?? this.#knowledge.seenFor(kind, liked);
     for (let resends = 0; ; resends++) {
-      const { isFromNode, newest } = this.#knowledge;
-      const { written, wasRepeated } = await this.#write(kind, seen);
-      if (written.liked === liked || resends === RESENDS_MAX || this.isOutdated) return written;
-      const sent = { kind, seen, known: newest.version, mayBeUndone: wasRepeated && isFromNode };
-      if (!isWorthResending(this.wish, sent, written)) return written;
-      seen = Math.max(written.version, this.#knowledge.seenFor(kind, liked));
+      // A like with an odd `seen` has the same effect as one with the even number below, but would get no time.
+      const seen = liked && version % 2 === 1 ? version - 1 : version;
+      const known = this.#knowledge.newest.version;
+      const isChange = this.#knowledge.isKnownToChange(kind, liked, seen);
+      const isLast = resends === RESENDS_MAX;
+      const { written, wasRepeated } = await this.#write(kind, seen, this.wish.seen === undefined && !isLast);
+      if (written) {
+        if (written.liked === liked || isLast || this.isOutdated) return written;
+        if (!isWorthResending(this.wish, { kind, seen: version, known, mayBeUndone: wasRepeated && isChange }, written)) return written;
+      } else if (this.isOutdated) {
+        return this.#read(kind);
+      } else {
+        this.#knowledge.forget(kind, seen);
+      }
+      version = Math.max(written?.version ?? 0, this.#knowledge.seenFor(kind, liked));
     }
   }
 
   /**
    * Sends one write with its retries. `wasRepeated` says whether another attempt than the answered one may have arrived.
+   * `written` is null if the nodes have lost the version.
    * @param {string} kind
-   * @param {number} version the version that the write builds on
+   * @param {number} seen
+   * @param {boolean} mayBeLost
    */
-  async #write(kind, version) {
+  async #write(kind, seen, mayBeLost) {
     const { liked } = this.wish;
-    // A like with an odd `seen` has the same effect as one with the even number below, but would get no time.
-    const seen = liked && version % 2 === 1 ? version - 1 : version;
     const retract = this.#knowledge.expect(kind, liked, seen);
     let unrefused = 0;
     /** @type {ClickRequest["watch"]} */
@@ -178,9 +193,10 @@ class Click {
     };
     let written;
     try {
-      written = await this.#send({ method: liked ? "PUT" : "DELETE", kind, seen, watch });
+      written = await this.#send({ method: liked ? "PUT" : "DELETE", kind, seen, mayBeLost, watch });
     } catch (error) {
       if (unrefused === 0) retract();
+      if (error instanceof VersionLost) return { written: null, wasRepeated: false };
       if (this.wish.seen === undefined && isSeenTooNew(error)) this.#knowledge.forget(kind, seen);
       throw error;
     }
@@ -198,14 +214,22 @@ class Click {
    */
   async #readAfter(kind, written) {
     try {
-      const like = await this.#send({ method: "GET", kind, watch: (attempt) => attempt });
-      this.#knowledge.confirm(kind, like.version);
-      return like.liked === written.liked && like.version <= written.version ? written : like;
+      const like = await this.#read(kind);
+      const isNews = like.version > written.version || (like.version === written.version && like.liked !== written.liked);
+      return isNews ? like : written;
     } catch (error) {
-      // A token may be allowed to write, but not to read.
-      if (error instanceof LikewiseError && error.status === 403) return written;
+      // A token may be allowed to write, but not to read. Any other failure matters if an earlier click may have won.
+      if (error instanceof LikewiseError && (error.status === 403 || this.#hasRead || this.isOutdated)) return written;
       throw error;
     }
+  }
+
+  /** @param {string} kind */
+  async #read(kind) {
+    const like = await this.#send({ method: "GET", kind, watch: (attempt) => attempt });
+    this.#knowledge.confirm(kind, like.version);
+    this.#hasRead = true;
+    return like;
   }
 }
 
@@ -213,7 +237,7 @@ class Click {
  * Whether to send a click again whose wish is not the state of the like.
  * @param {Wish} wish
  * @param {{ kind: string, seen: number, known: number, mayBeUndone: boolean }} sent `known` is the newest version that was
- *   known then. `mayBeUndone`: the version came from a node, and an attempt with an unknown outcome came before the response
+ *   known then. `mayBeUndone`: an attempt with an unknown outcome came before the response, and was known to change the like
  * @param {Written} written
  */
 function isWorthResending(wish, { kind, seen, known, mayBeUndone }, written) {
@@ -227,7 +251,7 @@ function isWorthResending(wish, { kind, seen, known, mayBeUndone }, written) {
   // The unlike of a group can run into a choice of this client that was pending.
   const isOwnChoice = kind === groupOf(kind) && written.version <= endOfRound(known);
   // The unknown attempt may have arrived, and another device may have undone it since. That later click must stand.
-  // After a guess, it is far more likely that the guess was wrong.
+  // An attempt that repeats the known state leaves nothing to undo. After a guess, the guess was most likely wrong.
   return !mayBeUndone || isOwnChoice || isCleared(written.version, known);
 }
 
@@ -248,7 +272,10 @@ function contradict(later, earlier) {
 function mayHaveWritten(error) {
   if (!(error instanceof LikewiseError)) return true;
   // Node.js reports the reason of a network failure as the cause of its own error.
-  const isUnconnected = Object(Object(error.cause).cause).code === "ECONNREFUSED";
+  const reason = Object(Object(error.cause).cause);
+  // A name with several addresses has one error for each.
+  const { syscall, code } = reason.errors?.[0] ?? reason;
+  const isUnconnected = ["connect", "getaddrinfo"].includes(syscall) || ["ECONNREFUSED", "UND_ERR_CONNECT_TIMEOUT"].includes(code);
   return error.isTemporary && error.status !== 429 && !isUnconnected && !NOTHING_WRITTEN.includes(error.type ?? "");
 }
 
@@ -256,7 +283,7 @@ function mayHaveWritten(error) {
  * Whether the nodes have refused `seen`. The error of a missed deadline has the last refusal as its cause.
  * @param {unknown} error
  */
-function isSeenTooNew(error) {
+export function isSeenTooNew(error) {
   const { type, cause } = Object(error);
   return ["behind", "seen-too-far"].includes(type ?? cause?.type);
 }

@@ -36,9 +36,9 @@ const CACHE_MODE = IS_BROWSER ? undefined : "no-store";
 export class LikewiseError extends Error {
   /**
    * @param {string} message
-   * @param {{ status?: number, problem?: Problem | null, retryAfter?: number, cause?: unknown }} [details]
+   * @param {{ status?: number, problem?: Problem | null, retryAfter?: number, isStale?: boolean, cause?: unknown }} [details]
    */
-  constructor(message, { status = 0, problem = null, retryAfter = 0, cause } = {}) {
+  constructor(message, { status = 0, problem = null, retryAfter = 0, isStale = false, cause } = {}) {
     super(message, cause === undefined ? {} : { cause });
     this.name = "LikewiseError";
     /** The HTTP status, or 0 without a response. */
@@ -49,6 +49,8 @@ export class LikewiseError extends Error {
     this.type = problem?.type?.replace("/problems/", "");
     /** The wait that the node asked for, in milliseconds. */
     this.retryAfter = retryAfter;
+    /** Whether the node has said that it may lag behind the others. */
+    this.isStale = isStale;
     /** Whether the same request may succeed later. */
     this.isTemporary = [0, 408, 429].includes(status) || status >= 500;
   }
@@ -114,6 +116,7 @@ export class Connection {
   constructor(urls, { token, timeout = TIMEOUT_MS, attempts = Math.max(ATTEMPTS, urls.length) } = {}) {
     this.#urls = urls;
     this.#token = token;
+    this.size = urls.length;
     this.rotation = new Rotation(urls.length);
     this.timeout = timeout;
     this.attempts = attempts;
@@ -251,7 +254,7 @@ export class Connection {
     // Seconds, or a date.
     const after = headers.get("Retry-After") ?? "";
     const retryAfter = /^\d+$/.test(after) ? 1000 * Number(after) : Math.max(0, Date.parse(after) - Date.now() || 0);
-    return new LikewiseError(problem?.detail ?? `status ${status}`, { status, problem, retryAfter });
+    return new LikewiseError(problem?.detail ?? `status ${status}`, { status, problem, retryAfter, isStale: headers.has("Likewise-Stale") });
   }
 
   /**

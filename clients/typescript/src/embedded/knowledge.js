@@ -2,6 +2,9 @@
 // versions.py in the Python package is the same in Python.
 import { CLICKS_VERSION_MAX, endOfRound, groupOf, sortsAfter } from "./kind.js";
 
+/** For this long, a version from a node counts as known. Later it is a guess, because other clients change likes too. */
+const KNOWN_FOR_MS = 5000;
+
 /**
  * A kind with its version. An odd version is a like. A group as `kind` stands for a choice whose name is unknown.
  * @typedef {{ kind: string, version: number }} Version
@@ -22,6 +25,7 @@ export class Knowledge {
    * @type {Version | null}
    */
   #confirmed = null;
+  #confirmedAt = 0;
   /** @type {Sent} */
   #sent;
 
@@ -29,11 +33,6 @@ export class Knowledge {
   constructor(kind) {
     this.#nothing = { kind: groupOf(kind) ?? kind, version: 0 };
     this.#sent = { newest: this.#nothing, groupSeen: 0 };
-  }
-
-  /** Whether a node has reported a version. Otherwise `seen` rests on the guess that the like is untouched. */
-  get isFromNode() {
-    return this.#confirmed !== null;
   }
 
   /** Whether a write that was sent could still change what the nodes have reported. */
@@ -59,6 +58,19 @@ export class Knowledge {
    */
   confirm(kind, version) {
     this.#confirmed = newerOf(this.#confirmed ?? this.#nothing, { kind, version });
+    this.#confirmedAt = performance.now();
+  }
+
+  /**
+   * Whether a node has just reported a version, and a write would change that version.
+   * @param {string} kind
+   * @param {boolean} liked
+   * @param {number} seen
+   */
+  isKnownToChange(kind, liked, seen) {
+    const known = this.#confirmed;
+    if (known === null || performance.now() - this.#confirmedAt > KNOWN_FOR_MS) return false;
+    return kind === groupOf(kind) ? known.version % 2 === 1 : beats(resultOf(kind, liked, seen), known);
   }
 
   /**
@@ -94,8 +106,7 @@ export class Knowledge {
     if (kind === groupOf(kind)) {
       if (seen > before.groupSeen) after.groupSeen = seen;
     } else {
-      const version = liked ? seen + 1 : endOfRound(seen);
-      after.newest = newerOf(before.newest, { kind, version });
+      after.newest = newerOf(before.newest, resultOf(kind, liked, seen));
     }
     this.#sent = after;
     return () => {
@@ -115,6 +126,16 @@ export class Knowledge {
     this.#sent = lacksOnlyChoice ? { ...this.#sent, newest: this.newest } : { newest: this.#nothing, groupSeen: 0 };
     this.#confirmed = null;
   }
+}
+
+/**
+ * What a write of one kind produces.
+ * @param {string} kind
+ * @param {boolean} liked
+ * @param {number} seen
+ */
+function resultOf(kind, liked, seen) {
+  return { kind, version: liked ? seen + 1 : endOfRound(seen) };
 }
 
 /**
