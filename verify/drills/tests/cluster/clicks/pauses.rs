@@ -92,6 +92,23 @@ fn after_a_pause_a_redis_command_runs_only_if_its_client_waits() {
     assert_eq!(reply, ":1");
 }
 
+/// With a long queue, the node reads some connections before its runtime has had any event for them. Only Linux lets so many
+/// connections wait.
+#[cfg(target_os = "linux")]
+#[test]
+fn after_a_pause_no_click_in_a_long_queue_runs_if_its_client_has_gone() {
+    const CLIENTS: u32 = 200;
+    let node = paused_node();
+    for number in 0..CLIENTS {
+        drop(put(&node, "post", &format!("http-{number}")));
+        drop(sadd(&node, "post", &format!("redis-{number}")));
+    }
+    node.resume();
+    wait_for_http_likes(&node, CLIENTS);
+    wait_for_commands(&node, CLIENTS);
+    assert_eq!(users(&node, "post"), json!([]));
+}
+
 /// The process is stopped for a moment, so that each client has surely gone when the node reads its click. A machine that
 /// stalls makes a pause of that moment, and the test then tries again.
 #[test]
