@@ -22,7 +22,11 @@ impl Membership {
         let mut notices = vec![self.view_for(peer, own)];
         let mut members = self.remembered(now);
         members.retain(|member| member.name.is_some() && member.identity.node != peer.node);
-        if peer.started_empty && !members.is_empty() {
+        // Gossip tells an empty node of the other members. So the notice is needed only if a member is gone or replaced.
+        let matters = |member: &Remembered| {
+            member.gone_for.is_some() || member.name.as_ref() == Some(&peer.name)
+        };
+        if peer.started_empty && members.iter().any(matters) {
             notices.push(Notice::MemberNames { receiver: peer.name.clone(), members }.encode());
         }
         notices
