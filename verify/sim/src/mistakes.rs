@@ -317,7 +317,7 @@ const CHECKED: &[Mistake] = &[
         found_by: &["an erased id leaves"],
     },
     // Voters and coordinators.
-    Mistake { name: "a read returns the merged state", run: (Default, 31), found_by: &[POST] },
+    Mistake { name: "a read returns the merged state", run: (Default, 36), found_by: &[POST] },
     Mistake {
         name: "requests about one user read only one like",
         run: (Default, 1),
@@ -462,7 +462,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "the own disk counts before its sync",
-        run: (Copies, 0),
+        run: (Copies, 4),
         found_by: &[CLICK, "an acknowledged write"],
     },
     Mistake {
@@ -472,7 +472,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a node that does not sync counts as a copy",
-        run: (Copies, 33),
+        run: (Copies, 43),
         found_by: &[CLICK],
     },
     Mistake { name: "a write by majority needs no copies", run: (Copies, 276), found_by: &[CLICK] },

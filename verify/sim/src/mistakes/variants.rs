@@ -30,7 +30,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "a node answers for a slot that it has stopped serving",
         "--without duplicates,bounds,link-spare,batches,padding,all-but-two-users",
     ),
-    ("a node that does not sync counts as a copy", "--without loss"),
     ("a slot is served after its first chunk", "--without loss,weak-disks"),
     ("the length of a like is not written back", "--without loss,duplicates,link-spare,snapshots"),
     ("a wiped voter is active at once", "--without tail,batches"),
