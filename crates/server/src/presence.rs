@@ -12,13 +12,12 @@ use std::pin::Pin;
 use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 
-use futures_util::FutureExt;
 use likewise_node::node::{Node, RequestError};
 use likewise_replica::request::client::Client;
 use likewise_replica::request::majority::Consistency;
 use likewise_replica::request::write::{Outcome, Writes};
 use parking_lot::Mutex;
-use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
 mod pauses;
@@ -46,12 +45,23 @@ impl Client for Presence {
     }
 }
 
-/// Whether the other side has closed the connection. The system reports that at once, even if unread bytes precede the end.
+/// Whether the other side has closed the connection. Linux reports that even if unread bytes precede the end.
+///
+/// This asks the system, because tokio may read the request of a new connection before tokio has heard of the end.
+#[cfg(target_os = "linux")]
 fn is_closed(socket: &TcpStream) -> bool {
-    match socket.ready(Interest::READABLE).now_or_never() {
-        Some(Ok(ready)) => ready.is_read_closed(),
-        Some(Err(_)) => true,
-        None => false,
+    use rustix::event::{PollFd, PollFlags, Timespec, poll};
+    // A reset and an error are reported too, without being asked for.
+    let mut watched = [PollFd::new(socket, PollFlags::RDHUP)];
+    poll(&mut watched, Some(&Timespec::default())).is_ok_and(|events| events > 0)
+}
+
+/// Whether the other side has closed the connection, and the node has read all bytes before the end.
+#[cfg(not(target_os = "linux"))]
+fn is_closed(socket: &TcpStream) -> bool {
+    match socket2::SockRef::from(socket).peek(&mut [std::mem::MaybeUninit::uninit()]) {
+        Ok(unread) => unread == 0,
+        Err(error) => error.kind() != io::ErrorKind::WouldBlock,
     }
 }
 
