@@ -38,6 +38,8 @@ fn answer(stream: TcpStream) -> String {
 /// Starts a node, and lets its process stand still. The caller sends its requests, and then resumes the node.
 fn paused_node() -> Node {
     let node = Node::start("unused".as_ref(), &[&REDIS[..], &["--in-memory"]].concat());
+    // The node watches for pauses only once it serves requests.
+    node.wait_until_ready();
     node.pause();
     wait_until_elapsed(Instant::now(), PAUSE);
     node
