@@ -81,11 +81,18 @@ impl World {
         }
         host.is_joining = false;
         let here = node.replica.directory().here();
-        for (peer, (lengths, since)) in std::mem::take(&mut node.observed.to_copy) {
+        let to_copy = std::mem::take(&mut node.observed.to_copy);
+        // In a shard that has grown, a new node waits only for as many peers as it expects.
+        let nodes = self.shard_machines(&self.shard_of(machine)).len();
+        let waits_for_all = self.options.expect_nodes().is_none_or(|expected| nodes <= expected);
+        for (peer, (lengths, since)) in to_copy {
             let stalled_at =
                 self.machines[peer].node.as_ref().and_then(|node| node.observed.stalled_at);
             if stalled_at >= Some(since) {
                 self.machines[peer].was_excused = true;
+                continue;
+            }
+            if !waits_for_all {
                 continue;
             }
             let served =
