@@ -1,5 +1,7 @@
 //! Loading certificates, valid and invalid.
 
+use tokio::net::TcpStream;
+
 use super::*;
 
 /// A certificate and its key, as PEM.
