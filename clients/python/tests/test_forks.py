@@ -41,10 +41,10 @@ class Forks(Case):
         node = self.node()
         url = self.gunicorn(node.url)
         workers: set[int] = set()
-        users: list[str] = []
+        users = ["first"]
 
-        def like(user: str) -> Any:
-            response = urllib3.PoolManager().request("POST", f"{url}/{user}", retries=False, timeout=TIMEOUT)
+        def like(user: str, timeout: float = TIMEOUT) -> Any:
+            response = urllib3.PoolManager().request("POST", f"{url}/{user}", retries=False, timeout=timeout)
             self.assertEqual(response.status, 200)
             return response.json()
 
@@ -57,6 +57,8 @@ class Forks(Case):
             workers.update(answer["worker"] for answer in answers)
             return len(workers) == 4
 
+        # The first request also waits until gunicorn has loaded the application, which takes long on a busy machine.
+        self.assertEqual(like("first", 6 * TIMEOUT)["user"], "first")
         wait_for("answers of all workers", have_all_workers_answered)
         self.assertEqual(self.client(node.url).count("p")["likes"], len(users))
 
