@@ -223,7 +223,8 @@ mod tests {
 
     fn peer(node: u64, name: &str) -> Peer {
         let http = "127.0.0.1:8080".to_owned();
-        Peer { http, incarnation: 7, can_move: false, ..Peer::named(NodeId(node), name) }
+        let named = Peer::named(NodeId(node), name);
+        Peer { http, incarnation: 7, can_move: false, reports_newer: false, ..named }
     }
 
     fn hello_of(peer: &Peer) -> Vec<u8> {
@@ -286,7 +287,7 @@ mod tests {
         let metadata = NodeMetadata { shard, copies, ..NodeMetadata::default() };
         assert_eq!(read(before.as_bytes()).unwrap(), (peer(0xab, "likes-0"), metadata));
         assert_eq!(String::from_utf8(hello(0xab, "likes-0")).unwrap(), before);
-        let takes = Peer { takes_contexts: true, ..peer(0xab, "likes-0") };
+        let takes = Peer { takes_contexts: true, reports_newer: true, ..peer(0xab, "likes-0") };
         assert_eq!(read(&hello_of(&takes)).unwrap().0, takes);
     }
 
