@@ -81,6 +81,8 @@ impl Secure {
         let connection = ClientConnection::new(Arc::new(config), name).unwrap();
         let stream = TcpStream::connect(url.trim_start_matches("https://"))?;
         stream.set_read_timeout(Some(TIMEOUT))?;
+        // Otherwise the system holds a small write back until the node has acknowledged the previous one.
+        stream.set_nodelay(true)?;
         let mut secure = Self(StreamOwned::new(connection, stream));
         while secure.0.conn.is_handshaking() {
             let StreamOwned { conn, sock } = &mut secure.0;
