@@ -20,11 +20,11 @@ pub(super) struct Consumer {
 /// Catches up, and compares the tables with the model.
 pub(super) fn catch_up(world: &mut World, client: &Client, _: &Like) {
     let World { consumer, model, .. } = world;
+    // The nodes are in sync in memory, but the feed has only what is on disk. A node answers a page only after it has
+    // written all that it holds, so the pages after this one have everything.
+    consumer.read_page(client);
     wait_until("the consumer has caught up", TIMEOUT, || {
-        let after = consumer.cursor.as_deref().unwrap_or("start");
-        let page = client.get(&format!("/v1/changes?limit=20&patience=0s&after={after}"));
-        list(&page["changes"]).iter().for_each(|item| consumer.apply(item));
-        consumer.cursor = Some(text(&page["next"]).to_owned());
+        let page = consumer.read_page(client);
         let is_behind = page["more"] == true || page["replaying"] == true;
         check(!is_behind && list(&page["unavailable"]).is_empty(), || page.to_string())
     });
@@ -40,6 +40,14 @@ pub(super) fn catch_up(world: &mut World, client: &Client, _: &Like) {
 }
 
 impl Consumer {
+    fn read_page(&mut self, client: &Client) -> Value {
+        let after = self.cursor.as_deref().unwrap_or("start");
+        let page = client.get(&format!("/v1/changes?limit=20&patience=0s&after={after}"));
+        list(&page["changes"]).iter().for_each(|item| self.apply(item));
+        self.cursor = Some(text(&page["next"]).to_owned());
+        page
+    }
+
     fn apply(&mut self, item: &Value) {
         let key = |row: &Value| (text(&row["post"]).to_owned(), text(&row["kind"]).to_owned());
         match text(&item["type"]) {
