@@ -5,7 +5,7 @@
 
 use std::sync::OnceLock;
 use std::sync::atomic::AtomicU64;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
 use likewise_access::denial::Denial;
@@ -24,6 +24,7 @@ use crate::metrics::collector::NodeCollector;
 use crate::metrics::process::ProcessCollector;
 use crate::metrics::redis::RedisMetrics;
 use crate::metrics::streams::StreamMetrics;
+use crate::timestamp;
 
 mod collector;
 mod cluster;
@@ -112,7 +113,7 @@ fn register_version_and_start(registry: &mut Registry) {
     let version = [("version", env!("CARGO_PKG_VERSION"))];
     registry.register("build", "The version of Likewise", Info::new(version));
     let start: Gauge<f64, AtomicU64> = Gauge::default();
-    start.set(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0.0, |t| t.as_secs_f64()));
+    start.set(timestamp::since_1970().as_secs_f64());
     registry.register_with_unit("start_time", "When the server started", Unit::Seconds, start);
 }
 

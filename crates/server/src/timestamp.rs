@@ -1,11 +1,20 @@
-//! The clock, and durations, in whole seconds.
+//! The wall clock, and durations in whole seconds.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+/// The time since 1970.
+pub(crate) fn since_1970() -> Duration {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
+}
+
 /// The present time, in seconds since 1970.
 pub(crate) fn now() -> u32 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u32::try_from(since.as_secs()).unwrap_or(u32::MAX)
+    u32::try_from(since_1970().as_secs()).unwrap_or(u32::MAX)
+}
+
+/// The present time, in milliseconds since 1970.
+pub(crate) fn now_millis() -> u64 {
+    u64::try_from(since_1970().as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Rounds up to whole seconds, at least one, so that a client that waits this long succeeds.

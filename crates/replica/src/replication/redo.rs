@@ -14,7 +14,7 @@
 //! An acknowledged click is on two of three nodes, and the next click waits for two of three nodes. These pairs share a
 //! node. So the writer has the previous click, or the peer that acknowledges first [reports](super::write_set) it. One
 //! redo is enough, because whatever the second round could report is from a click that was not acknowledged before this
-//! one began. Without a report, which is the usual case, nothing in this module runs.
+//! one began. Without a report, which is the usual case, no click runs again.
 //!
 //! A reported entry may also be the user's *next* click, which a redo would undo. That takes a client or a proxy that has
 //! stopped waiting for this click. So a click runs again only under these conditions:

@@ -7,7 +7,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
+
+use crate::timestamp::now_millis;
 
 /// The time between two looks at the clock.
 const LOOK_INTERVAL: Duration = Duration::from_millis(250);
@@ -27,12 +29,12 @@ pub(super) struct Pauses {
 impl Pauses {
     /// Starts the thread.
     pub(super) fn watch() -> Self {
-        let mut watch = Watch { last_look: now(), waking_looks: 0 };
-        let calm_until = Arc::new(AtomicU64::new(watch.look(now())));
+        let mut watch = Watch { last_look: now_millis(), waking_looks: 0 };
+        let calm_until = Arc::new(AtomicU64::new(watch.look(now_millis())));
         let shared = Arc::downgrade(&calm_until);
         let run = move || {
             while let Some(calm_until) = shared.upgrade() {
-                calm_until.store(watch.look(now()), Ordering::Relaxed);
+                calm_until.store(watch.look(now_millis()), Ordering::Relaxed);
                 drop(calm_until);
                 thread::sleep(LOOK_INTERVAL);
             }
@@ -45,7 +47,7 @@ impl Pauses {
     /// Whether requests that arrive now may have waited for the end of a pause. That is also so before the thread has
     /// noticed the pause, because its last look is too old then.
     pub(super) fn is_waking(&self) -> bool {
-        now() > self.calm_until.load(Ordering::Relaxed)
+        now_millis() > self.calm_until.load(Ordering::Relaxed)
     }
 }
 
@@ -67,11 +69,6 @@ impl Watch {
         self.last_look = now;
         if self.waking_looks > 0 { 0 } else { now + PAUSE_MILLIS }
     }
-}
-
-/// Milliseconds since 1970.
-fn now() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64
 }
 
 #[cfg(test)]

@@ -1,7 +1,5 @@
 //! `GET /v1/backup`: a blocking thread produces the backup as fast as the client reads it.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use axum::body::Body;
 use axum::response::{AppendHeaders, IntoResponse, Response};
 use likewise_api::headers::{MORE, NEXT, REPLAYING, UNAVAILABLE};
@@ -24,6 +22,7 @@ use crate::http::request::parameters::Parameters;
 use crate::http::response::download::Download;
 use crate::http::response::error::ApiError;
 use crate::limits::BACKUPS_MAX;
+use crate::timestamp::now_millis;
 
 const RESCUE: Parameter = query(
     "rescue",
@@ -82,7 +81,7 @@ async fn page<const N: usize>(
     parameters: &Parameters<'_, N>,
 ) -> Result<Response, ApiError> {
     let (cluster, node) = (api.cluster.name().to_owned(), api.node.name().to_owned());
-    let header = Header { cluster, node, begun: now(), ..Header::default() };
+    let header = Header { cluster, node, begun: now_millis(), ..Header::default() };
     let (page, unavailable, _permit) =
         pages::read(api, parameters, &[question::WantedItems::Entries]).await?;
     let unavailable = Some(unavailable.join(",")).filter(|names| !names.is_empty());
@@ -99,7 +98,7 @@ async fn page<const N: usize>(
         page.entries()
             .filter_map(|(entry, value)| writer.push(entry, value))
             .for_each(|block| bytes.extend(block));
-        bytes.extend(writer.finish(now()));
+        bytes.extend(writer.finish(now_millis()));
         bytes
     };
     let bytes = api.node.scan(PAGE_WORK, write).await;
@@ -138,7 +137,7 @@ fn produce(
     let header = Header {
         cluster: api.cluster.name().to_owned(),
         node: api.node.name().to_owned(),
-        begun: now(),
+        begun: now_millis(),
         posts: totals.posts,
         likes: totals.likes,
         users: totals.users,
@@ -160,10 +159,5 @@ fn produce(
             page.entries().try_for_each(|(entry, value)| push(entry, value))?;
         }
     }
-    send(writer.finish(now()))
-}
-
-fn now() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
+    send(writer.finish(now_millis()))
 }

@@ -1,7 +1,5 @@
 //! Commands that describe the node: `COMMAND`, `INFO`, `TIME` and `ROLE`.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use crate::redis::arguments::subcommands::{self, Subcommand};
 use crate::redis::commands::{Acl, COMMANDS, Command, Run};
 use crate::redis::protocol::reply::Replies;
@@ -62,7 +60,7 @@ impl Session {
 
     /// Seconds since 1970, and microseconds within the second.
     pub(crate) fn time(&mut self) {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let now = crate::timestamp::since_1970();
         self.replies.list(2);
         self.replies.text(now.as_secs().to_string());
         self.replies.text(now.subsec_micros().to_string());
