@@ -29,7 +29,8 @@ x-node: &node
   # A stopping node completes its requests and replicates its last changes, which takes 20 s at most.
   stop_grace_period: 30s
   healthcheck:
-    test: ["CMD", "/likewise", "health"]
+    # Not in LIKEWISE_URL, because other commands in the container need the HTTP port.
+    test: ["CMD", "/likewise", "health", "--url", "http://127.0.0.1:8081"]
     interval: 5s
     timeout: 5s
     retries: 3
@@ -37,6 +38,8 @@ x-node: &node
     start_period: 60s
 
 x-settings: &settings
+  # For the health check and Prometheus. This port of the containers is not published.
+  LIKEWISE_MONITORING: 0.0.0.0:8081
   LIKEWISE_CLUSTER: 0.0.0.0:9293
   LIKEWISE_CLUSTER_KEY_FILE: /keys/cluster.key
   LIKEWISE_JOIN: likes-1:9293,likes-2:9293,likes-3:9293

@@ -7,4 +7,4 @@ rule_files: [alerts.yml]
 scrape_configs:
   - job_name: likewise
     static_configs:
-      - targets: ["likes-1:8080", "likes-2:8080", "likes-3:8080"]
+      - targets: ["likes-1:8081", "likes-2:8081", "likes-3:8081"]

@@ -134,7 +134,7 @@ ingress:
 
 networkPolicy:
   enabled: true
-  # Allowed clients, as NetworkPolicy peers; all by default.
+  # Allowed clients, as NetworkPolicy peers; all by default. The list also applies to `monitoring`, so include Prometheus.
   httpFrom: []
   # Additional egress rules. DNS on port 53, other nodes and the ports of `trace-endpoint` and `jwks-url` are already
   # allowed. Add a rule for a proxy, or if the pods behind a Service use another port, such as 5353 for DNS on OpenShift.
@@ -151,6 +151,16 @@ preStopSleepSeconds: 5
 terminationGracePeriodSeconds: 60
 # How long a node must be ready before an update replaces the next one. Voters become active up to five seconds later.
 minReadySeconds: 10
+
+# A separate listener for probes and for `serviceMonitor`, which answers while the HTTP port is overloaded. `tls` also
+# applies to it. The HTTP port serves the same routes.
+monitoring:
+  #   auto    on if the tag of the image names release 0.6.0 or later, and no port in `extraContainers` conflicts.
+  #           Off with `image.digest` or a tag such as `latest`, because the image may be older and lack the listener
+  #   true    on
+  #   false   off: probes and scrapes use the HTTP port
+  enabled: auto
+  port: 8081
 
 probes:
   startup: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300}

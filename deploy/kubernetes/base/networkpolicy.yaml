@@ -14,6 +14,7 @@ spec:
   ingress:
     - ports:
         - port: http
+        - port: monitoring
     - from:
         - podSelector:
             matchLabels:

@@ -39,3 +39,7 @@ spec:
       protocol: UDP
       port: 9293
       targetPort: cluster-udp
+    # For Prometheus.
+    - name: http-monitoring
+      port: 8081
+      targetPort: monitoring

@@ -73,6 +73,8 @@ spec:
             - name: cluster-udp
               containerPort: 9293
               protocol: UDP
+            - name: monitoring
+              containerPort: 8081
           envFrom:
             - configMapRef:
                 name: likewise
@@ -87,20 +89,25 @@ spec:
                   fieldPath: status.podIP
             - name: LIKEWISE_ADVERTISE
               value: $(POD_IP):9293
+            # The listener for probes and metrics, which answers while the HTTP port is overloaded. It needs release
+            # 0.6.0 or later. The variable is not in settings.env, because overlays replace that file.
+            # In an IPv6 cluster, use "[::]:8081".
+            - name: LIKEWISE_MONITORING
+              value: 0.0.0.0:8081
           # A node reads its disk before it serves requests, which takes a while with many likes.
           startupProbe:
             httpGet:
               path: /livez
-              port: http
+              port: monitoring
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 300
           # Only checks that the process responds, not its peers and disk. It allows two minutes, because a restart
-          # does not help a slow node. A node also can't answer probes while it has connections-max connections.
+          # does not help a slow node.
           livenessProbe:
             httpGet:
               path: /livez
-              port: http
+              port: monitoring
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 12
@@ -108,7 +115,7 @@ spec:
           readinessProbe:
             httpGet:
               path: /readyz/reads
-              port: http
+              port: monitoring
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 2

@@ -80,6 +80,7 @@ networkPolicy:
     - ports: [{port: 443}]
 serviceAccount:
   annotations: {example.org/team: likes}
+monitoring: {enabled: true, port: 9000}
 serviceMonitor: {enabled: true, labels: {release: prometheus}}
 prometheusRule: {enabled: true, labels: {release: prometheus}}
 grafanaDashboard: {enabled: true, annotations: {grafana_folder: Likewise}}

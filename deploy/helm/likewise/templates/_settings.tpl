@@ -4,6 +4,9 @@ The settings of `likewise serve` that are the same on all nodes, as environment 
 {{- define "likewise.settings" -}}
 {{- $fullname := include "likewise.fullname" . }}
 LIKEWISE_HTTP: {{ printf "%s:8080" .Values.bindAddress | quote }}
+{{- with include "likewise.monitoringPort" . }}
+LIKEWISE_MONITORING: {{ printf "%s:%s" $.Values.bindAddress . | quote }}
+{{- end }}
 {{- if .Values.redis.enabled }}
 LIKEWISE_REDIS: {{ printf "%s:6379" .Values.bindAddress | quote }}
 {{- end }}

@@ -11,6 +11,9 @@ spec:
   ingress:
     - ports:
         - port: http
+        {{- if include "likewise.monitoringPort" . }}
+        - port: monitoring
+        {{- end }}
         {{- if .Values.redis.enabled }}
         - port: redis
         {{- end }}

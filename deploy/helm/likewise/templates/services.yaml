@@ -54,3 +54,8 @@ spec:
       protocol: UDP
       port: 9293
       targetPort: cluster-udp
+    {{- with include "likewise.monitoringPort" . }}
+    - name: {{ include "likewise.portName" $ }}-monitoring
+      port: {{ . }}
+      targetPort: monitoring
+    {{- end }}

@@ -1,5 +1,6 @@
 {{- $fullname := include "likewise.fullname" . }}
 {{- $scheme := ternary "HTTPS" "HTTP" (not (empty .Values.tls.secret)) }}
+{{- $monitoringPort := include "likewise.monitoringPort" . }}
 {{- $overrides := include "likewise.overrides" . | fromYaml }}
 {{- $settings := include "likewise.settings" . | fromYaml }}
 {{- $zone := include "likewise.zone" . | fromYaml }}
@@ -112,6 +113,10 @@ spec:
             - name: cluster-udp
               containerPort: 9293
               protocol: UDP
+            {{- with $monitoringPort }}
+            - name: monitoring
+              containerPort: {{ . }}
+            {{- end }}
           {{- with .Values.extraEnvFrom }}
           envFrom: {{- toYaml . | nindent 12 }}
           {{- end }}
@@ -150,7 +155,7 @@ spec:
           {{ $name }}Probe:
             httpGet:
               path: {{ $probe.path | default (ternary "/readyz/reads" "/livez" (eq $name "readiness")) }}
-              port: http
+              port: {{ if $monitoringPort }}monitoring{{ else }}http{{ end }}
               scheme: {{ $scheme }}
             {{- omit $probe "path" | toYaml | nindent 12 }}
           {{- end }}
