@@ -401,3 +401,22 @@ tests:
                 The move goes on when the cause is gone. `likewise shard list` names the nodes in the way and says what
                 to do, and docs/operating/scaling.md explains each reason.
       - {eval_time: 16m, alertname: LikewiseMoveStuck, exp_alerts: []}
+
+  - name: an overload is reported even if it has pauses, and a short peak is not
+    interval: 15s
+    input_series:
+      - {series: 'likewise_overloaded{job="likewise", instance="a:8081"}', values: "1x3 0 0 1x9 0x12"}
+      - {series: 'likewise_overloaded{job="likewise", instance="b:8081"}', values: "1x2 0x24"}
+      - {series: 'likewise_overloaded{job="likewise", instance="c:8081"}', values: "0x27"}
+    alert_rule_test:
+      - {eval_time: 1m45s, alertname: LikewiseNodeOverloaded, exp_alerts: []}
+      - eval_time: 2m
+        alertname: LikewiseNodeOverloaded
+        exp_alerts:
+          - exp_labels: {severity: critical, job: likewise, instance: "a:8081"}
+            exp_annotations:
+              summary: "a:8081 is overloaded: add CPU or nodes"
+              description: >-
+                It takes new connections only as fast as it can serve them, so other clients get connect timeouts. Add
+                CPU or nodes. See docs/operating/overload.md
+      - {eval_time: 5m30s, alertname: LikewiseNodeOverloaded, exp_alerts: []}

@@ -76,9 +76,10 @@ function showFacts(cluster) {
   say(byId("version"), `Likewise ${cluster.members[0].version ?? ""}`);
 }
 
-function showWarnings({ copies, warnings: ofSettings = [] }, isFull) {
+function showWarnings({ copies, warnings: ofSettings = [] }, isFull, isOverloaded) {
   const ofMemory = isFull ? ["The memory of this node is full, so it refuses new likes."] : [];
-  const warnings = [...copies.warnings, ...ofSettings, ...ofMemory];
+  const ofLoad = isOverloaded ? ["This node is overloaded, so some clients can’t connect. Add CPU or nodes."] : [];
+  const warnings = [...copies.warnings, ...ofSettings, ...ofMemory, ...ofLoad];
   list(find("copies"), warnings, { key: (words) => words, make: () => h("p", { class: "notice warn" }), fill: say });
 }
 
@@ -232,7 +233,7 @@ const polling = poll(
     labelSample(cluster);
     showVerdict(cluster);
     showFacts(cluster);
-    showWarnings(cluster, metrics.isFull());
+    showWarnings(cluster, metrics.isFull(), metrics.isOverloaded());
     showMembers(cluster);
     showNodes(cluster);
     // The module shows its panel, once.

@@ -24,6 +24,7 @@ function sample(text) {
     memory: sum(metrics, "likewise_memory_used_bytes") ?? null,
     capacity: sum(metrics, "likewise_memory_capacity_bytes"),
     isFull: sum(metrics, "likewise_memory_full") === 1,
+    isOverloaded: sum(metrics, "likewise_overloaded") === 1,
     written: sum(metrics, "likewise_operations_total", ({ changed }) => changed !== "false") ?? 0,
     replicated: sum(metrics, "likewise_cluster_merged_entries_total") ?? 0,
     repaired: sum(metrics, "likewise_repair_bytes_total") ?? 0,
@@ -34,7 +35,7 @@ function sample(text) {
 
 /**
  * Creates the tiles in `place`. Returns `update(text, shard)`, which takes the text of /metrics, and the shard of the
- * node if there are several, and `isFull()`.
+ * node if there are several, `isFull()` and `isOverloaded()`.
  */
 export function tiles(place) {
   const show = plot();
@@ -80,6 +81,7 @@ export function tiles(place) {
   let before = null;
   return {
     isFull: () => before?.isFull ?? false,
+    isOverloaded: () => before?.isOverloaded ?? false,
     update(text, shard) {
       const now = sample(text);
       // After a gap or a restart there is no earlier sample to compare with.

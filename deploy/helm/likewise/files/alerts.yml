@@ -39,6 +39,17 @@ groups:
             node recovers by itself. If it has failed, replace the disk and start the node with an empty data folder;
             it copies all data from its peers.
 
+      - alert: LikewiseNodeOverloaded
+        # The window bridges short pauses in an overload. A peak of less than a minute does not fire the alert.
+        expr: max_over_time(likewise_overloaded[1m]) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded: add CPU or nodes"
+          description: >-
+            It takes new connections only as fast as it can serve them, so other clients get connect timeouts. Add CPU
+            or nodes. See docs/operating/overload.md
+
       - alert: LikewiseMemoryHigh
         expr: likewise_memory_used_bytes / likewise_memory_capacity_bytes > 0.8
         for: 5m
@@ -340,9 +351,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects clients at its limit of {{ $labels.at }}"
           description: >-
-            connections: raise connections-max, or let clients open fewer. requests: more than 4,096 concurrent
-            requests overload the node; spread the clients over all nodes. bulk: the limit is 8 concurrent bulk
-            requests; send them one after the other.
+            connections: give the node more memory and open files, or raise connections-max if you have set it.
+            requests: more than 4,096 concurrent requests overload the node; spread the clients over all nodes. bulk:
+            the limit is 8 concurrent bulk requests; send them one after the other.
 
       - alert: LikewiseWritesShed
         expr: rate(likewise_writes_shed_total[5m]) > 0.1
