@@ -14,8 +14,10 @@ from urllib.parse import quote, urlencode, urlsplit
 from urllib3.exceptions import TimeoutError as AttemptTimeout
 
 from .attempts import Attempts, VersionLost, is_seen_too_new
+from .budget import FEW_REQUESTS, Budget
 from .deadline import Deadline
 from .errors import Refused, Unavailable
+from .forks import PerProcess
 from .ids import Id, id_text
 from .rotation import Rotation
 from .steps import Attempt, Pause, Request, Response, Start, Steps, Wait
@@ -38,12 +40,15 @@ STALE = "Likewise-Stale"
 ALONE = "Likewise-Alone"
 
 
-@dataclass
+@dataclass(eq=False)
 class _Progress:
     """What the attempts of one request have found out so far."""
 
     attempts: Attempts
     is_repetition: Callable[[Response], bool] | None
+    # Whether the retries of the request need the budget of their node.
+    is_budgeted: bool
+    has_begun: bool = False
     failure: Exception = field(default_factory=lambda: TimeoutError("the earlier requests have used up the time"))
     # The node of the last outcome.
     node: int = 0
@@ -65,6 +70,8 @@ class Transport:
                 raise ValueError(f"{url!r} is not the URL of a node; write it like 'http://127.0.0.1:8080'")
         self._urls = [url.rstrip("/") for url in urls]
         self._rotation = Rotation(len(urls))
+        self._budgets = [Budget() for _ in urls]
+        self._in_progress: PerProcess[set[_Progress]] = PerProcess(set)
         self._timeout = timeout
         self._retry_for = retry_for
 
@@ -80,11 +87,25 @@ class Transport:
 
         `attempts` and `is_repetition` are for clicks: see `_prefer_original`.
         """
+        # Streams, exports and the change feed are few, and a busy client must not use up their retries.
+        is_long_running = prefers_linked or request.idle is not None
+        progress = _Progress(attempts or Attempts(), is_repetition, is_budgeted=not is_long_running)
+        in_progress = self._in_progress.get()
+        in_progress.add(progress)
+        try:
+            response = yield from self._retry(request, progress)
+        finally:
+            in_progress.discard(progress)
+        if prefers_linked and ALONE in response.headers:
+            return (yield from self._prefer_linked(request, response, progress.node))
+        return response
+
+    def _retry(self, request: Request, progress: _Progress) -> Steps[Response]:
+        """Makes rounds of attempts until one succeeds, or the time is over."""
         deadline = request.deadline
         # The time for which a node has held the request must not use up the time for retries.
         retry_until = None if request.held else time.monotonic() + self._retry_for
         backoff = BACKOFF_MIN
-        progress = _Progress(attempts or Attempts(), is_repetition)
         lost_rounds = 0
         while (response := (yield from self._try_each_node(request, progress))) is None:
             lost_rounds = lost_rounds + 1 if progress.lacking == len(self._urls) else 0
@@ -101,8 +122,6 @@ class Transport:
                 raise Unavailable(f"{request.method} {url} failed: {progress.failure}") from progress.failure
             yield Pause(wait)
             backoff = min(2 * backoff, BACKOFF_MAX)
-        if prefers_linked and ALONE in response.headers:
-            return (yield from self._prefer_linked(request, response, progress.node))
         return response
 
     def _try_each_node(self, request: Request, progress: _Progress) -> Steps[Response | None]:
@@ -119,6 +138,10 @@ class Transport:
                 if deadline and not deadline.left():
                     raise self._miss_deadline(request, running, progress.failure) from progress.failure
                 node = untried.popleft()
+                if progress.has_begun and not self._may_retry(progress, node):
+                    # The request goes on, because the node may recover before a later round.
+                    continue
+                progress.has_begun = True
                 progress.attempts.began()
                 started: Attempt = yield self._start(request, node)
                 running[started] = node
@@ -127,6 +150,7 @@ class Transport:
                 continue
             progress.node = running.pop(attempt)
             outcome = attempt.result()
+            self._budgets[progress.node].note(outcome)
             if isinstance(outcome, Exception):
                 progress.failure = outcome
                 progress.attempts.failed(outcome)
@@ -146,6 +170,11 @@ class Transport:
             else:
                 self._rotation.failed(progress.node)
         return None
+
+    def _may_retry(self, progress: _Progress, node: int) -> bool:
+        if not progress.is_budgeted or len(self._in_progress.get()) <= FEW_REQUESTS:
+            return True
+        return self._budgets[node].take_retry()
 
     def _wait(
         self, request: Request, running: dict[Attempt, int], progress: _Progress, *, has_next_node: bool
@@ -170,6 +199,7 @@ class Transport:
     def _miss_deadline(self, request: Request, running: dict[Attempt, int], failure: Exception) -> Unavailable:
         """Makes the next call avoid the nodes that have not answered, and returns the error for this call."""
         for node in running.values():
+            self._budgets[node].note(TimeoutError())
             self._rotation.failed(node)
         return Unavailable(f"{request.method} {request.target} has missed {request.deadline}: {failure}")
 
