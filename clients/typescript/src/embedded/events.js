@@ -7,6 +7,8 @@ import { readRecords } from "./records.js";
 /** The shortest and the longest wait before reconnecting, before jitter. */
 const RECONNECT_MS_MIN = 500;
 const RECONNECT_MS_MAX = 20_000;
+/** A node that has no room for a stream asks for a longer wait, and gets up to this one. */
+const ASKED_MS_MAX = 120_000;
 
 /**
  * The events of `GET /v1/events`, until `signal` aborts. After each connection the stream reconnects, and resumes after
@@ -40,8 +42,17 @@ export async function* streamEvents(connection, { after, onBreak, parse = parseE
     }
     if (signal?.aborted) return;
     onBreak(error, ++failures);
-    await pause(connection.backoff(failures, error, RECONNECT_MS_MIN, RECONNECT_MS_MAX), signal);
+    const longest = Math.max(RECONNECT_MS_MAX, askedWait(error));
+    await pause(connection.backoff(failures, error, RECONNECT_MS_MIN, longest), signal);
   }
+}
+
+/**
+ * The milliseconds for which a node wants no new stream.
+ * @param {LikewiseError | undefined} error
+ */
+export function askedWait(error) {
+  return error?.status === 503 ? Math.min(error.retryAfter, ASKED_MS_MAX) : 0;
 }
 
 /**

@@ -4,7 +4,7 @@
 /** @import { Session } from "./session.js" */
 import { Deadline, LikewiseError, pause, queryString } from "./connection.js";
 import { logMistake } from "./errors.js";
-import { streamEvents } from "./events.js";
+import { askedWait, streamEvents } from "./events.js";
 import { selectorOf } from "./kind.js";
 import { PageConnection } from "./origin.js";
 import { isDenial } from "./session.js";
@@ -53,6 +53,8 @@ export class SharedFeed {
   /** Whether the open stream was opened without the page's token. */
   #isStreamPublic = false;
   #tokenRetryMs = TOKEN_WAIT_MS;
+  /** The end of the wait that the node has asked for. The wait also holds if the feed is closed and opened again. */
+  #nextStreamAt = 0;
 
   /** @param {Choice} choice */
   hasRoomFor(choice) {
@@ -165,10 +167,13 @@ export class SharedFeed {
   async #listen(session, signal) {
     const user = this.#streamedUser;
     const query = streamQuery([...this.#streamed], user);
-    const onBreak = (/** @type {unknown} */ error) => {
+    const onBreak = (/** @type {LikewiseError | undefined} */ error) => {
+      this.#nextStreamAt = performance.now() + askedWait(error) * (1 + Math.random() / 2);
       this.#endConnection();
       this.#onFailure(session, user, error);
     };
+    const wait = this.#nextStreamAt - performance.now();
+    if (wait > 0) await pause(wait, signal);
     const release = await takeTurn(signal);
     try {
       for await (const event of streamEvents(this.#connectionOf(session), { query, signal, onBreak })) {
@@ -309,7 +314,7 @@ function streamQuery(choices, user) {
  */
 function takeTurn(signal) {
   return new Promise((done) => {
-    if (!navigator.locks) return done(() => {});
+    if (!navigator.locks || signal.aborted) return done(() => {});
     signal.addEventListener("abort", () => done(() => {}));
     let isTaken = false;
     const take = () => {
