@@ -44,7 +44,7 @@ export class Call {
     const deadline = new Deadline(request.signal);
     if (this.#timeLeft() > 0) deadline.start(this.#timeLeft());
     else deadline.abort();
-    const race = new Race<T>(this.#connection, request, deadline.signal, ask);
+    const race = new Race<T>(this.#connection, request, deadline.signal, this.#withinBudget(ask));
     let asked = 0;
     let failure: Error | undefined;
     const attempt = async () => {
@@ -54,7 +54,8 @@ export class Call {
       return race.attempt(patience).catch((error: Error) => Promise.reject((failure = error)));
     };
     try {
-      const answer = await this.#connection.retry(attempt, deadline.signal);
+      // The race applies the budget, so that a skipped retry still waits for the attempts that are running.
+      const answer = await this.#connection.retry(attempt, deadline.signal, false);
       if (!isRepetition?.(answer)) return answer;
       // The caller may have a timeout of its own that equals the deadline, so half of the time stays unused.
       deadline.start(Math.min(ORIGINAL_WAIT_MS, this.#timeLeft() / 2));
@@ -67,6 +68,18 @@ export class Call {
       race.end();
       deadline.release();
     }
+  }
+
+  /** Extends the attempts of one request: a retry without budget is not sent, and fails as the previous attempt did. */
+  #withinBudget<T>(ask: Ask<T>): Ask<T> {
+    let hasBegun = false;
+    let failure: Error | undefined;
+    return async (request, signal) => {
+      // A retry can begin before any attempt has failed.
+      if (hasBegun && !this.#connection.takeRetry()) throw failure ?? new LikewiseError("no answer so far");
+      hasBegun = true;
+      return ask(request, signal).catch((error: Error) => Promise.reject((failure = error)));
+    };
   }
 
   #timeLeft() {

@@ -32,7 +32,8 @@ export async function* readChanges(connection: Connection, options: ChangesOptio
     try {
       const query = { after, limit, only, patience };
       const attempt = (node: number) => requestPage(connection, node, query, isFollowing ? wait : 0, signal);
-      ({ page } = await connection.retry(() => connection.preferLinked(attempt), signal));
+      // Without the budget, so that a busy client does not use up the retries of its feed.
+      ({ page } = await connection.retry(() => connection.preferLinked(attempt), signal, false));
       signal?.throwIfAborted();
     } catch (error) {
       if (signal?.aborted) break;

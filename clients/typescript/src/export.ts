@@ -18,7 +18,8 @@ export async function* readExport(connection: Connection, signal?: AbortSignal):
     return connection.send({ method: "GET", path: "v1/export", headers, cache: "no-store", signal }, deadline.signal);
   };
   try {
-    const { response, failed } = await connection.retry(open, signal);
+    // Like a stream, an export needs no budget for its retries.
+    const { response, failed } = await connection.retry(open, signal, false);
     if (!response.body) throw failed("the response has no body");
     // Nodes before release 0.5.0 send no mark.
     let awaitsMark = response.headers.get("Content-Type")?.startsWith(WITH_END_MARK);

@@ -8,6 +8,13 @@ const RETRY_MS_MIN = 300;
 const RETRY_MS_MAX = 8000;
 /** A request fails at once if the node asks for a longer wait. */
 const RETRY_AFTER_MS_MAX = 30_000;
+/** The retries in a full budget. Each second and each answer of the node add one retry. */
+const RETRIES_MAX = 10;
+/** A client with at most this many requests in progress needs no budget. */
+const FEW_REQUESTS = 4;
+/** A node counts as overloaded until it has given this many answers in a row, or for this long. */
+const RECOVERY_ANSWERS = 5;
+const OVERLOADED_MS = 60_000;
 const REDIRECTS_MAX = 10;
 /** The time between two searches for a node that is current. A search may take the timeouts of dead nodes. */
 const SEARCH_MS = 30_000;
@@ -104,10 +111,42 @@ class Rotation {
   }
 }
 
+/**
+ * The retries that a client may send to one node. Retries at a node that is not overloaded are free, so any number of
+ * calls can fail over to a healthy node. budget.py in the Python package has the same rule.
+ */
+class Budget {
+  #retries = RETRIES_MAX;
+  #refilledAt = 0;
+  #overloadEnd = 0;
+  /** The normal answers in a row. */
+  #answers = 0;
+
+  /** @param {boolean} isOverloaded what an answer or a timeout says about the node */
+  note(isOverloaded) {
+    this.#answers = isOverloaded ? 0 : this.#answers + 1;
+    if (isOverloaded) this.#overloadEnd = performance.now() + OVERLOADED_MS;
+    else this.#retries++;
+  }
+
+  /** Returns whether a retry may be sent now. */
+  take() {
+    const now = performance.now();
+    if (now >= this.#overloadEnd || this.#answers >= RECOVERY_ANSWERS) return true;
+    this.#retries = Math.min(RETRIES_MAX, this.#retries + (now - this.#refilledAt) / 1000);
+    this.#refilledAt = now;
+    if (this.#retries < 1) return false;
+    this.#retries--;
+    return true;
+  }
+}
+
 /** The nodes of a cluster. Requests stay with one node while it is well, so that a client reads its own writes. */
 export class Connection {
   #urls;
   #token;
+  #budgets;
+  #inProgress = 0;
 
   /**
    * @param {string[]} urls absolute, each with a slash at the end
@@ -116,6 +155,7 @@ export class Connection {
   constructor(urls, { token, timeout = TIMEOUT_MS, attempts = Math.max(ATTEMPTS, urls.length) } = {}) {
     this.#urls = urls;
     this.#token = token;
+    this.#budgets = urls.map(() => new Budget());
     this.size = urls.length;
     this.rotation = new Rotation(urls.length);
     this.timeout = timeout;
@@ -133,24 +173,37 @@ export class Connection {
   }
 
   /**
-   * Calls `attempt` until it succeeds, fails permanently, or has used all attempts.
+   * Calls `attempt` until it succeeds, fails permanently, or has used all attempts. A retry without budget is not sent,
+   * and fails as the previous attempt did. The request goes on, because the node may recover before a later attempt.
    * @template T
    * @param {() => Promise<T>} attempt
    * @param {AbortSignal} [signal]
+   * @param {boolean} [needsBudget]
    * @returns {Promise<T>}
    */
-  async retry(attempt, signal) {
+  async retry(attempt, signal, needsBudget = true) {
+    let failure;
     for (let failures = 1; ; failures++) {
+      this.#inProgress++;
       try {
+        if (failure && needsBudget && !this.takeRetry()) throw failure;
         return await attempt();
       } catch (error) {
         signal?.throwIfAborted();
         if (!(error instanceof LikewiseError && error.isTemporary)) throw error;
         if (failures >= this.attempts || error.retryAfter > RETRY_AFTER_MS_MAX) throw error;
+        failure = error;
         const wait = this.backoff(failures, error, RETRY_MS_MIN, RETRY_MS_MAX);
         await pause(wait, signal);
+      } finally {
+        this.#inProgress--;
       }
     }
+  }
+
+  /** Returns whether a retry may be sent to the node in use now. */
+  takeRetry() {
+    return this.#inProgress <= FEW_REQUESTS || this.#budgets[this.rotation.inUse]?.take();
   }
 
   /**
@@ -222,11 +275,15 @@ export class Connection {
     if (body !== undefined) headers.set("Content-Type", "application/json");
     const node = request.node ?? this.rotation.inUse;
     const url = new URL(path + queryString(query), this.#urls[node]);
+    const budget = this.#budgets[node];
     const failOver = () => {
       if (!request.signal?.aborted) this.rotation.failed(node);
     };
     const failed = (/** @type {unknown} */ cause) => {
       failOver();
+      // Only timeouts count, because a refused connection costs a node nothing. A runtime may have its own time limit.
+      const isTimeout = signal.aborted || /time(d ?)?out/i.test(reasonOf(cause));
+      if (isTimeout && !request.signal?.aborted) budget?.note(true);
       return new LikewiseError(`no answer from ${url.origin}: ${reasonOf(cause)}; check the URL and the node`, { cause });
     };
     /** @type {RequestInit} */
@@ -238,8 +295,12 @@ export class Connection {
     if (response.headers.has("Likewise-Stale") || response.headers.has("Likewise-Alone")) this.rotation.marked(node);
     else if (response.ok) this.rotation.succeeded(node);
     const isMisled = response.redirected && !(await isIntendedResponse(response, method, url, path));
+    if (response.ok) budget?.note(false);
     if (response.ok && !isMisled) return { response, failed };
     const error = isMisled || isRedirect(response) ? redirectError(response, url) : await this.errorOf(response);
+    // A response without one of the node's problem types comes from a proxy.
+    const isFromProxy = [502, 503, 504].includes(error.status) && !error.problem?.type.startsWith("/problems/");
+    budget?.note(isFromProxy || error.type === "overloaded");
     // A rate limit is no reason to spread the load over the other nodes.
     if (error.isTemporary && error.status !== 429) failOver();
     throw error;

@@ -1,0 +1,213 @@
+// The client and the elements while nodes are overloaded. The nodes and the clock are simulated.
+
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { createRequire } from "node:module";
+import { type TestContext, test } from "node:test";
+
+import { build } from "esbuild";
+import { Likewise } from "likewise";
+
+/** No request reaches these URLs, because each test replaces `fetch`. */
+const URLS = [1, 2, 3].map((port) => `http://127.0.0.1:${port}`);
+const STEP_MS = 50;
+
+type Behavior = (request: RequestInit, url: URL) => Promise<Response>;
+
+const json = async (body: object, init?: ResponseInit) => new Response(JSON.stringify(body), init);
+const problem = (type: string, seconds = 1) => json({ type: `/problems/${type}` }, { status: 503, headers: { "Retry-After": `${seconds}` } });
+const healthy: Behavior = () => json({ likes: 1 });
+const overloaded: Behavior = () => problem("overloaded");
+const badGateway: Behavior = async () => new Response("", { status: 502 });
+const shuttingDown: Behavior = () => problem("shutting-down");
+const dead: Behavior = () => Promise.reject(new TypeError("fetch failed", { cause: new Error("connect ECONNREFUSED") }));
+const dropping: Behavior = () => Promise.reject(new TypeError("fetch failed", { cause: new Error("Connect Timeout Error") }));
+const hung: Behavior = ({ signal }) => new Promise((_, fail) => signal?.addEventListener("abort", () => fail(signal.reason)));
+
+/** Replaces the clock, and `fetch` by one behavior for each of `URLS`. */
+function simulate(t: TestContext, ...nodes: Behavior[]) {
+  const world = {
+    nodes,
+    now: 0,
+    requests: 0,
+    async pass(milliseconds: number) {
+      for (const end = world.now + milliseconds; ; ) {
+        await new Promise(setImmediate);
+        if (world.now >= end) return;
+        world.now += STEP_MS;
+        t.mock.timers.tick(STEP_MS);
+      }
+    },
+    /** Makes calls with `gap` milliseconds between them, waits for their end, and returns how many have succeeded. */
+    async call(likes: Likewise, calls: number, gap = 0) {
+      const outcomes: boolean[] = [];
+      const began = world.now;
+      world.requests = 0;
+      for (let call = 0; call < calls; call++) {
+        void likes.count(call).then(() => outcomes.push(true), () => outcomes.push(false));
+        const due = began + (call + 1) * gap;
+        if (due - world.now >= STEP_MS) await world.pass(due - world.now);
+      }
+      while (outcomes.length < calls) await world.pass(STEP_MS);
+      return outcomes.filter(Boolean).length;
+    },
+  };
+  const original = { fetch, now: performance.now };
+  t.after(() => {
+    globalThis.fetch = original.fetch;
+    performance.now = original.now;
+  });
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  performance.now = () => world.now;
+  globalThis.fetch = (address, request = {}) => {
+    const url = new URL(String(address));
+    world.requests++;
+    return world.nodes[URLS.indexOf(url.origin)](request, url);
+  };
+  return world;
+}
+
+for (const [name, node] of Object.entries({ overloaded, badGateway, dropping, hung })) {
+  test(`a busy client has few retries, and a quiet one has all: ${name}`, async (t) => {
+    const world = simulate(t, node);
+    const likes = new Likewise(URLS[0]);
+    await world.call(likes, 300, 50);
+    ok(world.requests < 400, `${world.requests} requests`);
+    await world.call(likes, 4);
+    equal(world.requests, 4 * 6);
+  });
+}
+
+test("an empty budget refills with time", async (t) => {
+  const world = simulate(t, overloaded);
+  const likes = new Likewise(URLS[0], { attempts: 2 });
+  await world.call(likes, 100);
+  await world.pass(10_000);
+  await world.call(likes, 100);
+  // The budget is full, and the last four calls may need none.
+  ok(world.requests >= 100 + 10 && world.requests <= 100 + 10 + 4, `${world.requests} requests`);
+});
+
+for (const [name, node] of Object.entries({ overloaded, dead, hung })) {
+  test(`any number of calls fail over to a healthy node: ${name}`, async (t) => {
+    const world = simulate(t, node, node, healthy);
+    equal(await world.call(new Likewise(URLS), 200), 200);
+    equal(await world.call(new Likewise(URLS, { deadline: 2000 }), 200), 200);
+  });
+}
+
+for (const [name, node] of Object.entries({ dead, shuttingDown, badGateway })) {
+  test(`a burst of calls outlasts a restart of the only node: ${name}`, async (t) => {
+    const world = simulate(t, (...request) => (world.now < 4000 ? node : healthy)(...request));
+    equal(await world.call(new Likewise(URLS[0]), 200), 200);
+  });
+}
+
+test("a refused connection needs no budget", async (t) => {
+  const world = simulate(t, dead);
+  await world.call(new Likewise(URLS[0]), 50);
+  equal(world.requests, 50 * 6);
+});
+
+test("answers pay for the retries behind a load balancer with a dead node", async (t) => {
+  const seen = new Set<string>();
+  const world = simulate(t, (request, url) => {
+    const isFirst = !seen.has(url.pathname);
+    seen.add(url.pathname);
+    return (isFirst && seen.size % 3 === 0 ? badGateway : healthy)(request, url);
+  });
+  const likes = new Likewise(URLS[0], { attempts: 2 });
+  equal(await world.call(likes, 600, 10), 600);
+});
+
+test("a call without budget still takes the answer of a slow node", async (t) => {
+  const world = simulate(t, overloaded, overloaded);
+  const likes = new Likewise(URLS.slice(0, 2), { deadline: 2000 });
+  await world.call(likes, 100);
+  const slow: Behavior = (...request) => new Promise((done) => setTimeout(() => done(healthy(...request)), 1500));
+  world.nodes = [slow, slow];
+  equal(await world.call(likes, 100), 100);
+  ok(world.requests < 120, `${world.requests} requests`);
+});
+
+test("the change feed needs no budget", async (t) => {
+  const world = simulate(t, overloaded);
+  const likes = new Likewise(URLS[0]);
+  for (let feed = 0; feed < 20; feed++) likes.changes({ after: null }).next().catch(() => {});
+  await world.pass(60_000);
+  equal(world.requests, 20 * 6);
+});
+
+const ELEMENTS = {
+  "like-button": '<like-button post="p" user="ann"></like-button>',
+  "like-reactions": '<like-reactions post="p" user="ann" kinds="like"></like-reactions>',
+};
+
+/** Opens a page at a node whose post has 7 likes. */
+async function openPage(t: TestContext, html: string, stream: Behavior) {
+  const stdin = { contents: 'import { LikeButton } from "likewise/elements"; LikeButton.base = origin;', resolveDir: process.cwd() };
+  const script = (await build({ stdin, bundle: true, write: false })).outputFiles[0].text;
+  const { JSDOM } = createRequire(import.meta.url)("jsdom");
+  const { window } = new JSDOM(html, { url: URLS[0], runScripts: "outside-only", pretendToBeVisual: true });
+  const post = { post: "p", likes: 7, liked: false, version: 0 };
+  const world = simulate(t, (request, url) => {
+    if (url.pathname === "/v1/events") return stream(request, url);
+    if (url.pathname === "/v1/query") return json({ kind: "like", posts: [post] });
+    Object.assign(post, { likes: post.likes + 1, liked: true, version: 1 });
+    return json({ ...post, user: "ann", changed: true });
+  });
+  Object.assign(window, { fetch, Headers, TextDecoder, TextEncoder, setTimeout, clearTimeout });
+  window.performance.now = performance.now;
+  window.eval(script);
+  await world.pass(500);
+  const element = window.document.body.firstChild;
+  const button = element.shadowRoot.querySelector("button[aria-pressed]");
+  const shown = () => `${element.shadowRoot.querySelector("[part=count]").textContent} ${button.getAttribute("aria-pressed")}`;
+  return { world, window, post, button, shown };
+}
+
+for (const [name, html] of Object.entries(ELEMENTS)) {
+  test(`<${name}> works without a stream, and waits as long as the node asks`, async (t) => {
+    const asked: number[] = [];
+    const refuse = () => {
+      asked.push(performance.now());
+      return problem("overloaded", 30);
+    };
+    const { world, window, post, button, shown } = await openPage(t, html, refuse);
+    equal(shown(), "7 false");
+    button.click();
+    await world.pass(500);
+    deepEqual([shown(), post.liked], ["8 true", true]);
+    // A page that was hidden opens its feed again.
+    for (const hidden of [true, false]) {
+      Object.defineProperty(window.document, "hidden", { value: hidden, configurable: true });
+      window.document.dispatchEvent(new window.Event("visibilitychange"));
+      await world.pass(500);
+    }
+    post.likes = 20;
+    await world.pass(31_000);
+    equal(shown(), "20 true");
+    await world.pass(300_000);
+    const waits = asked.slice(1).map((at, place) => at - asked[place]);
+    ok(waits.every((wait) => wait >= 30_000 && wait <= 45_100), `${waits}`);
+    ok(new Set(waits).size > 2, `${waits}`);
+  });
+
+  test(`a late count does not undo a click on <${name}>`, async (t) => {
+    const { readable, writable } = new TransformStream<string, string>();
+    const writer = writable.getWriter();
+    const stream = async () => new Response(readable.pipeThrough(new TextEncoderStream()), { headers: { "Content-Type": "text/event-stream" } });
+    const { world, button, shown } = await openPage(t, html, stream);
+    const count = async (likes: number, version: number) => {
+      await writer.write(`event: count\ndata: ${JSON.stringify({ post: "p", likes, liked: version === 1, version })}\n\n`);
+      await world.pass(100);
+      return shown();
+    };
+    equal(await count(7, 0), "7 false");
+    button.click();
+    equal(shown(), "8 true");
+    await world.pass(5000);
+    equal(shown(), "8 true");
+    equal(await count(9, 0), "10 true");
+    equal(await count(10, 1), "10 true");
+  });
+}
