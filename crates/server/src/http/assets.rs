@@ -188,7 +188,7 @@ mod tests {
     const PAGE_BYTES_MAX: usize = 100_000;
 
     /// The size of all files, which are part of every binary, in bytes.
-    const BYTES_MAX: usize = 270_000;
+    const BYTES_MAX: usize = 275_000;
 
     /// The API reference, which a test generates. Its text counts towards neither of the limits above.
     const REFERENCE: &str = "reference.html";

@@ -1,0 +1,87 @@
+// What a client remembers about its nodes: which one is in use, and how many retries each may get.
+
+/** The time between two searches for a node that is current. A search may take the timeouts of dead nodes. */
+const SEARCH_MS = 30_000;
+/** The retries in a full budget. Each second and each answer of the node add one retry. */
+const RETRIES_MAX = 10;
+/** A node counts as overloaded until it has given this many answers in a row, or for this long. */
+const RECOVERY_ANSWERS = 5;
+const OVERLOADED_MS = 60_000;
+
+/**
+ * Which node gets the next request. Requests go to one node until it fails, or marks an answer as possibly old.
+ * A mark begins a search: each further mark or failure moves on by one node. A search that comes back to its first node
+ * ends there, because that node has answered, and each change of node can make counts step back.
+ * Only the node in use can cause a move, so concurrent requests that learn the same thing move once.
+ */
+export class Rotation {
+  inUse = 0;
+  #size;
+  /**
+   * The node at which the open search began.
+   * @type {number | null}
+   */
+  #origin = null;
+  #nextSearch = 0;
+
+  /** @param {number} size */
+  constructor(size) {
+    this.#size = size;
+  }
+
+  /** @param {number} node */
+  failed(node) {
+    if (node === this.inUse) this.#moveOn();
+  }
+
+  /** @param {number} node */
+  marked(node) {
+    if (node !== this.inUse) return;
+    if (this.#origin === null && performance.now() >= this.#nextSearch) this.#origin = node;
+    if (this.#origin !== null) this.#moveOn();
+  }
+
+  /**
+   * Notes a success without a mark. It does not end a search at once, because some routes never have a mark.
+   * @param {number} node
+   */
+  succeeded(node) {
+    if (node === this.inUse && performance.now() >= this.#nextSearch) this.#origin = null;
+  }
+
+  #moveOn() {
+    this.inUse = (this.inUse + 1) % this.#size;
+    if (this.#origin !== null) this.#nextSearch = performance.now() + SEARCH_MS;
+    if (this.#origin === this.inUse) this.#origin = null;
+  }
+}
+
+/**
+ * The retries that a client may send to one node. Retries at a node that is not overloaded are free, so any number of
+ * calls can fail over to a healthy node. budget.py in the Python package has the same rule.
+ */
+export class Budget {
+  #retries = RETRIES_MAX;
+  #refilledAt = 0;
+  #overloadEnd = 0;
+  /** The normal answers in a row. */
+  #answers = 0;
+
+  /** @param {boolean} isOverloaded what an answer or a timeout says about the node */
+  note(isOverloaded) {
+    this.#answers = isOverloaded ? 0 : this.#answers + 1;
+    if (isOverloaded) this.#overloadEnd = performance.now() + OVERLOADED_MS;
+    else this.#retries++;
+  }
+
+  /** Returns whether a retry may be sent now. */
+  take() {
+    const now = performance.now();
+    if (now >= this.#overloadEnd || this.#answers >= RECOVERY_ANSWERS) return true;
+    this.#retries = Math.min(RETRIES_MAX, this.#retries + (now - this.#refilledAt) / 1000);
+    this.#refilledAt = now;
+    if (this.#retries < 1) return false;
+    this.#retries--;
+    return true;
+  }
+}
