@@ -95,6 +95,11 @@ impl MemoryLimit {
         if let Some(used) = self.meter.read() {
             self.used.store(used, Ordering::Relaxed);
         }
+        self.last()
+    }
+
+    /// The last measurement.
+    pub(crate) fn last(&self) -> MemoryUsage {
         MemoryUsage {
             used: self.used.load(Ordering::Relaxed),
             max: self.max,

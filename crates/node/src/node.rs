@@ -90,6 +90,7 @@ pub use streams::ShardStream;
 pub use streams::round::CHANGES_UNAVAILABLE;
 pub use streams::selection::Selection;
 pub use streams::text::write_event;
+use streams::watchlist::Watchlist;
 use turns::{EventSender, Turns};
 
 /// Peer messages in the queue of the event loop. When there are as many, links stop reading, and TCP flow control slows the peers down.
@@ -126,6 +127,7 @@ struct Shared {
     cluster: Mutex<ClusterView>,
     traces: OnceLock<Traces>,
     changes: Arc<Changes>,
+    watchlist: Arc<Watchlist>,
     /// What consumers of the change feed follow: the journal, or else `changes`.
     log: Arc<dyn Log>,
     me: Followed,
@@ -277,6 +279,7 @@ impl Node {
             me: Followed::new(me.0, &name),
             name,
             shared_batch: replica.shared_batch(),
+            watchlist: Watchlist::new(state.clone(), changes.clone()),
             state,
             turns: Turns::new(events, !waits_for_syncs),
             queued: AtomicU64::new(0),

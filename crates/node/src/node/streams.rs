@@ -2,13 +2,14 @@
 //!
 //! ```text
 //! change log ──> stream of changes: at most 10 rounds per second; up to 100 changes or a gap, then the count of each post
-//! state      ──> stream of counts:  at most 10 rounds per second; the counts that changed
+//! state      ──> stream of counts:  at most 10 rounds per second, and fewer in a crowd; the counts that changed
 //! ```
 //!
 //! A stream of changes first *catches up*: its rounds follow each other at once and leave nothing out, until one is not full.
 //!
 //! A [`ShardStream`] gets each round from the node that holds its posts. On that node, which may be this one, a [`reader`]
-//! waits for changes, and [`round`] turns them into events. [`selection`] says which posts and kinds a stream has.
+//! waits for changes, and [`round`] turns them into events. [`selection`] says which posts and kinds a stream has. The
+//! [`watchlist`] gives the streams of counts their turns.
 
 use std::time::Duration;
 
@@ -26,6 +27,7 @@ use super::{Node, RequestError};
 pub(super) mod selection;
 pub(super) mod round;
 pub(super) mod text;
+pub(super) mod watchlist;
 mod reader;
 
 /// The interval between the rounds of a stream. Changes within one interval are sent together.
@@ -102,7 +104,8 @@ impl ShardStream {
         let Self { node, selection, position, is_catching_up, .. } = self;
         loop {
             if let Some(read) = node.begin_read(selection.slots().iter()) {
-                let reader = self.reader.get_or_insert_with(|| Reader::new(node, position));
+                let reader =
+                    self.reader.get_or_insert_with(|| Reader::new(node, selection, position));
                 let round = reader.next_round(node, selection, position, *is_catching_up).await;
                 if let Some(round) = read.finish(round) {
                     return Ok(round);
@@ -114,7 +117,9 @@ impl ShardStream {
             self.reader = None;
             let next = selection.next_round(position.clone(), *is_catching_up);
             let slots = selection.slots();
-            let Ok(asked) = timeout(ANSWER_TIMEOUT, node.ask_for_round(next, slots)).await else {
+            // The box keeps the future of a stream small while this node holds its posts.
+            let asking = Box::pin(timeout(ANSWER_TIMEOUT, node.ask_for_round(next, slots)));
+            let Ok(asked) = asking.await else {
                 return Err(RequestError::ShardUnreachable(node.shard_name(slots)));
             };
             if let Some(round) = asked? {
@@ -141,7 +146,7 @@ impl Node {
     /// Reads a round for a stream whose client is at another node.
     pub(super) async fn answer_round(&self, next: &NextRound<'_>, slots: Slots) -> StreamRound {
         let selection = Selection::of_request(self.state(), next).within(slots);
-        let mut reader = Reader::new(self, &next.after);
+        let mut reader = Reader::new(self, &selection, &next.after);
         reader.next_round(self, &selection, &next.after, next.is_catching_up).await
     }
 }

@@ -10,6 +10,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::round::RoundBuilder;
 use super::selection::Selection;
+use super::watchlist::Watch;
 use super::{ROUND, ROUND_WAIT};
 use crate::changes::Subscription;
 use crate::node::Node;
@@ -26,7 +27,8 @@ enum Source {
     Log(Subscription),
     /// The state, for counts only.
     State {
-        watcher: watch::Receiver<()>,
+        watch: Watch,
+        interruptions: watch::Receiver<()>,
         /// The digest of each slot when it was last read. While the digest is unchanged, so are the counts.
         digests: BTreeMap<usize, Digest>,
     },
@@ -34,14 +36,16 @@ enum Source {
 
 impl Reader {
     /// Begins to read at this position.
-    pub(super) fn new(node: &Node, position: &Position) -> Self {
+    pub(super) fn new(node: &Node, selection: &Selection, position: &Position) -> Self {
         let changes = node.changes();
         let source = match *position {
             Position::Now => Source::Log(changes.subscribe(None)),
             Position::Log(cursor) => Source::Log(changes.subscribe(Some(cursor))),
-            Position::Counts(_) => {
-                Source::State { watcher: changes.watch(), digests: BTreeMap::new() }
-            }
+            Position::Counts(_) => Source::State {
+                watch: node.0.watchlist.watch(selection.named()),
+                interruptions: changes.watch_interruptions(),
+                digests: BTreeMap::new(),
+            },
         };
         Self { source, work: Duration::ZERO }
     }
@@ -55,26 +59,54 @@ impl Reader {
         position: &Position,
         is_catching_up: bool,
     ) -> StreamRound {
+        if is_catching_up || node.is_draining() {
+            return self.read(node, selection, position, is_catching_up);
+        }
+        self.ask_for_turn_if_behind(node, selection, position);
         let end = Instant::now() + ROUND_WAIT;
-        let mut round = self.read(node, selection, position, is_catching_up);
-        if is_catching_up {
-            return round;
-        }
-        let mut pause = None;
-        while round.events.is_empty() && !round.is_leaving && Instant::now() < end {
-            if let Some(pause) = pause {
-                sleep_until(pause).await;
+        let mut earliest = None;
+        loop {
+            let _ = timeout_at(end, self.news(earliest)).await;
+            let round = self.read(node, selection, position, false);
+            if !round.events.is_empty() || round.is_leaving || Instant::now() >= end {
+                return round;
             }
-            let _ = timeout_at(end, self.watcher().changed()).await;
-            // The changes of other posts wake this reader too, so it pauses before it looks again.
-            pause = Some(Instant::now() + ROUND);
-            round = self.read(node, selection, position, false);
+            earliest = Some(Instant::now() + ROUND);
         }
-        round
     }
 
     pub(super) fn take_work(&mut self) -> Duration {
         std::mem::take(&mut self.work)
+    }
+
+    /// A stream whose client is at another node gets a new reader for each round. If a count has changed between two of
+    /// these readers, the stream waits for its turn like any other.
+    fn ask_for_turn_if_behind(&self, node: &Node, selection: &Selection, position: &Position) {
+        if let (Source::State { watch, digests, .. }, Position::Counts(sent)) =
+            (&self.source, position)
+            && digests.is_empty()
+        {
+            let builder = RoundBuilder::new(node.state(), selection);
+            if !builder.recount(sent, &mut BTreeMap::new()).events.is_empty() {
+                watch.ask_for_turn();
+            }
+        }
+    }
+
+    /// Waits until there may be events. After a read that found none, `earliest` is the time for the next one.
+    async fn news(&mut self, earliest: Option<Instant>) {
+        match (&mut self.source, earliest) {
+            (Source::Log(_), None) => {}
+            // A stream of changes follows the changes of other posts too, so that its cursor stays within the log.
+            (Source::Log(subscription), Some(earliest)) => {
+                let _ = subscription.watcher.changed().await;
+                sleep_until(earliest).await;
+            }
+            (Source::State { watch, interruptions, .. }, _) => tokio::select! {
+                () = watch.turn() => {}
+                _ = interruptions.changed() => {}
+            },
+        }
     }
 
     /// Reads the events that there are now.
@@ -86,11 +118,13 @@ impl Reader {
         is_catching_up: bool,
     ) -> StreamRound {
         let began = Instant::now();
-        // This round covers all that has happened so far. Whatever happens from here on wakes the watcher again.
-        self.watcher().mark_unchanged();
         let builder = RoundBuilder::new(node.state(), selection);
         let round = match (&mut self.source, position) {
-            (Source::Log(subscription), _) => builder.read_log(subscription, is_catching_up),
+            (Source::Log(subscription), _) => {
+                // This round covers all that has happened so far. Whatever happens from here on wakes the watcher again.
+                subscription.watcher.mark_unchanged();
+                builder.read_log(subscription, is_catching_up)
+            }
             (Source::State { digests, .. }, Position::Counts(sent)) => {
                 builder.recount(sent, digests)
             }
@@ -98,12 +132,5 @@ impl Reader {
         };
         self.work += began.elapsed();
         StreamRound { is_leaving: node.is_draining(), ..round }
-    }
-
-    fn watcher(&mut self) -> &mut watch::Receiver<()> {
-        match &mut self.source {
-            Source::Log(subscription) => &mut subscription.watcher,
-            Source::State { watcher, .. } => watcher,
-        }
     }
 }
