@@ -101,7 +101,7 @@ test(`the recipe for a blog works behind ${PROXY}`, async (t) => {
   await reader.locator("like-reactions [role=status]").getByText("🎉: 0").waitFor();
 
   if (PROXY === "nginx") {
-    shell(`sed -i 's|8080;|8080/;|' ${NGINX_FILE}; systemctl reload nginx`);
+    shell(`sed -i 's|//likewise;|//likewise/v1/;|' ${NGINX_FILE}; systemctl reload nginx`);
     await eventually(() => match(shell("curl -ksS https://likes.example/v1/posts/a%2Fb"), /not-found/));
     const page = await open(t, POST);
     await click(page, "like-button", "Like");

@@ -24,6 +24,8 @@ pub struct Banner<'a> {
     pub address: SocketAddr,
     /// The address for Redis clients, if they are served.
     pub redis: Option<SocketAddr>,
+    /// The address for probes and metrics, if they have their own.
+    pub monitoring: Option<SocketAddr>,
     /// Whether clients use TLS.
     pub tls: bool,
     /// What clients can do without a token, and which tokens there are.
@@ -74,6 +76,9 @@ impl fmt::Display for Banner<'_> {
         if let Some(address) = self.redis {
             writeln!(f, "  redis    {}", redis_url(address, self.tls))?;
         }
+        if let Some(address) = self.monitoring {
+            writeln!(f, "  probes   {}", self::url(address, self.tls))?;
+        }
         if let Some(address) = self.cluster {
             writeln!(f, "  cluster  {address}")?;
         }
@@ -117,6 +122,7 @@ impl<'a> Banner<'a> {
             name: server.node().name(),
             address: server.http_address(),
             redis: server.redis_address(),
+            monitoring: server.monitoring_address(),
             tls: config.middleware.tls.is_some(),
             access: &config.access,
             cluster: server.cluster_address(),
@@ -141,6 +147,7 @@ impl<'a> Banner<'a> {
             node = self.name,
             url = url(self.address, self.tls),
             redis = self.redis.map(|address| redis_url(address, self.tls)),
+            monitoring = self.monitoring.map(|address| url(address, self.tls)),
             cluster = self.cluster.map(|address| address.to_string()),
             zone = self.copies.zone.as_deref(),
             min_copies = self.copies.min_copies,
@@ -221,6 +228,7 @@ mod tests {
             name: "n",
             address: "0.0.0.0:80".parse().unwrap(),
             redis: None,
+            monitoring: None,
             tls: false,
             access: &AccessSettings::default(),
             cluster: None,

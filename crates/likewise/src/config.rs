@@ -23,6 +23,7 @@ use tracing_subscriber::filter::{LevelFilter, Targets};
 
 use crate::config::error::{ConfigError, invalid};
 use crate::config::settings::Settings;
+use crate::open_files;
 
 pub mod settings;
 pub mod error;
@@ -32,6 +33,7 @@ mod size;
 mod access;
 mod visitors;
 mod budgets;
+mod connections;
 pub mod middleware;
 mod cluster;
 mod copies;
@@ -63,6 +65,8 @@ pub struct Config {
     pub http: SocketAddr,
     /// The address for Redis clients, or `None` to not serve them.
     pub redis: Option<SocketAddr>,
+    /// The address for probes and metrics, or `None` to serve them only with the other routes.
+    pub monitoring: Option<SocketAddr>,
     /// The data folder, or `None` to keep all data in memory.
     pub data: Option<PathBuf>,
     /// When likes are synced to disk.
@@ -91,8 +95,8 @@ pub struct Config {
     pub access: AccessSettings,
     /// The kinds that clients may write.
     pub kinds: KindList,
-    /// The maximum number of client connections.
-    pub connections_max: usize,
+    /// The maximum number of client connections, if the operator has set one.
+    pub connections_max: Option<usize>,
     /// The bytes for unfinished requests and unread responses.
     pub buffer_bytes_max: usize,
     /// What one visitor may use.
@@ -167,8 +171,7 @@ impl Config {
         let erase_within = erase_within(&settings.erase_within.expect(set))?;
         let in_memory = settings.in_memory.expect(set);
         let data = settings.data.expect(set);
-        let connections_max = settings.connections_max.expect(set);
-        if connections_max == 0 {
+        if settings.connections_max == Some(0) {
             return Err(invalid("connections-max", 0, "use 1 or more"));
         }
         if data.as_os_str().is_empty() && !in_memory {
@@ -182,7 +185,8 @@ impl Config {
             name: name("name", settings.name.expect(set))?,
             name_is_default,
             http: address("http", &settings.http.expect(set))?,
-            redis: settings.redis.as_deref().map(|value| address("redis", value)).transpose()?,
+            redis: optional_address("redis", settings.redis.as_deref())?,
+            monitoring: optional_address("monitoring", settings.monitoring.as_deref())?,
             data: (!in_memory).then_some(data),
             durability,
             erase_within,
@@ -193,7 +197,7 @@ impl Config {
             cluster_name: name("cluster-name", settings.cluster_name.expect(set))?,
             access,
             kinds,
-            connections_max: connections_max as usize,
+            connections_max: settings.connections_max.map(|max| max as usize),
             buffer_bytes_max,
             visitor,
             idle_timeout: middleware::idle_timeout(&settings.idle_timeout.expect(set))?,
@@ -246,12 +250,11 @@ impl Config {
     #[must_use]
     pub fn serve_limits(&self) -> ServeLimits {
         ServeLimits {
-            connections_max: self.connections_max,
             idle_time: self.idle_timeout,
             buffer_bytes_max: self.buffer_bytes_max,
             memory_max: self.memory_max,
             visitor: self.visitor,
-            ..ServeLimits::default()
+            ..connections::limits(self.connections_max, self.memory_max, open_files::connections())
         }
     }
 }
@@ -273,6 +276,13 @@ fn address(setting: &'static str, value: &str) -> Result<SocketAddr, ConfigError
         None => value.to_owned(),
     };
     address.parse().map_err(|_| invalid(setting, value, remedy))
+}
+
+fn optional_address(
+    setting: &'static str,
+    value: Option<&str>,
+) -> Result<Option<SocketAddr>, ConfigError> {
+    value.map(|value| address(setting, value)).transpose()
 }
 
 fn durability(value: &str) -> Result<Durability, ConfigError> {

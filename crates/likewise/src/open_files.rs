@@ -2,27 +2,35 @@
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Files that a node needs in addition to its HTTP connections: links, the journal, gossip, and a reserve.
+/// Files that a node keeps for other things than HTTP connections: links, the journal, gossip, and a reserve. If the limit
+/// is low, the node keeps a quarter of it.
 const OTHERS: u64 = 1_024;
 
-/// Raises the soft limit of open files to the hard limit. Logs a warning if that is not enough for `connections`.
+/// If the operator has set no limit of connections, a node warns when it has files for fewer than this.
+const CONNECTIONS_EXPECTED: usize = 10_000;
+
+/// Raises the soft limit of open files to the hard limit. Logs a warning if that is not enough for `connections_max`.
 ///
 /// The soft limit is usually 1,024, and exists only for old programs that can't handle more. With it, a node would
 /// reject clients long before it is busy.
-pub fn raise_limit(connections: usize) {
+pub fn raise_limit(connections_max: Option<usize>) {
     let limit = getrlimit(Resource::Nofile);
     let raised = Rlimit { current: limit.maximum, ..limit };
     if let Err(error) = setrlimit(Resource::Nofile, raised) {
         tracing::warn!(%error, "can't raise the limit of open files");
     }
-    let wanted = connections as u64 + OTHERS;
-    // `None` means that there is no limit.
-    if let Some(allowed) = getrlimit(Resource::Nofile).current.filter(|&allowed| allowed < wanted) {
+    let (allowed, wanted) = (connections(), connections_max.unwrap_or(CONNECTIONS_EXPECTED));
+    if allowed < wanted {
         tracing::warn!(
-            allowed,
-            wanted,
-            "the limit of open files is too low for connections-max: raise the hard limit (ulimit -Hn), or lower \
-             connections-max"
+            "the limit of open files is too low for {wanted} connections, and has room for {allowed}: raise the hard \
+             limit (ulimit -Hn), or lower connections-max"
         );
     }
+}
+
+/// How many connections the limit of open files has room for.
+pub(crate) fn connections() -> usize {
+    // `None` means that there is no limit.
+    let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
+    usize::try_from(files - OTHERS.min(files / 4)).unwrap_or(usize::MAX)
 }

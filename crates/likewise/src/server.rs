@@ -31,17 +31,15 @@ use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::shards::moving::placement::Saved;
 use likewise_server::api::{Api, ApiConfig};
-use likewise_server::listener::listen;
-use likewise_server::{http, redis, tls};
+use likewise_server::tls;
 use likewise_state::digest::Digest;
 use likewise_state::state::State;
-use tokio::net::TcpListener;
-use tokio::sync::watch;
 
 use crate::config::Config;
 use crate::server::advertise::{advertised, advertised_http};
 use crate::server::copying::Data;
 use crate::server::error::StartError;
+use crate::server::ports::{Ports, bind_error};
 use crate::server::recovering::{recover, warn_of_damage};
 
 pub mod error;
@@ -49,6 +47,7 @@ mod advertise;
 mod anonymous_secret;
 mod copying;
 mod early_timer;
+mod ports;
 mod recovering;
 pub mod shard_file;
 
@@ -58,9 +57,7 @@ const NEVER: Duration = Duration::from_secs(u32::MAX as u64);
 /// A node that has started and is ready to serve.
 pub struct Server {
     config: Config,
-    listener: TcpListener,
-    redis: Option<TcpListener>,
-    address: SocketAddr,
+    ports: Ports,
     recovery: Option<Recovery>,
     cluster: Cluster,
     thread: NodeThread,
@@ -86,18 +83,16 @@ impl Server {
         let mut reloader = Reloader::new().map_err(StartError::Signal)?;
         let tls = config.middleware.tls.clone().map(|files| tls::watch(files, &mut reloader));
         let tls = tls.transpose().map_err(StartError::Tls)?;
-        let bind = |setting, address| move |source| StartError::Bind { setting, address, source };
-        let listener = listen(config.http).map_err(bind("http", config.http))?;
-        let address = listener.local_addr().map_err(bind("http", config.http))?;
-        let redis = config.redis.map(|address| listen(address).map_err(bind("redis", address)));
-        let redis = redis.transpose()?;
+        let ports = Ports::bind(&config)?;
+        let address = ports.http_address;
         let mut access = Access::load(&config.access, &mut reloader).map_err(StartError::Access)?;
         let secret = Arc::new(secret(&config)?);
         warn_of_open_cluster(&config, &secret);
         let bound = match &config.cluster {
             Some(cluster) => {
-                let sockets =
-                    Sockets::bind(cluster.bind).await.map_err(bind("cluster", cluster.bind))?;
+                let sockets = Sockets::bind(cluster.bind)
+                    .await
+                    .map_err(bind_error("cluster", cluster.bind))?;
                 // Resolve the address before the data folder is opened, so that a wrong setting leaves no folder behind.
                 let advertise = advertised(cluster, sockets.address).await?;
                 Some((cluster, sockets, advertise))
@@ -122,7 +117,7 @@ impl Server {
         };
         let has_met_donor = offer.is_some();
         if let Some(offer) = offer {
-            let serve = |progress| http::early::serve(&listener, tls.as_ref(), &me.name, progress);
+            let serve = |progress| ports.serve_early(tls.as_ref(), &me.name, progress);
             data = data.copy(offer, &config, serve).await?;
         }
         let (node, thread) = start_node(&config, &me, data, role)?;
@@ -152,19 +147,25 @@ impl Server {
         let (consistency, limits) = (config.consistency, config.serve_limits());
         let (kinds, stale_files) = (config.kinds.clone(), reloader.stale());
         let api = ApiConfig { consistency, limits, access, kinds, tls, stale_files };
-        Ok(Self { config, listener, redis, address, recovery, cluster, thread, api, reloader })
+        Ok(Self { config, ports, recovery, cluster, thread, api, reloader })
     }
 
     /// The HTTP address. If the settings have port 0, this is the port that the system chose.
     #[must_use]
     pub const fn http_address(&self) -> SocketAddr {
-        self.address
+        self.ports.http_address
     }
 
     /// The address of the Redis port; `None` if it is not enabled.
     #[must_use]
     pub fn redis_address(&self) -> Option<SocketAddr> {
-        self.redis.as_ref().and_then(|listener| listener.local_addr().ok())
+        self.ports.redis.as_ref().and_then(|listener| listener.local_addr().ok())
+    }
+
+    /// The address of the port for probes and metrics; `None` if it is not enabled.
+    #[must_use]
+    pub fn monitoring_address(&self) -> Option<SocketAddr> {
+        self.ports.monitoring.as_ref().and_then(|listener| listener.local_addr().ok())
     }
 
     /// The address that peers use to reach this node; `None` for a standalone node.
@@ -197,7 +198,7 @@ impl Server {
     /// # Errors
     /// If the journal can't write everything at the end.
     pub async fn run(self, shutdown: impl Future<Output = ()> + Send) -> Result<(), StartError> {
-        let Self { config, listener, redis, cluster, thread, api, reloader, .. } = self;
+        let Self { config, ports, cluster, thread, api, reloader, .. } = self;
         let reloading = tokio::spawn(reloader.run());
         let ticking = tokio::spawn(early_timer::tick());
         let leaving = cluster.clone();
@@ -212,15 +213,8 @@ impl Server {
             leaving.node().drain();
             keep_serving(config.middleware.drain_delay).await;
         };
-        let api = Api::new(cluster.clone(), api);
-        let (stop, stopped) = watch::channel(());
-        let redis = serve_redis(redis, api.clone(), stopped);
-        let shutdown = async move {
-            shutdown.await;
-            drop(stop);
-        };
-        tokio::join!(http::serve(listener, api, &config.middleware, shutdown), redis);
-        // Both ports have stopped, so no client adds a change while the node waits for its peers.
+        ports.serve(Api::new(cluster.clone(), api), &config.middleware, shutdown).await;
+        // The ports have stopped, so no client adds a change while the node waits for its peers.
         cluster.leave().await;
         reloading.abort();
         ticking.abort();
@@ -273,13 +267,6 @@ fn start_node(
         lease.keep_until_caught_up(node.clone());
     }
     Ok((node, thread))
-}
-
-/// Serves Redis clients, if there is a port for them.
-async fn serve_redis(listener: Option<TcpListener>, api: Api, stopped: watch::Receiver<()>) {
-    if let Some(listener) = listener {
-        redis::serve(listener, api, stopped).await;
-    }
 }
 
 /// Goes on serving until load balancers have noticed that the node is not ready.

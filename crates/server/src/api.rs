@@ -17,6 +17,7 @@ use crate::budgets::Budgets;
 use crate::consistency::Consistency;
 use crate::limits::{BACKUPS_MAX, CONSUMERS_MAX, EXPORTS_MAX, ServeLimits, WAITING_CONSUMERS_MAX};
 use crate::metrics::Metrics;
+use crate::overload::Overload;
 use crate::presence::Writer;
 
 /// How a node serves its clients. The default has no access control and no TLS.
@@ -59,6 +60,7 @@ pub struct Shared {
     /// Limits the requests for the change feed that wait for a change. They hold no permit of `consumers` meanwhile.
     pub(crate) waiting_consumers: Semaphore,
     pub(crate) budgets: Budgets,
+    pub(crate) overload: Overload,
 }
 
 /// The name of a node as the value of a header. A name may contain characters that a header can't.
@@ -93,6 +95,7 @@ impl Api {
             consumers: Semaphore::new(CONSUMERS_MAX),
             waiting_consumers: Semaphore::new(WAITING_CONSUMERS_MAX),
             budgets: Budgets::new(&limits, metrics.budgets.clone()),
+            overload: Overload::default(),
             metrics,
             writer: Writer::new(node.clone()),
             node,

@@ -88,7 +88,7 @@ impl Budgets {
     }
 
     /// Counts a refusal.
-    fn refuse(&self, exceeded: Exceeded) -> Exceeded {
+    pub(crate) fn refuse(&self, exceeded: Exceeded) -> Exceeded {
         self.0.metrics.count_refusal(exceeded.budget());
         exceeded
     }
@@ -97,12 +97,17 @@ impl Budgets {
 /// The budget that a request exceeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Exceeded {
-    #[error("the node is at its limit of {max} {resource}; retry in a second, or use another node")]
+    #[error("the node is at its limit of {max} {resource}; retry later, or use another node")]
     Pool { resource: Resource, max: usize },
     #[error(
-        "the node is at its limit of {max} {resource} for all visitors; retry in a second, or use another node"
+        "the node is at its limit of {max} {resource} for all visitors; retry later, or use another node"
     )]
     ShareOfVisitors { resource: Resource, max: usize },
+    #[error(
+        "the node has {open} open streams, and keeps the rest of its {lacking} for likes; read the count with a plain \
+         request, use another node, or ask the operator to {remedy}"
+    )]
+    Streams { open: usize, lacking: &'static str, remedy: &'static str },
     #[error(
         "one user can have {max} {resource}; finish others first, ask for less, or ask the operator to raise --{}",
         resource.setting()
@@ -144,6 +149,7 @@ impl Exceeded {
                     "streams"
                 }
             },
+            Self::Streams { .. } => "streams",
             Self::Changes { .. } => "changes",
             Self::Work { .. } => "work",
             Self::Kinds { .. } => "kinds",

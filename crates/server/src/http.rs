@@ -8,13 +8,12 @@
 //!
 //! Start with the table of routes in [`handlers`].
 
-use std::sync::Arc;
-
 use tokio::net::TcpListener;
 
 use crate::api::Api;
 use crate::http::middleware::{Middleware, MiddlewareConfig};
 use crate::http::router::Router;
+use crate::readers;
 
 pub(crate) mod handlers;
 mod route;
@@ -26,6 +25,7 @@ mod quorum;
 pub mod middleware;
 pub(crate) mod transport;
 pub mod early;
+pub mod monitoring_port;
 mod limits;
 mod openapi;
 pub mod assets;
@@ -40,9 +40,11 @@ pub async fn serve(
     config: &MiddlewareConfig,
     shutdown: impl Future<Output = ()>,
 ) {
-    let router = Arc::new(Router::new(api.clone(), Middleware::new(config, &api)));
+    let router = Router::new(api.clone(), Middleware::new(config, &api));
     tokio::select! {
         () = transport::accept(listener, router, shutdown) => {}
         () = handlers::events::purge_log(&api) => {}
+        never = api.overload.report(&api.metrics.overloaded) => match never {},
+        never = readers::return_memory(&api) => match never {},
     }
 }

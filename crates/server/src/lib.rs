@@ -1,7 +1,8 @@
 //! The server of a node: the HTTP API, the Redis port, and what both need.
 //!
 //! [`http`] and [`redis`] don't know each other. Both serve an [`api::Api`], which has the node, access control,
-//! [`metrics`], and the [`budgets`] that keep one client from using up what all need.
+//! [`metrics`], and the [`budgets`] that keep one client from using up what all need. `overload` and `readers` are about
+//! too many clients at once.
 
 use likewise_node::cluster::Cluster;
 
@@ -12,6 +13,8 @@ pub mod listener;
 pub mod tls;
 pub mod limits;
 pub mod budgets;
+mod overload;
+mod readers;
 mod client_key;
 mod permit;
 mod presence;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 /// Connections that wait to be accepted, if the operating system allows that many. Beyond it, the
 /// system drops the first packet and the client retries after a second: with the usual 128, crowds
-/// that connect at once waited for minutes.
+/// that connect at once waited for minutes. An overloaded node shortens the queue.
 pub(crate) const CONNECTIONS_WAITING_MAX: u32 = 4_096;
 
 /// Concurrent exports, each of which takes a thread and keeps a copy of a slot in memory. Any more get a 503.
@@ -30,9 +30,6 @@ pub(crate) const EVENT_STREAMS_MAX: usize = 256;
 /// Open streams of changes, each of which filters every change. Any more get a 503.
 pub(crate) const CHANGE_STREAMS_MAX: usize = 256;
 
-/// Open streams of counts, which are cheap but hold a connection. Any more get a 503.
-pub(crate) const COUNT_STREAMS_MAX: usize = 4_096;
-
 /// Lines of a chunk of a visitor, or likes of its Redis commands that are written together. So few that checking and
 /// merging them hardly delays other clients.
 pub(crate) const VISITOR_CHUNK_LINES_MAX: usize = 32;
@@ -40,8 +37,12 @@ pub(crate) const VISITOR_CHUNK_LINES_MAX: usize = 32;
 /// Limits of the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServeLimits {
-    /// Open connections. Any more get a 503 and are closed.
+    /// Open connections of each port. A further one replaces an idle HTTP connection, or else gets a 503 and is closed.
     pub connections_max: usize,
+    /// Connections that event streams may hold. Any more streams get a 503.
+    pub streaming_connections_max: usize,
+    /// Open streams of counts. Any more get a 503.
+    pub count_streams_max: usize,
     /// Requests in flight. Any more get a 503.
     pub requests_max: usize,
     /// Concurrent bulk requests, each of which keeps several chunks in memory. Any more get a 503.
@@ -77,6 +78,8 @@ impl Default for ServeLimits {
     fn default() -> Self {
         Self {
             connections_max: 10_000,
+            streaming_connections_max: 8_750,
+            count_streams_max: 8_750,
             requests_max: 4_096,
             bulk_requests_max: 8,
             buffer_bytes_max: 64 << 20,

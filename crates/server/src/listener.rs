@@ -1,4 +1,4 @@
-//! Accepts the connections of a port, and turns away those beyond the limit.
+//! Accepts the connections of a port at the [pace] of the workers, and turns away those beyond the limit.
 
 use std::io;
 use std::net::SocketAddr;
@@ -10,13 +10,24 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::limits::{CONNECTIONS_WAITING_MAX, ServeLimits};
+use crate::api::Api;
+use crate::limits::CONNECTIONS_WAITING_MAX;
+use crate::listener::pace::Paced;
+use crate::readers;
+
+mod pace;
 
 /// The pause after the system fails to accept a connection, for example because no file descriptor is left.
 pub(crate) const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 /// Connections beyond the limit that are told the reason at the same time. Any more are closed without one.
 const REJECTED_MAX: usize = 64;
+
+/// Connections that may still be closing after they have given way to new ones. They don't count towards the limit.
+const GIVING_WAY_MAX: usize = 64;
+
+/// How long the task of a closed connection may keep its memory while no new connection arrives.
+pub(crate) const CLEAN_UP_INTERVAL: Duration = Duration::from_secs(2);
 
 /// How long a disconnected client may take to read the reason.
 const CLOSE_TIME: Duration = Duration::from_secs(1);
@@ -35,44 +46,59 @@ pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
 }
 
 /// Starts a task for each connection until `shutdown` completes: `serve` within the limit, and `reject` beyond it.
-/// Returns how many connections did not finish within [`ServeLimits::drain_time`].
+/// `make_room` closes an idle connection if there is one, and returns whether it did.
+///
+/// Returns how many connections did not finish within the time for the shutdown.
 pub(crate) async fn accept<S, R>(
     listener: TcpListener,
-    limits: &ServeLimits,
+    api: &Api,
     mut serve: impl FnMut(TcpStream, SocketAddr) -> S,
     mut reject: impl FnMut(TcpStream) -> R,
+    make_room: impl Fn() -> bool,
     shutdown: impl Future<Output = ()>,
 ) -> usize
 where
     S: Future<Output = ()> + Send + 'static,
     R: Future<Output = io::Result<()>> + Send + 'static,
 {
+    let limits = &api.limits;
+    let mut listener = Paced::new(listener, &api.overload);
     let mut connections = JoinSet::new();
-    let mut rejected = JoinSet::<io::Result<()>>::new();
+    let mut rejected = JoinSet::new();
     let mut shutdown = pin!(shutdown);
     loop {
+        let next = async {
+            listener.ready().await;
+            timeout(CLEAN_UP_INTERVAL, listener.accept()).await
+        };
         let accepted = tokio::select! {
+            biased;
             () = &mut shutdown => break,
-            Some(_) = connections.join_next() => continue,
-            Some(sent) = rejected.join_next() => {
-                if let Ok(Err(error)) = sent {
-                    tracing::debug!(%error, "a rejected client closed before it read the reason");
-                }
+            accepted = next => accepted,
+        };
+        // To wait for the tasks would wake this thread once more for each connection.
+        while connections.try_join_next().is_some() {}
+        while rejected.try_join_next().is_some() {}
+        let (stream, peer) = match accepted {
+            Ok(Ok(accepted)) => accepted,
+            Ok(Err(error)) => {
+                pause_after(&error, &make_room).await;
                 continue;
             }
-            accepted = listener.accept() => accepted,
+            Err(_) => continue,
         };
-        match accepted {
-            Ok((stream, peer)) if connections.len() < limits.connections_max => {
-                connections.spawn(serve(stream, peer));
+        let open = connections.len();
+        let has_room = open < limits.connections_max;
+        let needs_room = !has_room || readers::crowd_out_likes(api, open);
+        let has_made_room =
+            needs_room && open < limits.connections_max + GIVING_WAY_MAX && make_room();
+        if has_room || has_made_room {
+            connections.spawn(serve(stream, peer));
+        } else {
+            let rejection = reject(stream);
+            if rejected.len() < REJECTED_MAX {
+                rejected.spawn(rejection);
             }
-            Ok((stream, _)) => {
-                let rejection = reject(stream);
-                if rejected.len() < REJECTED_MAX {
-                    rejected.spawn(rejection);
-                }
-            }
-            Err(error) => pause_after(&error).await,
         }
     }
     drop(listener);
@@ -83,12 +109,14 @@ where
 
 /// Connections that broke before they were accepted need no pause. Other errors may persist, and
 /// retrying at once would only burn CPU time.
-async fn pause_after(error: &io::Error) {
+async fn pause_after(error: &io::Error, make_room: impl Fn() -> bool) {
     use io::ErrorKind::{ConnectionAborted, ConnectionRefused, ConnectionReset};
     if matches!(error.kind(), ConnectionAborted | ConnectionRefused | ConnectionReset) {
         return;
     }
     tracing::error!(%error, "can't accept connections; retrying");
+    // The usual cause is a limit of open files below the limit of connections that the operator has set.
+    make_room();
     tokio::time::sleep(ACCEPT_PAUSE).await;
 }
 

@@ -80,6 +80,8 @@ pub(crate) struct Metrics {
     pub(crate) connections: Gauge,
     /// Connections accepted.
     pub(crate) connections_accepted: Counter,
+    /// Whether the node is overloaded.
+    pub(crate) overloaded: Gauge,
     /// Failed TLS handshakes.
     pub(crate) tls_handshakes_failed: Counter,
     /// Requests rejected by the rate limit.
@@ -117,6 +119,15 @@ fn register_version_and_start(registry: &mut Registry) {
     registry.register_with_unit("start_time", "When the server started", Unit::Seconds, start);
 }
 
+fn register_durations(registry: &mut Registry) -> Durations {
+    let histogram: fn() -> Histogram = || Histogram::new(DURATION_BUCKETS);
+    let durations = Durations::new_with_constructor(histogram);
+    let help =
+        "Time from receiving the headers of a request to sending the headers of its response";
+    registry.register_with_unit("http_request_duration", help, Unit::Seconds, durations.clone());
+    durations
+}
+
 impl Metrics {
     /// Creates the metrics of a node of `cluster`. `stale` is the number of files that could not be reloaded.
     pub(crate) fn new(cluster: Cluster, stale: Gauge, redis_commands: &[&'static str]) -> Self {
@@ -129,21 +140,14 @@ impl Metrics {
 
         let help = "Completed requests, by route, method and class of status";
         let requests = register(registry, "http_requests", help);
-        let histogram: fn() -> Histogram = || Histogram::new(DURATION_BUCKETS);
-        let durations = Durations::new_with_constructor(histogram);
-        let help =
-            "Time from receiving the headers of a request to sending the headers of its response";
-        registry.register_with_unit(
-            "http_request_duration",
-            help,
-            Unit::Seconds,
-            durations.clone(),
-        );
+        let durations = register_durations(registry);
         let help = "Requests in flight";
         let requests_in_flight = register(registry, "http_requests_in_flight", help);
         let connections = register(registry, "http_connections", "Open connections");
         let help = "Accepted connections, including those rejected at the limit";
         let connections_accepted = register(registry, "http_connections_accepted", help);
+        let help = "1 while the node gets more work than it can finish. Give the node more CPU, or add nodes";
+        let overloaded = register(registry, "overloaded", help);
         let help = "Failed TLS handshakes";
         let tls_handshakes_failed = register(registry, "tls_handshakes_failed", help);
         let help = "Requests rejected with 429 because their client exceeded its rate limit";
@@ -183,6 +187,7 @@ impl Metrics {
             requests_in_flight,
             connections,
             connections_accepted,
+            overloaded,
             tls_handshakes_failed,
             rate_limited,
             streams,

@@ -54,7 +54,9 @@ pub async fn serve(listener: TcpListener, api: Api, stopped: watch::Receiver<()>
         api.metrics.redis.rejected.inc();
         reject(stream, api.clone())
     };
-    let left = accept(listener, &api.limits, admit, turn_away, gone(stopped.clone())).await;
+    // As with Redis, an idle client may stay for ever.
+    let make_room = || false;
+    let left = accept(listener, &api, admit, turn_away, make_room, gone(stopped.clone())).await;
     if left > 0 {
         tracing::warn!(
             left,

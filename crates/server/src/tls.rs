@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_access::reload::{self, Reloaded, Reloader};
-use rustls::ServerConfig;
+pub use rustls::ServerConfig;
 use rustls::crypto::ring;
 use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};

@@ -1,6 +1,7 @@
 //! A round-robin nginx in front of the HTTP and Redis ports of nodes, as a child process on loopback, from Debian's packages.
 
 use std::net::{SocketAddr, TcpStream};
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
@@ -14,10 +15,14 @@ use crate::process::{Process, free_address};
 use crate::wait::{TIMEOUT, wait_until};
 
 /// Where Debian installs the program. That folder is only in the `PATH` of root.
-const PROGRAM: &str = "/usr/sbin/nginx";
+pub const PROGRAM: &str = "/usr/sbin/nginx";
 
 /// Where Debian installs the module that balances TCP connections.
 const STREAM_MODULE: &str = "/usr/lib/nginx/modules/ngx_stream_module.so";
+
+/// Keeps the files of an `http` block in the folder of the process.
+pub const HTTP_FILES: &str = "access_log off; client_body_temp_path body; proxy_temp_path proxy; \
+                              fastcgi_temp_path fastcgi; scgi_temp_path scgi; uwsgi_temp_path uwsgi;";
 
 /// The response header with the status of each attempt, such as `504, 200`. A 504 means that nginx has given up on a node.
 pub const ATTEMPTS_HEADER: &str = "Upstream-Status";
@@ -42,20 +47,8 @@ impl Nginx {
             (address, port::reserve(&address.to_string()))
         });
         let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join("nginx.conf"), settings(nodes, timeout, http, redis))
-            .unwrap();
-        let mut command = Command::new(PROGRAM);
-        command.arg("-p").arg(folder.path()).args(["-c", "nginx.conf", "-e", "stderr"]);
-        command.stdin(Stdio::null()).stderr(Stdio::piped());
-        let log = Log::default();
-        let process = Process::start(&mut command, &log)
-            .expect("nginx is installed: run `apt-get install nginx-light libnginx-mod-stream`");
-        for address in [http, redis] {
-            wait_until("nginx accepts connections", TIMEOUT, || {
-                TcpStream::connect(address)
-                    .map_err(|error| format!("{error}: {}", log.last_lines()))
-            });
-        }
+        let settings = balancing(nodes, timeout, http, redis);
+        let process = run(folder.path(), &settings, &[http, redis]);
         Self {
             url: format!("http://{http}"),
             redis,
@@ -66,7 +59,27 @@ impl Nginx {
     }
 }
 
-fn settings(nodes: &[Node], timeout: Duration, http: SocketAddr, redis: SocketAddr) -> String {
+/// Starts nginx as a single process with its files in `folder`, and waits until it accepts connections at the `addresses`.
+/// `settings` is the text of its configuration. An `http` block there must contain [`HTTP_FILES`].
+pub fn run(folder: &Path, settings: &str, addresses: &[SocketAddr]) -> Process {
+    let settings =
+        format!("daemon off; master_process off; pid nginx.pid; error_log stderr crit; {settings}");
+    std::fs::write(folder.join("nginx.conf"), settings).unwrap();
+    let mut command = Command::new(PROGRAM);
+    command.arg("-p").arg(folder).args(["-c", "nginx.conf", "-e", "stderr"]);
+    command.stdin(Stdio::null()).stderr(Stdio::piped());
+    let log = Log::default();
+    let process = Process::start(&mut command, &log)
+        .expect("nginx is installed: run `apt-get install nginx-light libnginx-mod-stream`");
+    for address in addresses {
+        wait_until("nginx accepts connections", TIMEOUT, || {
+            TcpStream::connect(address).map_err(|error| format!("{error}: {}", log.last_lines()))
+        });
+    }
+    process
+}
+
+fn balancing(nodes: &[Node], timeout: Duration, http: SocketAddr, redis: SocketAddr) -> String {
     // With `max_fails=0`, a node gets its share of the requests however often it fails.
     let server = |url: &str| format!("server {} max_fails=0;", url.split_once("://").unwrap().1);
     let http_servers = String::from_iter(nodes.iter().map(|node| server(&node.url)));
@@ -75,12 +88,9 @@ fn settings(nodes: &[Node], timeout: Duration, http: SocketAddr, redis: SocketAd
     let timeout = timeout.as_millis();
     format!(
         "load_module {STREAM_MODULE};
-        daemon off; master_process off; pid nginx.pid; error_log stderr crit;
         events {{ worker_connections 1000; }}
         http {{
-            access_log off;
-            client_body_temp_path body; proxy_temp_path proxy;
-            fastcgi_temp_path fastcgi; scgi_temp_path scgi; uwsgi_temp_path uwsgi;
+            {HTTP_FILES}
             upstream nodes {{ {http_servers} keepalive 16; }}
             server {{
                 listen {http};

@@ -135,6 +135,7 @@ impl Setup {
             setup: self,
             url: String::new(),
             redis: None,
+            monitoring: None,
             address: String::new(),
             process: None,
             reserved: Vec::new(),
@@ -161,6 +162,8 @@ pub struct Node {
     pub url: String,
     /// The URL of the Redis port, if it is open.
     pub redis: Option<String>,
+    /// The URL of the port for probes and metrics, if it is open.
+    pub monitoring: Option<String>,
     /// The cluster address, or an empty string without a cluster port.
     pub address: String,
     process: Option<Process>,
@@ -207,13 +210,13 @@ impl Node {
         self.process = Some(process);
         let banner = |lines: &[String]| {
             let end = lines.iter().position(|line| line.trim().starts_with("ready in "))?;
-            Some(["serving ", "redis ", "cluster "].map(|word| {
+            Some(["serving ", "redis ", "probes ", "cluster "].map(|word| {
                 let mut lines =
                     lines[..end].iter().filter_map(|line| line.trim().strip_prefix(word));
                 Some(lines.next()?.split_whitespace().next()?.to_owned())
             }))
         };
-        let Some([url, redis, address]) =
+        let Some([url, redis, monitoring, address]) =
             self.log.wait_for(first, self.setup.start_timeout, banner)
         else {
             self.process = None;
@@ -221,6 +224,7 @@ impl Node {
         };
         self.url = url.expect("a node serves HTTP");
         self.redis = redis;
+        self.monitoring = monitoring;
         self.address = address.unwrap_or_default();
         Ok(())
     }

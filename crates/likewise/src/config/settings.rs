@@ -31,6 +31,11 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_REDIS", value_name = "ADDRESS")]
     pub redis: Option<String>,
 
+    /// IP address and port for probes and metrics, such as 0.0.0.0:8081. This port answers while the node is overloaded.
+    /// The HTTP port serves the same routes, with or without this setting
+    #[arg(long, env = "LIKEWISE_MONITORING", value_name = "ADDRESS")]
+    pub monitoring: Option<String>,
+
     /// Folder that stores the likes. The node creates the folder if it does not exist
     #[arg(long, env = "LIKEWISE_DATA", value_name = "FOLDER")]
     pub data: Option<PathBuf>,
@@ -248,7 +253,8 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_VISITOR_STREAMS_MAX", value_name = "COUNT")]
     pub visitor_streams_max: Option<u32>,
 
-    /// Maximum number of client connections. Further clients get status 503
+    /// Maximum number of client connections. A further client replaces an idle one, or else gets status 503. The default
+    /// is one for each 48KiB of the memory limit, as far as the limit of open files allows, and at most 100000
     #[arg(long, env = "LIKEWISE_CONNECTIONS_MAX", value_name = "COUNT")]
     pub connections_max: Option<u32>,
 
@@ -368,7 +374,6 @@ impl Settings {
             visitor_kinds_max: Some(visitor.kinds_max),
             visitor_requests_max: Some(visitor.requests_max),
             visitor_streams_max: Some(visitor.streams_max),
-            connections_max: Some(10_000),
             idle_timeout: Some("75s".to_owned()),
             access_log: Some(false),
             drain_delay: Some("0s".to_owned()),

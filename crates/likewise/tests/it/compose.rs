@@ -15,6 +15,9 @@ const OF_IMAGE: [(&str, &str); 2] = [("LIKEWISE_HTTP", "0.0.0.0:8080"), ("LIKEWI
 /// The HTTP port of a container.
 const HTTP_PORT: &str = "8080";
 
+/// The port of a container for probes and metrics.
+const MONITORING_PORT: &str = "8081";
+
 fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy")
 }
@@ -127,7 +130,12 @@ fn each_node_of_compose_has_valid_settings() {
         assert!(mounts.iter().any(|mount| mount.ends_with(&folder)), "{mounts:?}");
         let published = cluster.advertise_http.unwrap();
         assert_eq!(words(&service["ports"]), [format!("{published}:{HTTP_PORT}")]);
-        assert_eq!(words(&service["healthcheck"]["test"]), ["CMD", "/likewise", "health"]);
+        assert_eq!(config.monitoring.unwrap().to_string(), format!("0.0.0.0:{MONITORING_PORT}"));
+        let url = format!("http://127.0.0.1:{MONITORING_PORT}");
+        assert_eq!(
+            words(&service["healthcheck"]["test"]),
+            ["CMD", "/likewise", "health", "--url", &url]
+        );
         assert_eq!(service["stop_grace_period"], "30s", "the manual documents 30s");
     }
 }
@@ -183,7 +191,7 @@ fn prometheus_scrapes_every_node_and_reads_the_alerts() {
     // The alerts select by this job.
     assert_eq!(scraped["job_name"], "likewise");
     let targets = words(&scraped["static_configs"][0]["targets"]);
-    let expected = nodes(&compose).into_keys().map(|name| format!("{name}:{HTTP_PORT}"));
+    let expected = nodes(&compose).into_keys().map(|name| format!("{name}:{MONITORING_PORT}"));
     assert_eq!(targets, expected.collect::<Vec<_>>());
     let mounts = words(&compose["services"]["prometheus"]["volumes"]);
     for file in words(&prometheus["rule_files"]) {

@@ -38,7 +38,7 @@ fn flags_override_the_file_and_the_file_overrides_the_defaults() {
     assert_eq!(config.name, "filed");
     assert_eq!(config.http.port(), 2);
     assert_eq!(config.data, Some(PathBuf::from("/filed")));
-    assert_eq!(config.connections_max, 10_000);
+    assert_eq!(config.connections_max, None);
 }
 
 #[test]
@@ -402,7 +402,7 @@ fn help_shows_every_setting_with_its_real_default_and_variable() {
     let help = String::from_utf8(output.stdout).unwrap();
     let help = help.split_whitespace().collect::<Vec<_>>().join(" ");
     let defaults = Settings::defaults().table();
-    assert_eq!(defaults.len(), 25, "the number of settings with a default");
+    assert_eq!(defaults.len(), 24, "the number of settings with a default");
     for (name, value) in defaults {
         let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         let variable = name.to_uppercase().replace('-', "_");

@@ -185,10 +185,7 @@ fn a_body_that_is_too_long_is_413_and_not_read() {
 #[test]
 fn a_connection_over_the_limit_gets_an_error_and_is_closed() {
     let served = Served::with_limits(ServeLimits { connections_max: 2, ..high() });
-    let mut open = [served.client(), served.client()];
-    for client in &mut open {
-        assert_eq!(client.get("/livez").status, 200);
-    }
+    let open = [hanging_bulk(&served), hanging_bulk(&served)];
     let mut beyond = served.client();
     let answer = beyond.get("/livez");
     let detail = answer.problem(503, "overloaded");
@@ -202,7 +199,8 @@ fn a_connection_over_the_limit_gets_an_error_and_is_closed() {
     while served.client().get("/livez").status != 200 {
         assert!(Instant::now() < deadline, "the slot was not freed");
     }
-    assert_eq!(first.get("/livez").status, 200, "an open connection was affected");
+    first.send(format!("{:1000}", r#"{"post":"p","user":"u"}"#).as_bytes());
+    assert_eq!(first.answer("POST").status, 200, "an open connection was affected");
     assert!(first.get("/metrics").text().contains("likewise_shed_total{at=\"connections\"}"));
 }
 

@@ -8,6 +8,8 @@ mod api;
 mod access;
 mod public;
 mod http_limits;
+mod overload;
+mod crowd;
 mod ui;
 mod middleware;
 mod redis;

@@ -153,7 +153,7 @@ fn other_origins_may_load_only_the_button() {
             ("cross-origin-resource-policy", "cross-origin"),
             ("content-type", "text/javascript; charset=utf-8"),
             ("x-content-type-options", "nosniff"),
-            ("cache-control", "no-cache"),
+            ("cache-control", "public, max-age=300"),
         ] {
             assert_eq!(answer.header(name), Some(value), "{name}");
         }

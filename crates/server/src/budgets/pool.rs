@@ -9,11 +9,14 @@ use parking_lot::Mutex;
 use crate::budgets::accounts::Account;
 use crate::budgets::visitor::Visitor;
 use crate::budgets::{Budgets, Exceeded};
-use crate::limits::{CHANGE_STREAMS_MAX, COUNT_STREAMS_MAX, EVENT_STREAMS_MAX, ServeLimits};
+use crate::limits::{CHANGE_STREAMS_MAX, EVENT_STREAMS_MAX, ServeLimits};
 
 /// Bodies and responses up to this size are not counted, so that likes and counts go on when the pool is used up. The
 /// limits of requests and connections bound their sum.
 pub(crate) const SMALL_BYTES_MAX: usize = 4 << 10;
+
+/// The most streams of counts that are reserved for trusted clients.
+const TRUSTED_COUNT_STREAMS: usize = 512;
 
 /// What a pool holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -198,11 +201,15 @@ impl Pools {
                 Resource::Requests => (limits.requests_max, requests),
                 Resource::RedisConnections => (limits.connections_max, requests),
                 Resource::ChangeStreams => (CHANGE_STREAMS_MAX, streams),
-                Resource::CountStreams => (COUNT_STREAMS_MAX, streams),
+                Resource::CountStreams => (limits.count_streams_max, streams),
                 Resource::MemberStreams => (EVENT_STREAMS_MAX, streams),
             };
             // A part of each pool is reserved for trusted clients. They are few, but their requests are large.
-            let reserved = if resource == Resource::Bytes { max / 2 } else { max / 8 };
+            let reserved = match resource {
+                Resource::Bytes => max / 2,
+                Resource::CountStreams => TRUSTED_COUNT_STREAMS.min(max / 8),
+                _ => max / 8,
+            };
             Pool { max, visitors_max: max - reserved, visitor_max, used: Mutex::default() }
         }))
     }

@@ -15,13 +15,13 @@ use tokio::sync::watch;
 use crate::api::{Api, ApiConfig};
 use crate::http::middleware::Middleware;
 use crate::http::router::Router;
-use crate::http::transport::{self, Arrival};
+use crate::http::transport::{Arrival, Port, http1};
 use crate::presence::Presence;
 use crate::redis::Clients;
 
 /// A node that stores nothing on disk and serves one connection at a time.
 pub struct Service {
-    router: Router,
+    port: Port,
     thread: NodeThread,
 }
 
@@ -47,12 +47,12 @@ impl Service {
     /// Serves a node that the caller has started. `verify/counts` needs one with likes and access control.
     #[must_use]
     pub fn of(api: Api, thread: NodeThread) -> Self {
-        Self { router: Router::new(api, Middleware::default()), thread }
+        Self { port: Port::new(Router::new(api, Middleware::default())), thread }
     }
 
     #[cfg(test)]
     pub(crate) const fn api(&self) -> &Api {
-        &self.router.api
+        &self.port.router.api
     }
 
     /// Returns the responses to a client that sends these bytes and then closes its side.
@@ -60,8 +60,7 @@ impl Service {
         let mut stream = tokio::io::join(requests, Vec::new());
         let (_stop, stopped) = watch::channel(());
         let arrival = Arrival { address: Ipv4Addr::LOCALHOST.into(), age_max: None };
-        transport::serve_stream(&mut stream, arrival, &Presence::Assumed, &self.router, stopped)
-            .await;
+        http1::serve(&mut stream, arrival, &Presence::Assumed, &self.port, stopped).await;
         stream.into_inner().1
     }
 
@@ -74,7 +73,7 @@ impl Service {
         let (_stop, stopped) = watch::channel(());
         let address = (Ipv4Addr::LOCALHOST, 0).into();
         let client = Clients::default().connect(1, address, address);
-        let api = self.router.api.clone();
+        let api = self.port.router.api.clone();
         crate::redis::serve_stream(&mut stream, api, client, Presence::Assumed, stopped).await
     }
 

@@ -1,25 +1,19 @@
 //! HTTP connections, and their limits.
 //!
 //! A connection is closed without a response if it is idle for too long, or if the head of a request takes too long: see
-//! [`client_stream`] and [`http2`].
+//! [`http1`] and [`http2`]. An [`idle`] connection also gives way to a new one if the node has no room for both.
 //!
 //! The TLS handshake runs in the task of its connection, so a slow one delays no other. It counts towards the
 //! limit of open connections.
 
-use std::convert::Infallible;
 use std::fmt::Display;
 use std::net::{IpAddr, SocketAddr};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::body::{Body, HttpBody};
+use axum::body::Body;
 use axum::http::HeaderName;
-use futures_util::FutureExt;
-use hyper::body::Incoming;
-use hyper::server::conn::http1;
-use hyper::service::service_fn;
-use hyper_util::rt::TokioIo;
 use likewise_access::reload::Reloaded;
 use rustls::ServerConfig;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -29,27 +23,43 @@ use tokio::time::timeout;
 use tokio_io_timeout::TimeoutStream;
 
 use crate::api::Api;
-use crate::http::limits::HEAD_BYTES_MAX;
 use crate::http::response::error::{ApiError, PROBLEM_JSON};
 use crate::http::router::{NODE_HEADER, Router};
-use crate::http::transport::client_stream::{ClientStream, Progress};
+use crate::http::transport::idle::IdleConnections;
 use crate::metrics::Shed;
 use crate::metrics::open::OpenGuard;
 use crate::presence::{Presence, SharedSocket};
 use crate::{listener, tls};
 
-mod client_stream;
+pub(crate) mod http1;
 mod http2;
+mod idle;
+pub(super) mod one_request;
 
 /// The divisor for the jitter of the maximum age: a connection may live up to a quarter longer.
 const AGE_JITTER_PART: f64 = 4.0;
 
+/// What the connections of the HTTP port share.
+pub(crate) struct Port {
+    pub(crate) router: Router,
+    idle: IdleConnections,
+    starting: http2::Starting,
+}
+
+impl Port {
+    pub(crate) fn new(router: Router) -> Self {
+        Self { router, idle: IdleConnections::default(), starting: http2::Starting::default() }
+    }
+}
+
 /// Serves `router` on `listener` until `shutdown` completes, then finishes the requests in flight within a time limit.
 pub(crate) async fn accept(
     listener: TcpListener,
-    router: Arc<Router>,
+    router: Router,
     shutdown: impl Future<Output = ()>,
 ) {
+    let port = Arc::new(Port::new(router));
+    let router = &port.router;
     let api = &router.api;
     let too_many: Arc<str> = too_many_connections(api).into();
     let (stop, stopped) = watch::channel(());
@@ -57,7 +67,7 @@ pub(crate) async fn accept(
         let number = api.metrics.connections_accepted.inc();
         let age_max = router.middleware.connection_age_max.map(|age| age + jitter(age, number));
         let arrival = Arrival { address: peer.ip(), age_max };
-        serve(stream, arrival, router.clone(), stopped.clone())
+        serve(stream, arrival, port.clone(), stopped.clone())
     };
     let reject = |stream| {
         api.metrics.connections_accepted.inc();
@@ -71,7 +81,8 @@ pub(crate) async fn accept(
         shutdown.await;
         drop(stop);
     };
-    let left = listener::accept(listener, &api.limits, admit, reject, shutdown).await;
+    let make_room = || port.idle.close_one();
+    let left = listener::accept(listener, api, admit, reject, make_room, shutdown).await;
     if left > 0 {
         tracing::warn!(left, "dropped requests that did not finish before the shutdown timeout");
     }
@@ -85,13 +96,8 @@ pub(crate) struct Arrival {
 }
 
 /// Serves one connection until it ends, or until `stopped` and the request in flight is finished.
-async fn serve(
-    stream: TcpStream,
-    arrival: Arrival,
-    router: Arc<Router>,
-    stopped: watch::Receiver<()>,
-) {
-    let api = &router.api;
+async fn serve(stream: TcpStream, arrival: Arrival, port: Arc<Port>, stopped: watch::Receiver<()>) {
+    let api = &port.router.api;
     let _open = OpenGuard::new(&api.metrics.connections);
     // Responses are written at once, so Nagle's algorithm would only delay them.
     if let Err(error) = stream.set_nodelay(true) {
@@ -102,10 +108,10 @@ async fn serve(
     match api.tls.clone() {
         None => {
             let presence = stream.presence();
-            serve_stream(stream, arrival, &presence, &router, stopped).await;
+            http1::serve(stream, arrival, &presence, &port, stopped).await;
         }
         // The TLS state is large. Boxing it keeps the futures of plain connections small.
-        Some(tls) => Box::pin(serve_tls(stream, tls, arrival, &router, stopped)).await,
+        Some(tls) => Box::pin(serve_tls(stream, tls, arrival, &port, stopped)).await,
     }
 }
 
@@ -114,10 +120,10 @@ async fn serve_tls(
     stream: SharedSocket,
     tls: Reloaded<ServerConfig>,
     arrival: Arrival,
-    router: &Arc<Router>,
+    port: &Arc<Port>,
     mut stopped: watch::Receiver<()>,
 ) {
-    let api = &router.api;
+    let api = &port.router.api;
     let presence = stream.presence();
     let handshake = tls::handshake(stream, tls.now(), api.limits.handshake_time);
     let result = tokio::select! {
@@ -128,52 +134,21 @@ async fn serve_tls(
     match result {
         Ok(stream) if stream.get_ref().1.alpn_protocol() == Some(tls::HTTP_2) => {
             let answer = |request: hyper::Request<Body>| {
-                let router = router.clone();
+                let port = port.clone();
                 let is_cancelled = request.extensions().get::<http2::Cancelled>().is_some();
                 let presence = if is_cancelled { Presence::Cancelled } else { presence.clone() };
-                async move { router.answer(request, arrival.address, &presence).await }
+                async move { port.router.answer(request, arrival.address, &presence).await }
             };
-            http2::serve(stream, arrival.age_max, answer, &api.limits, stopped).await;
+            let Port { idle, starting, .. } = &**port;
+            let shared =
+                http2::Shared { limits: &api.limits, idle, overload: &api.overload, starting };
+            http2::serve(stream, arrival.age_max, answer, shared, stopped).await;
         }
-        Ok(stream) => serve_stream(stream, arrival, &presence, router, stopped).await,
+        Ok(stream) => http1::serve(stream, arrival, &presence, port, stopped).await,
         Err(error) => {
             api.metrics.tls_handshakes_failed.inc();
             tracing::debug!(client = %arrival.address, %error, "TLS handshake failed");
         }
-    }
-}
-
-/// Serves HTTP on any byte stream.
-pub(crate) async fn serve_stream(
-    stream: impl AsyncRead + AsyncWrite + Unpin,
-    arrival: Arrival,
-    presence: &Presence,
-    router: &Router,
-    mut stopped: watch::Receiver<()>,
-) {
-    let limits = &router.api.limits;
-    let should_close = until_close(arrival.age_max, &mut stopped);
-    let progress = &Progress::new();
-    let stream = with_write_timeout(ClientStream::new(stream, progress.clone()), limits.stall_time);
-    let service = service_fn(move |request: hyper::Request<Incoming>| {
-        progress.begin_request();
-        let request =
-            request.map(|body| if body.is_end_stream() { Body::empty() } else { Body::new(body) });
-        let answer = router.answer(request, arrival.address, presence);
-        answer.map(move |response| Ok::<_, Infallible>(progress.of_response(response)))
-    });
-    // Don't enable `pipeline_flush`: with it, hyper holds back a response while it has unread
-    // bytes, and so drops the response to a rejected body.
-    let connection = http1::Builder::new()
-        .header_read_timeout(None)
-        .half_close(true)
-        .max_buf_size(HEAD_BYTES_MAX)
-        .serve_connection(TokioIo::new(stream), service);
-    let graceful_shutdown = http1::Connection::graceful_shutdown;
-    tokio::select! {
-        biased;
-        () = serve_until_close(connection, graceful_shutdown, should_close, std::future::pending()) => {}
-        () = progress.until_overdue(limits) => tracing::debug!("the client sent no request in time"),
     }
 }
 

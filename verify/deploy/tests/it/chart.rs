@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::rendering::{documents, name, read, rendering, root};
 
 /// Settings that the chart derives from other values, or that differ between nodes.
-const EXCLUDED_SETTINGS: [&str; 25] = [
+const EXCLUDED_SETTINGS: [&str; 26] = [
     "advertise",
     "advertise-http",
     "cluster",
@@ -24,6 +24,7 @@ const EXCLUDED_SETTINGS: [&str; 25] = [
     "insecure",
     "join",
     "jwks-file",
+    "monitoring",
     "name",
     "redis",
     "shard",

@@ -106,7 +106,7 @@ fn kubernetes_never_deletes_volumes_with_data() {
 /// The path of a probe, and the time of failures after which it has an effect.
 fn probe(probe: &Value, scheme: &str) -> (String, Duration) {
     let get = &probe["httpGet"];
-    assert_eq!(get["port"], "http");
+    assert_eq!(get["port"], "monitoring");
     assert!(get["host"].is_null(), "a probe must use its own node");
     assert_eq!(get["scheme"].as_str().unwrap_or("HTTP"), scheme);
     let failures = probe["failureThreshold"].as_u64().unwrap() as u32;

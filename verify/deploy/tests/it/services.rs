@@ -129,7 +129,8 @@ fn network_policies_allow_only_nodes_at_the_cluster_port() {
             let ingress: Vec<&Value> = list(&spec["ingress"]).collect();
             let [clients, nodes] = ingress[..] else { panic!("{}", rendering.name) };
             let redis = (rendering.name == "helm-memory").then_some("redis/TCP");
-            let expected: Vec<&str> = ["http/TCP"].into_iter().chain(redis).collect();
+            let expected: Vec<&str> =
+                ["http/TCP", "monitoring/TCP"].into_iter().chain(redis).collect();
             assert_eq!(ports(clients), expected, "{}", rendering.name);
             assert_eq!(ports(nodes), ["cluster-tcp/TCP", "cluster-udp/UDP"]);
             let known = list(&rendering.node()["ports"]);

@@ -80,7 +80,7 @@ impl Served {
             + 'static,
     {
         // As the binary does. macOS starts a process with 256 files, and the servers and clients of all tests share them.
-        open_files::raise_limit(0);
+        open_files::raise_limit(Some(0));
         let (stop, stopped) = oneshot::channel();
         let (bound, address) = std::sync::mpsc::channel();
         let thread = std::thread::spawn(move || {

@@ -107,6 +107,11 @@ impl Secure {
         }
     }
 
+    /// Waits until the server has sent something.
+    pub(super) fn wait_for_bytes(&mut self) -> io::Result<()> {
+        self.0.read_exact(&mut [0])
+    }
+
     /// Everything until the server closes the connection.
     pub(super) fn rest(&mut self) -> io::Result<String> {
         let mut rest = String::new();

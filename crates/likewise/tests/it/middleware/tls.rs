@@ -135,9 +135,10 @@ fn a_connection_over_the_limit_is_closed() {
     let (served, pair) = served_with_tls(folder.path(), settings);
     let url = format!("https://{}", served.address);
     let mut first = Secure::connect(&url, &pair).unwrap();
-    assert!(first.get("/livez").unwrap().starts_with("HTTP/1.1 200"));
+    // A connection with a stream is not idle, and so keeps its place.
+    first.send(b"GET /v1/events HTTP/1.1\r\nhost: test\r\n\r\n").unwrap();
+    first.wait_for_bytes().unwrap();
     assert!(Secure::connect(&url, &pair).is_err());
-    assert!(first.get("/livez").unwrap().starts_with("HTTP/1.1 200"));
 }
 
 #[test]

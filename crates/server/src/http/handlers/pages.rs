@@ -1,7 +1,7 @@
 //! The web pages in [`crate::http::assets`].
 
 use axum::body::Body;
-use axum::http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, LOCATION};
+use axum::http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, CACHE_CONTROL, LOCATION};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
 use axum::response::Response;
 
@@ -71,6 +71,8 @@ pub(crate) async fn like_button(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { uri, headers, .. } = call;
     let mut response = asset(elements::FILE, uri, headers)?;
     let headers = response.headers_mut();
+    // The script is a single file, so a cache may keep it. A new release reaches readers within five minutes.
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=300"));
     // Browsers require CORS for cross-origin modules.
     headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
     headers.insert(RESOURCE_POLICY.clone(), HeaderValue::from_static("cross-origin"));

@@ -15,8 +15,10 @@ use likewise_replica::request::write::Refusal;
 use likewise_state::id::IdError;
 
 use crate::budgets::Exceeded;
+use crate::budgets::pool::Resource;
 use crate::http::limits::{
-    BULK_BYTES_MAX, JSON_BYTES_MAX, PACE_BYTES_MIN, QUERY_POSTS_MAX, URI_BYTES_MAX,
+    BULK_BYTES_MAX, JSON_BYTES_MAX, PACE_BYTES_MIN, QUERY_POSTS_MAX, REFUSED_STREAM_SECONDS,
+    URI_BYTES_MAX,
 };
 use crate::http::middleware::access;
 use crate::http::quorum::{self, ConsistencyError};
@@ -55,6 +57,10 @@ pub(crate) enum ApiError {
         "unknown path {0:?}; if the id contains slashes, percent-encode them as %2F, and let proxies forward the path as it is"
     )]
     SplitId(String),
+    #[error(
+        "this port serves only /livez, /readyz, /readyz/reads and /metrics; send {0:?} to the port in --http"
+    )]
+    OnMonitoringPort(String),
     #[error("there is no page at {0:?}; start at /ui/")]
     NoPage(String),
     #[error("this node has no anonymous visitors; ask the operator to set --anonymous")]
@@ -165,9 +171,11 @@ impl ApiError {
             Self::Body(_) => &problem::INVALID_BODY,
             Self::NothingAccepted(_) => &problem::NOTHING_ACCEPTED,
             Self::TooManyPosts(_) => &problem::TOO_MANY_POSTS,
-            Self::NotFound(_) | Self::SplitId(_) | Self::NoPage(_) | Self::NoAnonymous => {
-                &problem::NOT_FOUND
-            }
+            Self::NotFound(_)
+            | Self::SplitId(_)
+            | Self::OnMonitoringPort(_)
+            | Self::NoPage(_)
+            | Self::NoAnonymous => &problem::NOT_FOUND,
             Self::Precondition => &problem::PRECONDITION_FAILED,
             Self::MethodNotAllowed { .. } => &problem::METHOD_NOT_ALLOWED,
             Self::BodyTimeout { .. } | Self::BulkTooSlow { .. } => &problem::REQUEST_TIMEOUT,
@@ -184,9 +192,9 @@ impl ApiError {
                 | Exceeded::AnonymousIds { .. },
             ) => &problem::OVER_BUDGET,
             Self::TooMany { .. }
-            | Self::Budget(Exceeded::Pool { .. } | Exceeded::ShareOfVisitors { .. }) => {
-                &problem::OVERLOADED
-            }
+            | Self::Budget(
+                Exceeded::Pool { .. } | Exceeded::ShareOfVisitors { .. } | Exceeded::Streams { .. },
+            ) => &problem::OVERLOADED,
             Self::Unanswered { .. } => &problem::OUTCOME_UNKNOWN,
             Self::Consistency(error) => error.problem(),
             Self::NotReady(_) => &problem::NOT_READY,
@@ -250,6 +258,11 @@ impl ApiError {
                 | Exceeded::Work { seconds, .. }
                 | Exceeded::AnonymousIds { seconds, .. },
             ) => Some(*seconds),
+            Self::Budget(
+                Exceeded::Streams { .. }
+                | Exceeded::Pool { resource: Resource::CountStreams, .. }
+                | Exceeded::ShareOfVisitors { resource: Resource::CountStreams, .. },
+            ) => Some(REFUSED_STREAM_SECONDS),
             Self::Partial { cause, .. } | Self::ThroughUntrustedProxy(cause) => {
                 cause.seconds_to_retry()
             }

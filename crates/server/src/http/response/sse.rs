@@ -22,6 +22,7 @@ use crate::budgets::visitor::{REQUEST_WORK, Visitor};
 use crate::http::limits::EVENT_HEARTBEAT;
 use crate::http::response::error::ApiError;
 use crate::http::response::{prefers, uncached};
+use crate::readers;
 
 /// Sends text to the client of a stream, and holds the slot of the stream.
 pub(crate) struct EventSender {
@@ -111,6 +112,7 @@ pub(crate) async fn stream(
         // Otherwise clients would keep reconnecting to a stream that ends at once.
         return Err(RequestError::ShuttingDown.into());
     }
+    readers::admit_stream(api, pool)?;
     let slot = api.budgets.lease(pool, visitor.as_ref(), 1)?;
     if let Some(visitor) = &visitor {
         visitor.take_work(REQUEST_WORK).await?;

@@ -27,6 +27,7 @@ use crate::budgets::visitor::REQUEST_WORK;
 use crate::http::limits::{EVENT_HEARTBEAT, STREAM_TIME_MAX, SUBSCRIBE_TIMEOUT};
 use crate::http::response::sse::{self, EventSender};
 use crate::metrics::open::OpenGuard;
+use crate::readers;
 
 /// The first line of each stream: clients wait this many milliseconds before they reconnect.
 const RETRY: &str = "retry: 2000\n\n";
@@ -99,6 +100,9 @@ impl Stream {
             if to.pace(std::mem::take(&mut self.work)).await.is_err() {
                 return;
             }
+            if self.filter.counts_only && readers::must_end_stream(&self.api) {
+                return;
+            }
             self.ask_shards();
             tokio::select! {
                 biased;
@@ -110,7 +114,8 @@ impl Stream {
                     }
                     // Slots have moved. The cursors belong to the old shards, so the stream starts again.
                     self = Self::new(self.api, self.filter, String::new());
-                    self.start_after_gap(POSTS_MOVED).await;
+                    // The box keeps the future of each stream small.
+                    Box::pin(self.start_after_gap(POSTS_MOVED)).await;
                 }
                 Some(answered) = self.asked.join_next() => {
                     self.receive(answered.expect("a panic ends the process"));

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep_until};
 
-use crate::http::transport::http2::EVENT_STREAMS_MAX;
+use crate::http::transport::idle::MayIdle;
 
 /// Bytes of a PING frame, the longest one that an idle connection sends: in answer to that of the client.
 const PING_BYTES: usize = 17;
@@ -15,7 +15,10 @@ const PING_BYTES: usize = 17;
 /// The requests of one connection.
 pub(super) struct Activity {
     state: Mutex<State>,
-    crowded: Notify,
+    /// Notified when the connection is to take no further requests.
+    retired: Notify,
+    /// With this many event streams, the connection is retired.
+    event_streams_max: usize,
 }
 
 struct State {
@@ -29,20 +32,30 @@ struct State {
     received: Instant,
     /// Whether there was a request.
     is_used: bool,
+    is_giving_way: bool,
 }
 
 impl Activity {
     /// A new connection.
-    pub(super) fn new() -> Arc<Self> {
+    pub(super) fn new(event_streams_max: usize) -> Arc<Self> {
         let now = Instant::now();
-        let state = State { open: 0, event_streams: 0, since: now, received: now, is_used: false };
-        Arc::new(Self { state: Mutex::new(state), crowded: Notify::new() })
+        let state = State {
+            open: 0,
+            event_streams: 0,
+            since: now,
+            received: now,
+            is_used: false,
+            is_giving_way: false,
+        };
+        Arc::new(Self { state: Mutex::new(state), retired: Notify::new(), event_streams_max })
     }
 
     /// Notes a request. It is open until the returned value is dropped.
     pub(super) fn open(self: &Arc<Self>) -> OpenRequest {
         let mut state = self.state.lock();
         state.open += 1;
+        // The client of this request needs the usual time to read the response.
+        state.is_giving_way = false;
         state.is_used = true;
         OpenRequest { activity: self.clone(), is_event_stream: false }
     }
@@ -97,9 +110,25 @@ impl Activity {
         }
     }
 
-    /// Waits until [`EVENT_STREAMS_MAX`] event streams are open.
-    pub(super) async fn crowded(&self) {
-        self.crowded.notified().await;
+    /// Waits until the connection is to take no further requests.
+    pub(super) async fn retired(&self) {
+        self.retired.notified().await;
+    }
+
+    pub(super) fn is_giving_way(&self) -> bool {
+        self.state.lock().is_giving_way
+    }
+}
+
+impl MayIdle for Activity {
+    fn idle_since(&self) -> Option<Instant> {
+        let state = self.state.lock();
+        (state.open == 0 && !state.is_giving_way).then_some(state.since)
+    }
+
+    fn give_way(&self) {
+        self.state.lock().is_giving_way = true;
+        self.retired.notify_one();
     }
 }
 
@@ -115,9 +144,14 @@ impl OpenRequest {
         self.is_event_stream = true;
         let mut state = self.activity.state.lock();
         state.event_streams += 1;
-        if state.event_streams == EVENT_STREAMS_MAX {
-            self.activity.crowded.notify_one();
+        if state.event_streams == self.activity.event_streams_max {
+            self.retire_connection();
         }
+    }
+
+    /// Tells the client to use a new connection for further requests.
+    pub(super) fn retire_connection(&self) {
+        self.activity.retired.notify_one();
     }
 }
 

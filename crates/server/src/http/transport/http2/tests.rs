@@ -5,7 +5,7 @@ use http_body_util::{BodyExt, Channel};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, ReadHalf, WriteHalf};
 use tokio::task::JoinHandle;
 use tokio::task::coop::unconstrained;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, advance, sleep, timeout};
 
 use super::*;
 use crate::http::response::sse::EVENT_STREAM;
@@ -36,6 +36,14 @@ struct Received {
     payload: Vec<u8>,
 }
 
+#[derive(Default)]
+struct Port {
+    limits: ServeLimits,
+    idle: IdleConnections,
+    overload: Overload,
+    starting: Starting,
+}
+
 struct Client {
     sending: WriteHalf<DuplexStream>,
     /// Ends with the connection, whose duration it returns in seconds.
@@ -50,15 +58,23 @@ async fn answer(request: Request<Body>) -> Response {
         "/long" => vec![b'x'; LONG].into_response(),
         "/count" => count_later(request.into_body()).await.into_response(),
         "/events" => events().into_response(),
+        "/busy" => advance(Duration::from_millis(700)).await.into_response(),
         _ => pending().await,
     }
 }
 
 impl Client {
     async fn connect(first: &[u8]) -> Self {
+        Self::connect_to(Arc::default(), first).await
+    }
+
+    async fn connect_to(port: Arc<Port>, first: &[u8]) -> Self {
         let (client, server) = tokio::io::duplex(1 << 20);
         let (stop, stopped) = watch::channel(());
-        tokio::spawn(async { serve(server, None, answer, &ServeLimits::default(), stopped).await });
+        tokio::spawn(async move {
+            let Port { limits, idle, overload, starting } = &*port;
+            serve(server, None, answer, Shared { limits, idle, overload, starting }, stopped).await;
+        });
         let (receiving, mut sending) = tokio::io::split(client);
         sending.write_all(first).await.unwrap();
         Self { sending, receiving: tokio::spawn(receive(receiving)), stop: Some(stop) }
@@ -289,4 +305,44 @@ async fn a_client_that_expects_100_continue_gets_it_when_the_handler_wants_the_b
     };
     assert_eq!((times_of_heads(1), times_of_heads(3)), (vec![5, 7], vec![0]));
     assert_eq!(body(&received, 1), "4 in 1");
+}
+
+#[tokio::test(start_paused = true)]
+async fn late_reads_are_refused_before_writes_and_the_next_connections_are_narrow() {
+    let port = Arc::<Port>::default();
+    let mut client = Client::connect_to(port.clone(), PREFACE).await;
+    // The workers have room for these 64 requests, of which the first takes long.
+    for stream in (1..128).step_by(2) {
+        unconstrained(client.get(stream, if stream == 1 { "/busy" } else { "/" })).await;
+    }
+    unconstrained(client.get(129, "/")).await;
+    // POST, https, an authority and the path "/".
+    let post = [0x83, 0x87, 0x41, 1, b't', 0x84];
+    unconstrained(client.send(HEADERS, END_HEADERS | END_STREAM, 131, &post)).await;
+    let (received, _) = client.closed().await;
+    let resets = received.iter().filter(|frame| frame.kind == RST_STREAM);
+    let resets = Vec::from_iter(resets.map(|frame| (frame.stream, frame.payload[3].into())));
+    assert_eq!(resets, [(129, u32::from(Reason::REFUSED_STREAM))]);
+    assert_eq!(body(&received, 131), "short");
+    assert_eq!(times(&received, GOAWAY), [0]);
+
+    for streams_max in [NARROW_STREAMS_MAX, STREAMS_MAX] {
+        // Each of these connections is closed after ten seconds.
+        let (received, _) = Client::connect_to(port.clone(), PREFACE).await.closed().await;
+        let setting = [&[0, 3], &streams_max.to_be_bytes()[..]].concat();
+        assert!(received[0].payload.chunks(6).any(|it| it == setting), "{streams_max}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_connection_gives_way_at_once_but_only_while_it_is_idle() {
+    let port = Arc::<Port>::default();
+    let mut client = Client::connect_to(port.clone(), PREFACE).await;
+    client.get(1, "/events").await;
+    sleep(Duration::from_secs(20)).await;
+    assert!(!port.idle.close_one());
+    sleep(Duration::from_secs(25)).await;
+    assert!(port.idle.close_one());
+    let (received, closed) = client.closed().await;
+    assert_eq!((times(&received, GOAWAY), closed), (vec![45], 45));
 }

@@ -1,0 +1,46 @@
+//! The limits of connections and streams, which follow from the memory and the open files of a node.
+
+use likewise_server::limits::ServeLimits;
+
+/// The memory limit that allows one connection. A connection takes a fifth to two thirds of this.
+const BYTES_PER_CONNECTION: u64 = 48 << 10;
+
+/// The highest default.
+const DEFAULT_MAX: u64 = 100_000;
+
+/// The limits of a node. `setting` is the operator's limit of connections, and `by_files` is what the system allows.
+pub(super) fn limits(setting: Option<usize>, memory_max: u64, by_files: usize) -> ServeLimits {
+    let by_memory = (memory_max / BYTES_PER_CONNECTION).min(DEFAULT_MAX) as usize;
+    let connections_max = setting.unwrap_or_else(|| by_memory.min(by_files));
+    // The rest is left to clicks and other requests.
+    let share_of_streams = |connections: usize| connections - connections / 8;
+    ServeLimits {
+        connections_max,
+        streaming_connections_max: share_of_streams(connections_max.min(by_files)),
+        // A few connections of HTTP/2 can carry many streams, so a low limit of connections does not lower this one.
+        count_streams_max: share_of_streams(connections_max.max(by_memory)),
+        ..ServeLimits::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_limits_follow_from_memory_and_files_unless_the_operator_sets_one() {
+        for (setting, mebibytes, by_files, expected) in [
+            (None, 120, 500_000, [2_560, 2_240, 2_240]),
+            (None, 960, 500_000, [20_480, 17_920, 17_920]),
+            (None, 960, 800, [800, 700, 17_920]),
+            (None, 64_000, 500_000, [100_000, 87_500, 87_500]),
+            (Some(80), 960, 500_000, [80, 70, 17_920]),
+            (Some(8_000), 120, 500_000, [8_000, 7_000, 7_000]),
+            (Some(8_000), 120, 800, [8_000, 700, 7_000]),
+        ] {
+            let it = limits(setting, mebibytes << 20, by_files);
+            let found = [it.connections_max, it.streaming_connections_max, it.count_streams_max];
+            assert_eq!(found, expected, "{setting:?}, {mebibytes} MiB, {by_files} files");
+        }
+    }
+}

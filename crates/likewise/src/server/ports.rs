@@ -1,0 +1,95 @@
+//! The ports for clients: HTTP, and optionally Redis and monitoring.
+
+use std::convert::Infallible;
+use std::future::pending;
+use std::io;
+use std::net::SocketAddr;
+
+use likewise_access::reload::Reloaded;
+use likewise_server::api::Api;
+use likewise_server::http::middleware::MiddlewareConfig;
+use likewise_server::http::{early, monitoring_port};
+use likewise_server::listener::listen;
+use likewise_server::tls::ServerConfig;
+use likewise_server::{http, redis};
+use tokio::net::TcpListener;
+use tokio::sync::watch;
+
+use crate::config::Config;
+use crate::server::error::StartError;
+
+/// The bound ports.
+pub(super) struct Ports {
+    http: TcpListener,
+    pub(super) http_address: SocketAddr,
+    pub(super) redis: Option<TcpListener>,
+    pub(super) monitoring: Option<TcpListener>,
+}
+
+/// Makes the error for the address in a setting.
+pub(super) fn bind_error(
+    setting: &'static str,
+    address: SocketAddr,
+) -> impl Fn(io::Error) -> StartError {
+    move |source| StartError::Bind { setting, address, source }
+}
+
+impl Ports {
+    pub(super) fn bind(config: &Config) -> Result<Self, StartError> {
+        let bind = |setting, address| listen(address).map_err(bind_error(setting, address));
+        let http = bind("http", config.http)?;
+        Ok(Self {
+            http_address: http.local_addr().map_err(bind_error("http", config.http))?,
+            http,
+            redis: config.redis.map(|address| bind("redis", address)).transpose()?,
+            monitoring: config.monitoring.map(|address| bind("monitoring", address)).transpose()?,
+        })
+    }
+
+    /// Answers probes while a new node copies the image of a peer.
+    pub(super) async fn serve_early(
+        &self,
+        tls: Option<&Reloaded<ServerConfig>>,
+        name: &str,
+        progress: watch::Receiver<String>,
+    ) -> Infallible {
+        let serve = |listener| early::serve(listener, tls, name, progress.clone());
+        tokio::select! {
+            never = serve(&self.http) => never,
+            never = if_enabled(self.monitoring.as_ref().map(serve)) => never,
+        }
+    }
+
+    /// Serves clients until `shutdown` completes, and then finishes their requests within a time limit.
+    pub(super) async fn serve(
+        self,
+        api: Api,
+        middleware: &MiddlewareConfig,
+        shutdown: impl Future<Output = ()>,
+    ) {
+        let (stop, stopped) = watch::channel(());
+        let shutdown = async move {
+            shutdown.await;
+            drop(stop);
+        };
+        let http = http::serve(self.http, api.clone(), middleware, shutdown);
+        let redis = async {
+            if let Some(listener) = self.redis {
+                redis::serve(listener, api.clone(), stopped).await;
+            }
+        };
+        let monitoring =
+            self.monitoring.map(|listener| monitoring_port::serve(listener, api.clone()));
+        tokio::select! {
+            ((), ()) = async { tokio::join!(http, redis) } => {}
+            never = if_enabled(monitoring) => match never {},
+        }
+    }
+}
+
+async fn if_enabled(serving: Option<impl Future<Output = Infallible>>) -> Infallible {
+    match serving {
+        Some(serving) => serving.await,
+        None => pending().await,
+    }
+}

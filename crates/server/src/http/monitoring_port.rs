@@ -1,0 +1,52 @@
+//! The port for probes and metrics, which answers while the HTTP port is overloaded.
+//!
+//! Its connections are not paced, and they run in the caller's task, so they don't queue for a worker either. Only the
+//! workers learn that a socket is ready, though. So probes still fail if all workers hang.
+
+use std::convert::Infallible;
+
+use axum::body::Body;
+use axum::http::Request;
+use axum::response::IntoResponse;
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use likewise_access::reload::Reloaded;
+use tokio::net::TcpListener;
+use tokio::time::sleep;
+
+use crate::api::Api;
+use crate::http::middleware::Middleware;
+use crate::http::response::error::{ApiError, excerpt};
+use crate::http::router::{NODE_HEADER, Router};
+use crate::http::transport::one_request;
+use crate::listener::ACCEPT_PAUSE;
+use crate::presence::Presence;
+
+/// The routes of this port.
+const PATHS: [&str; 4] = ["/livez", "/readyz", "/readyz/reads", "/metrics"];
+
+/// Answers the requests on `listener` until the future is dropped. Uses TLS if the HTTP port does.
+pub async fn serve(listener: TcpListener, api: Api) -> Infallible {
+    let router = &Router::new(api, Middleware::default());
+    let mut connections = FuturesUnordered::new();
+    loop {
+        let accepted = tokio::select! {
+            Some(()) = connections.next() => continue,
+            accepted = listener.accept(), if connections.len() < one_request::CONNECTIONS_MAX => accepted,
+        };
+        let Ok((stream, peer)) = accepted else {
+            sleep(ACCEPT_PAUSE).await;
+            continue;
+        };
+        let answer = move |request: Request<Body>| async move {
+            let path = request.uri().path();
+            if !PATHS.contains(&path) {
+                let node = [(NODE_HEADER.clone(), router.api.node_header.clone())];
+                return (node, ApiError::OnMonitoringPort(excerpt(path))).into_response();
+            }
+            router.answer(request, peer.ip(), &Presence::Assumed).await
+        };
+        let tls = router.api.tls.as_ref().map(Reloaded::now);
+        connections.push(one_request::serve(stream, tls, answer));
+    }
+}

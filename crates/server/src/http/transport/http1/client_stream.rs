@@ -1,0 +1,79 @@
+//! The connection of a client as hyper sees it. It tells the [`Progress`] when bytes arrive, and when a response is sent.
+
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+
+use crate::http::transport::http1::progress::Progress;
+
+/// A response of up to this size is copied into one piece, because `send` costs the kernel less than `writev`.
+const JOINED_BYTES_MAX: usize = 1 << 10;
+
+/// The byte stream of a client.
+pub(super) struct ClientStream<S> {
+    stream: S,
+    progress: Arc<Progress>,
+}
+
+impl<S> ClientStream<S> {
+    pub(super) const fn new(stream: S, progress: Arc<Progress>) -> Self {
+        Self { stream, progress }
+    }
+}
+
+impl<S: AsyncRead + Unpin> AsyncRead for ClientStream<S> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let before = buffer.filled().len();
+        ready!(Pin::new(&mut self.stream).poll_read(context, buffer))?;
+        if buffer.filled().len() > before {
+            self.progress.received();
+        }
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl<S: AsyncWrite + Unpin> AsyncWrite for ClientStream<S> {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.stream).poll_write(context, bytes)
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        ready!(Pin::new(&mut self.stream).poll_flush(context))?;
+        self.progress.flushed();
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_shutdown(context)
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffers: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        let stream = Pin::new(&mut self.stream);
+        let length = buffers.iter().map(|buffer| buffer.len()).sum();
+        if length > JOINED_BYTES_MAX {
+            return stream.poll_write_vectored(context, buffers);
+        }
+        let mut joined = Vec::with_capacity(length);
+        buffers.iter().for_each(|buffer| joined.extend_from_slice(buffer));
+        stream.poll_write(context, &joined)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.stream.is_write_vectored()
+    }
+}

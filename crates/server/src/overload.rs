@@ -1,0 +1,120 @@
+//! Notices that the node gets more work than it can finish, and tells the operator.
+//!
+//! The remedies are where the work arrives, and none of them depends on this module's verdict:
+//!
+//! | work | when the workers fall behind |
+//! |---|---|
+//! | new connections | They wait in a short queue of the system: see [`crate::listener`]. |
+//! | requests of HTTP/1 and of the Redis port | Nothing more is needed, because a connection runs one at a time. |
+//! | requests of HTTP/2 | Those that have waited too long are refused, and new connections allow fewer. |
+//! | live counts | They slow down. |
+//! | probes | Those on the monitoring port don't wait for the workers. |
+
+use std::convert::Infallible;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use prometheus_client::metrics::gauge::Gauge;
+use tokio::task::yield_now;
+use tokio::time::{Instant, sleep};
+
+/// The time between two checks.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A node is behind if clients queue for a connection, or if a task waits this long for a worker.
+const DELAY_BEHIND: Duration = Duration::from_millis(200);
+
+/// A node is overloaded after it was behind at this many checks in a row. A short burst is no overload.
+const CHECKS_TO_BEGIN: u32 = 3;
+
+/// The overload has ended after this many calm checks in a row.
+const CHECKS_TO_END: u32 = 10;
+
+/// How long the node counts as behind after it has refused a request of HTTP/2.
+const REFUSAL_TIME: Duration = Duration::from_secs(10);
+
+/// How long a new task waits for a worker. Call this from outside the workers, whose own tasks skip the shared queue.
+pub(crate) async fn worker_delay() -> Duration {
+    let began = Instant::now();
+    // The task passes the shared queue and, by yielding, the queue of a worker.
+    let _ = tokio::spawn(yield_now()).await;
+    began.elapsed()
+}
+
+/// The signs of overload.
+#[derive(Default)]
+pub(crate) struct Overload {
+    has_queue: AtomicBool,
+    refused_at: Mutex<Option<Instant>>,
+}
+
+impl Overload {
+    /// Notes that clients queue for a connection.
+    pub(crate) fn note_queue(&self) {
+        self.has_queue.store(true, Ordering::Relaxed);
+    }
+
+    /// Notes that a request of HTTP/2 was refused because it had waited too long.
+    pub(crate) fn note_refusal(&self) {
+        *self.refused_at.lock() = Some(Instant::now());
+    }
+
+    pub(crate) fn has_refused_lately(&self) -> bool {
+        self.refused_at.lock().is_some_and(|at| at.elapsed() < REFUSAL_TIME)
+    }
+
+    /// Keeps the gauge up to date, and logs one line when an overload begins and one when it ends.
+    pub(crate) async fn report(&self, overloaded: &Gauge) -> Infallible {
+        let mut verdict = Verdict::default();
+        loop {
+            sleep(CHECK_INTERVAL).await;
+            let is_slow = worker_delay().await > DELAY_BEHIND;
+            let has_queue = self.has_queue.swap(false, Ordering::Relaxed);
+            let is_behind = is_slow || has_queue || self.has_refused_lately();
+            let Some(is_overloaded) = verdict.check(is_behind) else { continue };
+            overloaded.set(is_overloaded.into());
+            if is_overloaded {
+                tracing::warn!(
+                    "this node is overloaded: it serves as many clients as it can, and the others wait or time out; \
+                     give the node more CPU, or add nodes"
+                );
+            } else {
+                tracing::info!("the overload has ended");
+            }
+        }
+    }
+}
+
+#[derive(Default)]
+struct Verdict {
+    is_overloaded: bool,
+    /// How many checks in a row have contradicted the verdict.
+    contradictions: u32,
+}
+
+impl Verdict {
+    /// Takes the result of a check, and returns the verdict if it has changed.
+    fn check(&mut self, is_behind: bool) -> Option<bool> {
+        self.contradictions =
+            if is_behind == self.is_overloaded { 0 } else { self.contradictions + 1 };
+        let needed = if is_behind { CHECKS_TO_BEGIN } else { CHECKS_TO_END };
+        (self.contradictions == needed).then(|| {
+            *self = Self { is_overloaded: is_behind, contradictions: 0 };
+            is_behind
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn neither_a_burst_nor_a_lull_changes_the_verdict() {
+        let mut verdict = Verdict::default();
+        let checks = "##.###.........#...........".chars().enumerate();
+        let changes = checks.filter_map(|(at, check)| Some((at, verdict.check(check == '#')?)));
+        assert_eq!(Vec::from_iter(changes), [(5, true), (25, false)]);
+    }
+}
