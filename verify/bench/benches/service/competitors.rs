@@ -50,7 +50,7 @@ pub(crate) fn find_postgres(folder: &Path) -> Option<String> {
     Some(format!("PostgreSQL {version}"))
 }
 
-fn skip(what: &str) {
+pub(crate) fn skip(what: &str) {
     assert!(std::env::var_os("CI").is_none(), "CI must not skip {what}");
     println!("Skipped {what}.");
 }

@@ -14,6 +14,8 @@
 //! - `visitors`: how much one abusive visitor delays other users.
 //! - `visibility`, `rate`, `idle`, `consistency`, `shards` and `reserve`: see [`replication`].
 //! - `copies`: likes with `--min-copies 2`, next to one copy and to `consistency=quorum`.
+//! - `overload`: what servers answer in time during a peak, next to nginx and Valkey; see [`overload`].
+//! - `crowd`: likes and live counts while thousands of readers watch one post.
 //! - `baseline`: likes and counts next to the binary in `LIKEWISE_BENCH_BASELINE`.
 //!
 //! `LIKEWISE_BINARY` names another binary to measure. `LIKEWISE_BENCH_LIKES` is the size of the data, a million by
@@ -53,6 +55,8 @@ mod moving;
 mod visitors;
 mod replication;
 mod copies;
+mod overload;
+mod crowd;
 mod baseline;
 
 use std::path::Path;
@@ -75,6 +79,8 @@ struct Scale {
     recovery: recovery::Scale,
     /// The scale of the parts about clusters.
     cluster: replication::Scale,
+    /// The scale of `overload` and `crowd`.
+    overload: overload::Scale,
 }
 
 impl Scale {
@@ -85,6 +91,7 @@ impl Scale {
         growth_likes: 50_000,
         recovery: recovery::Scale::QUICK,
         cluster: replication::QUICK,
+        overload: overload::Scale::QUICK,
     };
 
     fn full() -> Self {
@@ -98,6 +105,7 @@ impl Scale {
             growth_likes: likes * 100,
             recovery: recovery::Scale::full(likes * 10),
             cluster: replication::FULL,
+            overload: overload::Scale::FULL,
         }
     }
 }
@@ -105,7 +113,7 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Benchmark); 18] = [
+const PARTS: [(&str, Benchmark); 20] = [
     ("comparison", comparison::run),
     ("scaling", scaling::run),
     ("kinds", kinds::run),
@@ -123,6 +131,8 @@ const PARTS: [(&str, Benchmark); 18] = [
     ("shards", |folder, scale| replication::shards::run(folder, scale.cluster)),
     ("reserve", |folder, scale| replication::reserve::run(folder, scale.cluster)),
     ("copies", copies::run),
+    ("overload", overload::run),
+    ("crowd", crowd::run),
     ("baseline", baseline::run),
 ];
 

@@ -106,7 +106,7 @@ pub(crate) fn sent_bytes(node: &node::Node) -> f64 {
 }
 
 /// Parses the address in a URL.
-fn address(url: &str) -> SocketAddr {
+pub(crate) fn address(url: &str) -> SocketAddr {
     let address = url.split_once("://").and_then(|(_, address)| address.parse().ok());
     address.expect("a node prints its URL")
 }
