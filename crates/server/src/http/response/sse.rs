@@ -28,7 +28,8 @@ use crate::readers;
 pub(crate) struct EventSender {
     api: Api,
     visitor: Option<Visitor>,
-    texts: mpsc::Sender<Bytes>,
+    /// A channel reserves memory for 32 items, so the items are small.
+    texts: mpsc::Sender<Box<Bytes>>,
     _slot: Lease,
 }
 
@@ -59,7 +60,7 @@ impl EventSender {
         }
         let lease = self.api.budgets.lease(Resource::Bytes, self.visitor.as_ref(), text.len());
         let text = lease.map_err(|_| Ended)?.attach(text.into());
-        self.texts.send(text).await.map_err(|_| Ended)
+        self.texts.send(Box::new(text)).await.map_err(|_| Ended)
     }
 
     /// Charges a visitor with the work of a round, and waits while the visitor's budget is overdrawn.
@@ -117,9 +118,9 @@ pub(crate) async fn stream(
     if let Some(visitor) = &visitor {
         visitor.take_work(REQUEST_WORK).await?;
     }
-    let (sender, mut queue) = mpsc::channel::<Bytes>(1);
+    let (sender, mut queue) = mpsc::channel::<Box<Bytes>>(1);
     let texts = poll_fn(move |context| queue.poll_recv(context));
-    let response = streaming(Body::from_stream(texts.map(Ok::<Bytes, Infallible>)));
+    let response = streaming(Body::from_stream(texts.map(|text| Ok::<_, Infallible>(*text))));
     Ok((EventSender { api: api.clone(), visitor, texts: sender, _slot: slot }, response))
 }
 

@@ -131,9 +131,10 @@ impl Stream {
             api,
             filter,
             id: EventId(vec![None; layout.labels.len()]),
+            // Most streams have one shard, and a list that grows would take the memory of four.
+            unasked: Vec::with_capacity(1),
             layout,
             statuses: BTreeMap::new(),
-            unasked: Vec::new(),
             asked: JoinSet::new(),
             text,
             work: Duration::ZERO,
