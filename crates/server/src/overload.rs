@@ -17,7 +17,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use prometheus_client::metrics::gauge::Gauge;
 use tokio::task::yield_now;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until};
 
 /// The time between two checks.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -31,8 +31,8 @@ const CHECKS_TO_BEGIN: u32 = 3;
 /// The overload has ended after this many calm checks in a row.
 const CHECKS_TO_END: u32 = 10;
 
-/// How long the node counts as behind after it has refused a request of HTTP/2.
-const REFUSAL_TIME: Duration = Duration::from_secs(10);
+/// How long the node counts as behind after a request of HTTP/2 was late.
+const LATE_TIME: Duration = Duration::from_secs(10);
 
 /// How long a new task waits for a worker. Call this from outside the workers, whose own tasks skip the shared queue.
 pub(crate) async fn worker_delay() -> Duration {
@@ -46,7 +46,7 @@ pub(crate) async fn worker_delay() -> Duration {
 #[derive(Default)]
 pub(crate) struct Overload {
     has_queue: AtomicBool,
-    refused_at: Mutex<Option<Instant>>,
+    late_at: Mutex<Option<Instant>>,
 }
 
 impl Overload {
@@ -55,13 +55,24 @@ impl Overload {
         self.has_queue.store(true, Ordering::Relaxed);
     }
 
-    /// Notes that a request of HTTP/2 was refused because it had waited too long.
-    pub(crate) fn note_refusal(&self) {
-        *self.refused_at.lock() = Some(Instant::now());
+    /// Notes that a request of HTTP/2 has waited too long for a worker.
+    pub(crate) fn note_late_request(&self) {
+        *self.late_at.lock() = Some(Instant::now());
     }
 
-    pub(crate) fn has_refused_lately(&self) -> bool {
-        self.refused_at.lock().is_some_and(|at| at.elapsed() < REFUSAL_TIME)
+    /// Whether a request was late in the last [`LATE_TIME`].
+    pub(crate) fn has_late_requests(&self) -> bool {
+        self.late_until().is_some()
+    }
+
+    pub(crate) async fn until_no_request_is_late(&self) {
+        while let Some(end) = self.late_until() {
+            sleep_until(end).await;
+        }
+    }
+
+    fn late_until(&self) -> Option<Instant> {
+        self.late_at.lock().map(|at| at + LATE_TIME).filter(|&end| Instant::now() < end)
     }
 
     /// Keeps the gauge up to date, and logs one line when an overload begins and one when it ends.
@@ -71,7 +82,7 @@ impl Overload {
             sleep(CHECK_INTERVAL).await;
             let is_slow = worker_delay().await > DELAY_BEHIND;
             let has_queue = self.has_queue.swap(false, Ordering::Relaxed);
-            let is_behind = is_slow || has_queue || self.has_refused_lately();
+            let is_behind = is_slow || has_queue || self.has_late_requests();
             let Some(is_overloaded) = verdict.check(is_behind) else { continue };
             overloaded.set(is_overloaded.into());
             if is_overloaded {

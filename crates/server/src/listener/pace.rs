@@ -4,7 +4,7 @@
 //! node serves the connections that it has, and leaves the others in the queue of the system, where waiting is free.
 //!
 //! The clients at the head of a long queue have given up already. So a queue that does not run empty is cut to what the
-//! node takes in half a second. The system then drops the first packet of further clients, which send it again later.
+//! node takes in a quarter of a second. The system then drops the first packet of further clients, which send it again later.
 
 use std::io;
 use std::net::SocketAddr;
@@ -32,8 +32,8 @@ const PAUSE_MAX: Duration = Duration::from_millis(500);
 const STANDING_TIME: Duration = Duration::from_millis(250);
 
 /// A cut queue holds the connections that the node takes in this time, but at least [`QUEUE_MIN`].
-const QUEUE_TIME: Duration = Duration::from_millis(500);
-const QUEUE_MIN: u32 = 16;
+const QUEUE_TIME: Duration = Duration::from_millis(250);
+const QUEUE_MIN: u32 = 4;
 
 /// A listener that slows down when the workers fall behind.
 pub(super) struct Paced<'a> {

@@ -53,9 +53,6 @@ const EVENT_STREAMS_MAX: usize = 200;
 const NARROW_STREAMS_MAX: u32 = 8;
 const NARROW_EVENT_STREAMS_MAX: usize = 6;
 
-/// How long a narrow connection takes requests, so that its client gets the full limits back after a peak.
-const NARROW_AGE_MAX: Duration = Duration::from_secs(10);
-
 /// Bytes of request bodies of one connection that the handlers have not read yet. Then the client waits.
 const WINDOW_BYTES: u32 = 1 << 20;
 
@@ -95,12 +92,11 @@ pub(super) async fn serve<F: Future<Output = Response> + Send + 'static>(
     shared: Shared<'_>,
     stopped: watch::Receiver<()>,
 ) {
-    let (limits, is_narrow) = (shared.limits, shared.overload.has_refused_lately());
-    let (streams_max, event_streams_max, age_max) = if is_narrow {
-        let age_max = age_max.map_or(NARROW_AGE_MAX, |age| age.min(NARROW_AGE_MAX));
-        (NARROW_STREAMS_MAX, NARROW_EVENT_STREAMS_MAX, Some(age_max))
+    let (limits, is_narrow) = (shared.limits, shared.overload.has_late_requests());
+    let (streams_max, event_streams_max) = if is_narrow {
+        (NARROW_STREAMS_MAX, NARROW_EVENT_STREAMS_MAX)
     } else {
-        (STREAMS_MAX, EVENT_STREAMS_MAX, age_max)
+        (STREAMS_MAX, EVENT_STREAMS_MAX)
     };
     let activity = &Activity::new(event_streams_max);
     shared.idle.add(activity);
@@ -109,6 +105,7 @@ pub(super) async fn serve<F: Future<Output = Response> + Send + 'static>(
             () = until_close(age_max, &mut stopped) => {}
             () = activity.idle(limits.head_time, limits.idle_time) => {}
             () = activity.retired() => {}
+            () = shared.overload.until_no_request_is_late(), if is_narrow => {}
         }
     };
     let is_overdue = || async {
@@ -134,9 +131,8 @@ pub(super) async fn serve<F: Future<Output = Response> + Send + 'static>(
         () = is_late => return,
     };
     let pings = frames.ping_pong().expect("this is the first call");
-    let (bodies, waiting) = (RequestBodies::default(), Waiting::new());
-    let connection =
-        Connection { frames, quota, bodies, waiting, is_narrow, activity, answer, shared };
+    let (bodies, waiting) = (RequestBodies::default(), Waiting::new(is_narrow));
+    let connection = Connection { frames, quota, bodies, waiting, activity, answer, shared };
     let shutdown = Connection::graceful_shutdown;
     tokio::select! {
         () = serve_until_close(connection, shutdown, should_close(stopped), is_overdue()) => {}
@@ -180,7 +176,6 @@ struct Connection<'a, S, A> {
     quota: ReadQuota,
     bodies: RequestBodies,
     waiting: Waiting<Box<Received>>,
-    is_narrow: bool,
     activity: &'a Arc<Activity>,
     answer: A,
     shared: Shared<'a>,
@@ -217,11 +212,13 @@ where
         while room > 0
             && let Some((mut received, is_late)) = self.waiting.pop()
         {
-            if is_late && !self.is_narrow {
+            if is_late {
+                self.shared.overload.note_late_request();
+            }
+            if is_late && !self.waiting.is_narrow {
                 // This reason tells the client that nothing was processed.
                 received.to.send_reset(Reason::REFUSED_STREAM);
                 received.open.retire_connection();
-                self.shared.overload.note_refusal();
             } else {
                 self.start(*received, context);
                 room -= 1;

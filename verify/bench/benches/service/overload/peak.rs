@@ -174,8 +174,9 @@ impl Load {
     async fn capacity(self: &Rc<Self>, kind: Kind, scale: Scale) -> f64 {
         // More handshakes at once would take longer than the deadline.
         let clients = if kind == Kind::TlsOnce { POOL / 8 } else { POOL };
-        // A pool with TLS needs most of the time before these seconds to open its connections.
-        let end = scale.peak_seconds * if kind == Kind::Tls { 4 } else { 2 } / 3;
+        // Clients need the first seconds to open their connections, and more with TLS.
+        let measured = scale.peak_seconds * 2 / 3;
+        let end = scale.peak_seconds + if kind == Kind::Tls { measured } else { 0 };
         let mut asking = JoinSet::new();
         for number in 0..clients * self.clients.len() {
             let load = self.clone();
@@ -186,7 +187,7 @@ impl Load {
             });
         }
         asking.join_all().await;
-        self.rate(end - scale.peak_seconds.div_ceil(3)..end, |second| second.answered)
+        self.rate(end - measured..end, |second| second.answered)
     }
 
     /// Lets clients arrive at a fixed rate for some seconds, of which the present one is the first. Returns these seconds.

@@ -6,7 +6,7 @@
 //! 1. All connections together give the workers only a few requests at a time, so that peers and probes don't wait long.
 //! 2. A request that has waited too long is refused, and its connection takes no further requests.
 //! 3. The connections that replace it are *narrow*: they allow few requests at a time, so the others wait at the client.
-//!    h2 can't lower the limit of an open connection.
+//!    They are replaced again when their requests no longer wait. h2 can't change the limit of an open connection.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -22,6 +22,9 @@ const STARTING_MAX: usize = 64;
 const READ_WAIT_MAX: Duration = Duration::from_millis(300);
 const WRITE_WAIT_MAX: Duration = Duration::from_secs(1);
 
+/// While requests of narrow connections wait this long, the overload has not ended.
+const NARROW_WAIT_MAX: Duration = Duration::from_millis(50);
+
 /// Counts the requests of all connections that have a task which has not run yet. Each such task holds a clone.
 #[derive(Clone, Default)]
 pub(crate) struct Starting(Arc<()>);
@@ -34,30 +37,37 @@ impl Starting {
     }
 }
 
-/// Requests in the order of their arrival, each with the time until which it may wait.
-pub(super) struct Waiting<T>(VecDeque<(Instant, T)>);
+/// Requests in the order of their arrival, each with the time after which it is late.
+pub(super) struct Waiting<T> {
+    requests: VecDeque<(Instant, T)>,
+    pub(super) is_narrow: bool,
+}
 
 impl<T> Waiting<T> {
-    pub(super) const fn new() -> Self {
-        Self(VecDeque::new())
+    pub(super) const fn new(is_narrow: bool) -> Self {
+        Self { requests: VecDeque::new(), is_narrow }
     }
 
     pub(super) fn push(&mut self, request: T, is_read: bool) {
-        let wait_max = if is_read { READ_WAIT_MAX } else { WRITE_WAIT_MAX };
-        self.0.push_back((Instant::now() + wait_max, request));
+        let wait_max = match (self.is_narrow, is_read) {
+            (true, _) => NARROW_WAIT_MAX,
+            (false, true) => READ_WAIT_MAX,
+            (false, false) => WRITE_WAIT_MAX,
+        };
+        self.requests.push_back((Instant::now() + wait_max, request));
     }
 
-    /// Takes the oldest request. Also returns whether it has waited too long.
+    /// Takes the oldest request. Also returns whether it is late.
     pub(super) fn pop(&mut self) -> Option<(T, bool)> {
-        let (latest_start, request) = self.0.pop_front()?;
-        if self.0.is_empty() {
+        let (latest_start, request) = self.requests.pop_front()?;
+        if self.requests.is_empty() {
             // An idle connection keeps no memory from a burst.
-            self.0.shrink_to(1);
+            self.requests.shrink_to(1);
         }
         Some((request, Instant::now() > latest_start))
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.requests.is_empty()
     }
 }
