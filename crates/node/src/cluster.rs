@@ -283,16 +283,11 @@ impl Cluster {
         let targets = shared.targets.subscribe();
         let links = Links::new(shared.clone(), secret.clone(), options.versions, commands.clone());
         let saved = data.map(|folder| members_file::keep_saved(folder.to_owned()));
-        let gossip = Gossip::new(
-            membership,
-            sockets.udp,
-            secret,
-            shared.clone(),
-            seeds,
-            options.join_timeout,
-            saved,
-        );
-        tokio::spawn(gossip.run(queue, commands));
+        let (for_gossip, join_timeout) = (shared.clone(), options.join_timeout);
+        gossip::thread::spawn(sockets.udp, move |socket| {
+            Gossip::new(membership, socket, secret, for_gossip, seeds, join_timeout, saved)
+                .run(queue, commands)
+        });
         tokio::spawn(links.run(sockets.tcp, targets, shared.left.subscribe()));
         Self(shared)
     }

@@ -32,6 +32,8 @@ use crate::cluster::seeds::{Seeds, canonical};
 use crate::cluster::{MemberEvent, Shared};
 use crate::node::clock::since_1970;
 
+pub(super) mod thread;
+
 /// Pause after an error of the UDP socket.
 const READ_RETRY_DELAY: Duration = Duration::from_millis(10);
 
