@@ -155,7 +155,7 @@ minReadySeconds: 10
 # A separate listener for probes and for `serviceMonitor`, which answers while the HTTP port is overloaded. `tls` also
 # applies to it. The HTTP port serves the same routes.
 monitoring:
-  #   auto    on if the tag of the image names release 0.6.0 or later, and no port in `extraContainers` conflicts.
+  #   auto    on if the tag of the image names release 0.6.0 or later, and there are no `extraContainers`, which may use the port.
   #           Off with `image.digest` or a tag such as `latest`, because the image may be older and lack the listener
   #   true    on
   #   false   off: probes and scrapes use the HTTP port

@@ -15,7 +15,8 @@ The port of the monitoring listener; empty if probes and scrapes use the HTTP po
 {{- if and (eq $enabled "true") $isTaken }}
 {{- fail (printf "monitoring: a port in extraContainers has the number %d or the name monitoring; change that port, or monitoring.port" $port) }}
 {{- end }}
-{{- if or (eq $enabled "true") (and (eq $enabled "auto") (not $isTaken) (include "likewise.imageHasMonitoring" .)) }}
+{{- /* A sidecar may use the port without declaring it. */}}
+{{- if or (eq $enabled "true") (and (eq $enabled "auto") (not .Values.extraContainers) (include "likewise.imageHasMonitoring" .)) }}
 {{- $port }}
 {{- end }}
 {{- end }}
