@@ -2,9 +2,10 @@
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Files that a node keeps for other things than HTTP connections: links, the journal, gossip, and a reserve. If the limit
-/// is low, the node keeps a quarter of it.
-const OTHERS: u64 = 1_024;
+/// Files that a node keeps for other things than HTTP connections: links, the journal, gossip, and a reserve. That is an
+/// eighth of the limit, within these bounds.
+const OTHERS_MIN: u64 = 128;
+const OTHERS_MAX: u64 = 1_024;
 
 /// If the operator has set no limit of connections, a node warns when it has files for fewer than this.
 const CONNECTIONS_EXPECTED: usize = 10_000;
@@ -32,5 +33,6 @@ pub fn raise_limit(connections_max: Option<usize>) {
 pub(crate) fn connections() -> usize {
     // `None` means that there is no limit.
     let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
-    usize::try_from(files - OTHERS.min(files / 4)).unwrap_or(usize::MAX)
+    let others = (files / 8).clamp(OTHERS_MIN, OTHERS_MAX).min(files / 2);
+    usize::try_from(files - others).unwrap_or(usize::MAX)
 }

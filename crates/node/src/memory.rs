@@ -129,6 +129,12 @@ impl MemoryUsage {
         }
     }
 
+    /// The bytes in use at which the node refuses new likes.
+    #[must_use]
+    pub fn capacity(self) -> u64 {
+        self.threshold(Memory::Full)
+    }
+
     /// The level of a node that was at the level `before`.
     pub(crate) fn level(self, before: Memory) -> Memory {
         let is_reached = |&level: &Memory| {

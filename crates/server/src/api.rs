@@ -61,6 +61,8 @@ pub struct Shared {
     pub(crate) waiting_consumers: Semaphore,
     pub(crate) budgets: Budgets,
     pub(crate) overload: Overload,
+    /// The estimated memory of all streams of counts.
+    pub(crate) stream_bytes: Gauge,
 }
 
 /// The name of a node as the value of a header. A name may contain characters that a header can't.
@@ -96,6 +98,7 @@ impl Api {
             waiting_consumers: Semaphore::new(WAITING_CONSUMERS_MAX),
             budgets: Budgets::new(&limits, metrics.budgets.clone()),
             overload: Overload::default(),
+            stream_bytes: Gauge::default(),
             metrics,
             writer: Writer::new(node.clone()),
             node,

@@ -104,10 +104,10 @@ pub(crate) enum Exceeded {
     )]
     ShareOfVisitors { resource: Resource, max: usize },
     #[error(
-        "the node has {open} open streams, and keeps the rest of its {lacking} for likes; read the count with a plain \
-         request, use another node, or ask the operator to {remedy}"
+        "the node has {open} open streams, and keeps the rest of its {lacking} for likes; retry later, use \
+         another node, or ask the operator to {remedy}"
     )]
-    Streams { open: usize, lacking: &'static str, remedy: &'static str },
+    Streams { resource: Resource, open: usize, lacking: &'static str, remedy: &'static str },
     #[error(
         "one user can have {max} {resource}; finish others first, ask for less, or ask the operator to raise --{}",
         resource.setting()

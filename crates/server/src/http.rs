@@ -13,7 +13,6 @@ use tokio::net::TcpListener;
 use crate::api::Api;
 use crate::http::middleware::{Middleware, MiddlewareConfig};
 use crate::http::router::Router;
-use crate::readers;
 
 pub(crate) mod handlers;
 mod route;
@@ -45,6 +44,5 @@ pub async fn serve(
         () = transport::accept(listener, router, shutdown) => {}
         () = handlers::events::purge_log(&api) => {}
         never = api.overload.report(&api.metrics.overloaded) => match never {},
-        never = readers::return_memory(&api) => match never {},
     }
 }

@@ -9,6 +9,9 @@ use std::time::Duration;
 /// that connect at once waited for minutes. An overloaded node shortens the queue.
 pub(crate) const CONNECTIONS_WAITING_MAX: u32 = 4_096;
 
+/// The time between two searches for memory that connections can give back.
+pub(crate) const CLEAN_UP_INTERVAL: Duration = Duration::from_secs(1);
+
 /// Concurrent exports, each of which takes a thread and keeps a copy of a slot in memory. Any more get a 503.
 pub(crate) const EXPORTS_MAX: usize = 2;
 

@@ -11,9 +11,8 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::api::Api;
-use crate::limits::CONNECTIONS_WAITING_MAX;
+use crate::limits::{CLEAN_UP_INTERVAL, CONNECTIONS_WAITING_MAX};
 use crate::listener::pace::Paced;
-use crate::readers;
 
 mod pace;
 
@@ -24,10 +23,10 @@ pub(crate) const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 const REJECTED_MAX: usize = 64;
 
 /// Connections that may still be closing after they have given way to new ones. They don't count towards the limit.
-const GIVING_WAY_MAX: usize = 64;
+const GIVING_WAY_MAX: usize = 32;
 
-/// How long the task of a closed connection may keep its memory while no new connection arrives.
-pub(crate) const CLEAN_UP_INTERVAL: Duration = Duration::from_secs(2);
+/// How long a connection must have been idle to give way. One that has been idle for less is about to get a request.
+const IDLE_TIME_MIN: Duration = Duration::from_millis(100);
 
 /// How long a disconnected client may take to read the reason.
 const CLOSE_TIME: Duration = Duration::from_secs(1);
@@ -46,7 +45,7 @@ pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
 }
 
 /// Starts a task for each connection until `shutdown` completes: `serve` within the limit, and `reject` beyond it.
-/// `make_room` closes an idle connection if there is one, and returns whether it did.
+/// `make_room` closes a connection that has been idle for at least the given time, and returns whether there was one.
 ///
 /// Returns how many connections did not finish within the time for the shutdown.
 pub(crate) async fn accept<S, R>(
@@ -54,7 +53,7 @@ pub(crate) async fn accept<S, R>(
     api: &Api,
     mut serve: impl FnMut(TcpStream, SocketAddr) -> S,
     mut reject: impl FnMut(TcpStream) -> R,
-    make_room: impl Fn() -> bool,
+    make_room: impl Fn(Duration) -> bool,
     shutdown: impl Future<Output = ()>,
 ) -> usize
 where
@@ -89,10 +88,7 @@ where
         };
         let open = connections.len();
         let has_room = open < limits.connections_max;
-        let needs_room = !has_room || readers::crowd_out_likes(api, open);
-        let has_made_room =
-            needs_room && open < limits.connections_max + GIVING_WAY_MAX && make_room();
-        if has_room || has_made_room {
+        if has_room || open < limits.connections_max + GIVING_WAY_MAX && make_room(IDLE_TIME_MIN) {
             connections.spawn(serve(stream, peer));
         } else {
             let rejection = reject(stream);
@@ -109,14 +105,14 @@ where
 
 /// Connections that broke before they were accepted need no pause. Other errors may persist, and
 /// retrying at once would only burn CPU time.
-async fn pause_after(error: &io::Error, make_room: impl Fn() -> bool) {
+async fn pause_after(error: &io::Error, make_room: impl Fn(Duration) -> bool) {
     use io::ErrorKind::{ConnectionAborted, ConnectionRefused, ConnectionReset};
     if matches!(error.kind(), ConnectionAborted | ConnectionRefused | ConnectionReset) {
         return;
     }
     tracing::error!(%error, "can't accept connections; retrying");
     // The usual cause is a limit of open files below the limit of connections that the operator has set.
-    make_room();
+    make_room(IDLE_TIME_MIN);
     tokio::time::sleep(ACCEPT_PAUSE).await;
 }
 

@@ -80,6 +80,8 @@ pub(crate) struct Metrics {
     pub(crate) connections: Gauge,
     /// Connections accepted.
     pub(crate) connections_accepted: Counter,
+    /// Idle connections that gave way to new ones.
+    pub(crate) connections_replaced: Counter,
     /// Whether the node is overloaded.
     pub(crate) overloaded: Gauge,
     /// Failed TLS handshakes.
@@ -146,6 +148,8 @@ impl Metrics {
         let connections = register(registry, "http_connections", "Open connections");
         let help = "Accepted connections, including those rejected at the limit";
         let connections_accepted = register(registry, "http_connections_accepted", help);
+        let help = "Idle connections that were closed to make room for new ones";
+        let connections_replaced = register(registry, "http_connections_replaced", help);
         let help = "1 while the node gets more work than it can finish. Give the node more CPU, or add nodes";
         let overloaded = register(registry, "overloaded", help);
         let help = "Failed TLS handshakes";
@@ -187,6 +191,7 @@ impl Metrics {
             requests_in_flight,
             connections,
             connections_accepted,
+            connections_replaced,
             overloaded,
             tls_handshakes_failed,
             rate_limited,

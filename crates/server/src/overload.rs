@@ -8,6 +8,7 @@
 //! | requests of HTTP/1 and of the Redis port | Nothing more is needed, because a connection runs one at a time. |
 //! | requests of HTTP/2 | Those that have waited too long are refused, and new connections allow fewer. |
 //! | live counts | They slow down. |
+//! | gossip | It has a thread of its own. |
 //! | probes | Those on the monitoring port don't wait for the workers. |
 
 use std::convert::Infallible;
@@ -17,7 +18,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use prometheus_client::metrics::gauge::Gauge;
 use tokio::task::yield_now;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 /// The time between two checks.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -80,7 +81,9 @@ impl Overload {
         let mut verdict = Verdict::default();
         loop {
             sleep(CHECK_INTERVAL).await;
-            let is_slow = worker_delay().await > DELAY_BEHIND;
+            // The check does not wait for the end of a long delay, which would put off the verdict.
+            let is_slow =
+                timeout(DELAY_BEHIND, worker_delay()).await.ok().is_none_or(|it| it > DELAY_BEHIND);
             let has_queue = self.has_queue.swap(false, Ordering::Relaxed);
             let is_behind = is_slow || has_queue || self.has_late_requests();
             let Some(is_overloaded) = verdict.check(is_behind) else { continue };

@@ -2,80 +2,140 @@
 //!
 //! | when | then |
 //! |---|---|
-//! | Streams hold seven of eight connections. | New streams are refused. |
+//! | Streams hold seven of eight connections. | New streams of counts are refused. Other streams get half of the rest. |
 //! | All connections are in use. | The one that has been idle the longest gives way to a new one. |
-//! | The node has used three quarters of the memory for likes. | New streams of counts are refused, and idle connections give way. |
-//! | The node has used seven eighths of that memory. | Streams of counts end. |
+//! | The node uses three quarters of its capacity of memory. | New streams of counts are refused. |
+//! | The node uses seven eighths of that capacity. | Streams of counts end, and idle connections are closed. |
 //!
-//! The two rules about memory leave readers a quarter of their limits, so that a node that is full of likes still has some.
+//! Streams of counts and idle connections may each keep an eighth of the capacity, by an estimate of their size. So a node
+//! that is full of likes still has readers.
 
 use std::convert::Infallible;
 use std::time::Duration;
 
-use likewise_node::memory::release;
+use likewise_node::memory::{MemoryUsage, release};
+use prometheus_client::metrics::gauge::Gauge;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
 use crate::api::Api;
 use crate::budgets::Exceeded;
 use crate::budgets::pool::Resource;
+use crate::limits::CLEAN_UP_INTERVAL;
 
-/// The parts of the memory for likes at which readers get no more of it, and at which they must give it back.
-const MEMORY_SHORT: f64 = 0.75;
-const MEMORY_NEEDED: f64 = 0.875;
+/// The eighths of the capacity at which readers get no more memory, and at which they must give it back.
+const SHORT_EIGHTHS: u64 = 6;
+const NEEDED_EIGHTHS: u64 = 7;
 
-/// The divisor for the limits that are left while memory is short.
-const SHORT_PART: usize = 4;
+/// The memory of a connection without TLS, and with TLS and HTTP/2.
+const PLAIN_BYTES: usize = 16 << 10;
+const TLS_BYTES: usize = 48 << 10;
 
-/// The time between two looks at how many readers have left.
-const RELEASE_INTERVAL: Duration = Duration::from_secs(1);
+/// The memory for each post of a stream, and the copies of its id that come on top.
+const POST_BYTES: usize = 400;
+const ID_COPIES: usize = 5;
+
+/// A connection is closed for its memory if it has been idle for this long. That spares the pool of a busy back end.
+const IDLE_TIME: Duration = Duration::from_secs(2);
 
 /// Freed memory is returned to the system when a quarter of the readers have left, and at least this many.
-const LEFT_MIN: i64 = 256;
+const LEFT_MIN: i64 = 64;
+
+/// The estimated memory of one stream of counts, which is part of [`Api`]'s sum until this is dropped.
+pub(crate) struct StreamMemory {
+    sum: Gauge,
+    bytes: i64,
+}
+
+impl StreamMemory {
+    pub(crate) fn of(api: &Api, posts: &[impl AsRef<str>]) -> Self {
+        let of_posts = posts.iter().map(|post| POST_BYTES + ID_COPIES * post.as_ref().len());
+        let bytes = (connection_bytes(api) + of_posts.sum::<usize>()) as i64;
+        api.stream_bytes.inc_by(bytes);
+        Self { sum: api.stream_bytes.clone(), bytes }
+    }
+}
+
+impl Drop for StreamMemory {
+    fn drop(&mut self) {
+        self.sum.dec_by(self.bytes);
+    }
+}
+
+fn connection_bytes(api: &Api) -> usize {
+    if api.tls.is_some() { TLS_BYTES } else { PLAIN_BYTES }
+}
+
+/// Whether readers with this many bytes exceed their eighth, while the node uses these eighths of its capacity.
+fn is_too_much(bytes: i64, usage: Option<MemoryUsage>, eighths: u64) -> bool {
+    usage.is_some_and(|usage| {
+        let eighth = usage.capacity() / 8;
+        bytes > eighth as i64 && usage.used >= eighths * eighth
+    })
+}
 
 /// Checks that the node has room for another stream from this pool.
 pub(crate) fn admit_stream(api: &Api, resource: Resource) -> Result<(), Exceeded> {
-    let (limits, metrics) = (&api.limits, &api.metrics);
-    let of_counts = metrics.streams.of_counts.get() as usize;
-    let streams = of_counts + metrics.streams.of_changes.get() as usize;
+    let is_of_counts = resource == Resource::CountStreams;
+    let mut connections_max = api.limits.streaming_connections_max;
+    if !is_of_counts {
+        // Half of the eighth that streams of counts leave.
+        connections_max += connections_max / 14;
+    }
+    let open = open_streams(api) as usize;
     // Many streams can share a connection of HTTP/2, so both numbers only bound the connections that streams hold.
-    let others = (metrics.connections.get() as usize).saturating_sub(1);
-    let is_memory_short = resource == Resource::CountStreams
-        && of_counts >= limits.count_streams_max / SHORT_PART
-        && api.node.memory_filled() >= MEMORY_SHORT;
-    let (lacking, remedy) = if streams.min(others) >= limits.streaming_connections_max {
+    let other_connections = (api.metrics.connections.get() as usize).saturating_sub(1);
+    // A burst of readers can fill a small node within a second, so this needs a new measurement.
+    let usage = || api.node.memory().map(|(_, usage)| usage);
+    let (lacking, remedy) = if open.min(other_connections) >= connections_max {
         ("connections", "raise --connections-max and the limit of open files")
-    } else if is_memory_short {
+    } else if is_of_counts && is_too_much(api.stream_bytes.get(), usage(), SHORT_EIGHTHS) {
         ("memory", "add memory")
     } else {
         return Ok(());
     };
-    Err(api.budgets.refuse(Exceeded::Streams { open: streams, lacking, remedy }))
+    Err(api.budgets.refuse(Exceeded::Streams { resource, open, lacking, remedy }))
+}
+
+fn open_streams(api: &Api) -> i64 {
+    api.metrics.streams.of_counts.get() + api.metrics.streams.of_changes.get()
 }
 
 /// Whether a stream of counts must end, because likes need its memory.
 pub(crate) fn must_end_stream(api: &Api) -> bool {
-    api.metrics.streams.of_counts.get() as usize > api.limits.count_streams_max / SHORT_PART
-        && api.node.memory_filled() >= MEMORY_NEEDED
+    is_too_much(api.stream_bytes.get(), api.node.recent_memory(), NEEDED_EIGHTHS)
 }
 
-/// Whether this many connections take memory that likes will need.
-pub(crate) fn crowd_out_likes(api: &Api, connections: usize) -> bool {
-    connections >= api.limits.count_streams_max / SHORT_PART
-        && api.node.memory_filled() >= MEMORY_SHORT
+/// Closes idle connections while likes need their memory. `close_idle` closes one that has been idle for the given time,
+/// and returns whether there was one.
+pub(crate) async fn close_idle_for_likes(
+    api: &Api,
+    close_idle: impl Fn(Duration) -> bool,
+) -> Infallible {
+    loop {
+        sleep(CLEAN_UP_INTERVAL).await;
+        let mut connections = api.metrics.connections.get() - open_streams(api);
+        let (bytes, usage) = (connection_bytes(api) as i64, api.node.recent_memory());
+        while is_too_much(connections * bytes, usage, NEEDED_EIGHTHS) && close_idle(IDLE_TIME) {
+            connections -= 1;
+        }
+    }
 }
 
 /// Returns the memory of readers who have left to the system. Until then, that memory counts as used.
-pub(crate) async fn return_memory(api: &Api) -> Infallible {
+///
+/// `forget_closed` frees what is left of closed connections. Each such remnant would keep a whole page in use.
+pub(crate) async fn return_memory(api: &Api, forget_closed: impl Fn()) -> Infallible {
     let mut most = 0;
     loop {
-        sleep(RELEASE_INTERVAL).await;
+        sleep(CLEAN_UP_INTERVAL).await;
         let open = api.metrics.connections.get() + api.metrics.streams.of_counts.get();
         most = open.max(most);
         if most - open >= LEFT_MIN.max(most / 4) {
             most = open;
             // The listener frees the tasks of closed connections within this time.
-            sleep(crate::listener::CLEAN_UP_INTERVAL).await;
+            sleep(CLEAN_UP_INTERVAL).await;
+            forget_closed();
             let _ = spawn_blocking(release).await;
         }
     }

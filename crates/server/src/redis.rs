@@ -55,7 +55,7 @@ pub async fn serve(listener: TcpListener, api: Api, stopped: watch::Receiver<()>
         reject(stream, api.clone())
     };
     // As with Redis, an idle client may stay for ever.
-    let make_room = || false;
+    let make_room = |_| false;
     let left = accept(listener, &api, admit, turn_away, make_room, gone(stopped.clone())).await;
     if left > 0 {
         tracing::warn!(

@@ -2,7 +2,7 @@
 
 use likewise_server::limits::ServeLimits;
 
-/// The memory limit that allows one connection. A connection takes a fifth to two thirds of this.
+/// The memory limit that allows one connection. Most connections take far less, and the server checks its memory too.
 const BYTES_PER_CONNECTION: u64 = 48 << 10;
 
 /// The highest default.

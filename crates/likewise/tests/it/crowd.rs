@@ -23,14 +23,15 @@ fn address(node: &Node) -> SocketAddr {
 }
 
 /// Opens streams until the node refuses one. Returns the open ones, and the reason.
-fn streams_until_refused(address: SocketAddr) -> (Vec<Client>, String) {
+fn streams_until_refused(address: SocketAddr, path: &str) -> (Vec<Client>, String) {
     open_files::raise_limit(Some(0));
     let mut streams = Vec::new();
     loop {
         let mut client = Client::connect(address);
-        if client.request_head("GET", STREAM, &[]).status != 200 {
-            let refusal = Client::connect(address).get(STREAM);
-            assert_eq!(refusal.header("retry-after"), Some("30"));
+        let mut refusal = client.request_head("GET", path, &[]);
+        if refusal.status != 200 {
+            assert_eq!(refusal.header("retry-after"), Some("5"));
+            refusal.body = client.bytes(refusal.header("content-length").unwrap().parse().unwrap());
             return (streams, refusal.problem(503, "overloaded"));
         }
         streams.push(client);
@@ -49,6 +50,7 @@ fn the_longest_idle_connection_gives_way_to_a_new_one() {
     }
     assert_eq!(served.client().put("/v1/posts/viral/likes/ann").status, 200);
     assert!(older.is_closed());
+    assert!(newer.get("/metrics").text().contains("likewise_http_connections_replaced_total 1\n"));
     assert_eq!(newer.get("/v1/posts/viral").json()["likes"], 1);
 }
 
@@ -57,39 +59,77 @@ fn streams_leave_an_eighth_of_few_open_files_to_clicks() {
     let folder = tempfile::tempdir().unwrap();
     let limited = ["sh", "-c", "ulimit -n 256 && exec \"$@\"", "sh"];
     let node = named(folder.path()).under(&limited).start();
-    let (streams, reason) = streams_until_refused(address(&node));
-    assert_eq!(streams.len(), 168);
+    let (streams, reason) = streams_until_refused(address(&node), STREAM);
+    assert_eq!(streams.len(), 112);
+    let of_changes = Client::connect(address(&node)).request_head("GET", "/v1/events", &[]);
+    assert_eq!(of_changes.status, 200);
     assert!(reason.contains("the limit of open files"), "{reason}");
     assert_eq!(Client::connect(address(&node)).put("/v1/posts/viral/likes/ann").status, 200);
     assert_eq!(node.find_log(|line| line.contains("error")), None);
 }
 
+/// The limit of memory works only on Linux.
 #[cfg(target_os = "linux")]
-#[test]
-fn readers_give_their_memory_to_likes() {
+mod memory {
     use likewise_harness::client::metric;
-    use likewise_harness::wait::TIMEOUT;
+    use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
-    const STREAMS: &str = "likewise_change_streams{of=\"counts\"}";
-    let node = named("unused".as_ref()).with(&["--in-memory", "--memory-max", "64MiB"]).start();
-    let used = || metric(&node.url, "likewise_memory_used_bytes").unwrap();
-    let capacity = metric(&node.url, "likewise_memory_capacity_bytes").unwrap();
-    let (streams, _) = streams_until_refused(address(&node));
-    assert!(streams.len() > 1_000, "{} streams", streams.len());
+    use super::*;
 
-    let (mut back_end, mut users) = (Client::connect(address(&node)), 0..);
-    while metric(&node.url, STREAMS).unwrap() > 400.0 {
-        if used() < 0.9 * capacity {
-            let line = |user| format!("{{\"post\":\"p{user}\",\"user\":\"{user:0400}\"}}\n");
-            let lines: String = users.by_ref().take(200).map(line).collect();
-            assert_eq!(back_end.post("/v1/likes", &lines).status, 200);
-        }
-        // Streams notice the lack of memory when they wake.
-        let user = users.next().unwrap();
-        assert_eq!(back_end.put(&format!("/v1/posts/viral/likes/{user}")).status, 200);
+    const USED: &str = "likewise_memory_used_bytes";
+
+    fn small_node() -> Node {
+        named("unused".as_ref()).with(&["--in-memory", "--memory-max", "64MiB"]).start()
     }
-    let full = used();
-    drop(streams);
-    node.wait_for_metric(STREAMS, TIMEOUT, |streams| streams == 0.0);
-    node.wait_for_metric("likewise_memory_used_bytes", TIMEOUT, |used| used < full - 2e6);
+
+    /// Adds likes until nine tenths of the capacity are in use, or until the readers that `gauge` counts are few.
+    fn fill_until_few(node: &Node, gauge: &str) {
+        let value = |name| metric(&node.url, name).unwrap();
+        let capacity = value("likewise_memory_capacity_bytes");
+        let line = |user| format!("{{\"post\":\"p{user}\",\"user\":\"{user:0400}\"}}\n");
+        let mut users = 0..;
+        wait_until("the readers have given way", 4 * TIMEOUT, || {
+            let mut back_end = Client::connect(address(node));
+            while value(USED) < 0.9 * capacity && value(gauge) > 300.0 {
+                let lines: String = users.by_ref().take(200).map(line).collect();
+                assert_eq!(back_end.post("/v1/likes", &lines).status, 200);
+            }
+            // Streams notice the lack of memory when they wake.
+            let user = users.next().unwrap();
+            assert_eq!(back_end.put(&format!("/v1/posts/viral/likes/{user}")).status, 200);
+            check(value(gauge) <= 300.0, || format!("{gauge} is {}", value(gauge)))
+        });
+    }
+
+    #[test]
+    fn streams_give_their_memory_to_likes() {
+        let node = small_node();
+        let (streams, _) = streams_until_refused(address(&node), STREAM);
+        assert!(streams.len() > 600, "{} streams", streams.len());
+        fill_until_few(&node, "likewise_change_streams{of=\"counts\"}");
+    }
+
+    #[test]
+    fn idle_connections_give_their_memory_to_likes() {
+        open_files::raise_limit(Some(0));
+        let node = small_node();
+        let mut readers = Vec::from_iter((0..600).map(|_| Client::connect(address(&node))));
+        readers.iter_mut().for_each(|reader| assert_eq!(reader.get("/livez").status, 200));
+        fill_until_few(&node, "likewise_http_connections");
+        assert!(metric(&node.url, "likewise_http_connections_replaced_total").unwrap() >= 300.0);
+    }
+
+    #[test]
+    fn streams_of_many_posts_leave_room_for_likes_and_free_their_memory() {
+        let node = small_node();
+        let empty = metric(&node.url, USED).unwrap();
+        let posts: String = (0..100).map(|post| format!("&post={post:060}")).collect();
+        let (streams, reason) =
+            streams_until_refused(address(&node), &format!("/v1/events?changes=false{posts}"));
+        assert!(reason.contains("add memory"), "{reason}");
+        assert_eq!(Client::connect(address(&node)).put("/v1/posts/p/likes/ann").status, 200);
+        let taken = metric(&node.url, USED).unwrap() - empty;
+        drop(streams);
+        node.wait_for_metric(USED, TIMEOUT, |used| used - empty < taken / 2.0);
+    }
 }

@@ -241,11 +241,10 @@ impl Node {
         self.0.turns.events.send(Event::Input(Input::Tick));
     }
 
-    /// The part of the memory for likes that is in use, as of at most a second ago. From 1 on, likes are refused.
+    /// The usage of the memory as of at most a second ago, if there is a limit. This takes no system call.
     #[must_use]
-    pub fn memory_filled(&self) -> f64 {
-        let Some(usage) = self.0.memory_limit.get().map(MemoryLimit::last) else { return 0.0 };
-        usage.used as f64 / usage.threshold(Memory::Full).max(1) as f64
+    pub fn recent_memory(&self) -> Option<MemoryUsage> {
+        self.0.memory_limit.get().map(MemoryLimit::last)
     }
 
     /// The level of the memory and its usage, if there is a limit.

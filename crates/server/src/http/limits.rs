@@ -10,9 +10,9 @@ pub(crate) const STREAM_TIME_MAX: Duration = Duration::from_secs(3_600);
 /// Then the stream starts, with a gap for each shard that has not answered.
 pub(crate) const SUBSCRIBE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long a reader waits who gets no stream because of a crowd. Thousands of readers who asked again every few seconds
-/// would cost more than their streams.
-pub(crate) const REFUSED_STREAM_SECONDS: u32 = 30;
+/// The `Retry-After` for a stream of counts that finds no room. Thousands of readers who asked again every second would cost
+/// more than their streams. Released clients give up at once if they are asked to wait for ten seconds.
+pub(crate) const REFUSED_STREAM_SECONDS: u32 = 5;
 
 /// Posts that one stream can select. More get a 400; clients can open several streams.
 pub(crate) const STREAM_POSTS_MAX: usize = 100;

@@ -29,7 +29,7 @@ use crate::http::transport::idle::IdleConnections;
 use crate::metrics::Shed;
 use crate::metrics::open::OpenGuard;
 use crate::presence::{Presence, SharedSocket};
-use crate::{listener, tls};
+use crate::{listener, readers, tls};
 
 pub(crate) mod http1;
 mod http2;
@@ -81,8 +81,16 @@ pub(crate) async fn accept(
         shutdown.await;
         drop(stop);
     };
-    let make_room = || port.idle.close_one();
-    let left = listener::accept(listener, api, admit, reject, make_room, shutdown).await;
+    let make_room = |idle_time| {
+        let has_closed = port.idle.close_one(idle_time);
+        api.metrics.connections_replaced.inc_by(has_closed.into());
+        has_closed
+    };
+    let left = tokio::select! {
+        left = listener::accept(listener, api, admit, reject, make_room, shutdown) => left,
+        never = readers::close_idle_for_likes(api, make_room) => match never {},
+        never = readers::return_memory(api, || port.idle.forget_closed()) => match never {},
+    };
     if left > 0 {
         tracing::warn!(left, "dropped requests that did not finish before the shutdown timeout");
     }

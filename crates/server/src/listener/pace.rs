@@ -88,7 +88,11 @@ impl<'a> Paced<'a> {
                 self.listener.accept().await
             }
         };
-        self.standing.get_or_insert_with(Standing::new).accepted += 1;
+        match accepted {
+            Ok(_) => self.standing.get_or_insert_with(Standing::new).accepted += 1,
+            // Clients that wait because of an error, such as a lack of files, show no lack of CPU time.
+            Err(_) => self.standing = None,
+        }
         self.left = self.left.saturating_sub(1);
         accepted
     }

@@ -259,7 +259,7 @@ impl ApiError {
                 | Exceeded::AnonymousIds { seconds, .. },
             ) => Some(*seconds),
             Self::Budget(
-                Exceeded::Streams { .. }
+                Exceeded::Streams { resource: Resource::CountStreams, .. }
                 | Exceeded::Pool { resource: Resource::CountStreams, .. }
                 | Exceeded::ShareOfVisitors { resource: Resource::CountStreams, .. },
             ) => Some(REFUSED_STREAM_SECONDS),

@@ -10,9 +10,8 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-/// A connection that has been idle for less is about to get its next request, and keeps its place. The connections are
-/// also sorted at most this often.
-const IDLE_TIME_MIN: Duration = Duration::from_millis(100);
+/// The shortest time between two sorts.
+const SORT_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A connection that can be idle.
 pub(super) trait MayIdle: Send + Sync {
@@ -49,38 +48,52 @@ impl IdleConnections {
         all.push(Arc::<_>::downgrade(connection) as Weak<_>);
     }
 
-    /// Makes the connection that has been idle the longest give way. Returns whether there was one.
-    pub(super) fn close_one(&self) -> bool {
+    /// Frees the memory that closed connections still have in the lists.
+    pub(super) fn forget_closed(&self) {
         let mut lists = self.0.lock();
-        let found = lists.pop_idle().or_else(|| {
+        lists.idle = Vec::new();
+        lists.all.retain(|connection| connection.strong_count() > 0);
+    }
+
+    /// Makes the connection that has been idle the longest give way, unless it has been idle for less than `idle_time`.
+    /// Returns whether a connection gives way.
+    pub(super) fn close_one(&self, idle_time: Duration) -> bool {
+        let mut lists = self.0.lock();
+        let longest = lists.longest_idle().or_else(|| {
             lists.sort();
-            lists.pop_idle()
+            lists.longest_idle()
         });
-        found.map(|connection| connection.give_way()).is_some()
+        let Some((_, connection)) = longest.filter(|(since, _)| since.elapsed() >= idle_time)
+        else {
+            return false;
+        };
+        lists.idle.pop();
+        connection.give_way();
+        true
     }
 }
 
 impl Lists {
-    fn pop_idle(&mut self) -> Option<Arc<dyn MayIdle>> {
+    /// The last connection of the order. Removes those that have closed or were used since the sort.
+    fn longest_idle(&mut self) -> Option<(Instant, Arc<dyn MayIdle>)> {
         loop {
-            let (since, connection) = self.idle.pop()?;
-            let connection = connection.upgrade().filter(|it| it.idle_since() == Some(since));
-            if connection.is_some() {
-                return connection;
+            let (since, connection) = self.idle.last()?;
+            if let Some(connection) = connection.upgrade()
+                && connection.idle_since() == Some(*since)
+            {
+                return Some((*since, connection));
             }
+            self.idle.pop();
         }
     }
 
     fn sort(&mut self) {
         let now = Instant::now();
-        if self.sorted_at.is_some_and(|at| now < at + IDLE_TIME_MIN) {
+        if self.sorted_at.is_some_and(|at| now < at + SORT_INTERVAL) {
             return;
         }
         self.sorted_at = Some(now);
-        let idle = self.all.iter().filter_map(|connection| {
-            let since = connection.upgrade()?.idle_since()?;
-            (since + IDLE_TIME_MIN <= now).then(|| (since, connection.clone()))
-        });
+        let idle = self.all.iter().filter_map(|it| Some((it.upgrade()?.idle_since()?, it.clone())));
         self.idle = idle.collect();
         self.idle.sort_unstable_by_key(|&(since, _)| Reverse(since));
     }
@@ -115,11 +128,11 @@ mod tests {
         connections.iter().for_each(|connection| idle.add(connection));
         let closed = || connections.each_ref().map(|connection| connection.0.lock().1);
         advance(Duration::from_secs(1)).await;
-        assert!(idle.close_one());
+        assert!(idle.close_one(Duration::from_millis(100)));
         assert_eq!(closed(), [false, true, false, false, false]);
         connections[3].0.lock().0 = Some(Instant::now());
-        assert!(idle.close_one());
-        assert!(!idle.close_one());
+        assert!(idle.close_one(Duration::from_millis(100)));
+        assert!(!idle.close_one(Duration::from_millis(100)));
         assert_eq!(closed(), [true, true, false, false, false]);
     }
 

@@ -13,6 +13,7 @@ use crate::http::limits::STREAM_POSTS_MAX;
 use crate::http::request::parameters::Parameters;
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
+use crate::readers::StreamMemory;
 
 /// The filter of a stream.
 pub(super) struct Filter {
@@ -22,6 +23,8 @@ pub(super) struct Filter {
     pub(super) counts_only: bool,
     /// The client, if it must not see the changes of some of the kinds.
     restricted: Option<Requester>,
+    /// The memory of a stream of counts, which depends on its posts.
+    _memory: Option<StreamMemory>,
 }
 
 impl Filter {
@@ -55,6 +58,7 @@ impl Filter {
             selection: Selection::new(api.node.state(), &posts, kinds, user),
             counts_only,
             restricted: is_restricted.then(|| requester.clone()),
+            _memory: counts_only.then(|| StreamMemory::of(api, named)),
         })
     }
 

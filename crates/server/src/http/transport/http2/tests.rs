@@ -58,7 +58,10 @@ async fn answer(request: Request<Body>) -> Response {
         "/long" => vec![b'x'; LONG].into_response(),
         "/count" => count_later(request.into_body()).await.into_response(),
         "/events" => events().into_response(),
-        "/busy" => advance(Duration::from_millis(700)).await.into_response(),
+        "/busy" => {
+            advance(Duration::from_millis(700)).await;
+            "late".into_response()
+        }
         _ => pending().await,
     }
 }
@@ -340,9 +343,9 @@ async fn a_connection_gives_way_at_once_but_only_while_it_is_idle() {
     let mut client = Client::connect_to(port.clone(), PREFACE).await;
     client.get(1, "/events").await;
     sleep(Duration::from_secs(20)).await;
-    assert!(!port.idle.close_one());
+    assert!(!port.idle.close_one(Duration::ZERO));
     sleep(Duration::from_secs(25)).await;
-    assert!(port.idle.close_one());
+    assert!(port.idle.close_one(Duration::ZERO));
     let (received, closed) = client.closed().await;
     assert_eq!((times(&received, GOAWAY), closed), (vec![45], 45));
 }
