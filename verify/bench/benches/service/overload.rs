@@ -57,6 +57,8 @@ struct Row {
     servers: Servers,
     clients: Kind,
     share: f64,
+    /// The kind of key, if the clients use TLS.
+    key: &'static str,
 }
 
 pub(crate) fn run(folder: &Path, crate::Scale { overload: scale, .. }: crate::Scale) {
@@ -92,13 +94,13 @@ pub(crate) fn run(folder: &Path, crate::Scale { overload: scale, .. }: crate::Sc
 }
 
 fn rows() -> Vec<Row> {
-    let row = |servers, clients, share| Row { servers, clients, share };
+    let row = |servers, clients, share| Row { servers, clients, share, key: connection::P_256 };
     let mut rows = Vec::new();
     for servers in [Servers::OneNode, Servers::ThreeNodes] {
         rows.extend(Kind::ALL.map(|clients| row(servers, clients, SHARE)));
     }
-    // Handshakes cost the node as much as its clients. So the other core can overload a whole one.
-    rows.push(row(Servers::OneNode, Kind::TlsOnce, 1.0));
+    // Only with this key can the clients on one core overload a node that has the other.
+    rows.push(Row { key: connection::RSA, ..row(Servers::OneNode, Kind::TlsOnce, 1.0) });
     if Path::new(nginx::PROGRAM).exists() {
         let kinds = [Kind::Growing, Kind::Tls, Kind::Once];
         rows.extend(kinds.map(|clients| row(Servers::Nginx, clients, SHARE / 2.0)));
@@ -137,6 +139,6 @@ fn print_runs(row: Row, runs: &[Outcome]) {
     let of_nodes =
         |count: usize| if row.servers.nodes() == 0 { String::new() } else { count.to_string() };
     cells.extend([sum(|run| run.alarms), sum(|run| run.lost)].map(of_nodes));
-    let share = if row.share < 1.0 { "" } else { " with a whole core" };
+    let share = if row.share < 1.0 { "" } else { " with a whole core and an RSA key" };
     print_row(&format!("{}{share}, {}", row.servers.name(), row.clients.name()), &cells);
 }

@@ -3,18 +3,24 @@
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
+use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use rustls::client::Resumption;
-use rustls::pki_types::ServerName;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::task::LocalSet;
 use tokio_rustls::TlsConnector;
+
+/// Kinds of keys. A handshake with the first costs the client more than the server, and with the second much less.
+pub(super) const P_256: &str = "-newkey ec -pkeyopt ec_paramgen_curve:P-256";
+pub(super) const RSA: &str = "-newkey rsa:2048";
 
 /// Runs clients on this thread.
 pub(crate) fn block_on<T>(clients: impl Future<Output = T>) -> T {
@@ -48,16 +54,35 @@ pub(super) struct Certificate {
 }
 
 impl Certificate {
-    pub(super) fn create(folder: &Path) -> Self {
-        let pair = rcgen::generate_simple_self_signed(["localhost".to_owned()])
-            .expect("the name is valid");
-        let files = [("tls.crt", pair.cert.pem()), ("tls.key", pair.signing_key.serialize_pem())];
-        let [file, key_file] = files.map(|(name, text)| {
-            std::fs::write(folder.join(name), text).expect("the folder is writable");
-            folder.join(name).display().to_string()
-        });
+    /// `key` has the arguments of `openssl req` that choose the kind of key.
+    pub(super) fn create(folder: &Path, key: &str) -> Self {
+        let [file, key_file] =
+            ["tls.crt", "tls.key"].map(|name| folder.join(name).display().to_string());
+        let made = Command::new("openssl")
+            .args([
+                "req",
+                "-x509",
+                "-nodes",
+                "-subj",
+                "/CN=localhost",
+                "-out",
+                &file,
+                "-keyout",
+                &key_file,
+            ])
+            .args([
+                "-addext",
+                "subjectAltName=DNS:localhost",
+                "-addext",
+                "basicConstraints=CA:false",
+            ])
+            .args(key.split(' '))
+            .output()
+            .expect("openssl is installed");
+        assert!(made.status.success(), "openssl has failed: {made:?}");
         let mut roots = RootCertStore::empty();
-        roots.add(pair.cert.der().to_vec().into()).expect("the certificate is valid");
+        let certificate = CertificateDer::from_pem_file(&file).expect("openssl writes PEM");
+        roots.add(certificate).expect("the certificate is valid");
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let builder =
             ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();

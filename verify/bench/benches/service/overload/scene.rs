@@ -66,7 +66,7 @@ pub(super) struct Scene {
 
 impl Scene {
     pub(super) fn start(folder: &Path, row: Row) -> Self {
-        let certificate = row.clients.has_tls().then(|| Certificate::create(folder));
+        let certificate = row.clients.has_tls().then(|| Certificate::create(folder, row.key));
         let mut scene = match row.servers {
             Servers::OneNode | Servers::ThreeNodes => {
                 Self::of_nodes(folder, row, certificate.as_ref())
