@@ -177,7 +177,7 @@ stage_verify() {
 
 stage_benchmarks() {
     install_for_nodes
-    from_debian :postgresql
+    from_debian :postgresql nginx:nginx-light openssl
     from_conda valkey-server
     use_release_binary
     # PostgreSQL runs under an account of its own, which may have no access to the checkout.
