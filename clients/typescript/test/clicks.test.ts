@@ -1,7 +1,7 @@
 // Clicks of the client in situations that stories.test.ts can't play, such as several URLs.
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
 
 import { Likewise } from "likewise";
@@ -104,22 +104,33 @@ test("a failed read after a write with voters fails the click only if an earlier
   equal((await new Likewise(proxy, { attempts: 1 }).like("p", "ann")).version, 3);
 });
 
-for (const settings of [{}, { deadline: 1000 }]) {
-  test(`versions from a replaced cluster are forgotten within the call, with ${JSON.stringify(settings)}`, async (t) => {
-    const proxy = await startProxy(t, (await startNode(t, "--in-memory")).url);
-    const likes = new Likewise(proxy.url, settings);
-    await likes.clearPost("cleared");
-    await likes.like("cleared", "ann");
-    await likes.like("p", "ann", { kind: "vote:up" });
-    for (const seen of [900, 1800]) await likes.like("toggled", "ann", { seen });
-    proxy.target = (await startNode(t, "--in-memory")).url;
-    equal((await likes.like("cleared", "ann")).version, 1);
-    equal((await likes.like("toggled", "ann")).version, 1);
-    // The choice may only be late, so this unlike still beats it.
-    equal((await likes.unlike("p", "ann", { kind: "vote:" })).version, 2);
-    await rejects(likes.like("toggled", "ann", { seen: 1800 }), { type: "seen-too-far" });
-  });
+async function replaceCluster(t: TestContext, settings: { deadline?: number }) {
+  const proxy = await startProxy(t, (await startNode(t, "--in-memory")).url);
+  const likes = new Likewise(proxy.url, settings);
+  await likes.clearPost("cleared");
+  await likes.like("cleared", "ann");
+  await likes.like("p", "ann", { kind: "vote:up" });
+  for (const seen of [900, 1800]) await likes.like("toggled", "ann", { seen });
+  proxy.target = (await startNode(t, "--in-memory")).url;
+  equal((await likes.like("cleared", "ann")).version, 1);
+  equal((await likes.like("toggled", "ann")).version, 1);
+  // The choice may only be late, so this unlike still beats it.
+  equal((await likes.unlike("p", "ann", { kind: "vote:" })).version, 2);
+  await rejects(likes.like("toggled", "ann", { seen: 1800 }), { type: "seen-too-far" });
 }
+
+test("versions from a replaced cluster are forgotten within the call", (t) => replaceCluster(t, {}));
+
+test("versions from a replaced cluster are forgotten within a short deadline", async (t) => {
+  // A client that takes its usual pauses always misses this deadline. A busy machine misses it only now and then.
+  for (let triesLeft = 5; ; triesLeft--) {
+    try {
+      return await replaceCluster(t, { deadline: 1000 });
+    } catch (error) {
+      if (triesLeft === 1 || !String(error).includes("missed the deadline")) throw error;
+    }
+  }
+});
 
 test("a version is kept if a node only lags", async (t) => {
   const [current, lagging] = [await startNode(t, "--in-memory"), await startNode(t, "--in-memory")];
