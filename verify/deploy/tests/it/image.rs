@@ -40,8 +40,9 @@ fn pods_use_the_ports_and_the_entry_point_of_the_image() {
     for rendering in renderings() {
         let node = rendering.node();
         assert!(node["command"].is_null(), "the image defines the command");
-        // The Redis port is closed by default, so the image does not expose it.
-        let ports = list(&node["ports"]).filter(|port| port["name"] != "redis");
+        // These two ports are closed by default, so the image does not expose them.
+        let ports = list(&node["ports"])
+            .filter(|port| port["name"] != "redis" && port["name"] != "monitoring");
         let ports = ports
             .map(|port| format!("{}/{}", port["containerPort"], protocol(port).to_lowercase()));
         assert_eq!(ports.collect::<BTreeSet<_>>(), exposed, "{}", rendering.name);
