@@ -150,7 +150,7 @@ impl MemoryUsage {
 
 impl fmt::Display for MemoryUsage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let reserve = ByteSize(self.max - self.threshold(Memory::Full));
+        let reserve = ByteSize(self.max - self.capacity());
         write!(f, "{} of {} used, {reserve} reserved", ByteSize(self.used), ByteSize(self.max))
     }
 }
@@ -174,7 +174,7 @@ impl Load {
     /// The bytes at which the node refuses new likes if its limit is `max`.
     pub(crate) fn capacity(self, max: u64) -> u64 {
         let Self { used, slot_reserve } = self;
-        MemoryUsage { used, max, slot_reserve }.threshold(Memory::Full)
+        MemoryUsage { used, max, slot_reserve }.capacity()
     }
 
     /// The reverse: the limit of the node if it has this capacity. The report of a node has only its capacity.

@@ -231,9 +231,7 @@ impl EventLoop {
             self.releases.poll(state, sample, now);
         }
         let mut usage = limit.measure();
-        if before == Memory::Available
-            && self.releases.make_room(usage.used, usage.threshold(Memory::Full))
-        {
+        if before == Memory::Available && self.releases.make_room(usage.used, usage.capacity()) {
             usage = limit.measure();
         }
         let level = usage.level(before);

@@ -9,7 +9,6 @@ use likewise_replica::cluster::shard::{Shard, Shards};
 use likewise_replica::input::Input;
 use likewise_replica::request::answer::Lookup;
 use likewise_replica::request::error::RequestError;
-use likewise_replica::request::memory::Memory;
 use likewise_replica::shards::forwarding::{Question, ShardStatus};
 use likewise_replica::shards::moving::status::MoveStatus;
 use likewise_replica::shards::query::census::{CensusReport, Inventory};
@@ -59,7 +58,7 @@ impl Node {
         let state = self.state();
         let entries = (0..SLOTS)
             .map(|slot| (state.entries_in(slot).saturating_sub(state.user_floors_in(slot))) as u64);
-        let memory = self.memory().map(|(_, usage)| (usage.used, usage.threshold(Memory::Full)));
+        let memory = self.memory().map(|(_, usage)| (usage.used, usage.capacity()));
         Some(CensusReport { status: self.move_status()?, entries: entries.collect(), memory })
     }
 

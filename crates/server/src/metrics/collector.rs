@@ -101,7 +101,7 @@ fn encode_memory(lines: &mut Lines<'_>, node: &Node) -> fmt::Result {
     let Some((level, usage)) = node.memory() else { return Ok(()) };
     lines.size("memory_used", "Memory that counts towards the limit", usage.used)?;
     let help = "Used memory at which new likes are refused";
-    lines.size("memory_capacity", help, usage.threshold(Memory::Full))?;
+    lines.size("memory_capacity", help, usage.capacity())?;
     lines.size("memory_max", "The memory limit", usage.max)?;
     let help = "1 while new likes are refused for lack of memory";
     lines.gauge("memory_full", help, (level >= Memory::Full).into())

@@ -6,7 +6,6 @@ use std::thread;
 use std::time::Duration;
 
 use bytesize::ByteSize;
-use likewise_replica::request::memory::Memory;
 use likewise_state::codec::DecodeError;
 use likewise_state::image::copy::{self, Audit};
 use likewise_state::state::State;
@@ -149,7 +148,7 @@ fn check_room(
     needed: impl FnOnce(u64) -> u64,
 ) -> Result<(), ImageError> {
     let Some(usage) = memory.map(MemoryLimit::measure) else { return Ok(()) };
-    let (needed, room) = (needed(usage.used), usage.threshold(Memory::Full));
+    let (needed, room) = (needed(usage.used), usage.capacity());
     if needed <= room {
         Ok(())
     } else {

@@ -137,7 +137,7 @@ impl Watchlist {
             self.emptied.notified().await;
             let mut lists = self.lists.lock();
             if lists.slots.is_empty() {
-                *lists = Lists { last_number: lists.last_number, ..Lists::default() };
+                *lists = Lists::default();
                 return;
             }
         }

@@ -36,7 +36,7 @@ impl EventStream {
         mut self,
         client: &mut (impl AsyncRead + AsyncWrite + Unpin),
     ) -> io::Result<()> {
-        // If the client sends more, the node stops reading. It then notices a disconnect only when it writes.
+        // If the client sends more, the node stops reading. The node then notices a disconnect only when it writes.
         let mut is_silent = true;
         loop {
             let frame = tokio::select! {
@@ -68,11 +68,7 @@ async fn write(
     let (start, end) =
         if is_chunked { (format!("{:X}\r\n", text.len()), "\r\n") } else { (String::new(), "") };
     let mut chunk = Buf::chain(start.as_bytes(), text).chain(end.as_bytes());
-    while chunk.has_remaining() {
-        if client.write_buf(&mut chunk).await? == 0 {
-            return Err(io::ErrorKind::WriteZero.into());
-        }
-    }
+    client.write_all_buf(&mut chunk).await?;
     client.flush().await
 }
 
