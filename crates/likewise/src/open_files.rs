@@ -20,10 +20,10 @@ pub fn raise_limit(connections_max: Option<usize>) {
     if let Err(error) = setrlimit(Resource::Nofile, raised) {
         tracing::warn!(%error, "can't raise the limit of open files");
     }
-    let (allowed, wanted) = (connections(), connections_max.unwrap_or(CONNECTIONS_EXPECTED));
-    if allowed < wanted {
+    let (available, needed) = (connections(), connections_max.unwrap_or(CONNECTIONS_EXPECTED));
+    if available < needed {
         tracing::warn!(
-            "the limit of open files is too low for {wanted} connections, and has room for {allowed}: raise the hard \
+            "the limit of open files is too low for {needed} connections, and has room for {available}: raise the hard \
              limit (ulimit -Hn), or lower connections-max"
         );
     }

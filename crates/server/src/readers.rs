@@ -23,8 +23,10 @@ use crate::budgets::Exceeded;
 use crate::budgets::pool::Resource;
 use crate::limits::CLEAN_UP_INTERVAL;
 
-/// The eighths of the capacity at which readers get no more memory, and at which they must give it back.
+/// Readers get no more memory once the node uses this many eighths of its capacity.
 const SHORT_EIGHTHS: u64 = 6;
+
+/// Readers must give memory back once the node uses this many eighths of its capacity.
 const NEEDED_EIGHTHS: u64 = 7;
 
 /// The memory of a connection without TLS, and with TLS and HTTP/2.
@@ -66,7 +68,7 @@ fn connection_bytes(api: &Api) -> usize {
     if api.tls.is_some() { TLS_BYTES } else { PLAIN_BYTES }
 }
 
-/// Whether readers with this many bytes exceed their eighth, while the node uses these eighths of its capacity.
+/// Whether the `bytes` of the readers exceed one eighth of the capacity, while at least `eighths` of the capacity are in use.
 fn is_too_much(bytes: i64, usage: Option<MemoryUsage>, eighths: u64) -> bool {
     usage.is_some_and(|usage| {
         let eighth = usage.capacity() / 8;

@@ -1,7 +1,7 @@
 //! The port for probes and metrics, which answers while the HTTP port is overloaded.
 //!
-//! Its connections are not paced, and they run in the caller's task, so they don't queue for a worker either. Only the
-//! workers learn that a socket is ready, though. So probes still fail if all workers hang.
+//! The connections of this port are not paced, and run in the caller's task, so no probe queues for a worker. The workers
+//! still poll the sockets, so probes fail if all workers hang.
 
 use std::convert::Infallible;
 

@@ -19,7 +19,7 @@ use super::connection::Target;
 /// The connections to one server.
 const CONNECTIONS: usize = 16;
 
-/// The streams that a client takes for allowed until it knows the settings of the server, as most clients do.
+/// The limit of streams that most clients assume until the server's settings arrive.
 const FIRST_STREAMS: usize = 100;
 
 /// Connections that take requests in turn. One that the server has ended is opened again in the background.
@@ -112,9 +112,9 @@ async fn open(target: Target, place: Rc<RefCell<Place>>, opened: Rc<Notify>) {
     let obey_settings = async move {
         // The settings of the server arrive before its answer to a ping.
         let _ = pings.ping(Ping::opaque()).await;
-        let allowed = sender.current_max_send_streams();
-        streams.add_permits(allowed.saturating_sub(FIRST_STREAMS));
-        let excess = streams.acquire_many(FIRST_STREAMS.saturating_sub(allowed) as u32).await;
+        let limit = sender.current_max_send_streams();
+        streams.add_permits(limit.saturating_sub(FIRST_STREAMS));
+        let excess = streams.acquire_many(FIRST_STREAMS.saturating_sub(limit) as u32).await;
         excess.expect("the semaphore is never closed").forget();
     };
     // The next request notices the end of the connection.

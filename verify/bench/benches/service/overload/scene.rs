@@ -16,7 +16,7 @@ use crate::node::address;
 use crate::service::{Durability, Service};
 use crate::valkey::Valkey;
 
-/// What a node logs if it takes a peer for down, if peers take it for down, or if it lacks peers for its writes.
+/// Parts of the log lines for three events: a peer is marked down, this node is marked down, and writes lack peers.
 const ALARMS: [&str; 3] = ["member down", "marked this node as down", "writes are refused"];
 
 #[derive(Clone, Copy)]
