@@ -109,7 +109,7 @@ impl Replica {
             // A write set is read from the state right after its writes. No other thread may write in between.
             self.replication.commit.shared = None;
         }
-        self.replication.peers.set_copy_settings(settings);
+        self.replication.peers.set_copy_settings(settings, self.replication.runtime.now);
         self
     }
 
@@ -117,7 +117,7 @@ impl Replica {
     /// the time since a fixed moment. Without it, the replica depends on nothing but its inputs.
     #[must_use]
     pub fn with_stopwatch(mut self, stopwatch: fn() -> Duration) -> Self {
-        self.replication.peers.pace.stopwatch = Some(stopwatch);
+        self.replication.runtime.pace.stopwatch = Some(stopwatch);
         self
     }
 
@@ -192,7 +192,9 @@ impl Replica {
             Input::Alone => self.replication.peers.end_first_catch_up(),
             Input::Joining { peers } => self.replication.peers.readiness.start_as_new(peers),
             Input::ShardPeerAbsent => self.replication.peers.readiness.await_shard_peer(),
-            Input::ShardMembers(members) => self.replication.peers.set_shard_members(&members),
+            Input::ShardMembers(members) => {
+                self.replication.peers.set_shard_members(&members, self.replication.runtime.now)
+            }
             Input::Members(members) => self.replication.set_members(members),
             Input::Memory(memory) => self.replication.peers.readiness.set_memory(memory),
             Input::JournalStalled => self.replication.journal_stopped(JournalState::Stalled),
@@ -266,13 +268,16 @@ impl Replica {
     /// Decides anew whether this node is current and whom it asks, if anything may have changed.
     #[inline]
     fn review_health(&mut self) {
-        if !self.replication.peers.is_review_due() {
+        if !self.replication.peers.is_review_due(self.replication.runtime.now) {
             return;
         }
         self.replication.review();
         if let Some(forwarding) = self.role.forwarding_mut() {
-            let peers = &self.replication.peers;
-            forwarding.asking.routes.review(|node| peers.is_peer_fit(node), peers.now);
+            let Replication { peers, runtime, .. } = &self.replication;
+            forwarding
+                .asking
+                .routes
+                .review(|node| peers.is_peer_fit(node, runtime.now), runtime.now);
         }
     }
 
@@ -312,7 +317,7 @@ impl Replica {
             forwarding.asking.routes.opened(link, &peer, self.replication.now());
         }
         // The replication goes before the quorum and moving, because they look the link up there.
-        self.replication.peers.opened(link, peer, direction);
+        self.replication.peers.opened(link, peer, direction, &mut self.replication.runtime);
         self.with_quorum(|quorum, replication| quorum.send_identities(link, replication));
         self.with_moving(|moving, replication| moving.link_opened(link, replication));
     }
@@ -329,7 +334,7 @@ impl Replica {
 
     /// This node is about to leave. It gives its peers what they lack, and takes no more questions.
     fn leave(&mut self) {
-        self.replication.peers.compare_with_all();
+        self.replication.peers.compare_with_all(self.replication.runtime.now);
         if let Some(forwarding) = self.role.forwarding_mut() {
             forwarding.serving.is_leaving = true;
         }
@@ -358,12 +363,18 @@ impl Replica {
                 });
             }
             Ok(message) if message.is_repair() => {
-                let Replication { repair, peers, .. } = &mut self.replication;
-                return repair.received(link, message, peers);
+                let Replication { repair, peers, runtime, .. } = &mut self.replication;
+                return repair.received(link, message, peers, runtime);
             }
-            Ok(message) => return self.replication.peers.received(link, message),
+            Ok(message) => {
+                return self.replication.peers.received(
+                    link,
+                    message,
+                    &mut self.replication.runtime,
+                );
+            }
             Err(error) => {
-                return self.replication.peers.close(link, format!("invalid message: {error}"));
+                return self.replication.runtime.close(link, format!("invalid message: {error}"));
             }
         };
         self.replication
@@ -375,13 +386,13 @@ impl Replica {
             Some(known) if message.may_come_in(known.direction) => {
                 self.with_quorum(|quorum, replication| {
                     if let Err(reason) = quorum.received(link, message, replication) {
-                        replication.peers.close(link, reason);
+                        replication.runtime.close(link, reason);
                     }
                 });
             }
             Some(_) => {
                 let reason = format!("{} in the wrong direction", message.name());
-                self.replication.peers.close(link, reason);
+                self.replication.runtime.close(link, reason);
             }
             None => {}
         }
@@ -392,9 +403,9 @@ impl Replica {
     fn next_batch(&mut self) -> Option<Output> {
         let has_identities = self.role.quorum().is_some_and(Quorum::has_unsaved);
         let has_placement = self.role.moving().is_some_and(Moving::has_unsaved);
-        let Replication { commit, state, peers, .. } = &mut self.replication;
+        let Replication { commit, state, runtime, .. } = &mut self.replication;
         let has_more = has_identities || has_placement || state.has_removals();
-        let (batch, delta) = commit.begin(has_more, peers.now)?;
+        let (batch, delta) = commit.begin(has_more, runtime.now)?;
         let placement = match self.role.moving_mut() {
             Some(moving) if has_placement => Some(Box::new(moving.save(batch, state))),
             _ => None,
@@ -413,7 +424,9 @@ impl Replica {
                 }
                 Waiter::Copies => {}
                 Waiter::Join => self.replication.peers.readiness.join_saved(),
-                Waiter::Peer(link, frame) => self.replication.peers.acknowledge(link, frame),
+                Waiter::Peer(link, frame) => {
+                    self.replication.peers.acknowledge(link, frame, &mut self.replication.runtime)
+                }
                 Waiter::Coordinator(link, reply) => {
                     self.with_quorum(|quorum, replication| quorum.reply(link, reply, replication));
                 }

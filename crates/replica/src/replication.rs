@@ -14,6 +14,7 @@
 //!
 //! | module | subject |
 //! |---|---|
+//! | `runtime` | the time, the state and the messages that wait to leave |
 //! | `writing` | the writes of clients, from their admission to their answer |
 //! | `receiving` | the frames of peers, from their arrival to their acknowledgement |
 //! | [`shared_batch`] | request threads merge the writes of clients |
@@ -51,6 +52,7 @@ use crate::replication::pending_copies::PendingCopies;
 use crate::replication::receiving::{Entries, ReceivedFrame};
 use crate::replication::recent::RecentChanges;
 use crate::replication::repair::Repair;
+use crate::replication::runtime::Runtime;
 use crate::replication::shared_batch::SharedBatch;
 use crate::replication::sweeping::Sweeping;
 use crate::replication::write_pause::WritePauses;
@@ -59,6 +61,7 @@ use crate::request::error::RequestError;
 use crate::request::id::Origin;
 use crate::request::majority::PostKey;
 
+pub(crate) mod runtime;
 mod writing;
 pub(crate) mod receiving;
 pub(crate) mod group_commit;
@@ -80,6 +83,7 @@ pub(crate) mod recent;
 /// only through [`SharedBatch`].
 pub(crate) struct Replication {
     pub(crate) state: Arc<State>,
+    pub(crate) runtime: Runtime,
     pub(crate) commit: GroupCommit,
     pub(crate) peers: Peers,
     pub(crate) pending_copies: PendingCopies,
@@ -111,8 +115,10 @@ impl Replication {
         directory: Arc<Directory>,
     ) -> Self {
         let shared = SharedBatch::new(state.clone(), bounds, directory);
+        let runtime = Runtime::new(me, state.clone(), bounds);
         Self {
-            peers: Peers::new(me, state.clone(), bounds),
+            peers: Peers::new(&runtime),
+            runtime,
             pending_copies: PendingCopies::default(),
             first_runs: 0,
             waking_until: Duration::ZERO,
@@ -132,11 +138,11 @@ impl Replication {
 
     /// The present time.
     pub(crate) const fn now(&self) -> Duration {
-        self.peers.now
+        self.runtime.now
     }
 
     pub(crate) const fn bounds(&self) -> &Bounds {
-        &self.peers.bounds
+        &self.runtime.bounds
     }
 
     pub(crate) fn answer(&mut self, origin: Origin, answer: Answer) {
@@ -148,7 +154,8 @@ impl Replication {
         if now > self.now() + PAUSE_BETWEEN_INPUTS {
             self.waking_until = now + REDO_TIME;
         }
-        self.peers.begin_input(now);
+        self.runtime.begin_input(now);
+        self.peers.backlogs.expire(now);
         self.sweeping.begin_input();
         if self.commit.has_begun_to_hang(now) {
             self.journal_stopped(JournalState::Stalled);
@@ -160,7 +167,7 @@ impl Replication {
 
     /// Decides anew whether the likes of this node are current.
     pub(crate) fn review(&mut self) {
-        self.peers.review();
+        self.peers.review(&mut self.runtime);
         if self.peers.readiness.begin_saving_join() {
             mistake!("a new node is ready before its copy is on disk" => return self.peers.readiness.join_saved());
             // Once the new node is ready, an operator may destroy the peers that it has copied from. The copied entries are
@@ -172,14 +179,16 @@ impl Replication {
     /// The membership has reported the other members.
     pub(crate) fn set_members(&mut self, members: BTreeSet<NodeId>) {
         self.peers.set_members(members);
-        self.old_deletions.members_changed(&self.peers);
+        self.old_deletions.members_changed(&self.peers, &self.runtime);
     }
 
     /// Repeats deletions of release 0.2.0, if they are due and the next batch has room.
     #[inline]
     pub(crate) fn repeat_old_deletions(&mut self) {
-        let has_room = || self.commit.bytes() < self.peers.bounds.batch_bytes_from_peers;
-        let Some(entries) = self.old_deletions.poll(&self.peers, has_room) else { return };
+        let has_room = || self.commit.bytes() < self.runtime.bounds.batch_bytes_from_peers;
+        let Some(entries) = self.old_deletions.poll(&self.peers, has_room, &self.runtime) else {
+            return;
+        };
         let state = self.state.clone();
         for (entry, value) in entries.entries() {
             state.merge_entry(entry, value, |entry, value, at| self.changed(entry, value, at));
@@ -193,13 +202,13 @@ impl Replication {
         if entry.post().is_none() {
             // This is the floor of a user. A later floor must not postpone the timer, or a steady stream of erasures would
             // keep all ids in memory.
-            self.forget_ids_at.get_or_insert(self.peers.now + ERASED_ID_TIME);
+            self.forget_ids_at.get_or_insert(self.runtime.now + ERASED_ID_TIME);
         }
         self.commit_entry(entry, value, at);
         // A choice that has lost to another one, such as `vote:up` to `vote:down`, is not sent. Peers derive the loss
         // from the winner.
         if !at.is_displaced() {
-            self.peers.changed(at);
+            self.peers.changed(at, self.runtime.now);
         }
     }
 
@@ -235,7 +244,7 @@ impl Replication {
     pub(crate) fn link_closed(&mut self, link: LinkId) {
         self.frames.retain(|&(of, _)| of != link);
         self.commit.link_closed(link);
-        self.peers.closed(link);
+        self.peers.closed(link, self.runtime.now);
         self.repair.link_closed(link);
     }
 
@@ -243,16 +252,16 @@ impl Replication {
     #[inline]
     pub(crate) fn poll(&mut self) -> Option<Output> {
         if self.peers.links.is_empty() {
-            return self.peers.poll();
+            return self.runtime.outputs.pop_front();
         }
-        self.peers.poll().or_else(|| {
+        self.runtime.outputs.pop_front().or_else(|| {
             // Write sets go first, because clients wait for them.
             if self.pending_copies.len() > 0 {
-                self.peers.send_write_sets(&self.pending_copies);
+                self.peers.send_write_sets(&self.pending_copies, &mut self.runtime);
             }
-            self.peers.advance();
-            self.repair.advance(&mut self.peers);
-            self.peers.poll()
+            self.peers.advance(&mut self.runtime);
+            self.repair.advance(&mut self.peers, &mut self.runtime);
+            self.runtime.outputs.pop_front()
         })
     }
 
@@ -264,10 +273,10 @@ impl Replication {
         });
         let frame = frame.filter(|&until| until > self.now());
         let pause = self.pauses.next_deadline();
-        let repair = self.repair.next_deadline(&self.peers);
+        let repair = self.repair.next_deadline(&self.peers, self.runtime.now);
         let sweep = self.sweeping.next_deadline(&self.state);
         let copies = self.pending_copies.first().map(|first| {
-            let send_at = self.peers.next_write_sets_at(&self.pending_copies);
+            let send_at = self.peers.next_write_sets_at(&self.pending_copies, self.runtime.now);
             send_at.map_or(first.deadline, |at| at.min(first.deadline))
         });
         let (peers, disk) = (self.peers.next_deadline(), self.commit.next_deadline());
@@ -292,12 +301,12 @@ impl Replication {
 
     /// Pauses writes to a post, so that the voters' next reports are the same.
     pub(crate) fn pause_writes(&mut self, post: &PostKey) {
-        self.pauses.begin(self.state.slot(post.id()), self.peers.now);
+        self.pauses.begin(self.state.slot(post.id()), self.runtime.now);
     }
 
     /// Ends such a pause early.
     pub(crate) fn resume_writes(&mut self, post: &PostKey) {
-        self.pauses.end(self.state.slot(post.id()), self.peers.now);
+        self.pauses.end(self.state.slot(post.id()), self.runtime.now);
     }
 
     /// The newest entries of a post, or all of it if it has no more than `entries_max`.

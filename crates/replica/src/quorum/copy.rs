@@ -51,7 +51,7 @@ impl Quorum {
         let links: BTreeMap<usize, LinkId> =
             able.clone().map(|(&link, remote)| (remote.number, link)).collect();
         let able = able.map(|(_, remote)| (remote.number, remote.identity, remote.is_active));
-        let chosen = local.request_copies(able, peers.now);
+        let chosen = local.request_copies(able, replication.now());
         if chosen.is_empty() {
             return;
         }
@@ -98,7 +98,7 @@ impl Quorum {
         }
         let copy = StateCopy { node, sent_on, generation, is_active, last_frame: None };
         self.copies.insert(link, copy);
-        replication.peers.transfer_slots(node, &View::ALL, &slots);
+        replication.peers.transfer_slots(node, &View::ALL, &slots, &replication.runtime);
     }
 
     /// Whether this node, as a voter, has told that another voter is this node in this generation.

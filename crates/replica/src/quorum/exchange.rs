@@ -179,7 +179,7 @@ impl Quorum {
     pub(super) fn send(&mut self, link: LinkId, message: &Message, replication: &mut Replication) {
         let bytes = message.encode();
         self.metrics.bytes_sent += bytes.len() as u64;
-        replication.peers.send_bytes(link, bytes);
+        replication.runtime.send_bytes(link, bytes);
     }
 
     /// Sends the requests and replies that wait for each link.

@@ -48,7 +48,7 @@ impl Replica {
             _ => false,
         };
         if !is_valid {
-            self.replication.peers.close(link, format!("invalid message: {}", message.name()));
+            self.replication.runtime.close(link, format!("invalid message: {}", message.name()));
         }
     }
 
@@ -127,7 +127,7 @@ impl Replica {
         let (link, message) = forwarding.poll_message()?;
         // The message joins the queue of the replication. So it stays behind a message that tells the peer which slots
         // this node serves now.
-        self.replication.peers.send(link, &message);
+        self.replication.runtime.send(link, &message);
         self.replication.poll()
     }
 }

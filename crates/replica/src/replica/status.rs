@@ -62,13 +62,13 @@ impl Replica {
     /// Whether a peer is bootstrapped, as far as it has said: see [`PeerStatus::bootstrapped`].
     #[must_use]
     pub fn is_bootstrapped(&self, peer: NodeId) -> Option<bool> {
-        self.replication.peers.can_catch_up_with(peer)
+        self.replication.peers.can_catch_up_with(peer, self.replication.runtime.now)
     }
 
     /// The peers that there is a link with. O(slots).
     #[must_use]
     pub fn peers(&self) -> Vec<PeerStatus> {
-        self.replication.peers.statuses()
+        self.replication.peers.statuses(&self.replication.runtime)
     }
 
     /// About how many changes each peer is missing, also those that there is no link with. Peers of which that is unknown
@@ -130,7 +130,7 @@ impl Replica {
     /// What repair has done so far.
     #[must_use]
     pub const fn repair_metrics(&self) -> RepairMetrics {
-        self.replication.repair.metrics(&self.replication.peers)
+        self.replication.repair.metrics(&self.replication.peers, &self.replication.runtime)
     }
 
     /// How much waits in this replica. All of it is bounded. O(peers and waiting requests).

@@ -15,6 +15,7 @@ use likewise_state::slot::SLOTS;
 
 use crate::limits::{REPEAT_DELETIONS_AFTER, REPEAT_DELETIONS_INTERVAL, REPEAT_DELETIONS_MAX};
 use crate::replication::peers::Peers;
+use crate::replication::runtime::Runtime;
 
 /// The progress of the conversion at one node.
 #[derive(Default)]
@@ -39,11 +40,11 @@ struct Pass {
 
 impl OldDeletions {
     /// The membership has reported the members, which `peers` now has.
-    pub(crate) fn members_changed(&mut self, peers: &Peers) {
+    pub(crate) fn members_changed(&mut self, peers: &Peers, runtime: &Runtime) {
         let runs_alone = !self.knows_members && peers.members.is_empty();
-        if runs_alone && peers.state.old_deletions_seen() > 0 {
+        if runs_alone && runtime.state.old_deletions_seen() > 0 {
             // No other node can have a reopening, so the pass begins at once.
-            self.seen = peers.state.old_deletions_seen();
+            self.seen = runtime.state.old_deletions_seen();
             self.pass = Some(Pass { was_in_sync: true, ..Pass::default() });
         }
         self.knows_members = true;
@@ -52,29 +53,41 @@ impl OldDeletions {
     /// The entries that repeat some old deletions, if it is time for them. `has_room` tells whether the next batch can
     /// take them.
     #[inline]
-    pub(crate) fn poll(&mut self, peers: &Peers, has_room: impl FnOnce() -> bool) -> Option<Delta> {
-        if self.seen != peers.state.old_deletions_seen() {
+    pub(crate) fn poll(
+        &mut self,
+        peers: &Peers,
+        has_room: impl FnOnce() -> bool,
+        runtime: &Runtime,
+    ) -> Option<Delta> {
+        if self.seen != runtime.state.old_deletions_seen() {
             // More old deletions have arrived, for example from a restore. Their reopenings may still be on the way.
-            self.seen = peers.state.old_deletions_seen();
-            self.pass = Some(Pass { due: peers.now + REPEAT_DELETIONS_AFTER, ..Pass::default() });
+            self.seen = runtime.state.old_deletions_seen();
+            self.pass = Some(Pass { due: runtime.now + REPEAT_DELETIONS_AFTER, ..Pass::default() });
         }
-        let pass = self.pass.take_if(|pass| pass.due <= peers.now)?;
-        self.step(pass, peers, has_room())
+        let pass = self.pass.take_if(|pass| pass.due <= runtime.now)?;
+        self.step(pass, peers, has_room(), runtime)
     }
 
     #[cold]
-    fn step(&mut self, pass: Pass, peers: &Peers, has_room: bool) -> Option<Delta> {
-        let is_in_sync = self.is_in_sync(peers);
+    fn step(
+        &mut self,
+        pass: Pass,
+        peers: &Peers,
+        has_room: bool,
+        runtime: &Runtime,
+    ) -> Option<Delta> {
+        let is_in_sync = self.is_in_sync(peers, runtime);
         if !is_in_sync || !pass.was_in_sync || !has_room {
-            let due = peers.now + REPEAT_DELETIONS_AFTER;
+            let due = runtime.now + REPEAT_DELETIONS_AFTER;
             self.pass = Some(Pass { due, was_in_sync: is_in_sync, ..pass });
             return None;
         }
         let mut entries = Delta::default();
         for slot in pass.slot..SLOTS {
-            peers.state.repeat_old_deletions(slot, &mut entries, REPEAT_DELETIONS_MAX);
+            runtime.state.repeat_old_deletions(slot, &mut entries, REPEAT_DELETIONS_MAX);
             if entries.len() == REPEAT_DELETIONS_MAX {
-                self.pass = Some(Pass { due: peers.now + REPEAT_DELETIONS_INTERVAL, slot, ..pass });
+                self.pass =
+                    Some(Pass { due: runtime.now + REPEAT_DELETIONS_INTERVAL, slot, ..pass });
                 break;
             }
         }
@@ -82,8 +95,8 @@ impl OldDeletions {
     }
 
     /// Whether this node has what all members have.
-    fn is_in_sync(&self, peers: &Peers) -> bool {
-        let mut in_sync = peers.statuses();
+    fn is_in_sync(&self, peers: &Peers, runtime: &Runtime) -> bool {
+        let mut in_sync = peers.statuses(runtime);
         in_sync.retain(|peer| peer.outgoing && !peer.repair_pending && peer.in_sync != Some(false));
         let in_sync = Vec::from_iter(in_sync.iter().map(|status| status.peer.node));
         self.knows_members

@@ -17,7 +17,6 @@
 //! | `status`, `progress`, `passes` | what operators see |
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_state::digest::Digest;
@@ -30,13 +29,13 @@ use crate::cluster::health::CatchUp;
 use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
 use crate::cluster::shard::Shard;
 use crate::limits::{
-    BACKLOG_TIMEOUT, Bounds, PEERS_MAX, PENDING_REPAIR_ROUNDS, TICK_MAX, TICK_MIN, TICK_PER_PEER,
+    BACKLOG_TIMEOUT, PEERS_MAX, PENDING_REPAIR_ROUNDS, TICK_MAX, TICK_MIN, TICK_PER_PEER,
 };
 use crate::message::Message;
 use crate::output::Output;
 use crate::replication::backlogs::Backlogs;
 use crate::replication::outbox::Outbox;
-use crate::replication::pace::Pace;
+use crate::replication::runtime::Runtime;
 use crate::request::trace::TraceContext;
 
 pub(crate) mod view;
@@ -68,15 +67,10 @@ use write_sets::WriteSetProgress;
 
 /// Everything that a replica knows of its peers. Other modules read some of the fields, and only methods change them.
 pub(crate) struct Peers {
-    pub(crate) state: Arc<State>,
     /// The shard of this node.
     shard: Shard,
     pub(crate) copy_settings: CopySettings,
     pub(crate) copy_status: CopyStatus,
-    pub(crate) bounds: Bounds,
-    pub(crate) now: Duration,
-    /// Whether a step of long work, such as hashing entries for a sketch, may be done before the next input.
-    may_work: bool,
     pub(crate) links: BTreeMap<LinkId, Link>,
     /// The peers that this node sends its changes to, because it has opened a link to them.
     pub(crate) receivers: BTreeMap<NodeId, Receiver>,
@@ -84,7 +78,7 @@ pub(crate) struct Peers {
     contacts: Contacts,
     /// The slots that are relayed to any receiver.
     relayed: Slots,
-    backlogs: Backlogs,
+    pub(super) backlogs: Backlogs,
     /// The other members, in all states.
     pub(crate) members: BTreeSet<NodeId>,
     /// When the first link of this node opened.
@@ -94,12 +88,10 @@ pub(crate) struct Peers {
     frames_due: Duration,
     pub(crate) readiness: Readiness,
     schedule: RepairSchedule,
-    pub(crate) pace: Pace,
     /// When an entry has last changed here.
     last_change: Duration,
     progress: PeerProgress,
     pass: Option<Pass>,
-    outputs: VecDeque<Output>,
     metrics: RepairMetrics,
 }
 
@@ -169,80 +161,58 @@ fn root_digests(state: &State) -> impl FnMut(View) -> Digest {
 }
 
 impl Peers {
-    pub(crate) fn new(me: NodeId, state: Arc<State>, bounds: Bounds) -> Self {
-        let came_with_data = state.root_digest() != Digest::default();
+    pub(crate) fn new(runtime: &Runtime) -> Self {
+        let came_with_data = runtime.state.root_digest() != Digest::default();
         Self {
-            state,
             shard: Shard::default(),
             copy_settings: CopySettings::default(),
             copy_status: CopyStatus::default(),
-            bounds,
-            now: Duration::ZERO,
-            may_work: false,
             links: BTreeMap::new(),
             receivers: BTreeMap::new(),
             contacts: Contacts::new(),
-            backlogs: Backlogs::new(bounds.outbox_entries, came_with_data),
+            backlogs: Backlogs::new(runtime.bounds.outbox_entries, came_with_data),
             relayed: Slots::NONE,
             members: BTreeSet::new(),
             first_link: None,
             frames_due: Duration::MAX,
             readiness: Readiness::new(came_with_data),
-            schedule: RepairSchedule::new(me),
-            pace: Pace::default(),
+            schedule: RepairSchedule::new(runtime.me),
             last_change: Duration::ZERO,
             progress: PeerProgress::default(),
             pass: None,
-            outputs: VecDeque::new(),
             metrics: RepairMetrics::default(),
         }
-    }
-
-    /// An input comes in at `now`.
-    pub(crate) fn begin_input(&mut self, now: Duration) {
-        self.now = now;
-        self.may_work = true;
-        self.backlogs.expire(now);
-    }
-
-    /// Whether a piece of long work may be done: true once for each input.
-    pub(crate) fn take_time_for_work(&mut self) -> bool {
-        std::mem::take(&mut self.may_work)
     }
 
     pub(crate) fn set_shard(&mut self, shard: Shard) {
         self.shard = shard;
     }
 
-    /// Asks the node to close a link, usually because the peer has broken the protocol.
-    pub(crate) fn close(&mut self, link: LinkId, reason: String) {
-        self.outputs.push_back(Output::Close { link, reason });
-    }
-
-    #[inline]
-    pub(crate) fn poll(&mut self) -> Option<Output> {
-        self.outputs.pop_front()
-    }
-
     /// The time since an entry has last changed here.
-    pub(crate) const fn quiet_time(&self) -> Duration {
-        self.now.saturating_sub(self.last_change)
+    pub(crate) const fn quiet_time(&self, now: Duration) -> Duration {
+        now.saturating_sub(self.last_change)
     }
 
-    pub(crate) fn opened(&mut self, link: LinkId, peer: Peer, direction: Direction) {
+    pub(crate) fn opened(
+        &mut self,
+        link: LinkId,
+        peer: Peer,
+        direction: Direction,
+        runtime: &mut Runtime,
+    ) {
         let is_same_shard = peer.shard == self.shard;
         let view = View { slots: WantedSlots::without_moves(is_same_shard).of_clients };
         if direction == Direction::Outgoing {
             let is_known = self.receivers.contains_key(&peer.node);
             if !is_known && self.receivers.len() >= PEERS_MAX {
                 let reason = format!("this node replicates to {PEERS_MAX} peers already");
-                return self.close(link, reason);
+                return runtime.close(link, reason);
             }
-            self.add_receiver(link, &peer);
+            self.add_receiver(link, &peer, runtime);
         }
-        let now = self.now;
+        let now = runtime.now;
         self.contact(peer.node).link_opened(peer.incarnation, direction, now);
-        self.first_link.get_or_insert(self.now);
+        self.first_link.get_or_insert(runtime.now);
         let node = peer.node;
         let opened = Link {
             peer,
@@ -258,7 +228,7 @@ impl Peers {
         };
         self.links.insert(link, opened);
         self.readiness.review_soon();
-        self.end_backlog(node);
+        self.end_backlog(node, runtime);
     }
 
     fn contact(&mut self, node: NodeId) -> &mut Contact {
@@ -266,11 +236,11 @@ impl Peers {
     }
 
     /// Sends the changes for a peer on this link from now on, beginning with the peer's backlog.
-    fn add_receiver(&mut self, link: LinkId, peer: &Peer) {
-        self.suspend(peer.node);
+    fn add_receiver(&mut self, link: LinkId, peer: &Peer, runtime: &Runtime) {
+        self.suspend(peer.node, runtime.now);
         let is_same_shard = peer.shard == self.shard;
         let backlog = if is_same_shard { self.backlogs.take(peer.node) } else { Vec::new() };
-        let mut outbox = Outbox::new(self.bounds, backlog, self.now);
+        let mut outbox = Outbox::new(runtime.bounds, backlog, runtime.now);
         if !is_same_shard {
             outbox.pace();
         }
@@ -283,7 +253,7 @@ impl Peers {
             outbox,
             write_sets: WriteSetProgress::default(),
             outbox_gaps: 0,
-            first_heartbeat_due: Some(self.now + BACKLOG_TIMEOUT),
+            first_heartbeat_due: Some(runtime.now + BACKLOG_TIMEOUT),
             overflows: 0,
             // Also with a backlog: the peer may have lost entries that it had acknowledged.
             pending_rounds: PENDING_REPAIR_ROUNDS,
@@ -294,13 +264,13 @@ impl Peers {
             busy_delay: Duration::ZERO,
         };
         self.receivers.insert(peer.node, receiver);
-        self.schedule.link_opened(peer.node, self.now);
+        self.schedule.link_opened(peer.node, runtime.now);
     }
 
-    pub(crate) fn closed(&mut self, link: LinkId) {
+    pub(crate) fn closed(&mut self, link: LinkId, now: Duration) {
         let Some(closed) = self.links.remove(&link) else { return };
         if self.receivers.get(&closed.peer.node).is_some_and(|receiver| receiver.link == link) {
-            self.suspend(closed.peer.node);
+            self.suspend(closed.peer.node, now);
         }
         if closed.direction == Direction::Incoming {
             self.end_transfer_from(closed.peer.node);
@@ -327,13 +297,13 @@ impl Peers {
     }
 
     /// A frame has come in. `Err` says why its link has to be closed.
-    pub(crate) fn frame_received(&mut self, link: LinkId) -> Result<(), String> {
+    pub(crate) fn frame_received(&mut self, link: LinkId, runtime: &Runtime) -> Result<(), String> {
         let Some(known) = self.links.get_mut(&link) else { return Ok(()) };
         if known.direction == Direction::Outgoing {
             return Err("entries on a link that the peer did not open".to_owned());
         }
         known.frames += 1;
-        let frames_max = self.bounds.frames_in_flight;
+        let frames_max = runtime.bounds.frames_in_flight;
         if known.frames > frames_max {
             return Err(format!("more than {frames_max} frames at once"));
         }
@@ -342,19 +312,19 @@ impl Peers {
 
     /// Notes that a frame has been merged. `new` of its entries have changed the state. `awaited` of its entries are
     /// subtracted from the number that this node still expects from the peer while it catches up.
-    pub(crate) fn frame_merged(&mut self, link: LinkId, awaited: u64, new: u64) {
+    pub(crate) fn frame_merged(&mut self, link: LinkId, awaited: u64, new: u64, now: Duration) {
         self.metrics.merged += new;
         if new > 0 {
-            self.last_change = self.now;
+            self.last_change = now;
             self.progress.merged(new);
         }
         if let Some(known) = self.links.get(&link) {
-            self.arrived(known.peer.node, awaited);
+            self.arrived(known.peer.node, awaited, now);
         }
     }
 
     /// Handles an acknowledgement, a heartbeat, or another message that is neither a frame nor part of a repair.
-    pub(crate) fn received(&mut self, link: LinkId, message: Message) {
+    pub(crate) fn received(&mut self, link: LinkId, message: Message, runtime: &mut Runtime) {
         let Some(known) = self.links.get_mut(&link) else { return };
         match (known.direction, message) {
             (Direction::Outgoing, Message::Ack { frame }) => {
@@ -365,40 +335,36 @@ impl Peers {
                     receiver.write_sets.acknowledged(frame);
                     self.with_outbox(node, |outbox| outbox.acknowledged(frame));
                     self.note_shared(node);
-                    self.end_backlog(node);
-                    self.follow_delivery(node);
+                    self.end_backlog(node, runtime);
+                    self.follow_delivery(node, runtime);
                 }
             }
-            (Direction::Incoming, Message::Status { root }) => self.heartbeat_received(link, root),
+            (Direction::Incoming, Message::Status { root }) => {
+                self.heartbeat_received(link, root, runtime)
+            }
             (Direction::Incoming, Message::CatchUp(catch_up)) => known.catch_up = Some(catch_up),
             (Direction::Incoming, Message::Contexts { frame, contexts }) => {
                 // A peer that sends contexts without their frames loses them, and nothing else.
-                if known.traced.len() < self.bounds.frames_in_flight {
-                    known.traced.push_back(TracedFrame { frame, contexts, since: self.now });
+                if known.traced.len() < runtime.bounds.frames_in_flight {
+                    known.traced.push_back(TracedFrame { frame, contexts, since: runtime.now });
                 }
             }
-            (_, message) => self.close(link, format!("{} in the wrong direction", message.name())),
+            (_, message) => {
+                runtime.close(link, format!("{} in the wrong direction", message.name()))
+            }
         }
     }
 
     /// Tells a peer that its frame is durable here.
-    pub(crate) fn acknowledge(&mut self, link: LinkId, frame: u64) {
+    pub(crate) fn acknowledge(&mut self, link: LinkId, frame: u64, runtime: &mut Runtime) {
         let Some(known) = self.links.get_mut(&link) else { return };
         assert!(known.frames > 0, "each frame is acknowledged only once");
         known.frames -= 1;
         while let Some(traced) = known.traced.pop_front_if(|traced| traced.frame <= frame) {
             let (peer, TracedFrame { contexts, since, .. }) = (known.peer.name.clone(), traced);
-            self.outputs.push_back(Output::Applied { peer, since, contexts });
+            runtime.outputs.push_back(Output::Applied { peer, since, contexts });
         }
-        self.send(link, &Message::Ack { frame });
-    }
-
-    pub(crate) fn send(&mut self, link: LinkId, message: &Message) {
-        let bytes = message.encode();
-        if message.is_repair() {
-            self.metrics.bytes_sent += bytes.len() as u64;
-        }
-        self.send_bytes(link, bytes);
+        runtime.send(link, &Message::Ack { frame });
     }
 
     /// What is sent and compared on a link.
@@ -411,10 +377,6 @@ impl Peers {
         self.links.get(&link).is_none_or(|link| link.is_same_shard)
     }
 
-    pub(crate) fn send_bytes(&mut self, link: LinkId, message: Vec<u8>) {
-        self.outputs.push_back(Output::Send { link, message });
-    }
-
     /// Whether this node sends its changes on this link, and not on a later one to the same peer.
     pub(crate) fn is_sending_on(&self, link: LinkId) -> bool {
         let known = self.links.get(&link);
@@ -423,13 +385,13 @@ impl Peers {
     }
 
     /// Makes outputs of everything that is due.
-    pub(crate) fn advance(&mut self) {
-        if self.now >= self.frames_due {
-            self.send_frames();
+    pub(crate) fn advance(&mut self, runtime: &mut Runtime) {
+        if runtime.now >= self.frames_due {
+            self.send_frames(runtime);
         }
     }
 
-    fn send_frames(&mut self) {
+    fn send_frames(&mut self, runtime: &mut Runtime) {
         let peers = self.of_this_shard().count() as u32;
         // With more peers, each gets frames less often, so that the number of frames in a second stays bounded.
         let tick = (TICK_PER_PEER * peers).clamp(TICK_MIN, TICK_MAX);
@@ -438,22 +400,24 @@ impl Peers {
         for receiver in self.receivers.values_mut() {
             // No client waits for changes of slots that only one side serves, and each frame costs the peer a sync.
             let tick = if receiver.wanted.is_apart { TICK_MAX } else { tick };
-            while let Some(frame) = receiver.outbox.poll(&self.state, self.now, tick, self.pace) {
+            while let Some(frame) =
+                receiver.outbox.poll(&runtime.state, runtime.now, tick, runtime.pace)
+            {
                 frames.push((receiver.link, frame));
             }
             self.frames_due = self.frames_due.min(receiver.outbox.next_deadline());
         }
         for (link, frame) in frames {
-            self.send(link, &frame);
+            runtime.send(link, &frame);
         }
     }
 
     /// A comparison has found the state of a peer equal to the state of this node, so the peer lacks nothing.
-    pub(crate) fn found_equal(&mut self, node: NodeId) {
+    pub(crate) fn found_equal(&mut self, node: NodeId, runtime: &mut Runtime) {
         if let Some(receiver) = self.receivers.get_mut(&node) {
             receiver.pending_rounds = 0;
             self.note_progress();
-            self.follow_delivery(node);
+            self.follow_delivery(node, runtime);
         }
     }
 

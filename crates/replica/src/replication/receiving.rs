@@ -59,7 +59,7 @@ impl Replication {
         for (entry, value) in state.prefetch(entries.entries()) {
             let raised = state.merge_entry(entry, value, |entry, value, entry_ref| {
                 self.commit_entry(entry, value, entry_ref);
-                self.peers.changed_by_peer(entry_ref);
+                self.peers.changed_by_peer(entry_ref, self.runtime.now);
             });
             on_merged(entry, value, raised);
         }
@@ -80,22 +80,22 @@ impl Replication {
             report.look_up(like, &state);
         }
         for delta in report.parts {
-            self.peers.send(link, &Message::Newer { frame, delta });
+            self.runtime.send(link, &Message::Newer { frame, delta });
         }
     }
 
     /// A peer has reported entries that are newer than the write sets in a frame of this node.
     pub(crate) fn report_received(&mut self, link: LinkId, frame: u64, entries: Delta) {
-        if let Some(pieces) = self.peers.pieces_in_frame(link, frame) {
+        if let Some(pieces) = self.peers.pieces_in_frame(link, frame, &mut self.runtime) {
             self.pending_copies.add_report(pieces, entries);
         }
     }
 
     /// A peer has sent a frame. Frames of a link are merged in order.
     pub(crate) fn frame_received(&mut self, link: LinkId, frame: ReceivedFrame) {
-        match self.peers.frame_received(link) {
+        match self.peers.frame_received(link, &self.runtime) {
             Ok(()) => self.frames.push_back((link, frame)),
-            Err(reason) => self.peers.close(link, reason),
+            Err(reason) => self.runtime.close(link, reason),
         }
     }
 
@@ -110,7 +110,7 @@ impl Replication {
             && let Some((link, frame)) = self.frames.remove(index)
         {
             if self.is_moved_chunk(link, &frame) {
-                let (pace, now) = (self.peers.pace, self.now());
+                let (pace, now) = (self.runtime.pace, self.now());
                 ((), self.moved_chunk_due) = pace.step(now, || self.merge_frame(link, frame));
             } else {
                 self.merge_frame(link, frame);
@@ -162,7 +162,7 @@ impl Replication {
             Entries::WriteSet(write_set) => &write_set.entries,
             Entries::Chunk { .. } => return false,
         };
-        let now = self.peers.now;
+        let now = self.runtime.now;
         let until = frame.paused_until.get_or_insert_with(|| {
             let slots = delta.entries().map(|(entry, _)| self.state.slot_of(entry));
             if self.pauses.covers_any(slots, now) { now + WRITE_PAUSE } else { now }
@@ -194,8 +194,8 @@ impl Replication {
         // far this frame lowers that count. All entries of a delta count, even if another peer has brought them
         // meanwhile. A chunk also has entries that were never missing, so only its new entries count.
         let awaited = delta_len.as_ref().map_or(0, |len| len.unwrap_or(new));
-        self.peers.frame_merged(link, awaited as u64, new as u64);
-        mistake!("frames are acknowledged before the sync" => return self.peers.acknowledge(link, frame.number));
+        self.peers.frame_merged(link, awaited as u64, new as u64, self.runtime.now);
+        mistake!("frames are acknowledged before the sync" => return self.peers.acknowledge(link, frame.number, &mut self.runtime));
         let waiter = Waiter::Peer(link, frame.number);
         // No client waits for a chunk of a slot that moves here, so the chunk can share the sync of the next write. But
         // the peer stops sending when its window of unacknowledged frames is full. So the sync is put off only while
@@ -206,7 +206,7 @@ impl Replication {
                 self.commit.wait_for_later_sync(waiter, self.now() + MOVED_CHUNK_SYNC_DELAY);
             }
             Ok(_) => self.commit.wait(waiter),
-            Err(error) => self.peers.close(link, format!("invalid entries: {error}")),
+            Err(error) => self.runtime.close(link, format!("invalid entries: {error}")),
         }
     }
 
@@ -214,7 +214,10 @@ impl Replication {
     fn merge_chunk(&mut self, link: LinkId, first: bool, chunk: &[u8]) -> Result<(), String> {
         let (batch, is_relaying, mut slots) =
             (self.commit.next(), self.peers.is_relaying(), Slots::NONE);
-        let loader = self.peers.chunk_received(link, first).ok_or("their transfer is over")?;
+        let loader = self
+            .peers
+            .chunk_received(link, first, self.runtime.now)
+            .ok_or("their transfer is over")?;
         let mut first_slot = None;
         let on_change = |entry: Entry<'_>, value| {
             mistake!("a bulk transfer is not journaled" => return);
@@ -230,7 +233,9 @@ impl Replication {
         mistake!("chunks are not merged" => return Ok(()));
         let loaded = loader.load_with(&self.state, chunk, on_change);
         self.peers.changed_in_bulk(&slots);
-        first_slot.into_iter().for_each(|slot| self.peers.reached_slot(link, slot, true));
+        first_slot
+            .into_iter()
+            .for_each(|slot| self.peers.reached_slot(link, slot, true, self.runtime.now));
         self.state.begin_erased_user_search(SWEEP_STEP);
         loaded.map(drop).map_err(|error| error.to_string())
     }

@@ -56,6 +56,7 @@ use crate::message::{GROUP_SLOTS, GROUPS, Message};
 use crate::replication::peers::catching_up::Compared;
 use crate::replication::peers::view::View;
 use crate::replication::peers::{Peers, RepairMetrics};
+use crate::replication::runtime::Runtime;
 
 pub(crate) mod push;
 mod responder;
@@ -133,13 +134,13 @@ enum Stage {
 }
 
 impl Round {
-    fn new(node: NodeId, link: LinkId, salt: u64, peers: &Peers) -> Self {
+    fn new(node: NodeId, link: LinkId, salt: u64, peers: &Peers, runtime: &Runtime) -> Self {
         Self {
             link,
             node,
             salt,
             stage: Stage::Comparing,
-            is_quiet: peers.quiet_time() > REPAIR_RETRY_INTERVAL,
+            is_quiet: peers.quiet_time(runtime.now) > REPAIR_RETRY_INTERVAL,
             suspected: None,
             comparisons: 0,
             portions: VecDeque::new(),
@@ -151,22 +152,22 @@ impl Round {
             is_peer_bootstrapped: false,
             missing: 0,
             view: peers.view(link),
-            last_message_at: peers.now,
-            asked_at: peers.now,
+            last_message_at: runtime.now,
+            asked_at: runtime.now,
             push_repair: None,
         }
     }
 
-    fn send_compare(&self, peers: &mut Peers) {
+    fn send_compare(&self, peers: &mut Peers, runtime: &mut Runtime) {
         let view = peers.view(self.link);
         let mut fingerprints = Box::new([0; GROUPS]);
         let mut root = Digest::default();
         for (number, group) in fingerprints.iter_mut().enumerate() {
-            let digest = group_digest(&peers.state, &view, number);
+            let digest = group_digest(&runtime.state, &view, number);
             root += digest;
             *group = fingerprint(digest, self.salt);
         }
-        peers.send(self.link, &Message::Compare { salt: self.salt, root, fingerprints });
+        runtime.send(self.link, &Message::Compare { salt: self.salt, root, fingerprints });
     }
 
     /// The result of this round for catching up: when the peer was compared, and whether the peer is bootstrapped.
@@ -181,31 +182,37 @@ impl Round {
     /// A node that has not caught up waits for the entries, and compares again. Any other node checks the result with
     /// another round: soon if the peer may still lack entries, and a little later if no client writes. Otherwise the
     /// next regular round is enough.
-    fn end(self, peers: &mut Peers) {
-        peers.round_done(self.node);
+    fn end(self, peers: &mut Peers, runtime: &mut Runtime) {
+        peers.round_done(self.node, runtime);
         if self.is_regular {
-            peers.rest_after_sketching(self.entries_done);
+            peers.rest_after_sketching(self.entries_done, runtime);
         }
-        if peers.needs_another_round(self.link) {
-            peers.await_missing(self.node, self.compared(peers), self.missing);
-            peers.repair_again(self.node, REPAIR_RETRY_INTERVAL);
+        if peers.needs_another_round(self.link, runtime.now) {
+            peers.await_missing(self.node, self.compared(peers), self.missing, runtime.now);
+            peers.repair_again(self.node, REPAIR_RETRY_INTERVAL, runtime.now);
         } else if peers.is_repair_pending(self.node) {
-            peers.repair_again(self.node, REPAIR_RETRY_INTERVAL);
+            peers.repair_again(self.node, REPAIR_RETRY_INTERVAL, runtime.now);
         } else if self.is_quiet {
-            peers.repair_again(self.node, REPAIR_CHECK_DELAY);
+            peers.repair_again(self.node, REPAIR_CHECK_DELAY, runtime.now);
         }
     }
 
     /// Sends the slots of a sketch as a whole. The responder does the same, and `missing` is the number of entries that
     /// it sends.
-    fn transfer(&mut self, sketch: &SlotSketch, missing: u64, peers: &mut Peers) {
+    fn transfer(
+        &mut self,
+        sketch: &SlotSketch,
+        missing: u64,
+        peers: &mut Peers,
+        runtime: &Runtime,
+    ) {
         self.push_repair.iter_mut().for_each(|push| push.whole |= sketch.set());
         let view = view_of(peers, self.link, self.push_repair.is_some());
-        if sketch.slots().iter().any(|&slot| view.entries_in(&peers.state, slot) > 0) {
-            peers.transfer_slots(self.node, &view, sketch.slots());
+        if sketch.slots().iter().any(|&slot| view.entries_in(&runtime.state, slot) > 0) {
+            peers.transfer_slots(self.node, &view, sketch.slots(), runtime);
         }
         if missing > 0 {
-            peers.transfer_from(self.node);
+            peers.transfer_from(self.node, runtime.now);
         }
         self.missing = self.missing.saturating_add(missing);
     }
@@ -255,12 +262,12 @@ fn fingerprint(digest: Digest, salt: u64) -> u8 {
 }
 
 /// Divides slots into portions with a bounded number of entries.
-fn portions(peers: &Peers, view: View, slots: Vec<u16>) -> VecDeque<Vec<u16>> {
+fn portions(view: View, slots: Vec<u16>, runtime: &Runtime) -> VecDeque<Vec<u16>> {
     let mut portions = VecDeque::new();
     let (mut portion, mut entries) = (Vec::new(), 0);
     for slot in slots {
-        let more = view.entries_in(&peers.state, slot);
-        if !portion.is_empty() && entries + more > peers.bounds.sketch_entries {
+        let more = view.entries_in(&runtime.state, slot);
+        if !portion.is_empty() && entries + more > runtime.bounds.sketch_entries {
             portions.push_back(std::mem::take(&mut portion));
             entries = 0;
         }
@@ -273,23 +280,31 @@ fn portions(peers: &Peers, view: View, slots: Vec<u16>) -> VecDeque<Vec<u16>> {
 
 impl Repair {
     /// A [message of repair](Message::is_repair) has come in.
-    pub(crate) fn received(&mut self, link: LinkId, message: Message, peers: &mut Peers) {
+    pub(crate) fn received(
+        &mut self,
+        link: LinkId,
+        message: Message,
+        peers: &mut Peers,
+        runtime: &mut Runtime,
+    ) {
         let Some(known) = peers.links.get(&link) else { return };
         match message {
-            reply if known.direction == Direction::Outgoing => self.replied(link, reply, peers),
+            reply if known.direction == Direction::Outgoing => {
+                self.replied(link, reply, peers, runtime)
+            }
             Message::Compare { salt, root, fingerprints } => {
-                compare(link, salt, root, &fingerprints, peers)
+                compare(link, salt, root, &fingerprints, peers, runtime)
             }
             Message::SketchSlots { salt, slots, entries } => {
                 let request = RepairRequest { salt, slots, entries, is_push: false };
-                self.begin_response(link, request, peers);
+                self.begin_response(link, request, peers, runtime);
             }
             Message::PushSlots { salt, slots, entries } => {
                 let request = RepairRequest { salt, slots, entries, is_push: true };
-                self.begin_response(link, request, peers);
+                self.begin_response(link, request, peers, runtime);
             }
-            Message::Sketch { first, symbols } => self.add_symbols(link, first, symbols, peers),
-            reply => peers.close(link, format!("{} without a request", reply.name())),
+            Message::Sketch { first, symbols } => self.add_symbols(link, first, symbols, runtime),
+            reply => runtime.close(link, format!("{} without a request", reply.name())),
         }
     }
 
@@ -304,51 +319,53 @@ impl Repair {
 
     /// Does what is due. Sketches take long, so they advance by only one step for each input of the replica.
     #[inline]
-    pub(crate) fn advance(&mut self, peers: &mut Peers) {
-        self.advance_round(peers);
+    pub(crate) fn advance(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
+        self.advance_round(peers, runtime);
         if self.round.is_none() {
-            self.begin_round(peers);
+            self.begin_round(peers, runtime);
         }
-        if peers.take_time_for_work() {
-            self.advance_sketch(peers);
-            self.advance_response(peers);
+        if runtime.take_time_for_work() {
+            self.advance_sketch(runtime);
+            self.advance_response(peers, runtime);
         }
-        if self.user_hashes_until.take_if(|until| *until <= peers.now).is_some() {
+        if self.user_hashes_until.take_if(|until| *until <= runtime.now).is_some() {
             self.user_hashes = UserHashes::default();
         }
     }
 
     /// When [`Self::advance`] has something to do, if nothing else happens before.
-    pub(crate) fn next_deadline(&self, peers: &Peers) -> Option<Duration> {
+    pub(crate) fn next_deadline(&self, peers: &Peers, now: Duration) -> Option<Duration> {
         if self.response.as_ref().is_some_and(Response::has_work) {
             return Some(Duration::ZERO);
         }
-        self.round.as_ref().map(Round::deadline).or_else(|| peers.next_repair_at())
+        self.round.as_ref().map(Round::deadline).or_else(|| peers.next_repair_at(now))
     }
 
-    pub(crate) const fn metrics(&self, peers: &Peers) -> RepairMetrics {
+    pub(crate) const fn metrics(&self, peers: &Peers, runtime: &Runtime) -> RepairMetrics {
         let RepairMetrics { equal, repaired, busy, failed, .. } = self.metrics;
-        RepairMetrics { equal, repaired, busy, failed, ..peers.metrics() }
+        let bytes_sent = runtime.repair_bytes_sent;
+        RepairMetrics { equal, repaired, busy, failed, bytes_sent, ..peers.metrics() }
     }
 
-    fn begin_round(&mut self, peers: &mut Peers) {
-        let Some(due) = peers.take_due_repair() else { return };
-        let mut round = Round::new(due.node, due.link, due.salt, peers);
+    fn begin_round(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
+        let Some(due) = peers.take_due_repair(runtime.now) else { return };
+        let mut round = Round::new(due.node, due.link, due.salt, peers, runtime);
         round.is_regular = due.is_regular;
-        round.send_compare(peers);
+        round.send_compare(peers, runtime);
         self.round = Some(round);
     }
 
     /// Compares again if it is time to, and gives up if no reply has come.
-    fn advance_round(&mut self, peers: &mut Peers) {
-        let Some(round) = self.round.as_mut().filter(|round| round.deadline() <= peers.now) else {
+    fn advance_round(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
+        let Some(round) = self.round.as_mut().filter(|round| round.deadline() <= runtime.now)
+        else {
             return;
         };
         match round.stage {
             Stage::Confirming(_) => {
                 round.stage = Stage::Comparing;
-                round.last_message_at = peers.now;
-                round.send_compare(peers);
+                round.last_message_at = runtime.now;
+                round.send_compare(peers, runtime);
             }
             Stage::Sketching(..) => {}
             Stage::Comparing | Stage::Sent(_) => {
@@ -356,18 +373,18 @@ impl Repair {
                 self.round = None;
                 self.metrics.failed += 1;
                 let reason = format!("node {node} did not answer a repair for {REPAIR_TIMEOUT:?}");
-                peers.close(link, reason);
+                runtime.close(link, reason);
             }
         }
     }
 
     /// Handles a reply of the responder.
-    fn replied(&mut self, link: LinkId, reply: Message, peers: &mut Peers) {
+    fn replied(&mut self, link: LinkId, reply: Message, peers: &mut Peers, runtime: &mut Runtime) {
         // Without a round on this link, the reply belongs to a round that was given up.
         let Some(mut round) = self.round.take_if(|round| round.link == link) else { return };
         // The reply describes the peer at some moment after the request, so only the time of the request is certain.
         // Until this line, `last_message_at` is the time at which that request was sent.
-        round.asked_at = std::mem::replace(&mut round.last_message_at, peers.now);
+        round.asked_at = std::mem::replace(&mut round.last_message_at, runtime.now);
         let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
         round.is_accepted |= matches!(stage, Stage::Sketching(..) | Stage::Sent(_));
         match (stage, reply) {
@@ -376,23 +393,23 @@ impl Repair {
             }
             (_, Message::Busy) => {
                 self.metrics.busy += 1;
-                peers.found_busy(round.node);
+                peers.found_busy(round.node, runtime.now);
             }
             (Stage::Comparing, Message::Equal { bootstrapped }) => {
                 self.metrics.equal += 1;
                 round.is_peer_bootstrapped = bootstrapped;
                 peers.caught_up_with(round.node, round.compared(peers));
-                peers.round_done(round.node);
-                peers.found_equal(round.node);
+                peers.round_done(round.node, runtime);
+                peers.found_equal(round.node, runtime);
                 peers.heard_bootstrapped(round.node, bootstrapped);
-                if peers.needs_another_round(link) {
-                    peers.repair_again(round.node, REPAIR_RETRY_INTERVAL);
+                if peers.needs_another_round(link, runtime.now) {
+                    peers.repair_again(round.node, REPAIR_RETRY_INTERVAL, runtime.now);
                 }
             }
             (Stage::Comparing, Message::Slots { bootstrapped, groups }) => {
                 round.is_peer_bootstrapped = bootstrapped;
                 peers.heard_bootstrapped(round.node, bootstrapped);
-                self.compare_slots(round, &groups, peers);
+                self.compare_slots(round, &groups, peers, runtime);
             }
             (Stage::Sent(slot_sketch), Message::More { until })
                 if until > slot_sketch.sketch.size() as u64 =>
@@ -410,23 +427,23 @@ impl Repair {
                 let found = slot_sketch.sketch.find(elements).into_iter().map(|(_, entry)| entry);
                 match &mut round.push_repair {
                     Some(push_repair) => push_repair.add(slot_sketch.set(), found),
-                    None => peers.send_missing(round.node, found.collect()),
+                    None => peers.send_missing(round.node, found.collect(), runtime.now),
                 }
                 // In the other direction, the responder is sending `missing` entries that this node lacks.
                 round.missing = round.missing.saturating_add(missing);
-                self.next_portion(round, peers);
+                self.next_portion(round, peers, runtime);
             }
             (
                 Stage::Sent(slot_sketch) | Stage::Sketching(slot_sketch, _),
                 Message::TransferSlots { missing },
             ) => {
-                round.transfer(&slot_sketch, missing, peers);
-                self.next_portion(round, peers);
+                round.transfer(&slot_sketch, missing, peers, runtime);
+                self.next_portion(round, peers, runtime);
             }
             (_, reply) => {
                 self.metrics.failed += 1;
                 let reason = format!("unexpected reply to a repair: {}", reply.name());
-                peers.close(link, reason);
+                runtime.close(link, reason);
             }
         }
     }
@@ -437,12 +454,13 @@ impl Repair {
         mut round: Round,
         groups: &[(u8, [u8; GROUP_SLOTS])],
         peers: &mut Peers,
+        runtime: &mut Runtime,
     ) {
         let (mut differing, view) = (Vec::new(), peers.view(round.link));
         for (group, fingerprints) in groups {
             let first = usize::from(*group) * GROUP_SLOTS;
             let slots = (first..).zip(fingerprints);
-            let digest = |slot| view.slot_digest(&peers.state, slot);
+            let digest = |slot| view.slot_digest(&runtime.state, slot);
             let other =
                 slots.filter(|&(slot, &theirs)| fingerprint(digest(slot), round.salt) != theirs);
             differing.extend(other.map(|(slot, _)| slot as u16));
@@ -458,28 +476,28 @@ impl Repair {
         round.comparisons += 1;
         if differing.is_empty() {
             self.metrics.equal += 1;
-            return round.end(peers);
+            return round.end(peers, runtime);
         }
         // A sketch would only find the entries of a backlog, which are on their way already.
-        if peers.has_backlog_for(round.node) || peers.awaits_backlogs() {
-            return peers.repair_again(round.node, CATCH_UP_INTERVAL);
+        if peers.has_backlog_for(round.node) || peers.awaits_backlogs(runtime.now) {
+            return peers.repair_again(round.node, CATCH_UP_INTERVAL, runtime.now);
         }
-        round.is_quiet &= peers.quiet_time() > REPAIR_RETRY_INTERVAL;
+        round.is_quiet &= peers.quiet_time(runtime.now) > REPAIR_RETRY_INTERVAL;
         if !round.is_quiet && is_narrowing && round.comparisons < REPAIR_COMPARISONS_MAX {
-            let is_urgent = peers.is_repair_urgent(round.link);
+            let is_urgent = peers.is_repair_urgent(round.link, runtime.now);
             let delay = if is_urgent { CATCH_UP_INTERVAL } else { REPAIR_RETRY_INTERVAL };
             round.suspected = Some(differing);
-            round.stage = Stage::Confirming(peers.now + delay);
+            round.stage = Stage::Confirming(runtime.now + delay);
             self.round = Some(round);
             return;
         }
         round.differences_per_slot = differences_per_slot(differing.len());
-        round.portions = portions(peers, view, differing);
-        self.next_portion(round, peers);
+        round.portions = portions(view, differing, runtime);
+        self.next_portion(round, peers, runtime);
     }
 
     /// Begins the sketch of the next portion of slots, or ends the round after the last portion.
-    fn next_portion(&mut self, mut round: Round, peers: &mut Peers) {
+    fn next_portion(&mut self, mut round: Round, peers: &mut Peers, runtime: &mut Runtime) {
         assert!(self.round.is_none(), "a node runs one round of repair at a time");
         let is_push = round.push_repair.is_some();
         let Some(slots) = round.portions.pop_front() else {
@@ -488,11 +506,11 @@ impl Repair {
                 return;
             }
             self.metrics.repaired += 1;
-            return round.end(peers);
+            return round.end(peers, runtime);
         };
         // Slots may have grown since they were divided, and the responder refuses too many entries at once.
         let view = view_of(peers, round.link, is_push);
-        let mut parts = portions(peers, view, slots);
+        let mut parts = portions(view, slots, runtime);
         let slots = parts.pop_front().expect("no portion is empty");
         debug_assert!(
             slots.is_sorted(),
@@ -501,9 +519,9 @@ impl Repair {
         parts.into_iter().rev().for_each(|part| round.portions.push_front(part));
         if round.entries_done > 0 {
             // This only updates the progress that operators see. `false` reports it as comparing, and not as copying.
-            peers.reached_slot(round.link, slots[0].into(), false);
+            peers.reached_slot(round.link, slots[0].into(), false, runtime.now);
         }
-        let entries = view.entries_in_all(&peers.state, &slots);
+        let entries = view.entries_in_all(&runtime.state, &slots);
         let differences = round.differences_in(slots.len(), entries);
         let (salt, entries) = (round.salt, entries as u64);
         let request = match is_push {
@@ -511,28 +529,28 @@ impl Repair {
             false => Message::SketchSlots { salt, entries, slots: slots.clone() },
         };
         // The request leaves before the sketch is made, so that both nodes hash their entries at the same time.
-        peers.send(round.link, &request);
-        let slot_sketch = SlotSketch::new(slots, salt, is_push, round.link, peers);
+        runtime.send(round.link, &request);
+        let slot_sketch = SlotSketch::new(slots, salt, is_push, round.link, peers, runtime);
         let size = Sketch::size_for(differences).min(SYMBOLS_MAX);
         round.stage = Stage::Sketching(slot_sketch, size);
         self.round = Some(round);
     }
 
     /// Does a part of the work on a sketch, and sends its symbols after the last part.
-    fn advance_sketch(&mut self, peers: &mut Peers) {
+    fn advance_sketch(&mut self, runtime: &mut Runtime) {
         let Some(round) = &mut self.round else { return };
         let Stage::Sketching(slot_sketch, size) = &mut round.stage else { return };
-        self.user_hashes_until = Some(peers.now + USER_HASHES_TIME);
-        if !slot_sketch.advance(&peers.state, &mut self.user_hashes, Some(*size)) {
+        self.user_hashes_until = Some(runtime.now + USER_HASHES_TIME);
+        if !slot_sketch.advance(&runtime.state, &mut self.user_hashes, Some(*size)) {
             return;
         }
         let message = Message::Sketch { first: 0, symbols: slot_sketch.sketch.take_symbols() };
         let link = round.link;
-        round.last_message_at = peers.now;
+        round.last_message_at = runtime.now;
         let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
         if let Stage::Sketching(slot_sketch, _) = stage {
             round.stage = Stage::Sent(slot_sketch);
         }
-        peers.send(link, &message);
+        runtime.send(link, &message);
     }
 }

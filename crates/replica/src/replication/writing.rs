@@ -145,7 +145,7 @@ impl Replication {
     /// is gone.
     #[inline]
     pub(crate) fn sweep(&mut self) {
-        for (origin, merged) in self.sweeping.advance(&self.state, self.peers.now) {
+        for (origin, merged) in self.sweeping.advance(&self.state, self.runtime.now) {
             self.accept_merged(origin, merged);
         }
     }
@@ -168,7 +168,7 @@ impl Replication {
         if outcomes.contains(&Err(Refusal::Behind)) {
             // The client has seen a clear, a deletion or a reopening that this node has missed. So this node plans a
             // repair, which fetches that change for the client's retry.
-            self.peers.look_for_deletions();
+            self.peers.look_for_deletions(self.runtime.now);
         }
         if let Some(context) = trace {
             // The trace context must follow its changes in the outboxes.
@@ -186,7 +186,7 @@ impl Replication {
                 self.commit.add_client(batch, Waiter::Copies);
             }
             let end =
-                self.pending_copies.push_write_set(write_set, self.peers.bounds.frame_entries);
+                self.pending_copies.push_write_set(write_set, self.runtime.bounds.frame_entries);
             let deadline = self.now() + COPIES_TIMEOUT;
             let request = PendingRequest { origin, outcomes, batch, end, deadline, first_run };
             return self.pending_copies.push(request);
@@ -245,7 +245,10 @@ impl Replication {
     #[inline]
     pub(crate) fn fill_outboxes(&mut self) {
         if !self.commit.is_all_in_outboxes() {
-            self.commit.take_for_outboxes().into_iter().for_each(|entry| self.peers.changed(entry));
+            self.commit
+                .take_for_outboxes()
+                .into_iter()
+                .for_each(|entry| self.peers.changed(entry, self.runtime.now));
         }
     }
 

@@ -86,6 +86,7 @@ use crate::output::{BatchId, Save};
 use crate::replication::Replication;
 use crate::replication::peers::Peers;
 use crate::replication::peers::spreading::WantedSlots;
+use crate::replication::runtime::Runtime;
 
 pub mod placement;
 mod source;
@@ -255,16 +256,23 @@ impl Moving {
             (Direction::Incoming, MoveMessage::Offer { number, map, slots, digests, floors }) => {
                 let offer = Offer { slots, digests, floors };
                 let request = MigrationRequest { number, map };
-                let reply = self.offered(link, request, &offer, &replication.peers);
-                send(&mut replication.peers, link, reply);
+                let reply =
+                    self.offered(link, request, &offer, &replication.peers, &replication.runtime);
+                send(&mut replication.runtime, link, reply);
             }
             (Direction::Incoming, MoveMessage::Delivered { number, map, served }) => {
                 let request = MigrationRequest { number, map };
-                self.delivered(link, request, served, &mut replication.peers);
+                self.delivered(
+                    link,
+                    request,
+                    served,
+                    &mut replication.peers,
+                    &mut replication.runtime,
+                );
             }
-            (Direction::Outgoing, reply) => self.replied(link, &reply, &mut replication.peers),
+            (Direction::Outgoing, reply) => self.replied(link, &reply, &mut replication.runtime),
             (Direction::Incoming, reply) => {
-                replication.peers.close(link, format!("{} in the wrong direction", reply.name()));
+                replication.runtime.close(link, format!("{} in the wrong direction", reply.name()));
             }
         }
     }
@@ -272,7 +280,7 @@ impl Moving {
     /// A peer has sent `Holding`. This is how a new map spreads: the node merges it, saves it, and sends its own `Holding`.
     fn holding(&mut self, link: LinkId, map: &ShardMap, held: Held, replication: &mut Replication) {
         if self.placement.first.as_ref().is_some_and(|first| !map.follows(first)) {
-            return replication.peers.close(link, OTHER_CLUSTER.to_owned());
+            return replication.runtime.close(link, OTHER_CLUSTER.to_owned());
         }
         self.merge(map, replication);
         let Some(peer) = self.peer_placements.get_mut(&link) else { return };
@@ -304,8 +312,8 @@ impl Moving {
             self.changed();
             // `Holding` goes before `Confirm`. Otherwise the source would find that this node does not serve the delivered
             // slots, and would send `Delivered` again.
-            self.tell(&mut replication.peers);
-            self.confirm(&mut replication.peers);
+            self.tell(&mut replication.peers, &mut replication.runtime);
+            self.confirm(&mut replication.runtime);
         }
     }
 
@@ -322,13 +330,13 @@ impl Moving {
         if !self.has_changed {
             self.work(replication);
         }
-        self.tell(&mut replication.peers);
+        self.tell(&mut replication.peers, &mut replication.runtime);
         if !self.has_changed {
             return false;
         }
         self.has_changed = false;
         self.placement.assert_consistent();
-        self.adapt_replication(&mut replication.peers);
+        self.adapt_replication(&mut replication.peers, replication.runtime.now);
         true
     }
 
@@ -336,27 +344,27 @@ impl Moving {
     fn work(&mut self, replication: &mut Replication) {
         let now = replication.now();
         let is_polling = now >= self.next_poll;
-        self.start(&mut replication.peers);
+        self.start(&mut replication.peers, replication.runtime.now);
         self.end_broken_migrations(&replication.peers);
         if is_polling {
-            self.begin_migrations(&mut replication.peers);
-            self.adopt_abandoned(&replication.peers);
+            self.begin_migrations(&mut replication.peers, &replication.runtime);
+            self.adopt_abandoned(&replication.peers, &replication.runtime);
             let is_busy = !self.migrations.is_empty();
             self.next_poll = now + if is_busy { MOVE_STEP_INTERVAL } else { MOVE_RETRY_INTERVAL };
         }
         self.advance_migrations(is_polling, replication);
         self.advance_handover(is_polling, replication);
-        self.advance_dropping(is_polling, &replication.peers);
+        self.advance_dropping(is_polling, &replication.peers, &replication.runtime);
     }
 
     /// Sends `Holding` to all peers if its content has changed, and otherwise to the peers that have not got one yet.
-    fn tell(&mut self, peers: &mut Peers) {
+    fn tell(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
         let Some(last_holding) = self.last_holding else { return };
         let (map, hash) = self.placement.told_map();
         let mut held = Held {
             serving: self.placement.serving,
             paused: self.placement.paused,
-            orphans: self.stranded(&peers.state),
+            orphans: self.stranded(&runtime.state),
             is_ready: peers.readiness.has_caught_up() && self.starting.is_none(),
             is_stalled: peers.readiness.is_stalled(),
         };
@@ -380,20 +388,20 @@ impl Moving {
             }
             peer.is_told = true;
             if peers.links.get(&link).is_some_and(|known| known.peer.can_move) {
-                send(peers, link, MoveMessage::Holding { map: map.clone(), held });
+                send(runtime, link, MoveMessage::Holding { map: map.clone(), held });
             } else {
-                peers.close(link, CANNOT_MOVE.to_owned());
+                runtime.close(link, CANNOT_MOVE.to_owned());
             }
         }
     }
 
     /// Adapts replication to the present slots. Repair on a link compares only the slots that both ends serve, and a change
     /// goes to the peers that own or serve its slot.
-    fn adapt_replication(&self, peers: &mut Peers) {
+    fn adapt_replication(&self, peers: &mut Peers, now: Duration) {
         let placement = &self.placement;
         peers.set_serving(placement.serving, placement.owned(), self.has_started());
         for (&link, peer) in &self.peer_placements {
-            peers.set_slots(link, placement.serving, peer.held.serving, placement.owned());
+            peers.set_slots(link, placement.serving, peer.held.serving, placement.owned(), now);
             if peers.is_sending_on(link) {
                 self.adapt_outbox(peer, peers);
             }
@@ -429,6 +437,6 @@ impl Moving {
     }
 }
 
-fn send(peers: &mut Peers, link: LinkId, message: MoveMessage) {
-    peers.send(link, &Message::Moving(Box::new(message)));
+fn send(runtime: &mut Runtime, link: LinkId, message: MoveMessage) {
+    runtime.send(link, &Message::Moving(Box::new(message)));
 }

@@ -29,6 +29,7 @@ use super::heartbeat::Heartbeat;
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{PENDING_REPAIR_ROUNDS, ROUNDS_TO_CATCH_UP};
 use crate::replication::outbox::Mark;
+use crate::replication::runtime::Runtime;
 
 /// The result of a finished round of repair that this node has begun.
 #[derive(Clone, Copy)]
@@ -66,7 +67,7 @@ pub(super) enum Delivery {
 
 impl Peers {
     /// Whether the last round on this link should be followed by another one soon, so that this node catches up.
-    pub(crate) fn needs_another_round(&self, link: LinkId) -> bool {
+    pub(crate) fn needs_another_round(&self, link: LinkId, now: Duration) -> bool {
         let Some(known) = self.links.get(&link).filter(|known| known.is_same_shard) else {
             return false;
         };
@@ -74,15 +75,15 @@ impl Peers {
         let needs_copy = !self.readiness.has_caught_up() && !contact.was_copied_from;
         // Further rounds can bring this node in touch only with a fit peer. A peer that sends no heartbeats sends no
         // changes either.
-        let needs_contact = contact.is_fit(self.now) && !contact.is_in_touch(self.now);
+        let needs_contact = contact.is_fit(now) && !contact.is_in_touch(now);
         !self.readiness.is_first_catch_up_over() || needs_copy || needs_contact
     }
 
     /// Whether one of the two nodes on a link waits for repair before it is ready or current.
-    pub(crate) fn is_repair_urgent(&self, link: LinkId) -> bool {
+    pub(crate) fn is_repair_urgent(&self, link: LinkId, now: Duration) -> bool {
         let known = self.links.get(&link).filter(|known| known.is_same_shard);
-        let heartbeat = known.and_then(|known| self.heartbeat_of(known.peer.node));
-        self.needs_another_round(link) || heartbeat == Some(Heartbeat::CatchingUp)
+        let heartbeat = known.and_then(|known| self.heartbeat_of(known.peer.node, now));
+        self.needs_another_round(link, now) || heartbeat == Some(Heartbeat::CatchingUp)
     }
 
     /// Whether this node serves all slots that it must get from the peer on a link. In a cluster whose slots have
@@ -92,15 +93,21 @@ impl Peers {
     }
 
     /// Notes that a round has ended, and that the peer is sending this many entries that this node lacks.
-    pub(crate) fn await_missing(&mut self, node: NodeId, round: Compared, entries: u64) {
+    pub(crate) fn await_missing(
+        &mut self,
+        node: NodeId,
+        round: Compared,
+        entries: u64,
+        now: Duration,
+    ) {
         self.contact(node).rounds.awaited = Some((round, entries));
         // If nothing is missing, the round is complete already.
-        self.arrived(node, 0);
+        self.arrived(node, 0, now);
     }
 
     /// Counts entries that have arrived from a peer. They may complete a round, and so end the catching up with that
     /// peer.
-    pub(super) fn arrived(&mut self, node: NodeId, entries: u64) {
+    pub(super) fn arrived(&mut self, node: NodeId, entries: u64, now: Duration) {
         let Some(contact) = self.contacts.get_mut(&node) else { return };
         let Some((round, awaited)) = &mut contact.rounds.awaited else { return };
         *awaited = awaited.saturating_sub(entries);
@@ -111,7 +118,7 @@ impl Peers {
         contact.rounds.awaited = None;
         contact.rounds.completed += 1;
         // Whether a new node can stop waiting for the confirmation of this peer.
-        let has_sent_all = match contact.heartbeat(self.now) {
+        let has_sent_all = match contact.heartbeat(now) {
             Some(Heartbeat::Fit(_)) => true,
             // A peer that is not bootstrapped is new too, and can't confirm before it has caught up. Two new nodes must
             // not wait for each other.
@@ -153,8 +160,10 @@ impl Peers {
 
     /// Whether this node should wait to catch up with a peer, or `None` if the peer has not said yet. A stalled peer
     /// repairs nothing, so a node that has data of its own goes on without that peer.
-    pub(crate) fn can_catch_up_with(&self, node: NodeId) -> Option<bool> {
-        if self.readiness.is_restarting() && self.heartbeat_of(node) == Some(Heartbeat::Stalled) {
+    pub(crate) fn can_catch_up_with(&self, node: NodeId, now: Duration) -> Option<bool> {
+        if self.readiness.is_restarting()
+            && self.heartbeat_of(node, now) == Some(Heartbeat::Stalled)
+        {
             return Some(false);
         }
         self.receivers.get(&node)?.bootstrapped
@@ -163,7 +172,7 @@ impl Peers {
     /// Advances the [`Delivery`] to a peer. When the delivery ends, the peer gets a heartbeat at once, because the peer
     /// may be waiting for that to become ready.
     #[inline]
-    pub(super) fn follow_delivery(&mut self, node: NodeId) {
+    pub(super) fn follow_delivery(&mut self, node: NodeId, runtime: &mut Runtime) {
         let Some(receiver) = self.receivers.get_mut(&node) else { return };
         if matches!(receiver.delivery, Delivery::Repairing) && receiver.pending_rounds == 0 {
             receiver.delivery = Delivery::Sending(receiver.outbox.flush_and_mark());
@@ -178,25 +187,25 @@ impl Peers {
                 if receiver.keeps_entries {
                     self.progress.delivered_to(node);
                 }
-                self.send_heartbeat_to(node);
+                self.send_heartbeat_to(node, runtime);
             }
         }
     }
 
     /// A peer of this shard has begun to serve more slots. If the peer is new, it has got these slots from another node.
     /// So the peer may lack entries that only this node has, and the [`Delivery`] begins again.
-    pub(super) fn deliver_again(&mut self, node: NodeId) {
-        if self.may_be_catching_up(node)
+    pub(super) fn deliver_again(&mut self, node: NodeId, now: Duration) {
+        if self.may_be_catching_up(node, now)
             && let Some(receiver) = self.receivers.get_mut(&node)
         {
             receiver.pending_rounds = PENDING_REPAIR_ROUNDS;
             receiver.delivery = Delivery::Repairing;
-            self.repair_unless_planned(node);
+            self.repair_unless_planned(node, now);
         }
     }
 
     /// Whether a peer has said that it is catching up, or has said nothing.
-    pub(super) fn may_be_catching_up(&self, node: NodeId) -> bool {
-        matches!(self.heartbeat_of(node), None | Some(Heartbeat::CatchingUp))
+    pub(super) fn may_be_catching_up(&self, node: NodeId, now: Duration) -> bool {
+        matches!(self.heartbeat_of(node, now), None | Some(Heartbeat::CatchingUp))
     }
 }

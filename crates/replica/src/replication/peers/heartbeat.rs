@@ -3,6 +3,8 @@
 //! On the wire, a heartbeat is the message [`Status`](Message::Status), which has only a digest. A node that has
 //! something else to say sends one of four reserved digests.
 
+use std::time::Duration;
+
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
 
@@ -13,6 +15,7 @@ use crate::cluster::health::Health;
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::CONTACT_TIMEOUT;
 use crate::message::Message;
+use crate::replication::runtime::Runtime;
 
 /// What a node says about itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,37 +60,42 @@ impl Heartbeat {
 
 impl Peers {
     /// The last heartbeat of a peer, unless it is too old to rely on.
-    pub(super) fn heartbeat_of(&self, node: NodeId) -> Option<Heartbeat> {
-        self.contacts.get(&node)?.heartbeat(self.now)
+    pub(super) fn heartbeat_of(&self, node: NodeId, now: Duration) -> Option<Heartbeat> {
+        self.contacts.get(&node)?.heartbeat(now)
     }
 
     /// Whether a peer has recently said that it has caught up and is not stalled.
     ///
     /// A fit peer of another shard is also current, because it would send `Unsure` otherwise. A fit peer of this shard
     /// may be unsure.
-    pub(crate) fn is_peer_fit(&self, node: NodeId) -> bool {
-        self.contacts.get(&node).is_some_and(|contact| contact.is_fit(self.now))
+    pub(crate) fn is_peer_fit(&self, node: NodeId, now: Duration) -> bool {
+        self.contacts.get(&node).is_some_and(|contact| contact.is_fit(now))
     }
 
     /// Sends all peers a heartbeat.
-    pub(super) fn send_heartbeats(&mut self) {
-        let state = self.state.clone();
+    pub(super) fn send_heartbeats(&mut self, runtime: &mut Runtime) {
+        let state = runtime.state.clone();
         let mut root = root_digests(&state);
         for node in Vec::from_iter(self.receivers.keys().copied()) {
-            self.send_heartbeat_with(node, &mut root);
+            self.send_heartbeat_with(node, &mut root, runtime);
         }
     }
 
     /// Sends one peer a heartbeat.
-    pub(super) fn send_heartbeat_to(&mut self, node: NodeId) {
-        let state = self.state.clone();
-        self.send_heartbeat_with(node, |view| view.root_digest(&state));
+    pub(super) fn send_heartbeat_to(&mut self, node: NodeId, runtime: &mut Runtime) {
+        let state = runtime.state.clone();
+        self.send_heartbeat_with(node, |view| view.root_digest(&state), runtime);
     }
 
     /// Sends one peer a heartbeat. `root` computes the digest of the slots that both nodes serve.
-    fn send_heartbeat_with(&mut self, node: NodeId, root: impl FnOnce(View) -> Digest) {
+    fn send_heartbeat_with(
+        &mut self,
+        node: NodeId,
+        root: impl FnOnce(View) -> Digest,
+        runtime: &mut Runtime,
+    ) {
         let Some(receiver) = self.receivers.get(&node) else { return };
-        if self.withholds_heartbeat(node) {
+        if self.withholds_heartbeat(node, runtime.now) {
             return;
         }
         let heartbeat = if self.readiness.is_stalled() {
@@ -98,41 +106,41 @@ impl Peers {
             Heartbeat::Unsure
         } else if receiver.is_same_shard
             && !matches!(receiver.delivery, Delivery::Done)
-            && self.may_be_catching_up(node)
+            && self.may_be_catching_up(node, runtime.now)
         {
             Heartbeat::StillSending
         } else {
             Heartbeat::Fit(root(self.view(receiver.link)))
         };
         let link = receiver.link;
-        self.send(link, &Message::Status { root: heartbeat.encode() });
+        runtime.send(link, &Message::Status { root: heartbeat.encode() });
         if let Some(catch_up) = self.readiness.catch_up {
-            self.send(link, &Message::CatchUp(catch_up));
+            runtime.send(link, &Message::CatchUp(catch_up));
         }
     }
 
     /// Handles the heartbeat of a peer.
-    pub(super) fn heartbeat_received(&mut self, link: LinkId, root: Digest) {
+    pub(super) fn heartbeat_received(&mut self, link: LinkId, root: Digest, runtime: &Runtime) {
         let Some(known) = self.links.get_mut(&link) else { return };
         (known.has_sent_heartbeat, known.catch_up) = (true, None);
         let (node, is_same_shard) = (known.peer.node, known.is_same_shard);
-        let (heartbeat, now) = (Heartbeat::decode(root), self.now);
-        let before = self.heartbeat_of(node);
+        let (heartbeat, now) = (Heartbeat::decode(root), runtime.now);
+        let before = self.heartbeat_of(node, runtime.now);
         let contact = self.contact(node);
         (contact.last_heartbeat, contact.heard_at) = (Some(heartbeat), now);
         if !matches!((before, heartbeat), (Some(Heartbeat::Fit(_)), Heartbeat::Fit(_))) {
             self.readiness.review_soon();
         }
         if self.readiness.is_stalled() {
-            self.note_whether_ahead(link, heartbeat);
+            self.note_whether_ahead(link, heartbeat, runtime);
         } else if is_same_shard {
-            self.renew_contact(link, before, heartbeat);
+            self.renew_contact(link, before, heartbeat, runtime);
         }
         if is_same_shard && heartbeat == Heartbeat::CatchingUp {
-            self.leave_out_of_majority(node);
+            self.leave_out_of_majority(node, runtime.now);
         }
         if !is_same_shard {
-            self.compare_if_different(link, root);
+            self.compare_if_different(link, root, runtime);
         }
     }
 
@@ -140,7 +148,7 @@ impl Peers {
     /// peer.
     ///
     /// A stalled node merges no changes of the peer. So a heartbeat keeps it in touch only if the digest is equal.
-    fn note_whether_ahead(&mut self, link: LinkId, heartbeat: Heartbeat) {
+    fn note_whether_ahead(&mut self, link: LinkId, heartbeat: Heartbeat, runtime: &Runtime) {
         let known = &self.links[&link];
         let (node, view) = (known.peer.node, known.view);
         // During a move, a peer of another shard may serve the same slots.
@@ -149,12 +157,12 @@ impl Peers {
         let is_ahead = match heartbeat {
             // If all nodes are stalled, none is behind, and reads go on.
             Heartbeat::Stalled => false,
-            Heartbeat::Fit(root) => root != view.root_digest(&self.state),
+            Heartbeat::Fit(root) => root != view.root_digest(&runtime.state),
             // These heartbeats have no digest, so the last finding stays. A peer that was ahead and has restarted is
             // still ahead.
             Heartbeat::CatchingUp | Heartbeat::Unsure | Heartbeat::StillSending => return,
         };
-        let now = self.now;
+        let now = runtime.now;
         let contact = self.contact(node);
         contact.slots_ahead = (can_take_over && is_ahead).then_some(view.slots);
         if !is_ahead && heartbeat != Heartbeat::Stalled && contact.is_in_touch(now) {
@@ -164,8 +172,14 @@ impl Peers {
     }
 
     /// Keeps this node in touch with the peer on a link, or else makes this node catch up with the peer.
-    fn renew_contact(&mut self, link: LinkId, before: Option<Heartbeat>, heartbeat: Heartbeat) {
-        let (known, now) = (&self.links[&link], self.now);
+    fn renew_contact(
+        &mut self,
+        link: LinkId,
+        before: Option<Heartbeat>,
+        heartbeat: Heartbeat,
+        runtime: &Runtime,
+    ) {
+        let (known, now) = (&self.links[&link], runtime.now);
         let (node, view) = (known.peer.node, known.view);
         let contact = self.contact(node);
         if contact.is_in_touch(now) {
@@ -179,11 +193,11 @@ impl Peers {
             && !matches!(before, Some(Heartbeat::Fit(_) | Heartbeat::StillSending));
         if was_silent || has_become_fit {
             contact.rounds = Rounds::default();
-            self.repair_unless_planned(node);
+            self.repair_unless_planned(node, runtime.now);
         }
         // A comparison of equal states costs one message, so a planned round need not wait.
-        if heartbeat == Heartbeat::Fit(view.root_digest(&self.state)) {
-            self.hasten_planned_repair(node);
+        if heartbeat == Heartbeat::Fit(view.root_digest(&runtime.state)) {
+            self.hasten_planned_repair(node, runtime.now);
         }
     }
 
@@ -192,11 +206,11 @@ impl Peers {
     /// Such a member takes few writes or none, so this node need not be in touch with it to stay current. But if this
     /// node is not current, it may lack likes that the member had before its restart. Then the member is left out only
     /// if it started empty.
-    fn leave_out_of_majority(&mut self, node: NodeId) {
+    fn leave_out_of_majority(&mut self, node: NodeId, now: Duration) {
         let is_empty =
             self.receivers.get(&node).is_some_and(|peer| peer.bootstrapped == Some(false));
         if is_empty || self.readiness.health() == Health::Current {
-            self.contact(node).uncounted_until = self.now + CONTACT_TIMEOUT;
+            self.contact(node).uncounted_until = now + CONTACT_TIMEOUT;
         }
     }
 }

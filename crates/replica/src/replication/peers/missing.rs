@@ -1,5 +1,7 @@
 //! Sends a peer the entries that repair, or a voter that copies the state, has found missing there.
 
+use std::time::Duration;
+
 use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::state::erasure::USER_FLOORS_SLOT;
 
@@ -8,13 +10,14 @@ use super::view::View;
 use crate::cluster::member::NodeId;
 use crate::limits::REPAIR_RETRY_INTERVAL;
 use crate::replication::outbox::Outbox;
+use crate::replication::runtime::Runtime;
 
 impl Peers {
     /// Puts entries that a peer lacks into its outbox. Without a link to the peer, a later repair finds them again.
     ///
     /// A later repair also finds the entries that the outbox has no room for. They must not overflow the outbox, because an
     /// overflow drops all entries, and repair would never get any of them to the peer.
-    pub(crate) fn send_missing(&mut self, node: NodeId, entries: Vec<EntryRef>) {
+    pub(crate) fn send_missing(&mut self, node: NodeId, entries: Vec<EntryRef>, now: Duration) {
         let Some(receiver) = self.receivers.get(&node) else { return };
         // On a slow link, each round finds the entries of the last round again. Duplicates would delay all later changes,
         // which the next round would find too. The outbox would then grow faster than the link empties it.
@@ -25,14 +28,14 @@ impl Peers {
             // does not show which is newer, so both nodes send theirs. Sending the older version changes nothing, and
             // the next round may find it again. Such entries could fill the outbox in every round if the first entries
             // were always chosen.
-            let chance = self.schedule.salt(self.now) as usize;
+            let chance = self.schedule.salt(now) as usize;
             let first = chance % entries.len();
             entries.rotate_left(first);
             entries.truncate(room);
-            self.needs_repair(node, self.now + REPAIR_RETRY_INTERVAL);
+            self.needs_repair(node, now + REPAIR_RETRY_INTERVAL);
         }
         self.metrics.entries_sent += entries.len() as u64;
-        let now = self.now;
+        let now = now;
         self.with_outbox(node, |outbox| {
             let all_fit = entries.into_iter().all(|entry| outbox.push(entry, now));
             assert!(all_fit, "there was room for them");
@@ -40,9 +43,9 @@ impl Peers {
     }
 
     /// Sends the entries that a round of the peer has found missing, and that the reply to that round announces.
-    pub(crate) fn send_announced(&mut self, node: NodeId, entries: Vec<EntryRef>) {
+    pub(crate) fn send_announced(&mut self, node: NodeId, entries: Vec<EntryRef>, now: Duration) {
         if !entries.is_empty() {
-            self.send_missing(node, entries);
+            self.send_missing(node, entries, now);
             self.with_outbox(node, Outbox::mark_announced);
         }
     }
@@ -53,21 +56,37 @@ impl Peers {
     }
 
     /// Moves up to a frame of these entries into the outbox of a peer, and leaves room there for the changes of clients.
-    pub(crate) fn send_some(&mut self, node: NodeId, entries: &mut Vec<EntryRef>) {
+    pub(crate) fn send_some(
+        &mut self,
+        node: NodeId,
+        entries: &mut Vec<EntryRef>,
+        runtime: &Runtime,
+    ) {
         let Some(receiver) = self.receivers.get(&node) else { return };
-        let waiting_max = self.bounds.frame_entries.min(self.bounds.outbox_entries.div_ceil(2));
+        let waiting_max =
+            runtime.bounds.frame_entries.min(runtime.bounds.outbox_entries.div_ceil(2));
         let room = waiting_max.saturating_sub(receiver.outbox.waiting());
         if room > 0 && !entries.is_empty() {
-            self.send_missing(node, entries.split_off(entries.len().saturating_sub(room)));
+            self.send_missing(
+                node,
+                entries.split_off(entries.len().saturating_sub(room)),
+                runtime.now,
+            );
         }
     }
 
     /// Puts whole slots into the outbox of a peer, as far as they are in the view.
-    pub(crate) fn transfer_slots(&mut self, node: NodeId, view: &View, slots: &[u16]) {
+    pub(crate) fn transfer_slots(
+        &mut self,
+        node: NodeId,
+        view: &View,
+        slots: &[u16],
+        runtime: &Runtime,
+    ) {
         let (whole, others): (Vec<u16>, Vec<u16>) =
             slots.iter().partition(|&&slot| view.slots.contains(slot.into()));
         if others.contains(&(USER_FLOORS_SLOT as u16)) {
-            self.send_missing(node, self.state.user_floor_refs());
+            self.send_missing(node, runtime.state.user_floor_refs(), runtime.now);
         }
         if self.receivers.contains_key(&node) {
             self.metrics.transferred_slots += whole.len() as u64;

@@ -24,25 +24,31 @@ pub(super) struct Pass {
 
 impl Peers {
     /// A sketch or a bulk transfer on a link has reached a slot.
-    pub(crate) fn reached_slot(&mut self, link: LinkId, slot: usize, is_copying: bool) {
+    pub(crate) fn reached_slot(
+        &mut self,
+        link: LinkId,
+        slot: usize,
+        is_copying: bool,
+        now: Duration,
+    ) {
         // The figure must not jump between two passes that run at once. Copying takes longer, so it goes first.
-        let is_shown = self.open_pass().is_none_or(|shown| {
+        let is_shown = self.open_pass(now).is_none_or(|shown| {
             let has_same_activity = shown.catch_up.is_copying == is_copying;
             if has_same_activity { shown.link == link } else { is_copying }
         });
         if is_shown && self.is_same_shard(link) {
             let catch_up = CatchUp { is_copying, percent: (100 * slot / SLOTS) as u8 };
-            self.pass = Some(Pass { link, catch_up, advanced_at: self.now });
+            self.pass = Some(Pass { link, catch_up, advanced_at: now });
         }
     }
 
-    fn open_pass(&self) -> Option<Pass> {
-        self.pass.filter(|pass| self.now < pass.advanced_at + PASS_OVER_AFTER)
+    fn open_pass(&self, now: Duration) -> Option<Pass> {
+        self.pass.filter(|pass| now < pass.advanced_at + PASS_OVER_AFTER)
     }
 
     /// How far this node is. A node that is current repairs too, but nothing waits for that.
-    pub(super) fn catch_up(&self) -> Option<CatchUp> {
-        let pass = self.open_pass().filter(|_| self.readiness.health() != Health::Current)?;
+    pub(super) fn catch_up(&self, now: Duration) -> Option<CatchUp> {
+        let pass = self.open_pass(now).filter(|_| self.readiness.health() != Health::Current)?;
         Some(pass.catch_up)
     }
 }

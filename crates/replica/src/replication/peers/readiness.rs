@@ -49,6 +49,7 @@ use super::heartbeat::Heartbeat;
 use crate::cluster::health::{CatchUp, Facts, Health, HealthReport};
 use crate::cluster::member::NodeId;
 use crate::limits::{HEARTBEAT_INTERVAL, NEW_MEMBER_TIME};
+use crate::replication::runtime::Runtime;
 use crate::request::memory::Memory;
 
 /// Whether this node has caught up with its shard, and whether it has room to keep up.
@@ -243,10 +244,10 @@ impl Peers {
     }
 
     /// Sets the other members of this shard that have not left.
-    pub(crate) fn set_shard_members(&mut self, members: &BTreeSet<NodeId>) {
+    pub(crate) fn set_shard_members(&mut self, members: &BTreeSet<NodeId>, now: Duration) {
         // A new member needs a moment to open its link. A current node must not become unsure for that moment.
         let is_current = self.readiness.health == Health::Current;
-        let uncounted_until = if is_current { self.now + NEW_MEMBER_TIME } else { Duration::ZERO };
+        let uncounted_until = if is_current { now + NEW_MEMBER_TIME } else { Duration::ZERO };
         for (node, contact) in &mut self.contacts {
             contact.is_member &= members.contains(node);
         }
@@ -262,8 +263,8 @@ impl Peers {
 
     /// Whether [`Self::review`] is due.
     #[inline]
-    pub(crate) fn is_review_due(&self) -> bool {
-        self.now >= self.readiness.next_review
+    pub(crate) fn is_review_due(&self, now: Duration) -> bool {
+        now >= self.readiness.next_review
     }
 
     /// When the next review is due. Without any peer, the health does not depend on time.
@@ -272,18 +273,18 @@ impl Peers {
     }
 
     /// Brings the health and the status of copies up to date, and tells the peers. O(links and members).
-    pub(crate) fn review(&mut self) {
-        let (now, is_stalled) = (self.now, self.readiness.is_stalled());
+    pub(crate) fn review(&mut self, runtime: &mut Runtime) {
+        let (now, is_stalled) = (runtime.now, self.readiness.is_stalled());
         let linked = BTreeSet::from_iter(self.links.values().map(|link| link.peer.node));
         self.contacts.retain(|node, contact| {
             // Only a stalled node is behind. Once the node takes changes again, outboxes and repair bring what it lacks.
             contact.slots_ahead.take_if(|_| !is_stalled);
             linked.contains(node) || contact.matters_without_link(now)
         });
-        self.review_join();
+        self.review_join(runtime.now);
         // A peer that this node is in touch with counts towards the majority only if it still serves the needed slots.
         // Otherwise the peer has handed them over, and this node has missed that part of the move.
-        let needed_slots = self.slots_only_from_own_shard();
+        let needed_slots = self.slots_only_from_own_shard(runtime.now);
         let counted = self.contacts.values().filter(|contact| contact.is_counted(now));
         let in_touch = counted.clone().filter(|contact| contact.is_in_touch(now));
         let still_serving =
@@ -301,9 +302,9 @@ impl Peers {
         let has_gone_back = readiness.health.has_caught_up() && !health.has_caught_up();
         debug_assert!(!has_gone_back, "a node that has caught up never starts again");
         self.readiness.health = health;
-        self.readiness.catch_up = self.catch_up();
-        self.update_copy_status();
-        self.send_heartbeats_if_due();
+        self.readiness.catch_up = self.catch_up(runtime.now);
+        self.update_copy_status(runtime.now);
+        self.send_heartbeats_if_due(runtime);
         self.readiness.next_review =
             if self.contacts.is_empty() { Duration::MAX } else { self.readiness.next_heartbeat };
     }
@@ -316,11 +317,11 @@ impl Peers {
     ///
     /// A slot is left out if a fit, linked node of another shard serves it too, because that node sends the new likes
     /// itself. That does not make up for likes that were missed earlier, so it applies only while this node is current.
-    pub(super) fn slots_only_from_own_shard(&self) -> Slots {
+    pub(super) fn slots_only_from_own_shard(&self, now: Duration) -> Slots {
         let mut slots = self.readiness.outgoing;
         if !slots.is_empty() && self.readiness.health == Health::Current {
             let of_other_shards = self.links.values().filter(|link| !link.is_same_shard);
-            for link in of_other_shards.filter(|link| self.is_peer_fit(link.peer.node)) {
+            for link in of_other_shards.filter(|link| self.is_peer_fit(link.peer.node, now)) {
                 slots -= link.view.slots;
             }
         }
@@ -328,13 +329,14 @@ impl Peers {
     }
 
     /// Counts the peers that a new node has copied from.
-    fn review_join(&mut self) {
+    fn review_join(&mut self, now: Duration) {
         let Join::Copying(_) = self.readiness.join else { return };
         let copied = self.contacts.values().filter(|contact| contact.was_copied_from);
         // A stalled peer takes part in no repair, so the join skips it once another peer has given its likes. Otherwise one
         // hung disk would block every replacement of a node, and so all writes.
         let has_source = copied.clone().any(|contact| contact.synced_at.is_some());
-        let is_excused = |node| has_source && self.heartbeat_of(node) == Some(Heartbeat::Stalled);
+        let is_excused =
+            |node| has_source && self.heartbeat_of(node, now) == Some(Heartbeat::Stalled);
         let excused = self.of_this_shard().filter(|&node| {
             mistake!("a new node is ready with the likes of one peer" => return !self.contacts[&node].was_copied_from);
             !self.contacts[&node].was_copied_from && is_excused(node)
@@ -346,17 +348,17 @@ impl Peers {
     }
 
     /// Sends the peers a heartbeat once a second, and at once when its content changes.
-    fn send_heartbeats_if_due(&mut self) {
+    fn send_heartbeats_if_due(&mut self, runtime: &mut Runtime) {
         let readiness = &mut self.readiness;
         let told = Some((readiness.health, readiness.is_stalled(), readiness.has_caught_up()));
-        if self.now < readiness.next_heartbeat && told == readiness.last_told {
+        if runtime.now < readiness.next_heartbeat && told == readiness.last_told {
             return;
         }
-        readiness.next_heartbeat = self.now + HEARTBEAT_INTERVAL;
+        readiness.next_heartbeat = runtime.now + HEARTBEAT_INTERVAL;
         readiness.last_told = told;
         // The next two steps must run about once a second, so they share the timer of the heartbeat.
         self.note_progress();
-        self.end_transfers();
-        self.send_heartbeats();
+        self.end_transfers(runtime.now);
+        self.send_heartbeats(runtime);
     }
 }

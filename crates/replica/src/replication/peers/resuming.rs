@@ -9,20 +9,22 @@
 //! A restarted node differs from each peer by the backlogs of all peers, so it waits for the first heartbeat of each.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use super::Peers;
 use super::heartbeat::Heartbeat;
 use crate::cluster::member::NodeId;
 use crate::limits::{BACKLOG_TIMEOUT, MEMBER_LINK_TIMEOUT};
+use crate::replication::runtime::Runtime;
 
 impl Peers {
     /// Stops sending to a peer, and keeps the entries that the peer has not acknowledged.
-    pub(super) fn suspend(&mut self, node: NodeId) {
+    pub(super) fn suspend(&mut self, node: NodeId, now: Duration) {
         self.note_shared(node);
         let Some(receiver) = self.receivers.remove(&node) else { return };
         self.schedule.cancel(node);
         if receiver.is_same_shard {
-            self.backlogs.begin(node, receiver.outbox.into_unacknowledged(), self.now);
+            self.backlogs.begin(node, receiver.outbox.into_unacknowledged(), now);
         }
     }
 
@@ -32,14 +34,14 @@ impl Peers {
     }
 
     /// Whether this node has restarted, and the backlog of a peer may still come. O(links and members).
-    pub(crate) fn awaits_backlogs(&self) -> bool {
+    pub(crate) fn awaits_backlogs(&self, now: Duration) -> bool {
         let Some(first_link) = self.first_link else { return false };
-        if !self.readiness.is_restarting() || self.now >= first_link + BACKLOG_TIMEOUT {
+        if !self.readiness.is_restarting() || now >= first_link + BACKLOG_TIMEOUT {
             return false;
         }
         let mut awaited = BTreeSet::new();
         // A member may be down, so one without a link gets less time.
-        if self.now < first_link + MEMBER_LINK_TIMEOUT {
+        if now < first_link + MEMBER_LINK_TIMEOUT {
             awaited.clone_from(&self.members);
         }
         awaited.extend(self.links.values().map(|link| link.peer.node));
@@ -52,20 +54,20 @@ impl Peers {
     }
 
     /// Sends the first heartbeat of a link if the backlog has arrived, so that the peer need not wait for the regular one.
-    pub(super) fn end_backlog(&mut self, node: NodeId) {
+    pub(super) fn end_backlog(&mut self, node: NodeId, runtime: &mut Runtime) {
         let Some(receiver) = self.receivers.get_mut(&node) else { return };
         if receiver.first_heartbeat_due.is_some() && !receiver.outbox.has_backlog() {
             receiver.first_heartbeat_due = None;
-            self.send_heartbeat_to(node);
+            self.send_heartbeat_to(node, runtime);
         }
     }
 
     /// Whether the heartbeat for a peer waits for the backlog. It does not wait if either node is stalled, because
     /// readiness then depends on the heartbeat.
-    pub(super) fn withholds_heartbeat(&self, node: NodeId) -> bool {
+    pub(super) fn withholds_heartbeat(&self, node: NodeId, now: Duration) -> bool {
         let due = self.receivers.get(&node).and_then(|receiver| receiver.first_heartbeat_due);
-        due.is_some_and(|due| self.now < due)
+        due.is_some_and(|due| now < due)
             && !self.readiness.is_stalled()
-            && self.heartbeat_of(node) != Some(Heartbeat::Stalled)
+            && self.heartbeat_of(node, now) != Some(Heartbeat::Stalled)
     }
 }

@@ -37,6 +37,7 @@ use crate::limits::{
     PENDING_REPAIR_ROUNDS, REPAIR_INTERVAL, REPAIR_RETRY_INTERVAL, REPAIR_START_DELAY,
     SETTLING_TIME, TRANSFER_IDLE_TIME,
 };
+use crate::replication::runtime::Runtime;
 
 /// A round of repair that begins now.
 pub(crate) struct DueRound {
@@ -126,41 +127,41 @@ impl Peers {
     /// answers none of these rounds, so this node never relies on the entries that such a peer has only in memory.
     ///
     /// A stalled node begins no rounds, so it would wait for them in vain.
-    pub(crate) fn compare_with_all(&mut self) {
+    pub(crate) fn compare_with_all(&mut self, now: Duration) {
         if self.readiness.is_stalled() {
             return;
         }
         for node in Vec::from_iter(self.of_this_shard()) {
-            self.needs_repair(node, self.now);
+            self.needs_repair(node, now);
         }
     }
 
     /// Plans a round with a peer for now, unless a round is planned already or this node has no link to the peer.
-    pub(crate) fn repair_unless_planned(&mut self, node: NodeId) {
+    pub(crate) fn repair_unless_planned(&mut self, node: NodeId, now: Duration) {
         if self.receivers.contains_key(&node) {
-            self.schedule.due.entry(node).or_insert(self.now);
+            self.schedule.due.entry(node).or_insert(now);
         }
     }
 
     /// If a round with a peer is planned for later, makes it due now.
-    pub(super) fn hasten_planned_repair(&mut self, node: NodeId) {
+    pub(super) fn hasten_planned_repair(&mut self, node: NodeId, now: Duration) {
         if let Some(due) = self.schedule.due.get_mut(&node) {
-            *due = self.now.min(*due);
+            *due = now.min(*due);
         }
     }
 
     /// Compares states with all peers soon, because a client knows of a deletion that this node has not heard of.
-    pub(crate) fn look_for_deletions(&mut self) {
-        let due = self.now + REPAIR_RETRY_INTERVAL;
+    pub(crate) fn look_for_deletions(&mut self, now: Duration) {
+        let due = now + REPAIR_RETRY_INTERVAL;
         for &node in self.receivers.keys() {
             self.schedule.due.entry(node).or_insert(due);
         }
     }
 
     /// Notes that a peer sends whole slots, or is about to. No round begins meanwhile.
-    pub(crate) fn transfer_from(&mut self, node: NodeId) {
-        if !self.has_other_transfer(node) {
-            self.schedule.transfer = Some((node, self.now));
+    pub(crate) fn transfer_from(&mut self, node: NodeId, now: Duration) {
+        if !self.has_other_transfer(node, now) {
+            self.schedule.transfer = Some((node, now));
         }
     }
 
@@ -170,67 +171,64 @@ impl Peers {
     }
 
     /// Whether another peer than this one sends whole slots.
-    pub(crate) fn has_other_transfer(&self, node: NodeId) -> bool {
-        self.schedule.running_transfer(self.now).is_some_and(|(from, _)| from != node)
-    }
-
-    /// The id of this node.
-    pub(crate) const fn me(&self) -> NodeId {
-        self.schedule.me
+    pub(crate) fn has_other_transfer(&self, node: NodeId, now: Duration) -> bool {
+        self.schedule.running_transfer(now).is_some_and(|(from, _)| from != node)
     }
 
     /// The round that begins now, if one is due.
     #[inline]
-    pub(crate) fn take_due_repair(&mut self) -> Option<DueRound> {
-        let node = self.next_to_repair()?;
+    pub(crate) fn take_due_repair(&mut self, now: Duration) -> Option<DueRound> {
+        let node = self.next_to_repair(now)?;
         assert!(self.receivers.contains_key(&node), "a repair is due only for a peer with a link");
         let receiver = &self.receivers[&node];
         // Repair would only find what is on its way.
         if receiver.outbox.is_transferring() {
-            self.repair_again(node, REPAIR_RETRY_INTERVAL);
+            self.repair_again(node, REPAIR_RETRY_INTERVAL, now);
             return None;
         }
         let is_regular = self.schedule.due.remove(&node).is_none();
         self.schedule.rounds += 1;
-        Some(DueRound { node, link: receiver.link, salt: self.schedule.salt(self.now), is_regular })
+        Some(DueRound { node, link: receiver.link, salt: self.schedule.salt(now), is_regular })
     }
 
     /// Delays the next regular round by [`REST_PER_ENTRY`](crate::limits::REST_PER_ENTRY) for each entry that the last
     /// one has sketched. A planned round never waits for this.
-    pub(crate) fn rest_after_sketching(&mut self, entries: usize) {
-        let rest =
-            self.bounds.rest_per_entry.saturating_mul(u32::try_from(entries).unwrap_or(u32::MAX));
-        self.schedule.next_regular = self.schedule.next_regular.max(self.now + rest);
+    pub(crate) fn rest_after_sketching(&mut self, entries: usize, runtime: &Runtime) {
+        let rest = runtime
+            .bounds
+            .rest_per_entry
+            .saturating_mul(u32::try_from(entries).unwrap_or(u32::MAX));
+        self.schedule.next_regular = self.schedule.next_regular.max(runtime.now + rest);
     }
 
     /// When the next round is due. A stalled node begins no round until an input says that its disk and its memory have
     /// room again.
-    pub(crate) fn next_repair_at(&self) -> Option<Duration> {
+    pub(crate) fn next_repair_at(&self, now: Duration) -> Option<Duration> {
         if self.receivers.is_empty() || self.readiness.is_stalled() {
             return None;
         }
         let RepairSchedule { due, next_regular, .. } = &self.schedule;
         let first = due.values().copied().chain([*next_regular]).min();
-        let transfer_end = self.schedule.running_transfer(self.now).map(|(_, until)| until);
+        let transfer_end = self.schedule.running_transfer(now).map(|(_, until)| until);
         first.max(transfer_end)
     }
 
-    fn next_to_repair(&mut self) -> Option<NodeId> {
+    fn next_to_repair(&mut self, now: Duration) -> Option<NodeId> {
         mistake!("no repair after an overflow" => if self.metrics.overflows > 0 {
             self.schedule.due.clear();
-            self.schedule.next_regular = self.now + REPAIR_INTERVAL;
+            self.schedule.next_regular = now + REPAIR_INTERVAL;
         });
-        if self.readiness.is_stalled() || self.schedule.running_transfer(self.now).is_some() {
+        if self.readiness.is_stalled() || self.schedule.running_transfer(now).is_some() {
             return None;
         }
         // A peer that needs a repair goes before the regular rounds.
-        if let Some((&node, _)) = self.schedule.due.iter().find(|&(_, &due)| due <= self.now) {
+        if let Some((&node, _)) = self.schedule.due.iter().find(|&(_, &due)| due <= now) {
             return Some(node);
         }
-        if self.now < self.schedule.next_regular {
+        if now < self.schedule.next_regular {
             return None;
         }
-        self.schedule.next_regular = self.now + self.schedule.regular_interval();
+        self.schedule.next_regular = now + self.schedule.regular_interval();
         // The peers take turns in the order of their ids. When every node does that, it is as good as a random choice.
         let after = self.of_this_shard().find(|&node| node > self.schedule.last_regular);
         let next = after.or_else(|| self.of_this_shard().next())?;
@@ -239,27 +237,29 @@ impl Peers {
     }
 
     /// Whether a comparison would only find what is on its way, or what this node has no room for.
-    pub(crate) fn is_busy_for(&self, link: LinkId) -> bool {
+    pub(crate) fn is_busy_for(&self, link: LinkId, now: Duration) -> bool {
         let node = self.links[&link].peer.node;
         let receiver = self.receivers.get(&node);
         let is_transferring = receiver.is_some_and(|receiver| receiver.outbox.is_transferring());
-        is_transferring || !self.can_take_from(node)
+        is_transferring || !self.can_take_from(node, now)
     }
 
     /// Whether this node has room for the entries of a peer, and is not getting them in another way.
-    pub(crate) fn can_take_from(&self, node: NodeId) -> bool {
-        !(self.readiness.is_stalled() || self.has_other_transfer(node) || self.awaits_backlogs())
+    pub(crate) fn can_take_from(&self, node: NodeId, now: Duration) -> bool {
+        !(self.readiness.is_stalled()
+            || self.has_other_transfer(node, now)
+            || self.awaits_backlogs(now))
     }
 
     /// A round is over, and everything that it found missing at a peer is in the outbox.
-    pub(crate) fn round_done(&mut self, node: NodeId) {
+    pub(crate) fn round_done(&mut self, node: NodeId, runtime: &mut Runtime) {
         let Some(receiver) = self.receivers.get_mut(&node) else { return };
         receiver.busy_delay = Duration::ZERO;
         // If another round is due already, the outbox may have had no room for all entries. Then this round does not count.
         if !self.schedule.due.contains_key(&node) {
             receiver.pending_rounds = receiver.pending_rounds.saturating_sub(1);
         }
-        self.follow_delivery(node);
+        self.follow_delivery(node, runtime);
     }
 
     /// Whether a peer may lack entries that are not in its outbox.
@@ -268,18 +268,18 @@ impl Peers {
     }
 
     /// Plans a round with a peer after this delay, in place of any round that was planned.
-    pub(crate) fn repair_again(&mut self, node: NodeId, delay: Duration) {
+    pub(crate) fn repair_again(&mut self, node: NodeId, delay: Duration, now: Duration) {
         // The link may have been replaced and closed by now.
         if self.receivers.contains_key(&node) {
-            self.schedule.due.insert(node, self.now + delay);
+            self.schedule.due.insert(node, now + delay);
         }
     }
 
     /// A peer is too busy for a repair. The peer may stay busy for long, so the delay doubles each time in a row.
-    pub(crate) fn found_busy(&mut self, node: NodeId) {
+    pub(crate) fn found_busy(&mut self, node: NodeId, now: Duration) {
         let Some(Receiver { busy_delay, .. }) = self.receivers.get_mut(&node) else { return };
         *busy_delay = (*busy_delay * 2).clamp(REPAIR_RETRY_INTERVAL, REPAIR_INTERVAL);
-        self.schedule.due.insert(node, self.now + *busy_delay);
+        self.schedule.due.insert(node, now + *busy_delay);
     }
 
     /// Notes that a peer has begun a round with this node. The peer is then busy only until that round ends, so the
@@ -300,11 +300,11 @@ impl Peers {
     ///
     /// Usually one of the two nodes then lacks the floor of a user. The round waits a moment, because that floor may be
     /// on its way.
-    pub(super) fn compare_if_different(&mut self, link: LinkId, theirs: Digest) {
+    pub(super) fn compare_if_different(&mut self, link: LinkId, theirs: Digest, runtime: &Runtime) {
         let Some(known) = self.links.get(&link) else { return };
         let node = known.peer.node;
-        if theirs != known.view.root_digest(&self.state) && self.receivers.contains_key(&node) {
-            self.schedule.due.entry(node).or_insert(self.now + SETTLING_TIME);
+        if theirs != known.view.root_digest(&runtime.state) && self.receivers.contains_key(&node) {
+            self.schedule.due.entry(node).or_insert(runtime.now + SETTLING_TIME);
         }
     }
 }

@@ -4,6 +4,8 @@
 //! peer, it also *relays* (passes on) the changes that other nodes send for that slot. So once the peer has
 //! acknowledged the outbox, the peer has all that this node has of the slot.
 
+use std::time::Duration;
+
 use likewise_state::slot::Slots;
 use likewise_state::state::entry_ref::EntryRef;
 
@@ -43,13 +45,20 @@ impl WantedSlots {
 impl Peers {
     /// Sets the slots of a link. This node serves `ours`, the peer serves `theirs`, and the shard of this node owns
     /// `owned`.
-    pub(crate) fn set_slots(&mut self, link: LinkId, ours: Slots, theirs: Slots, owned: Slots) {
+    pub(crate) fn set_slots(
+        &mut self,
+        link: LinkId,
+        ours: Slots,
+        theirs: Slots,
+        owned: Slots,
+        now: Duration,
+    ) {
         let Some(known) = self.links.get_mut(&link) else { return };
         let before = std::mem::replace(&mut known.view.slots, ours & theirs);
         known.has_all_of_theirs = ours.includes(&(theirs & owned));
         let (node, common) = (known.peer.node, known.view.slots);
         if known.is_same_shard && !before.includes(&common) {
-            self.deliver_again(node);
+            self.deliver_again(node, now);
         }
         self.contact(node).common = common;
     }
@@ -63,26 +72,30 @@ impl Peers {
     }
 
     /// Puts a change of a client into the outbox of each peer that wants its slot, and into the backlogs of absent peers.
-    pub(crate) fn changed(&mut self, entry: EntryRef) {
-        self.last_change = self.now;
+    pub(crate) fn changed(&mut self, entry: EntryRef, now: Duration) {
+        self.last_change = now;
         self.progress.changed(1);
         self.backlogs.push(entry);
-        self.push(entry, |wanted| match entry.is_of_user_floor() {
-            true => wanted.user_floors,
-            false => wanted.of_clients.contains(entry.slot()),
-        });
+        self.push(
+            entry,
+            |wanted| match entry.is_of_user_floor() {
+                true => wanted.user_floors,
+                false => wanted.of_clients.contains(entry.slot()),
+            },
+            now,
+        );
     }
 
     /// Notes that an entry of another node has changed the state, and relays the entry if its slot is moving.
     #[inline]
-    pub(crate) fn changed_by_peer(&mut self, entry: EntryRef) {
-        self.last_change = self.now;
+    pub(crate) fn changed_by_peer(&mut self, entry: EntryRef, now: Duration) {
+        self.last_change = now;
         let is_relayed = |slots: &Slots| match entry.is_of_user_floor() {
             true => !slots.is_empty(),
             false => slots.contains(entry.slot()),
         };
         if is_relayed(&self.relayed) && !entry.is_displaced() {
-            self.push(entry, |wanted| is_relayed(&wanted.relayed));
+            self.push(entry, |wanted| is_relayed(&wanted.relayed), now);
         }
     }
 
@@ -102,13 +115,13 @@ impl Peers {
     }
 
     #[inline]
-    fn push(&mut self, entry: EntryRef, wants: impl Fn(&WantedSlots) -> bool) {
+    fn push(&mut self, entry: EntryRef, wants: impl Fn(&WantedSlots) -> bool, now: Duration) {
         let mut emptied = Vec::new();
         for (&node, Receiver { wanted, outbox, overflows, .. }) in &mut self.receivers {
             if !wants(wanted) {
                 continue;
             }
-            if !outbox.push(entry, self.now) {
+            if !outbox.push(entry, now) {
                 *overflows += 1;
                 emptied.push(node);
             }
@@ -117,7 +130,7 @@ impl Peers {
         self.metrics.overflows += emptied.len() as u64;
         // A full outbox drops all its entries. Repair finds them again.
         for node in emptied {
-            self.needs_repair(node, self.now);
+            self.needs_repair(node, now);
         }
     }
 

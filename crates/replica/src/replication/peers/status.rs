@@ -8,6 +8,7 @@ use super::{Peers, Receiver, root_digests};
 use crate::cluster::health::CatchUp;
 use crate::cluster::member::{Direction, NodeId, Peer};
 use crate::limits::{LAG_IN_SYNC_MAX, SETTLING_TIME};
+use crate::replication::runtime::Runtime;
 
 /// A peer as this node sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -118,14 +119,15 @@ impl Peers {
     }
 
     /// The peers that there is a link with.
-    pub(crate) fn statuses(&self) -> Vec<PeerStatus> {
-        let mut root = root_digests(&self.state);
+    pub(crate) fn statuses(&self, runtime: &Runtime) -> Vec<PeerStatus> {
+        let mut root = root_digests(&runtime.state);
         let mut statuses: BTreeMap<NodeId, PeerStatus> = BTreeMap::new();
         for link in self.links.values() {
             let unknown = || PeerStatus::new(link.peer.clone());
             let status = statuses.entry(link.peer.node).or_insert_with(unknown);
             status.incoming |= link.direction == Direction::Incoming;
-            let told = self.heartbeat_of(link.peer.node).filter(|_| link.has_sent_heartbeat);
+            let told =
+                self.heartbeat_of(link.peer.node, runtime.now).filter(|_| link.has_sent_heartbeat);
             let Some(told) = told else { continue };
             status.is_stalled = told == Heartbeat::Stalled;
             status.is_unsure = told == Heartbeat::Unsure;
@@ -133,7 +135,7 @@ impl Peers {
             if link.is_same_shard {
                 status.equal = Some(told == Heartbeat::Fit(root(link.view)));
                 let contact = &self.contacts[&link.peer.node];
-                if !contact.is_fit(self.now) || !contact.is_in_touch(self.now) {
+                if !contact.is_fit(runtime.now) || !contact.is_in_touch(runtime.now) {
                     status.in_sync = Some(false);
                 }
             }
@@ -143,12 +145,12 @@ impl Peers {
             status.outgoing = true;
             status.outbox = receiver.outbox.waiting();
             status.unacknowledged = receiver.outbox.entries();
-            status.lag = receiver.outbox.lag(self.now);
+            status.lag = receiver.outbox.lag(runtime.now);
             status.overflows = receiver.overflows;
             status.repair_pending = receiver.pending_rounds > 0;
-            status.bootstrapped = self.can_catch_up_with(*node);
+            status.bootstrapped = self.can_catch_up_with(*node, runtime.now);
         }
-        let is_settling = self.quiet_time() < SETTLING_TIME;
+        let is_settling = self.quiet_time(runtime.now) < SETTLING_TIME;
         for status in statuses.values_mut().filter(|status| status.in_sync.is_none()) {
             let follows = !status.repair_pending && status.lag < LAG_IN_SYNC_MAX;
             status.in_sync = status.equal.map(|is_equal| is_equal || is_settling && follows);

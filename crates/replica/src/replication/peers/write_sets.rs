@@ -23,6 +23,7 @@ use crate::cluster::member::{Direction, LinkId, NodeId};
 use crate::limits::TICK_MIN;
 use crate::message::Message;
 use crate::replication::pending_copies::PendingCopies;
+use crate::replication::runtime::Runtime;
 
 /// How far one peer of this shard has come with the queue of write sets, which is divided into numbered *pieces*.
 ///
@@ -76,26 +77,28 @@ impl Receiver {
 
 impl Peers {
     /// Sets the settings of this node, before the first link opens.
-    pub(crate) fn set_copy_settings(&mut self, settings: CopySettings) {
+    pub(crate) fn set_copy_settings(&mut self, settings: CopySettings, now: Duration) {
         self.copy_settings = settings;
-        self.update_copy_status();
+        self.update_copy_status(now);
     }
 
     /// Brings [`Self::copy_status`] up to date. O(links).
-    pub(super) fn update_copy_status(&mut self) {
-        let (wanted, now) = (self.copy_settings.min_copies, self.now);
+    pub(super) fn update_copy_status(&mut self, now: Duration) {
+        let (wanted, now) = (self.copy_settings.min_copies, now);
         let wanted_by_peers = self.links.values().map(|link| link.peer.copies.min_copies);
         // A node that has started, or was cut off, may lack many clicks, and takes writes only when it is in touch with a
         // peer again. Reports would not be enough: a peer of release 0.5.0 sends none, and a clear or a refusal gets none.
-        let needed_slots = self.slots_only_from_own_shard();
+        let needed_slots = self.slots_only_from_own_shard(now);
         let is_in_touch = self.readiness.health().has_caught_up()
             && self.contacts.values().any(|contact| contact.is_in_touch_for(&needed_slots, now));
         mistake!("a node that returns takes writes at once" => let is_in_touch = true);
-        let has_stalled_peer =
-            self.of_this_shard().any(|node| self.heartbeat_of(node) == Some(Heartbeat::Stalled));
+        let has_stalled_peer = self
+            .of_this_shard()
+            .any(|node| self.heartbeat_of(node, now) == Some(Heartbeat::Stalled));
         self.copy_status = CopyStatus {
             wanted,
-            reachable: self.zones_with(|node, peer| peer.is_same_shard && self.is_peer_fit(node)),
+            reachable: self
+                .zones_with(|node, peer| peer.is_same_shard && self.is_peer_fit(node, now)),
             is_in_touch: is_in_touch || wanted == 1,
             has_stalled_peer,
             lowest_wanted: wanted_by_peers.fold(wanted, usize::min),
@@ -119,18 +122,18 @@ impl Peers {
     }
 
     /// Sends the write sets that are due.
-    pub(crate) fn send_write_sets(&mut self, pending: &PendingCopies) {
+    pub(crate) fn send_write_sets(&mut self, pending: &PendingCopies, runtime: &mut Runtime) {
         let mut frames = Vec::new();
         for (node, receiver) in &mut self.receivers {
-            let due = receiver.write_sets_due(&self.contacts[node], pending, self.now);
-            if due.is_none_or(|due| self.now < due) {
+            let due = receiver.write_sets_due(&self.contacts[node], pending, runtime.now);
+            if due.is_none_or(|due| runtime.now < due) {
                 continue;
             }
             let Receiver { link, outbox, write_sets, .. } = receiver;
             while write_sets.sent < pending.end() && outbox.may_send() {
                 let (write_set, end) =
-                    pending.next_frame(write_sets.sent, self.bounds.frame_entries);
-                let frame = outbox.add_frame(write_set.bytes(), self.now);
+                    pending.next_frame(write_sets.sent, runtime.bounds.frame_entries);
+                let frame = outbox.add_frame(write_set.bytes(), runtime.now);
                 let message = if self.links[link].peer.reports_newer {
                     Message::WriteSet { frame, write_set }
                 } else {
@@ -140,19 +143,24 @@ impl Peers {
                 write_sets.in_flight.push_back((frame, write_sets.sent..end));
                 write_sets.sent = end;
             }
-            write_sets.due = self.now + TICK_MIN;
+            write_sets.due = runtime.now + TICK_MIN;
         }
         for (link, frame) in frames {
-            self.send(link, &frame);
+            runtime.send(link, &frame);
         }
     }
 
     /// The numbers of the pieces in a frame that a peer has reported on. `None` if the frame does not wait for an
     /// acknowledgement on this link.
-    pub(crate) fn pieces_in_frame(&mut self, link: LinkId, frame: u64) -> Option<Range<u64>> {
+    pub(crate) fn pieces_in_frame(
+        &mut self,
+        link: LinkId,
+        frame: u64,
+        runtime: &mut Runtime,
+    ) -> Option<Range<u64>> {
         let known = self.links.get(&link)?;
         if known.direction == Direction::Incoming {
-            self.close(link, "Newer in the wrong direction".to_owned());
+            runtime.close(link, "Newer in the wrong direction".to_owned());
             return None;
         }
         let receiver = self.receivers.get(&known.peer.node).filter(|it| it.link == link)?;
@@ -161,10 +169,14 @@ impl Peers {
     }
 
     /// When [`Self::send_write_sets`] has something to do, if nothing else happens before.
-    pub(crate) fn next_write_sets_at(&self, pending: &PendingCopies) -> Option<Duration> {
+    pub(crate) fn next_write_sets_at(
+        &self,
+        pending: &PendingCopies,
+        now: Duration,
+    ) -> Option<Duration> {
         let receivers = self.receivers.iter();
         receivers
-            .filter_map(|(node, peer)| peer.write_sets_due(&self.contacts[node], pending, self.now))
+            .filter_map(|(node, peer)| peer.write_sets_due(&self.contacts[node], pending, now))
             .min()
     }
 }

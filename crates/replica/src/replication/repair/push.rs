@@ -12,6 +12,7 @@ use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::MOVED_SKETCH_STEP;
 use crate::replication::peers::Peers;
 use crate::replication::peers::view::View;
+use crate::replication::runtime::Runtime;
 
 /// The result of a push repair. The peer has refused the slots that are neither in `whole` nor in `sketched`.
 pub(crate) struct PushRepair {
@@ -38,8 +39,8 @@ pub(super) fn view_of(peers: &Peers, link: LinkId, is_push: bool) -> View {
 }
 
 /// The entries of one step of a sketch. A move is not urgent, so its steps are short.
-pub(super) fn sketch_step(peers: &Peers, is_push: bool) -> usize {
-    peers.bounds.sketch_step.min(if is_push { MOVED_SKETCH_STEP } else { usize::MAX })
+pub(super) fn sketch_step(is_push: bool, runtime: &Runtime) -> usize {
+    runtime.bounds.sketch_step.min(if is_push { MOVED_SKETCH_STEP } else { usize::MAX })
 }
 
 impl Repair {
@@ -50,11 +51,13 @@ impl Repair {
         slots: &Slots,
         number: u64,
         peers: &mut Peers,
+        runtime: &mut Runtime,
     ) -> bool {
         if self.round.is_some() || self.finished_push.is_some() {
             return false;
         }
-        let mut round = Round::new(node, link, salted(number, peers.now.as_nanos() as u64), peers);
+        let mut round =
+            Round::new(node, link, salted(number, runtime.now.as_nanos() as u64), peers, runtime);
         round.push_repair = Some(PushRepair {
             link,
             whole: Slots::NONE,
@@ -63,8 +66,8 @@ impl Repair {
         });
         round.differences_per_slot = 1.0;
         let slots = slots.iter().map(|slot| slot as u16).collect();
-        round.portions = portions(peers, view_of(peers, link, true), slots);
-        self.next_portion(round, peers);
+        round.portions = portions(view_of(peers, link, true), slots, runtime);
+        self.next_portion(round, peers, runtime);
         true
     }
 

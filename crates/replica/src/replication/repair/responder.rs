@@ -14,6 +14,7 @@ use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{REPAIR_TIMEOUT, SYMBOLS_MAX, USER_HASHES_TIME};
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
 use crate::replication::peers::Peers;
+use crate::replication::runtime::Runtime;
 
 /// A portion of slots that a peer wants compared, and how many entries the peer has in them.
 pub(super) struct RepairRequest {
@@ -52,39 +53,46 @@ pub(super) fn compare(
     root: Digest,
     theirs: &[u8; GROUPS],
     peers: &mut Peers,
+    runtime: &mut Runtime,
 ) {
     let view = peers.view(link);
-    mistake!("only roots are compared" => let root = view.root_digest(&peers.state));
+    mistake!("only roots are compared" => let root = view.root_digest(&runtime.state));
     // A node whose disk can't write never says `Equal`. Some of its entries may be only in memory, and the peer would take
     // the reply as proof of a copy.
-    if peers.readiness.is_writable() && view.root_digest(&peers.state) == root {
-        peers.found_equal(peers.links[&link].peer.node);
+    if peers.readiness.is_writable() && view.root_digest(&runtime.state) == root {
+        peers.found_equal(peers.links[&link].peer.node, runtime);
         let bootstrapped = peers.helps_to_catch_up(link);
-        return peers.send(link, &Message::Equal { bootstrapped });
+        return runtime.send(link, &Message::Equal { bootstrapped });
     }
-    if peers.is_busy_for(link) {
-        return peers.send(link, &Message::Busy);
+    if peers.is_busy_for(link, runtime.now) {
+        return runtime.send(link, &Message::Busy);
     }
     let numbered = (0u8..).zip(theirs);
     let differing = numbered.filter(|&(number, &theirs)| {
-        fingerprint(group_digest(&peers.state, &view, usize::from(number)), salt) != theirs
+        fingerprint(group_digest(&runtime.state, &view, usize::from(number)), salt) != theirs
     });
     let groups = differing.map(|(number, _)| {
         let first = usize::from(number) * GROUP_SLOTS;
-        let digest = |slot| view.slot_digest(&peers.state, first + slot);
+        let digest = |slot| view.slot_digest(&runtime.state, first + slot);
         (number, std::array::from_fn(|slot| fingerprint(digest(slot), salt)))
     });
     let (bootstrapped, groups) = (peers.helps_to_catch_up(link), groups.collect());
-    peers.send(link, &Message::Slots { bootstrapped, groups });
+    runtime.send(link, &Message::Slots { bootstrapped, groups });
 }
 
 /// Begins a bulk transfer of these slots in both directions. `ours` is the number of entries that this node has to send.
-fn exchange_slots(link: LinkId, slots: &[u16], ours: u64, peers: &mut Peers) {
+fn exchange_slots(
+    link: LinkId,
+    slots: &[u16],
+    ours: u64,
+    peers: &mut Peers,
+    runtime: &mut Runtime,
+) {
     if ours > 0 {
         let node = peers.links[&link].peer.node;
-        peers.transfer_slots(node, &peers.view(link), slots);
+        peers.transfer_slots(node, &peers.view(link), slots, runtime);
     }
-    peers.send(link, &Message::TransferSlots { missing: ours });
+    runtime.send(link, &Message::TransferSlots { missing: ours });
 }
 
 impl Repair {
@@ -94,20 +102,21 @@ impl Repair {
         link: LinkId,
         request: RepairRequest,
         peers: &mut Peers,
+        runtime: &mut Runtime,
     ) {
         let RepairRequest { salt, slots, entries: theirs, is_push } = request;
         let is_taken = self.response.as_ref().is_some_and(|response| {
-            response.link != link && peers.now < response.last_heard + REPAIR_TIMEOUT
+            response.link != link && runtime.now < response.last_heard + REPAIR_TIMEOUT
         });
         let node = peers.links[&link].peer.node;
         let is_busy = match is_push {
             // A transfer to the peer must not delay a push. The peer may have no room for that transfer until it has
             // dropped the slots that it pushes.
-            true => !peers.can_take_from(node),
+            true => !peers.can_take_from(node, runtime.now),
             // While this node sends the peer a backlog, a sketch would only find entries that are on their way. So this
             // node refuses sketches. It still answers comparisons, which are the quickest way for the peer to learn
             // that nothing else is missing.
-            false => peers.has_backlog_for(node) || peers.is_busy_for(link),
+            false => peers.has_backlog_for(node) || peers.is_busy_for(link, runtime.now),
         };
         let is_new_round = self.answered_round != Some((link, salt));
         // A new round must wait while this node's own round with the peer does the same work. It must also wait until
@@ -115,39 +124,39 @@ impl Repair {
         // the peer only counts what arrives. So it would take two quick rounds for proof that it has caught up.
         let is_too_early = !is_push
             && is_new_round
-            && (self.is_repairing_with(node, peers) || peers.owes_announced(node));
+            && (self.is_repairing_with(node, runtime) || peers.owes_announced(node));
         if is_taken || is_busy || is_too_early {
-            return peers.send(link, &Message::Busy);
+            return runtime.send(link, &Message::Busy);
         }
         self.response = None;
         self.answered_round = Some((link, salt));
         peers.found_repairing(node);
         if let Some(&first) = slots.first().filter(|_| !is_new_round) {
-            peers.reached_slot(link, first.into(), false);
+            peers.reached_slot(link, first.into(), false, runtime.now);
         }
-        let ours = view_of(peers, link, is_push).entries_in_all(&peers.state, &slots) as u64;
+        let ours = view_of(peers, link, is_push).entries_in_all(&runtime.state, &slots) as u64;
         // If one node has 300 entries more than the other, at least 300 entries differ. A sketch needs about 1.3
         // symbols for each difference, which is rounded here to 4 symbols for 3 differences.
         if is_transfer_cheaper(ours, theirs, (ours.abs_diff(theirs) / 3).saturating_mul(4) as usize)
         {
             if theirs > 0 {
-                peers.transfer_from(node);
+                peers.transfer_from(node, runtime.now);
             }
-            return exchange_slots(link, &slots, if is_push { 0 } else { ours }, peers);
+            return exchange_slots(link, &slots, if is_push { 0 } else { ours }, peers, runtime);
         }
         // A correct peer asks for few entries at once. If this node had many times more, it would have chosen a
         // transfer above.
-        if slots.len() > 1 && ours > 4 * peers.bounds.sketch_entries as u64 {
+        if slots.len() > 1 && ours > 4 * runtime.bounds.sketch_entries as u64 {
             let reason = format!("a repair of {ours} entries at once");
-            return peers.close(link, reason);
+            return runtime.close(link, reason);
         }
         self.response = Some(Response {
             link,
-            slot_sketch: SlotSketch::new(slots, salt, is_push, link, peers),
+            slot_sketch: SlotSketch::new(slots, salt, is_push, link, peers, runtime),
             theirs,
             is_push,
             received: None,
-            last_heard: peers.now,
+            last_heard: runtime.now,
         });
     }
 
@@ -156,10 +165,10 @@ impl Repair {
     ///
     /// A round repairs both nodes, so two rounds at once would only double the work. A round has priority once the peer
     /// has replied to its sketch. If both rounds begin at the same time, the node with the smaller id keeps its round.
-    fn is_repairing_with(&self, node: NodeId, peers: &Peers) -> bool {
+    fn is_repairing_with(&self, node: NodeId, runtime: &Runtime) -> bool {
         self.round.as_ref().is_some_and(|round| {
             let is_sketching = matches!(round.stage, Stage::Sketching(..) | Stage::Sent(_));
-            let goes_first = round.is_accepted || peers.me() < node;
+            let goes_first = round.is_accepted || runtime.me < node;
             round.node == node && round.push_repair.is_none() && is_sketching && goes_first
         })
     }
@@ -170,7 +179,7 @@ impl Repair {
         link: LinkId,
         first: u64,
         symbols: Vec<u64>,
-        peers: &mut Peers,
+        runtime: &mut Runtime,
     ) {
         let response = self.response.as_mut().filter(|response| response.link == link);
         // Without a response, this node has replied `TransferSlots` or `Busy` while the symbols were on their way.
@@ -178,28 +187,38 @@ impl Repair {
         if response.received.is_some() || first != 0 {
             self.response = None;
             let reason = "symbols of a sketch out of order".to_owned();
-            return peers.close(link, reason);
+            return runtime.close(link, reason);
         }
-        response.last_heard = peers.now;
+        response.last_heard = runtime.now;
         response.received = Some(symbols);
     }
 
     /// Does a part of the work on the sketch, and compares after the last part.
-    pub(super) fn advance_response(&mut self, peers: &mut Peers) {
+    pub(super) fn advance_response(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
         let Some(response) = self.response.as_mut().filter(|open| open.has_work()) else {
             return;
         };
         let size = response.received.as_ref().map(Vec::len);
-        self.user_hashes_until = Some(peers.now + USER_HASHES_TIME);
-        if response.slot_sketch.advance(&peers.state, &mut self.user_hashes, size) && size.is_some()
+        self.user_hashes_until = Some(runtime.now + USER_HASHES_TIME);
+        if response.slot_sketch.advance(&runtime.state, &mut self.user_hashes, size)
+            && size.is_some()
         {
             let response = self.response.take();
-            self.compare_symbols(response.expect("the response has just been used"), peers);
+            self.compare_symbols(
+                response.expect("the response has just been used"),
+                peers,
+                runtime,
+            );
         }
     }
 
     /// Replies with the difference if the symbols show it, or else asks for more of them.
-    fn compare_symbols(&mut self, mut response: Response, peers: &mut Peers) {
+    fn compare_symbols(
+        &mut self,
+        mut response: Response,
+        peers: &mut Peers,
+        runtime: &mut Runtime,
+    ) {
         assert!(
             response.slot_sketch.is_read(),
             "a sketch is compared only when it has all its slots"
@@ -212,10 +231,16 @@ impl Repair {
                 let size = next.max(Sketch::size_for(ours.abs_diff(response.theirs) as f64));
                 if is_transfer_cheaper(ours, response.theirs, size) {
                     let sent = if response.is_push { 0 } else { ours };
-                    return exchange_slots(link, response.slot_sketch.slots(), sent, peers);
+                    return exchange_slots(
+                        link,
+                        response.slot_sketch.slots(),
+                        sent,
+                        peers,
+                        runtime,
+                    );
                 }
                 self.response = Some(response);
-                return peers.send(link, &Message::More { until: size as u64 });
+                return runtime.send(link, &Message::More { until: size as u64 });
             }
         };
         // `found` has the elements that only one of the two nodes has. If an element belongs to an entry here, the peer
@@ -229,8 +254,8 @@ impl Repair {
         let elements = wanted.map(|&element| element as u32).collect();
         let entries = if response.is_push { Vec::new() } else { entries };
         let missing = entries.len() as u64;
-        peers.send_announced(peers.links[&link].peer.node, entries);
-        peers.send(link, &Message::Want { elements, missing });
+        peers.send_announced(peers.links[&link].peer.node, entries, runtime.now);
+        runtime.send(link, &Message::Want { elements, missing });
     }
 }
 

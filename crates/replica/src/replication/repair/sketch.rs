@@ -10,6 +10,7 @@ use super::push::{sketch_step, view_of};
 use crate::cluster::member::LinkId;
 use crate::replication::peers::Peers;
 use crate::replication::peers::view::View;
+use crate::replication::runtime::Runtime;
 
 /// The sketch of some slots. Clients write between the steps, so each entry counts as it was when a step read it.
 pub(crate) struct SlotSketch {
@@ -32,11 +33,12 @@ impl SlotSketch {
         is_push: bool,
         link: LinkId,
         peers: &Peers,
+        runtime: &Runtime,
     ) -> Self {
         let mut sketch = Sketch::new(salt);
         let view = view_of(peers, link, is_push);
-        sketch.reserve(view.entries_in_all(&peers.state, &slots));
-        Self { view, step: sketch_step(peers, is_push), slots, read: 0, reader: None, sketch }
+        sketch.reserve(view.entries_in_all(&runtime.state, &slots));
+        Self { view, step: sketch_step(is_push, runtime), slots, read: 0, reader: None, sketch }
     }
 
     pub(crate) fn slots(&self) -> &[u16] {

@@ -29,6 +29,7 @@ use crate::cluster::member::LinkId;
 use crate::limits::HEARING_TIME;
 use crate::message::moving::MoveMessage;
 use crate::replication::peers::Peers;
+use crate::replication::runtime::Runtime;
 
 /// The state of this node as the destination of migrations.
 #[derive(Default)]
@@ -75,20 +76,21 @@ impl Moving {
         MigrationRequest { number, map }: MigrationRequest,
         offer: &Offer,
         peers: &Peers,
+        runtime: &Runtime,
     ) -> MoveMessage {
         // Until the transfer of one source has ended, a second source would send the same entries.
         let source = peers.links[&link].peer.node;
-        let is_busy = peers.readiness.is_stalled() || peers.has_other_transfer(source);
+        let is_busy = peers.readiness.is_stalled() || peers.has_other_transfer(source, runtime.now);
         if is_busy || self.placement.map_hash_if_saved() != Some(map) {
             return MoveMessage::Refusal { number };
         }
         let mut equal = Slots::NONE;
         for (slot, &digest) in offer.slots.iter().zip(&offer.digests) {
-            if peers.state.posts_digest(slot) == digest {
+            if runtime.state.posts_digest(slot) == digest {
                 equal.insert(slot);
             }
         }
-        let floors = peers.state.user_floors_digest() == offer.floors;
+        let floors = runtime.state.user_floors_digest() == offer.floors;
         MoveMessage::Equal { number, slots: equal, floors }
     }
 
@@ -100,32 +102,33 @@ impl Moving {
         request: MigrationRequest,
         served: Slots,
         peers: &mut Peers,
+        runtime: &mut Runtime,
     ) {
         // Maps only grow. If this node still has the map of the offer, it has owned the slots all the time since, so it
         // has dropped nothing of them.
         if self.placement.map_hash_if_saved() != Some(request.map) {
-            return send(peers, link, MoveMessage::Refusal { number: request.number });
+            return send(runtime, link, MoveMessage::Refusal { number: request.number });
         }
         peers.end_transfer_from(peers.links[&link].peer.node);
         self.as_destination.delivered.insert(link, self.held_on(link).orphans);
         // This asks for a save, and the node serves the slots only after that save. The save happens even if no slot is
         // new, because it syncs the journal, whatever `--durability` says. The source relies on that sync when it drops
         // its own copy.
-        self.placement.begin_serving(served & self.placement.owned(), &peers.state);
-        mistake!("a confirmation is given before the sync" => return send(peers, link, MoveMessage::Confirm { number: request.number }));
+        self.placement.begin_serving(served & self.placement.owned(), &runtime.state);
+        mistake!("a confirmation is given before the sync" => return send(runtime, link, MoveMessage::Confirm { number: request.number }));
         self.as_destination.unsaved.insert(link, request);
     }
 
     /// Replies to the `Delivered` requests, now that the placement is saved and all entries before it are synced. If the map
     /// has changed meanwhile, this node may no longer own the slots, and refuses.
-    pub(super) fn confirm(&mut self, peers: &mut Peers) {
+    pub(super) fn confirm(&mut self, runtime: &mut Runtime) {
         for (link, MigrationRequest { number, map }) in
             std::mem::take(&mut self.as_destination.saving)
         {
             if self.placement.map_hash_if_saved() == Some(map) {
-                send(peers, link, MoveMessage::Confirm { number });
+                send(runtime, link, MoveMessage::Confirm { number });
             } else {
-                send(peers, link, MoveMessage::Refusal { number });
+                send(runtime, link, MoveMessage::Refusal { number });
             }
         }
     }
@@ -149,7 +152,7 @@ impl Moving {
 
     /// Begins to serve slots that no node serves, because all their disks were lost. Otherwise requests for these slots
     /// would fail forever.
-    pub(super) fn adopt_abandoned(&mut self, peers: &Peers) {
+    pub(super) fn adopt_abandoned(&mut self, peers: &Peers, runtime: &Runtime) {
         let mut slots = self.unserved();
         // A peer may still have some entries of such a slot. The slot waits until the peer has sent them.
         for (_, peer) in self.receivers(peers) {
@@ -166,11 +169,11 @@ impl Moving {
         // What the peers have told may be a moment old, so the same slots must stay abandoned for a while.
         match self.as_destination.abandoned {
             Some((known, since)) if known == slots => {
-                if peers.now >= since + HEARING_TIME {
-                    self.placement.begin_serving(slots, &peers.state);
+                if runtime.now >= since + HEARING_TIME {
+                    self.placement.begin_serving(slots, &runtime.state);
                 }
             }
-            _ => self.as_destination.abandoned = Some((slots, peers.now)),
+            _ => self.as_destination.abandoned = Some((slots, runtime.now)),
         }
     }
 

@@ -20,6 +20,7 @@ use likewise_state::state::dropping::Remainder;
 use super::Moving;
 use crate::limits::DROP_STEP;
 use crate::replication::peers::Peers;
+use crate::replication::runtime::Runtime;
 
 /// The slot that is being dropped.
 #[derive(Default)]
@@ -61,16 +62,17 @@ impl Moving {
 
     /// Drops a part of a slot if a step is due. While no slot is being dropped, this looks for an orphan only if
     /// `is_polling` says that it is time to look for new work.
-    pub(super) fn advance_dropping(&mut self, is_polling: bool, peers: &Peers) {
+    pub(super) fn advance_dropping(&mut self, is_polling: bool, peers: &Peers, runtime: &Runtime) {
         let is_due = match self.dropping.next_step {
-            Some(at) => at <= peers.now,
+            Some(at) => at <= runtime.now,
             None => is_polling,
         };
         if !is_due {
             return;
         }
-        let state = &peers.state;
-        let Some(remainder) = self.dropping.remainder.take().or_else(|| self.choose_orphan(peers))
+        let state = &runtime.state;
+        let Some(remainder) =
+            self.dropping.remainder.take().or_else(|| self.choose_orphan(peers, runtime))
         else {
             return self.end_dropping(state);
         };
@@ -81,7 +83,7 @@ impl Moving {
         );
         // The step stops early if a new entry has arrived in the slot. The rest is then an orphan again.
         let (remainder, next) =
-            peers.pace.step(peers.now, || state.drop_step(remainder, DROP_STEP));
+            runtime.pace.step(runtime.now, || state.drop_step(remainder, DROP_STEP));
         self.dropping.remainder = remainder;
         self.dropping.next_step = Some(next);
     }
@@ -99,8 +101,8 @@ impl Moving {
     }
 
     /// Begins to drop the first orphan that may be dropped.
-    fn choose_orphan(&mut self, peers: &Peers) -> Option<Remainder> {
-        let state = &peers.state;
+    fn choose_orphan(&mut self, peers: &Peers, runtime: &Runtime) -> Option<Remainder> {
+        let state = &runtime.state;
         let mut orphans =
             self.placement.orphans(state).iter().map(|slot| (slot, state.posts_digest(slot)));
         let (slot, digest) = orphans.find(|&(slot, digest)| self.may_drop(slot, digest, peers))?;

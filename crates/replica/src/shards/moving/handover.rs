@@ -114,17 +114,18 @@ impl Moving {
     pub(super) fn advance_handover(&mut self, is_polling: bool, replication: &mut Replication) {
         let Some((owner, until)) = self.handover.pause.clone() else {
             if is_polling && replication.now() >= self.handover.next {
-                self.begin_handover(&replication.peers);
+                self.begin_handover(&replication.peers, replication.runtime.now);
             }
             return;
         };
         // The request threads have stopped writing to the paused slots. Their last changes must precede the marks.
         replication.fill_outboxes();
-        let (peers, paused) = (&mut replication.peers, self.placement.paused);
-        if peers.now >= until || !self.ready_for(&owner, peers).includes(&paused) {
+        let Replication { peers, runtime, .. } = replication;
+        let paused = self.placement.paused;
+        if runtime.now >= until || !self.ready_for(&owner, peers).includes(&paused) {
             // A destination is too slow, or is gone. This node answers the waiting requests itself.
             self.handover =
-                Handover { next: peers.now + MOVE_RETRY_INTERVAL, ..Handover::default() };
+                Handover { next: runtime.now + MOVE_RETRY_INTERVAL, ..Handover::default() };
             self.placement.paused = Slots::NONE;
             return self.changed();
         }
@@ -142,18 +143,18 @@ impl Moving {
     }
 
     /// Pauses the slots that are ready for one shard, if there are any.
-    fn begin_handover(&mut self, peers: &Peers) {
-        let Some((owner, slots)) = self.next_handover(peers) else { return };
-        self.handover.pause = Some((owner, peers.now + HANDOVER_TIME_MAX));
+    fn begin_handover(&mut self, peers: &Peers, now: Duration) {
+        let Some((owner, slots)) = self.next_handover(peers, now) else { return };
+        self.handover.pause = Some((owner, now + HANDOVER_TIME_MAX));
         self.placement.pause(slots);
         self.changed();
     }
 
-    fn next_handover(&self, peers: &Peers) -> Option<(Shard, Slots)> {
+    fn next_handover(&self, peers: &Peers, now: Duration) -> Option<(Shard, Slots)> {
         // Clients wait during the pause, so it begins only if every outbox is likely to be acknowledged soon.
         let is_slow = |destination: &&PeerPlacement| {
             let outbox = &peers.receivers[&destination.node].outbox;
-            outbox.is_transferring() || outbox.lag(peers.now) > HANDOVER_TIME_MAX / 2
+            outbox.is_transferring() || outbox.lag(now) > HANDOVER_TIME_MAX / 2
         };
         for (owner, owned) in self.placement.owners.iter() {
             if !owned.intersects(&self.placement.serving) {

@@ -31,6 +31,7 @@ use crate::replication::Replication;
 use crate::replication::outbox::Mark;
 use crate::replication::peers::Peers;
 use crate::replication::repair::push::PushRepair;
+use crate::replication::runtime::Runtime;
 
 /// The slots that this node sends to one peer, and how far that has come.
 pub(super) struct Migration {
@@ -190,7 +191,7 @@ impl Migration {
 
 impl Moving {
     /// The slots that this node has to send to a peer.
-    fn slots_to_send(&self, peer: &PeerPlacement, peers: &Peers) -> Slots {
+    fn slots_to_send(&self, peer: &PeerPlacement, runtime: &Runtime) -> Slots {
         let placement = &self.placement;
         // Both nodes must agree on the owners, and this node must know what it serves.
         let is_same_map = peer.map.is_some() && peer.map == placement.map_hash_if_saved();
@@ -203,7 +204,7 @@ impl Moving {
         let needless = placement.owned() & peer.held.serving;
         let served = placement.serving - needless;
         // Entries of a slot that this node does not serve need a migration too, because they may exist nowhere else.
-        let mut stranded = self.stranded(&peers.state);
+        let mut stranded = self.stranded(&runtime.state);
         if let Some(half_dropped) = self.dropping.remainder {
             stranded -= Slots::one(half_dropped.slot);
         }
@@ -229,10 +230,10 @@ impl Moving {
     }
 
     /// Begins a migration for each peer that has slots to get from this node, and ends the migrations that have no slots left.
-    pub(super) fn begin_migrations(&mut self, peers: &mut Peers) {
+    pub(super) fn begin_migrations(&mut self, peers: &mut Peers, runtime: &Runtime) {
         let due = self
             .receivers(peers)
-            .map(|(link, peer)| (link, peer.node, self.slots_to_send(peer, peers)));
+            .map(|(link, peer)| (link, peer.node, self.slots_to_send(peer, runtime)));
         for (link, node, slots) in Vec::from_iter(due) {
             let is_kept = mistake!("a confirmation counts under another map")
                 && self.migrations.contains_key(&node);
@@ -243,7 +244,7 @@ impl Moving {
                 let new_migration = || Migration::new(link, outbox_gaps);
                 let migration = self.migrations.entry(node).or_insert_with(new_migration);
                 // A destination that refuses may have no room, so nothing is relayed to it until the next offer.
-                let is_refused = migration.is_backing_off(peers.now);
+                let is_refused = migration.is_backing_off(runtime.now);
                 migration.relay(if is_refused { Slots::NONE } else { slots });
             }
             self.adapt_outbox(&self.peer_placements[&link], peers);
@@ -287,19 +288,20 @@ impl Moving {
         is_polling: bool,
         replication: &mut Replication,
     ) -> Option<Stage> {
-        let peers = &mut replication.peers;
-        peers.send_some(node, &mut migration.unsent);
+        let Replication { peers, runtime, .. } = replication;
+        peers.send_some(node, &mut migration.unsent, runtime);
         if !migration.unsent.is_empty() {
             return None;
         }
         let MigrationRequest { number, map } = request;
         match &mut migration.stage {
-            &mut Stage::Idle(until) if is_polling && until <= peers.now => {
+            &mut Stage::Idle(until) if is_polling && until <= runtime.now => {
                 self.next_request(node, migration, request, replication)
             }
             Stage::Differing(slots) => {
                 let to = (node, migration.link);
-                let has_begun = replication.repair.begin_push_repair(to, slots, number, peers);
+                let has_begun =
+                    replication.repair.begin_push_repair(to, slots, number, peers, runtime);
                 has_begun.then_some(Stage::Pushing)
             }
             Stage::Delivering(mark, digests)
@@ -308,7 +310,7 @@ impl Moving {
             {
                 // An orphan may be incomplete, so the destination may begin to serve only what this node serves.
                 let served = migration.reconciled & self.placement.serving;
-                send(peers, migration.link, MoveMessage::Delivered { number, map, served });
+                send(runtime, migration.link, MoveMessage::Delivered { number, map, served });
                 Some(Stage::Delivered(std::mem::take(digests)))
             }
             _ => None,
@@ -326,14 +328,18 @@ impl Moving {
         // The digests below include what request threads have merged. So those changes must be in the outbox before the
         // mark.
         replication.fill_outboxes();
-        let peers = &mut replication.peers;
+        let Replication { peers, runtime, .. } = replication;
 
         // 1. Offer the slots that are not reconciled yet.
         let slots = migration.slots - migration.reconciled;
         if !slots.is_empty() {
-            let digests = slots.iter().map(|slot| peers.state.posts_digest(slot)).collect();
-            let floors = peers.state.user_floors_digest();
-            send(peers, migration.link, MoveMessage::Offer { number, map, slots, digests, floors });
+            let digests = slots.iter().map(|slot| runtime.state.posts_digest(slot)).collect();
+            let floors = runtime.state.user_floors_digest();
+            send(
+                runtime,
+                migration.link,
+                MoveMessage::Offer { number, map, slots, digests, floors },
+            );
             return Some(Stage::Offered(slots));
         }
 
@@ -344,7 +350,7 @@ impl Moving {
         let orphans = migration.reconciled - self.placement.serving;
         let mut unconfirmed = BTreeMap::new();
         for slot in orphans.iter() {
-            let digest = peers.state.posts_digest(slot);
+            let digest = runtime.state.posts_digest(slot);
             if migration.confirmed.get(&slot) != Some(&digest) {
                 unconfirmed.insert(slot, digest);
             }
@@ -358,20 +364,20 @@ impl Moving {
     }
 
     /// A destination has replied. A reply to a migration that has ended means nothing.
-    pub(super) fn replied(&mut self, link: LinkId, reply: &MoveMessage, peers: &mut Peers) {
+    pub(super) fn replied(&mut self, link: LinkId, reply: &MoveMessage, runtime: &mut Runtime) {
         let (&MoveMessage::Equal { number, .. }
         | &MoveMessage::Confirm { number }
         | &MoveMessage::Refusal { number }) = reply
         else {
-            return peers.close(link, format!("{} in the wrong direction", reply.name()));
+            return runtime.close(link, format!("{} in the wrong direction", reply.name()));
         };
         let Some(migration) = self.migration_on(link).filter(|found| found.request == number)
         else {
             return;
         };
-        match (std::mem::replace(&mut migration.stage, Stage::Idle(peers.now)), reply) {
+        match (std::mem::replace(&mut migration.stage, Stage::Idle(runtime.now)), reply) {
             (Stage::Offered(offered), &MoveMessage::Equal { slots, floors, .. }) => {
-                migration.compared(offered, slots, floors, &peers.state);
+                migration.compared(offered, slots, floors, &runtime.state);
             }
             (Stage::Delivered(digests), MoveMessage::Confirm { .. }) => {
                 migration.confirmed.extend(digests);
@@ -380,7 +386,7 @@ impl Moving {
             }
             // The destination has refused. It may go on refusing for long, so the migration waits longer each time.
             _ => {
-                migration.stage = Stage::Idle(peers.now + migration.backoff);
+                migration.stage = Stage::Idle(runtime.now + migration.backoff);
                 migration.backoff = (2 * migration.backoff).min(REFUSED_INTERVAL_MAX);
             }
         }

@@ -43,7 +43,7 @@ impl Moving {
     }
 
     /// Takes the next step of a node that is starting.
-    pub(super) fn start(&mut self, peers: &mut Peers) {
+    pub(super) fn start(&mut self, peers: &mut Peers, now: Duration) {
         let Some(mut starting) = self.starting.take() else { return };
 
         // 1. Collect what the peers that are ready serve, in this shard and in the others.
@@ -73,11 +73,11 @@ impl Moving {
         }
         let has_caught_up = peers.readiness.has_caught_up();
         if has_caught_up {
-            starting.caught_up_at.get_or_insert(peers.now);
+            starting.caught_up_at.get_or_insert(now);
         }
 
         // 4. Become ready. A shard that is down must not prevent that forever, so the wait to hear from all is limited.
-        let is_late = starting.caught_up_at.is_some_and(|at| peers.now >= at + HEARING_TIME);
+        let is_late = starting.caught_up_at.is_some_and(|at| now >= at + HEARING_TIME);
         let is_informed = is_late || self.has_heard_all(nearby | elsewhere);
         // A new node counts as a copy of its shard once it is ready, so a rolling update may then stop the next node.
         // Therefore the new node first gets the slots that the other nodes of its shard serve.

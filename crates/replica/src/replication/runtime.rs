@@ -1,0 +1,73 @@
+//! What all parts of a replica work with: the time, the state, the bounds of queues, and the messages that wait to leave.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use likewise_state::state::State;
+
+use crate::cluster::member::{LinkId, NodeId};
+use crate::limits::Bounds;
+use crate::message::Message;
+use crate::output::Output;
+use crate::replication::pace::Pace;
+
+/// The surroundings of the state machines. It knows no peer, and makes no decision.
+pub(crate) struct Runtime {
+    /// The id of this node.
+    pub(crate) me: NodeId,
+    pub(crate) state: Arc<State>,
+    pub(crate) bounds: Bounds,
+    /// The time of the present input.
+    pub(crate) now: Duration,
+    pub(crate) pace: Pace,
+    /// Whether a step of long work, such as hashing entries for a sketch, may be done before the next input.
+    may_work: bool,
+    /// What the node has yet to do on its links, in order.
+    pub(super) outputs: VecDeque<Output>,
+    /// The bytes of all messages that were sent to find differences.
+    pub(super) repair_bytes_sent: u64,
+}
+
+impl Runtime {
+    pub(super) fn new(me: NodeId, state: Arc<State>, bounds: Bounds) -> Self {
+        Self {
+            me,
+            state,
+            bounds,
+            now: Duration::ZERO,
+            pace: Pace::default(),
+            may_work: false,
+            outputs: VecDeque::new(),
+            repair_bytes_sent: 0,
+        }
+    }
+
+    /// An input comes in at `now`.
+    pub(super) const fn begin_input(&mut self, now: Duration) {
+        self.now = now;
+        self.may_work = true;
+    }
+
+    /// Whether a piece of long work may be done: true once for each input.
+    pub(super) fn take_time_for_work(&mut self) -> bool {
+        std::mem::take(&mut self.may_work)
+    }
+
+    pub(crate) fn send(&mut self, link: LinkId, message: &Message) {
+        let bytes = message.encode();
+        if message.is_repair() {
+            self.repair_bytes_sent += bytes.len() as u64;
+        }
+        self.send_bytes(link, bytes);
+    }
+
+    pub(crate) fn send_bytes(&mut self, link: LinkId, message: Vec<u8>) {
+        self.outputs.push_back(Output::Send { link, message });
+    }
+
+    /// Asks the node to close a link, usually because the peer has broken the protocol.
+    pub(crate) fn close(&mut self, link: LinkId, reason: String) {
+        self.outputs.push_back(Output::Close { link, reason });
+    }
+}
