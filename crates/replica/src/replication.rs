@@ -155,7 +155,7 @@ impl Replication {
             self.waking_until = now + REDO_TIME;
         }
         self.runtime.begin_input(now);
-        self.peers.backlogs.expire(now);
+        self.peers.receivers.backlogs.expire(now);
         self.sweeping.begin_input();
         if self.commit.has_begun_to_hang(now) {
             self.journal_stopped(JournalState::Stalled);
@@ -208,7 +208,7 @@ impl Replication {
         // A choice that has lost to another one, such as `vote:up` to `vote:down`, is not sent. Peers derive the loss
         // from the winner.
         if !at.is_displaced() {
-            self.peers.changed(at, self.runtime.now);
+            self.peers.receivers.changed(at, self.runtime.now);
         }
     }
 
@@ -259,7 +259,7 @@ impl Replication {
             if self.pending_copies.len() > 0 {
                 self.peers.send_write_sets(&self.pending_copies, &mut self.runtime);
             }
-            self.peers.advance(&mut self.runtime);
+            self.peers.receivers.advance(&mut self.runtime);
             self.repair.advance(&mut self.peers, &mut self.runtime);
             self.runtime.outputs.pop_front()
         })

@@ -98,7 +98,7 @@ impl Quorum {
         }
         let copy = StateCopy { node, sent_on, generation, is_active, last_frame: None };
         self.copies.insert(link, copy);
-        replication.peers.transfer_slots(node, &View::ALL, &slots, &replication.runtime);
+        replication.peers.receivers.transfer_slots(node, &View::ALL, &slots, &replication.runtime);
     }
 
     /// Whether this node, as a voter, has told that another voter is this node in this generation.

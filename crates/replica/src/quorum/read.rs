@@ -397,7 +397,10 @@ impl Quorum {
             reports.get(&remote.number).is_some_and(|(_, (digest, ..))| *digest != mine)
         };
         for remote in self.remote.values().filter(differs) {
-            replication.peers.repair_unless_planned(remote.identity.node, replication.runtime.now);
+            replication
+                .peers
+                .receivers
+                .repair_unless_planned(remote.identity.node, replication.runtime.now);
         }
     }
 

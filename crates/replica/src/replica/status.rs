@@ -55,7 +55,7 @@ impl Replica {
     pub fn is_flushed(&self) -> bool {
         let forwarded = self.role.forwarding().map_or(0, |forwarding| forwarding.serving.len());
         self.replication.commit.is_all_in_outboxes()
-            && self.replication.peers.is_flushed()
+            && self.replication.peers.receivers.is_flushed()
             && forwarded == 0
     }
 
@@ -75,7 +75,7 @@ impl Replica {
     /// are left out.
     #[must_use]
     pub fn missing(&self) -> BTreeMap<NodeId, u64> {
-        self.replication.peers.missing()
+        self.replication.peers.receivers.missing()
     }
 
     /// The changes that clients have made here, and whether other nodes have them. O(links).
@@ -137,7 +137,7 @@ impl Replica {
     #[must_use]
     pub fn backlog(&self) -> Backlog {
         let Replication { commit, peers, pauses, recent, .. } = &self.replication;
-        let outboxes = peers.receivers.values().map(|receiver| &receiver.outbox);
+        let outboxes = peers.receivers.by_node.values().map(|receiver| &receiver.outbox);
         let forwarding = self.role.forwarding();
         Backlog {
             links: peers.links.len(),

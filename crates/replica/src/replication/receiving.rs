@@ -59,7 +59,7 @@ impl Replication {
         for (entry, value) in state.prefetch(entries.entries()) {
             let raised = state.merge_entry(entry, value, |entry, value, entry_ref| {
                 self.commit_entry(entry, value, entry_ref);
-                self.peers.changed_by_peer(entry_ref, self.runtime.now);
+                self.peers.receivers.changed_by_peer(entry_ref, self.runtime.now);
             });
             on_merged(entry, value, raised);
         }
@@ -213,7 +213,7 @@ impl Replication {
     /// Merges a part of a bulk transfer. `Err` says why the link must be closed.
     fn merge_chunk(&mut self, link: LinkId, first: bool, chunk: &[u8]) -> Result<(), String> {
         let (batch, is_relaying, mut slots) =
-            (self.commit.next(), self.peers.is_relaying(), Slots::NONE);
+            (self.commit.next(), self.peers.receivers.is_relaying(), Slots::NONE);
         let loader = self
             .peers
             .chunk_received(link, first, self.runtime.now)
@@ -232,7 +232,7 @@ impl Replication {
         };
         mistake!("chunks are not merged" => return Ok(()));
         let loaded = loader.load_with(&self.state, chunk, on_change);
-        self.peers.changed_in_bulk(&slots);
+        self.peers.receivers.changed_in_bulk(&slots);
         first_slot
             .into_iter()
             .for_each(|slot| self.peers.reached_slot(link, slot, true, self.runtime.now));

@@ -140,7 +140,7 @@ impl Round {
             node,
             salt,
             stage: Stage::Comparing,
-            is_quiet: peers.quiet_time(runtime.now) > REPAIR_RETRY_INTERVAL,
+            is_quiet: peers.receivers.quiet_time(runtime.now) > REPAIR_RETRY_INTERVAL,
             suspected: None,
             comparisons: 0,
             portions: VecDeque::new(),
@@ -185,15 +185,15 @@ impl Round {
     fn end(self, peers: &mut Peers, runtime: &mut Runtime) {
         peers.round_done(self.node, runtime);
         if self.is_regular {
-            peers.rest_after_sketching(self.entries_done, runtime);
+            peers.receivers.schedule.rest_after_sketching(self.entries_done, runtime);
         }
         if peers.needs_another_round(self.link, runtime.now) {
             peers.await_missing(self.node, self.compared(peers), self.missing, runtime.now);
-            peers.repair_again(self.node, REPAIR_RETRY_INTERVAL, runtime.now);
-        } else if peers.is_repair_pending(self.node) {
-            peers.repair_again(self.node, REPAIR_RETRY_INTERVAL, runtime.now);
+            peers.receivers.repair_again(self.node, REPAIR_RETRY_INTERVAL, runtime.now);
+        } else if peers.receivers.is_repair_pending(self.node) {
+            peers.receivers.repair_again(self.node, REPAIR_RETRY_INTERVAL, runtime.now);
         } else if self.is_quiet {
-            peers.repair_again(self.node, REPAIR_CHECK_DELAY, runtime.now);
+            peers.receivers.repair_again(self.node, REPAIR_CHECK_DELAY, runtime.now);
         }
     }
 
@@ -209,10 +209,10 @@ impl Round {
         self.push_repair.iter_mut().for_each(|push| push.whole |= sketch.set());
         let view = view_of(peers, self.link, self.push_repair.is_some());
         if sketch.slots().iter().any(|&slot| view.entries_in(&runtime.state, slot) > 0) {
-            peers.transfer_slots(self.node, &view, sketch.slots(), runtime);
+            peers.receivers.transfer_slots(self.node, &view, sketch.slots(), runtime);
         }
         if missing > 0 {
-            peers.transfer_from(self.node, runtime.now);
+            peers.receivers.schedule.transfer_from(self.node, runtime.now);
         }
         self.missing = self.missing.saturating_add(missing);
     }
@@ -338,17 +338,25 @@ impl Repair {
         if self.response.as_ref().is_some_and(Response::has_work) {
             return Some(Duration::ZERO);
         }
-        self.round.as_ref().map(Round::deadline).or_else(|| peers.next_repair_at(now))
+        match &self.round {
+            Some(round) => Some(round.deadline()),
+            // A stalled node begins no round until an input says that its disk and its memory have room again.
+            None if peers.readiness.is_stalled() => None,
+            None => peers.receivers.next_repair_at(now),
+        }
     }
 
     pub(crate) const fn metrics(&self, peers: &Peers, runtime: &Runtime) -> RepairMetrics {
         let RepairMetrics { equal, repaired, busy, failed, .. } = self.metrics;
         let bytes_sent = runtime.repair_bytes_sent;
-        RepairMetrics { equal, repaired, busy, failed, bytes_sent, ..peers.metrics() }
+        RepairMetrics { equal, repaired, busy, failed, bytes_sent, ..peers.receivers.metrics }
     }
 
     fn begin_round(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
-        let Some(due) = peers.take_due_repair(runtime.now) else { return };
+        if peers.readiness.is_stalled() {
+            return;
+        }
+        let Some(due) = peers.receivers.take_due_repair(runtime.now) else { return };
         let mut round = Round::new(due.node, due.link, due.salt, peers, runtime);
         round.is_regular = due.is_regular;
         round.send_compare(peers, runtime);
@@ -393,7 +401,7 @@ impl Repair {
             }
             (_, Message::Busy) => {
                 self.metrics.busy += 1;
-                peers.found_busy(round.node, runtime.now);
+                peers.receivers.found_busy(round.node, runtime.now);
             }
             (Stage::Comparing, Message::Equal { bootstrapped }) => {
                 self.metrics.equal += 1;
@@ -403,7 +411,7 @@ impl Repair {
                 peers.found_equal(round.node, runtime);
                 peers.heard_bootstrapped(round.node, bootstrapped);
                 if peers.needs_another_round(link, runtime.now) {
-                    peers.repair_again(round.node, REPAIR_RETRY_INTERVAL, runtime.now);
+                    peers.receivers.repair_again(round.node, REPAIR_RETRY_INTERVAL, runtime.now);
                 }
             }
             (Stage::Comparing, Message::Slots { bootstrapped, groups }) => {
@@ -427,7 +435,7 @@ impl Repair {
                 let found = slot_sketch.sketch.find(elements).into_iter().map(|(_, entry)| entry);
                 match &mut round.push_repair {
                     Some(push_repair) => push_repair.add(slot_sketch.set(), found),
-                    None => peers.send_missing(round.node, found.collect(), runtime.now),
+                    None => peers.receivers.send_missing(round.node, found.collect(), runtime.now),
                 }
                 // In the other direction, the responder is sending `missing` entries that this node lacks.
                 round.missing = round.missing.saturating_add(missing);
@@ -479,10 +487,10 @@ impl Repair {
             return round.end(peers, runtime);
         }
         // A sketch would only find the entries of a backlog, which are on their way already.
-        if peers.has_backlog_for(round.node) || peers.awaits_backlogs(runtime.now) {
-            return peers.repair_again(round.node, CATCH_UP_INTERVAL, runtime.now);
+        if peers.receivers.has_backlog_for(round.node) || peers.awaits_backlogs(runtime.now) {
+            return peers.receivers.repair_again(round.node, CATCH_UP_INTERVAL, runtime.now);
         }
-        round.is_quiet &= peers.quiet_time(runtime.now) > REPAIR_RETRY_INTERVAL;
+        round.is_quiet &= peers.receivers.quiet_time(runtime.now) > REPAIR_RETRY_INTERVAL;
         if !round.is_quiet && is_narrowing && round.comparisons < REPAIR_COMPARISONS_MAX {
             let is_urgent = peers.is_repair_urgent(round.link, runtime.now);
             let delay = if is_urgent { CATCH_UP_INTERVAL } else { REPAIR_RETRY_INTERVAL };

@@ -168,12 +168,12 @@ impl Replication {
         if outcomes.contains(&Err(Refusal::Behind)) {
             // The client has seen a clear, a deletion or a reopening that this node has missed. So this node plans a
             // repair, which fetches that change for the client's retry.
-            self.peers.look_for_deletions(self.runtime.now);
+            self.peers.receivers.look_for_deletions(self.runtime.now);
         }
         if let Some(context) = trace {
             // The trace context must follow its changes in the outboxes.
             self.fill_outboxes();
-            self.peers.trace(context);
+            self.peers.receivers.trace(context);
         }
         // The write set is empty if the answer depends on nothing, for example because all writes were refused.
         if let Some(unconfirmed) = unconfirmed
@@ -248,7 +248,7 @@ impl Replication {
             self.commit
                 .take_for_outboxes()
                 .into_iter()
-                .for_each(|entry| self.peers.changed(entry, self.runtime.now));
+                .for_each(|entry| self.peers.receivers.changed(entry, self.runtime.now));
         }
     }
 
@@ -262,7 +262,7 @@ impl Replication {
         let state = self.state.clone();
         let on_change = |entry: Entry<'_>, value, entry_ref| self.changed(entry, value, entry_ref);
         if state.merge_entry(like.into(), target, on_change).changed() {
-            trace.into_iter().for_each(|context| self.peers.trace(context));
+            trace.into_iter().for_each(|context| self.peers.receivers.trace(context));
         }
     }
 }

@@ -85,7 +85,7 @@ use crate::message::moving::{Held, MoveMessage};
 use crate::output::{BatchId, Save};
 use crate::replication::Replication;
 use crate::replication::peers::Peers;
-use crate::replication::peers::spreading::WantedSlots;
+use crate::replication::peers::receivers::spreading::WantedSlots;
 use crate::replication::runtime::Runtime;
 
 pub mod placement;
@@ -185,7 +185,7 @@ impl Moving {
         &'a self,
         peers: &'a Peers,
     ) -> impl Iterator<Item = (LinkId, &'a PeerPlacement)> {
-        let links = peers.receivers.values().map(|receiver| receiver.link);
+        let links = peers.receivers.by_node.values().map(|receiver| receiver.link);
         links.filter_map(|link| Some((link, self.peer_placements.get(&link)?)))
     }
 
@@ -426,7 +426,9 @@ impl Moving {
         // replication of such floors, with two exceptions. A peer that serves nothing gets no forwarded requests. And a
         // destination must get the floors together with the likes that they cover.
         let user_floors = !is_apart || theirs.is_empty() || !relayed.is_empty();
-        peers.set_wanted(peer.node, WantedSlots { of_clients, relayed, user_floors, is_apart });
+        peers
+            .receivers
+            .set_wanted(peer.node, WantedSlots { of_clients, relayed, user_floors, is_apart });
     }
 
     /// When [`Self::advance`] has something to do, if nothing else happens before.

@@ -173,10 +173,11 @@ impl Peers {
     /// may be waiting for that to become ready.
     #[inline]
     pub(super) fn follow_delivery(&mut self, node: NodeId, runtime: &mut Runtime) {
-        let Some(receiver) = self.receivers.get_mut(&node) else { return };
+        let Some(receiver) = self.receivers.by_node.get_mut(&node) else { return };
         if matches!(receiver.delivery, Delivery::Repairing) && receiver.pending_rounds == 0 {
             receiver.delivery = Delivery::Sending(receiver.outbox.flush_and_mark());
-            self.frames_due = self.frames_due.min(receiver.outbox.next_deadline());
+            self.receivers.frames_due =
+                self.receivers.frames_due.min(receiver.outbox.next_deadline());
         }
         if let Delivery::Sending(mark) = receiver.delivery
             && receiver.outbox.has_delivered(mark)
@@ -185,7 +186,7 @@ impl Peers {
             receiver.delivery = Delivery::Done;
             if receiver.is_same_shard {
                 if receiver.keeps_entries {
-                    self.progress.delivered_to(node);
+                    self.receivers.progress.delivered_to(node);
                 }
                 self.send_heartbeat_to(node, runtime);
             }
@@ -200,7 +201,7 @@ impl Peers {
         {
             receiver.pending_rounds = PENDING_REPAIR_ROUNDS;
             receiver.delivery = Delivery::Repairing;
-            self.repair_unless_planned(node, now);
+            self.receivers.repair_unless_planned(node, now);
         }
     }
 

@@ -13,7 +13,7 @@ use super::view::View;
 use super::{Peers, root_digests};
 use crate::cluster::health::Health;
 use crate::cluster::member::{LinkId, NodeId};
-use crate::limits::CONTACT_TIMEOUT;
+use crate::limits::{CONTACT_TIMEOUT, SETTLING_TIME};
 use crate::message::Message;
 use crate::replication::runtime::Runtime;
 
@@ -76,7 +76,7 @@ impl Peers {
     pub(super) fn send_heartbeats(&mut self, runtime: &mut Runtime) {
         let state = runtime.state.clone();
         let mut root = root_digests(&state);
-        for node in Vec::from_iter(self.receivers.keys().copied()) {
+        for node in Vec::from_iter(self.receivers.by_node.keys().copied()) {
             self.send_heartbeat_with(node, &mut root, runtime);
         }
     }
@@ -139,8 +139,10 @@ impl Peers {
         if is_same_shard && heartbeat == Heartbeat::CatchingUp {
             self.leave_out_of_majority(node, runtime.now);
         }
-        if !is_same_shard {
-            self.compare_if_different(link, root, runtime);
+        // Usually one of two nodes of different shards lacks the floor of a user if their digests differ. The round waits a
+        // moment, because that floor may be on its way.
+        if !is_same_shard && root != self.view(link).root_digest(&runtime.state) {
+            self.receivers.repair_unless_planned(node, now + SETTLING_TIME);
         }
     }
 
@@ -193,11 +195,11 @@ impl Peers {
             && !matches!(before, Some(Heartbeat::Fit(_) | Heartbeat::StillSending));
         if was_silent || has_become_fit {
             contact.rounds = Rounds::default();
-            self.repair_unless_planned(node, runtime.now);
+            self.receivers.repair_unless_planned(node, runtime.now);
         }
         // A comparison of equal states costs one message, so a planned round need not wait.
         if heartbeat == Heartbeat::Fit(view.root_digest(&runtime.state)) {
-            self.hasten_planned_repair(node, runtime.now);
+            self.receivers.hasten_planned_repair(node, runtime.now);
         }
     }
 

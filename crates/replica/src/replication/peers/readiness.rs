@@ -228,7 +228,7 @@ impl Peers {
     pub(crate) fn end_first_catch_up(&mut self) {
         self.readiness.is_first_catch_up_over = true;
         self.readiness.review_soon();
-        self.backlogs.end_restart();
+        self.receivers.backlogs.end_restart();
     }
 
     /// Sets the slots that this node serves, and those that its shard owns. `is_final` says whether step 3 is done: the
@@ -337,7 +337,7 @@ impl Peers {
         let has_source = copied.clone().any(|contact| contact.synced_at.is_some());
         let is_excused =
             |node| has_source && self.heartbeat_of(node, now) == Some(Heartbeat::Stalled);
-        let excused = self.of_this_shard().filter(|&node| {
+        let excused = self.receivers.of_this_shard().filter(|&node| {
             mistake!("a new node is ready with the likes of one peer" => return !self.contacts[&node].was_copied_from);
             !self.contacts[&node].was_copied_from && is_excused(node)
         });
@@ -357,7 +357,7 @@ impl Peers {
         readiness.next_heartbeat = runtime.now + HEARTBEAT_INTERVAL;
         readiness.last_told = told;
         // The next two steps must run about once a second, so they share the timer of the heartbeat.
-        self.note_progress();
+        self.receivers.note_progress();
         self.end_transfers(runtime.now);
         self.send_heartbeats(runtime);
     }

@@ -18,21 +18,6 @@ use crate::limits::{BACKLOG_TIMEOUT, MEMBER_LINK_TIMEOUT};
 use crate::replication::runtime::Runtime;
 
 impl Peers {
-    /// Stops sending to a peer, and keeps the entries that the peer has not acknowledged.
-    pub(super) fn suspend(&mut self, node: NodeId, now: Duration) {
-        self.note_shared(node);
-        let Some(receiver) = self.receivers.remove(&node) else { return };
-        self.schedule.cancel(node);
-        if receiver.is_same_shard {
-            self.backlogs.begin(node, receiver.outbox.into_unacknowledged(), now);
-        }
-    }
-
-    /// Whether a peer has not yet acknowledged the backlog that this node had for it.
-    pub(crate) fn has_backlog_for(&self, node: NodeId) -> bool {
-        self.receivers.get(&node).is_some_and(|receiver| receiver.outbox.has_backlog())
-    }
-
     /// Whether this node has restarted, and the backlog of a peer may still come. O(links and members).
     pub(crate) fn awaits_backlogs(&self, now: Duration) -> bool {
         let Some(first_link) = self.first_link else { return false };

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::heartbeat::Heartbeat;
-use super::{Peers, Receiver, root_digests};
+use super::receivers::Receiver;
+use super::{Peers, root_digests};
 use crate::cluster::health::CatchUp;
 use crate::cluster::member::{Direction, NodeId, Peer};
 use crate::limits::{LAG_IN_SYNC_MAX, SETTLING_TIME};
@@ -105,19 +106,7 @@ impl PeerStatus {
     }
 }
 
-impl Receiver {
-    /// At most how many entries the peer lacks, if that is known. A peer that does not keep them counts as lacking all.
-    fn lacking(&self) -> Option<u64> {
-        let is_known = self.pending_rounds == 0 && !self.outbox.is_transferring();
-        (is_known && self.keeps_entries).then(|| self.outbox.entries() as u64)
-    }
-}
-
 impl Peers {
-    pub(crate) const fn metrics(&self) -> RepairMetrics {
-        self.metrics
-    }
-
     /// The peers that there is a link with.
     pub(crate) fn statuses(&self, runtime: &Runtime) -> Vec<PeerStatus> {
         let mut root = root_digests(&runtime.state);
@@ -140,7 +129,7 @@ impl Peers {
                 }
             }
         }
-        for (node, receiver) in &self.receivers {
+        for (node, receiver) in &self.receivers.by_node {
             let Some(status) = statuses.get_mut(node) else { continue };
             status.outgoing = true;
             status.outbox = receiver.outbox.waiting();
@@ -150,7 +139,7 @@ impl Peers {
             status.repair_pending = receiver.pending_rounds > 0;
             status.bootstrapped = self.can_catch_up_with(*node, runtime.now);
         }
-        let is_settling = self.quiet_time(runtime.now) < SETTLING_TIME;
+        let is_settling = self.receivers.quiet_time(runtime.now) < SETTLING_TIME;
         for status in statuses.values_mut().filter(|status| status.in_sync.is_none()) {
             let follows = !status.repair_pending && status.lag < LAG_IN_SYNC_MAX;
             status.in_sync = status.equal.map(|is_equal| is_equal || is_settling && follows);
@@ -158,51 +147,23 @@ impl Peers {
         statuses.into_values().collect()
     }
 
-    /// Remembers the progress of the peers that are missing only what is in their outboxes.
-    pub(super) fn note_progress(&mut self) {
-        for (&node, receiver) in &self.receivers {
-            if receiver.pending_rounds == 0 && receiver.is_same_shard {
-                self.progress.received_all_but(node, receiver.outbox.entries() as u64);
-                self.progress.shared_all_but(node, receiver.lacking());
-            }
-        }
-    }
-
-    /// Remembers how many changes of clients a peer has, because that is no longer known once its link has broken.
-    pub(super) fn note_shared(&mut self, node: NodeId) {
-        if let Some(receiver) = self.receivers.get(&node).filter(|peer| peer.is_same_shard) {
-            self.progress.shared_all_but(node, receiver.lacking());
-        }
-    }
-
     pub(crate) fn set_members(&mut self, members: BTreeSet<NodeId>) {
-        self.progress.set_members(&members);
+        self.receivers.progress.set_members(&members);
         self.members = members;
     }
 
     pub(crate) fn own_changes(&self) -> OwnChanges {
         let has_peers = self.contacts.values().any(|contact| contact.is_member);
-        let has_reached_peer =
-            self.progress.has_had_peer() || self.of_this_shard().next().is_some();
-        let linked = self.receivers.values().filter(|peer| peer.is_same_shard);
+        let has_reached_peer = self.receivers.progress.has_had_peer()
+            || self.receivers.of_this_shard().next().is_some();
+        let linked = self.receivers.by_node.values().filter(|peer| peer.is_same_shard);
         let unshared =
-            linked.filter_map(Receiver::lacking).fold(self.progress.unshared(), u64::min);
+            linked.filter_map(Receiver::lacking).fold(self.receivers.progress.unshared(), u64::min);
         OwnChanges {
-            made: self.progress.of_clients(),
+            made: self.receivers.progress.of_clients(),
             unshared: if has_peers || has_reached_peer { unshared } else { 0 },
             has_peers,
-            has_shared_older: self.progress.has_delivered(),
+            has_shared_older: self.receivers.progress.has_delivered(),
         }
-    }
-
-    /// About how many changes each peer is missing. Peers of which that is unknown are left out.
-    pub(crate) fn missing(&self) -> BTreeMap<NodeId, u64> {
-        let mut missing = self.progress.missing();
-        for (node, receiver) in &self.receivers {
-            if receiver.pending_rounds == 0 && receiver.is_same_shard {
-                missing.insert(*node, receiver.outbox.entries() as u64);
-            }
-        }
-        missing
     }
 }

@@ -22,7 +22,7 @@ impl Peers {
         first: bool,
         now: Duration,
     ) -> Option<&mut ChunkLoader> {
-        self.transfer_from(self.links.get(&link)?.peer.node, now);
+        self.receivers.schedule.transfer_from(self.links.get(&link)?.peer.node, now);
         let transfer = &mut self.links.get_mut(&link)?.chunks;
         if first {
             *transfer = Some(Transfer { loader: ChunkLoader::default(), last_chunk: now });

@@ -15,9 +15,10 @@ use std::time::Duration;
 
 use likewise_state::mistake;
 
+use super::Peers;
 use super::contacts::Contact;
 use super::heartbeat::Heartbeat;
-use super::{Peers, Receiver};
+use super::receivers::Receiver;
 use crate::cluster::copies::{CopySettings, CopyStatus, count_zones};
 use crate::cluster::member::{Direction, LinkId, NodeId};
 use crate::limits::TICK_MIN;
@@ -93,6 +94,7 @@ impl Peers {
             && self.contacts.values().any(|contact| contact.is_in_touch_for(&needed_slots, now));
         mistake!("a node that returns takes writes at once" => let is_in_touch = true);
         let has_stalled_peer = self
+            .receivers
             .of_this_shard()
             .any(|node| self.heartbeat_of(node, now) == Some(Heartbeat::Stalled));
         self.copy_status = CopyStatus {
@@ -107,7 +109,8 @@ impl Peers {
 
     /// The number of zones of this node and of the peers that meet a condition.
     fn zones_with(&self, counts: impl Fn(NodeId, &Receiver) -> bool) -> usize {
-        let peers = self.receivers.iter().filter(|&(&node, receiver)| counts(node, receiver));
+        let peers =
+            self.receivers.by_node.iter().filter(|&(&node, receiver)| counts(node, receiver));
         let settings = peers.map(|(_, receiver)| &self.links[&receiver.link].peer.copies);
         count_zones(settings.chain([&self.copy_settings]))
     }
@@ -124,7 +127,7 @@ impl Peers {
     /// Sends the write sets that are due.
     pub(crate) fn send_write_sets(&mut self, pending: &PendingCopies, runtime: &mut Runtime) {
         let mut frames = Vec::new();
-        for (node, receiver) in &mut self.receivers {
+        for (node, receiver) in &mut self.receivers.by_node {
             let due = receiver.write_sets_due(&self.contacts[node], pending, runtime.now);
             if due.is_none_or(|due| runtime.now < due) {
                 continue;
@@ -174,7 +177,7 @@ impl Peers {
         pending: &PendingCopies,
         now: Duration,
     ) -> Option<Duration> {
-        let receivers = self.receivers.iter();
+        let receivers = self.receivers.by_node.iter();
         receivers
             .filter_map(|(node, peer)| peer.write_sets_due(&self.contacts[node], pending, now))
             .min()

@@ -90,7 +90,7 @@ fn exchange_slots(
 ) {
     if ours > 0 {
         let node = peers.links[&link].peer.node;
-        peers.transfer_slots(node, &peers.view(link), slots, runtime);
+        peers.receivers.transfer_slots(node, &peers.view(link), slots, runtime);
     }
     runtime.send(link, &Message::TransferSlots { missing: ours });
 }
@@ -116,7 +116,7 @@ impl Repair {
             // While this node sends the peer a backlog, a sketch would only find entries that are on their way. So this
             // node refuses sketches. It still answers comparisons, which are the quickest way for the peer to learn
             // that nothing else is missing.
-            false => peers.has_backlog_for(node) || peers.is_busy_for(link, runtime.now),
+            false => peers.receivers.has_backlog_for(node) || peers.is_busy_for(link, runtime.now),
         };
         let is_new_round = self.answered_round != Some((link, salt));
         // A new round must wait while this node's own round with the peer does the same work. It must also wait until
@@ -124,13 +124,13 @@ impl Repair {
         // the peer only counts what arrives. So it would take two quick rounds for proof that it has caught up.
         let is_too_early = !is_push
             && is_new_round
-            && (self.is_repairing_with(node, runtime) || peers.owes_announced(node));
+            && (self.is_repairing_with(node, runtime) || peers.receivers.owes_announced(node));
         if is_taken || is_busy || is_too_early {
             return runtime.send(link, &Message::Busy);
         }
         self.response = None;
         self.answered_round = Some((link, salt));
-        peers.found_repairing(node);
+        peers.receivers.found_repairing(node);
         if let Some(&first) = slots.first().filter(|_| !is_new_round) {
             peers.reached_slot(link, first.into(), false, runtime.now);
         }
@@ -140,7 +140,7 @@ impl Repair {
         if is_transfer_cheaper(ours, theirs, (ours.abs_diff(theirs) / 3).saturating_mul(4) as usize)
         {
             if theirs > 0 {
-                peers.transfer_from(node, runtime.now);
+                peers.receivers.schedule.transfer_from(node, runtime.now);
             }
             return exchange_slots(link, &slots, if is_push { 0 } else { ours }, peers, runtime);
         }
@@ -254,7 +254,7 @@ impl Repair {
         let elements = wanted.map(|&element| element as u32).collect();
         let entries = if response.is_push { Vec::new() } else { entries };
         let missing = entries.len() as u64;
-        peers.send_announced(peers.links[&link].peer.node, entries, runtime.now);
+        peers.receivers.send_announced(peers.links[&link].peer.node, entries, runtime.now);
         runtime.send(link, &Message::Want { elements, missing });
     }
 }

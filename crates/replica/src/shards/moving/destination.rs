@@ -80,7 +80,8 @@ impl Moving {
     ) -> MoveMessage {
         // Until the transfer of one source has ended, a second source would send the same entries.
         let source = peers.links[&link].peer.node;
-        let is_busy = peers.readiness.is_stalled() || peers.has_other_transfer(source, runtime.now);
+        let is_busy = peers.readiness.is_stalled()
+            || peers.receivers.schedule.has_other_transfer(source, runtime.now);
         if is_busy || self.placement.map_hash_if_saved() != Some(map) {
             return MoveMessage::Refusal { number };
         }
@@ -109,7 +110,7 @@ impl Moving {
         if self.placement.map_hash_if_saved() != Some(request.map) {
             return send(runtime, link, MoveMessage::Refusal { number: request.number });
         }
-        peers.end_transfer_from(peers.links[&link].peer.node);
+        peers.receivers.schedule.end_transfer_from(peers.links[&link].peer.node);
         self.as_destination.delivered.insert(link, self.held_on(link).orphans);
         // This asks for a save, and the node serves the slots only after that save. The save happens even if no slot is
         // new, because it syncs the journal, whatever `--durability` says. The source relies on that sync when it drops

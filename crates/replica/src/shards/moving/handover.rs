@@ -131,9 +131,10 @@ impl Moving {
         }
         let mut is_delivered = true;
         for node in Vec::from_iter(self.destinations(&owner, peers).iter().map(|peer| peer.node)) {
-            let new_mark = || peers.flush_and_mark(node).expect("a destination has an outbox");
+            let new_mark =
+                || peers.receivers.flush_and_mark(node).expect("a destination has an outbox");
             let mark = *self.handover.marks.entry(node).or_insert_with(new_mark);
-            is_delivered &= peers.has_delivered(node, mark);
+            is_delivered &= peers.receivers.has_delivered(node, mark);
         }
         if is_delivered || mistake!("a node stops serving before its outbox has arrived") {
             self.handover = Handover::default();
@@ -153,7 +154,7 @@ impl Moving {
     fn next_handover(&self, peers: &Peers, now: Duration) -> Option<(Shard, Slots)> {
         // Clients wait during the pause, so it begins only if every outbox is likely to be acknowledged soon.
         let is_slow = |destination: &&PeerPlacement| {
-            let outbox = &peers.receivers[&destination.node].outbox;
+            let outbox = &peers.receivers.by_node[&destination.node].outbox;
             outbox.is_transferring() || outbox.lag(now) > HANDOVER_TIME_MAX / 2
         };
         for (owner, owned) in self.placement.owners.iter() {

@@ -240,7 +240,7 @@ impl Moving {
             if slots.is_empty() && !is_kept {
                 self.migrations.remove(&node);
             } else {
-                let outbox_gaps = peers.receivers[&node].outbox_gaps;
+                let outbox_gaps = peers.receivers.by_node[&node].outbox_gaps;
                 let new_migration = || Migration::new(link, outbox_gaps);
                 let migration = self.migrations.entry(node).or_insert_with(new_migration);
                 // A destination that refuses may have no room, so nothing is relayed to it until the next offer.
@@ -289,7 +289,7 @@ impl Moving {
         replication: &mut Replication,
     ) -> Option<Stage> {
         let Replication { peers, runtime, .. } = replication;
-        peers.send_some(node, &mut migration.unsent, runtime);
+        peers.receivers.send_some(node, &mut migration.unsent, runtime);
         if !migration.unsent.is_empty() {
             return None;
         }
@@ -305,7 +305,7 @@ impl Moving {
                 has_begun.then_some(Stage::Pushing)
             }
             Stage::Delivering(mark, digests)
-                if peers.has_delivered(node, *mark)
+                if peers.receivers.has_delivered(node, *mark)
                     || mistake!("a slot is served after its first chunk") =>
             {
                 // An orphan may be incomplete, so the destination may begin to serve only what this node serves.
@@ -360,7 +360,7 @@ impl Moving {
         if destination_serves_all && unconfirmed.is_empty() {
             return None;
         }
-        Some(Stage::Delivering(peers.flush_and_mark(node)?, unconfirmed))
+        Some(Stage::Delivering(peers.receivers.flush_and_mark(node)?, unconfirmed))
     }
 
     /// A destination has replied. A reply to a migration that has ended means nothing.

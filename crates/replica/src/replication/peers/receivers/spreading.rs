@@ -9,8 +9,8 @@ use std::time::Duration;
 use likewise_state::slot::Slots;
 use likewise_state::state::entry_ref::EntryRef;
 
-use super::{Peers, Receiver};
-use crate::cluster::member::{LinkId, NodeId};
+use super::{Receiver, Receivers};
+use crate::cluster::member::NodeId;
 use crate::replication::outbox::Mark;
 
 /// The slots whose changes go to one peer.
@@ -31,7 +31,7 @@ pub(crate) struct WantedSlots {
 impl WantedSlots {
     /// The wanted slots of a peer while no slot moves. A peer of this shard wants all changes of this node's clients,
     /// and a peer of another shard wants none.
-    pub(super) fn without_moves(is_same_shard: bool) -> Self {
+    pub(crate) fn without_moves(is_same_shard: bool) -> Self {
         let of_clients = if is_same_shard { Slots::ALL } else { Slots::NONE };
         Self {
             of_clients,
@@ -42,33 +42,13 @@ impl WantedSlots {
     }
 }
 
-impl Peers {
-    /// Sets the slots of a link. This node serves `ours`, the peer serves `theirs`, and the shard of this node owns
-    /// `owned`.
-    pub(crate) fn set_slots(
-        &mut self,
-        link: LinkId,
-        ours: Slots,
-        theirs: Slots,
-        owned: Slots,
-        now: Duration,
-    ) {
-        let Some(known) = self.links.get_mut(&link) else { return };
-        let before = std::mem::replace(&mut known.view.slots, ours & theirs);
-        known.has_all_of_theirs = ours.includes(&(theirs & owned));
-        let (node, common) = (known.peer.node, known.view.slots);
-        if known.is_same_shard && !before.includes(&common) {
-            self.deliver_again(node, now);
-        }
-        self.contact(node).common = common;
-    }
-
+impl Receivers {
     /// Sets which changes go to a peer.
     pub(crate) fn set_wanted(&mut self, node: NodeId, wanted: WantedSlots) {
-        if let Some(receiver) = self.receivers.get_mut(&node) {
+        if let Some(receiver) = self.by_node.get_mut(&node) {
             receiver.wanted = wanted;
         }
-        self.relayed = self.receivers.values().map(|receiver| receiver.wanted.relayed).collect();
+        self.relayed = self.by_node.values().map(|receiver| receiver.wanted.relayed).collect();
     }
 
     /// Puts a change of a client into the outbox of each peer that wants its slot, and into the backlogs of absent peers.
@@ -109,7 +89,7 @@ impl Peers {
     /// The entries of a bulk transfer are not relayed. So if this node is moving one of the slots to a peer, that peer
     /// now lacks entries, and the migration must start over.
     pub(crate) fn changed_in_bulk(&mut self, slots: &Slots) {
-        for receiver in self.receivers.values_mut() {
+        for receiver in self.by_node.values_mut() {
             receiver.outbox_gaps += u64::from(receiver.wanted.relayed.intersects(slots));
         }
     }
@@ -117,7 +97,7 @@ impl Peers {
     #[inline]
     fn push(&mut self, entry: EntryRef, wants: impl Fn(&WantedSlots) -> bool, now: Duration) {
         let mut emptied = Vec::new();
-        for (&node, Receiver { wanted, outbox, overflows, .. }) in &mut self.receivers {
+        for (&node, Receiver { wanted, outbox, overflows, .. }) in &mut self.by_node {
             if !wants(wanted) {
                 continue;
             }
@@ -144,6 +124,6 @@ impl Peers {
     /// Whether a peer has acknowledged all entries before a mark. The mark must be from the outbox of the peer's
     /// present link.
     pub(crate) fn has_delivered(&self, node: NodeId, mark: Mark) -> bool {
-        self.receivers.get(&node).is_some_and(|receiver| receiver.outbox.has_delivered(mark))
+        self.by_node.get(&node).is_some_and(|receiver| receiver.outbox.has_delivered(mark))
     }
 }

@@ -5,20 +5,20 @@ use std::time::Duration;
 use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::state::erasure::USER_FLOORS_SLOT;
 
-use super::Peers;
-use super::view::View;
+use super::Receivers;
 use crate::cluster::member::NodeId;
 use crate::limits::REPAIR_RETRY_INTERVAL;
 use crate::replication::outbox::Outbox;
+use crate::replication::peers::view::View;
 use crate::replication::runtime::Runtime;
 
-impl Peers {
+impl Receivers {
     /// Puts entries that a peer lacks into its outbox. Without a link to the peer, a later repair finds them again.
     ///
     /// A later repair also finds the entries that the outbox has no room for. They must not overflow the outbox, because an
     /// overflow drops all entries, and repair would never get any of them to the peer.
     pub(crate) fn send_missing(&mut self, node: NodeId, entries: Vec<EntryRef>, now: Duration) {
-        let Some(receiver) = self.receivers.get(&node) else { return };
+        let Some(receiver) = self.by_node.get(&node) else { return };
         // On a slow link, each round finds the entries of the last round again. Duplicates would delay all later changes,
         // which the next round would find too. The outbox would then grow faster than the link empties it.
         let mut entries = receiver.outbox.not_waiting(entries);
@@ -52,7 +52,7 @@ impl Peers {
 
     /// Whether entries that the last round of a peer has found missing are still on their way to that peer.
     pub(crate) fn owes_announced(&self, node: NodeId) -> bool {
-        self.receivers.get(&node).is_some_and(|receiver| receiver.outbox.owes_announced())
+        self.by_node.get(&node).is_some_and(|receiver| receiver.outbox.owes_announced())
     }
 
     /// Moves up to a frame of these entries into the outbox of a peer, and leaves room there for the changes of clients.
@@ -62,7 +62,7 @@ impl Peers {
         entries: &mut Vec<EntryRef>,
         runtime: &Runtime,
     ) {
-        let Some(receiver) = self.receivers.get(&node) else { return };
+        let Some(receiver) = self.by_node.get(&node) else { return };
         let waiting_max =
             runtime.bounds.frame_entries.min(runtime.bounds.outbox_entries.div_ceil(2));
         let room = waiting_max.saturating_sub(receiver.outbox.waiting());
@@ -88,7 +88,7 @@ impl Peers {
         if others.contains(&(USER_FLOORS_SLOT as u16)) {
             self.send_missing(node, runtime.state.user_floor_refs(), runtime.now);
         }
-        if self.receivers.contains_key(&node) {
+        if self.by_node.contains_key(&node) {
             self.metrics.transferred_slots += whole.len() as u64;
             self.with_outbox(node, |outbox| outbox.push_slots(whole.into_iter()));
         }

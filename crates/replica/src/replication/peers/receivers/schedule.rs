@@ -18,7 +18,7 @@
 //!
 //! | method | if no round is planned | if one is planned |
 //! |---|---|---|
-//! | `repair_unless_planned` | plans one for now | does nothing |
+//! | `repair_unless_planned` | plans one for a given time | does nothing |
 //! | `hasten_planned_repair` | does nothing | moves it to now |
 //! | `repair_again` | plans one after a delay | moves it to that time |
 //! | `needs_repair` | plans one for a given time, and makes repair pending | moves it to that time, and makes repair pending |
@@ -26,17 +26,16 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use likewise_state::digest::Digest;
 use likewise_state::mistake;
 use likewise_state::sketch::salted;
 
-use super::catching_up::Delivery;
-use super::{Peers, Receiver};
+use super::{Receiver, Receivers};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{
     PENDING_REPAIR_ROUNDS, REPAIR_INTERVAL, REPAIR_RETRY_INTERVAL, REPAIR_START_DELAY,
-    SETTLING_TIME, TRANSFER_IDLE_TIME,
+    TRANSFER_IDLE_TIME,
 };
+use crate::replication::peers::catching_up::Delivery;
 use crate::replication::runtime::Runtime;
 
 /// A round of repair that begins now.
@@ -49,7 +48,7 @@ pub(crate) struct DueRound {
 }
 
 /// When this node compares its state with which peer.
-pub(super) struct RepairSchedule {
+pub(crate) struct RepairSchedule {
     me: NodeId,
     /// How many rounds this node has begun.
     rounds: u64,
@@ -107,13 +106,40 @@ impl RepairSchedule {
         let chance = salted(self.rounds, self.me.0) % 1_024;
         REPAIR_INTERVAL.mul_f64(0.75 + chance as f64 / 2_048.0)
     }
+
+    /// Notes that a peer sends whole slots, or is about to. No round begins meanwhile.
+    pub(crate) fn transfer_from(&mut self, node: NodeId, now: Duration) {
+        if !self.has_other_transfer(node, now) {
+            self.transfer = Some((node, now));
+        }
+    }
+
+    /// A peer has sent all its slots, or its link has closed. Other peers need not wait for the transfer to time out.
+    pub(crate) fn end_transfer_from(&mut self, node: NodeId) {
+        self.transfer.take_if(|(from, _)| *from == node);
+    }
+
+    /// Whether another peer than this one sends whole slots.
+    pub(crate) fn has_other_transfer(&self, node: NodeId, now: Duration) -> bool {
+        self.running_transfer(now).is_some_and(|(from, _)| from != node)
+    }
+
+    /// Delays the next regular round by [`REST_PER_ENTRY`](crate::limits::REST_PER_ENTRY) for each entry that the last
+    /// one has sketched. A planned round never waits for this.
+    pub(crate) fn rest_after_sketching(&mut self, entries: usize, runtime: &Runtime) {
+        let rest = runtime
+            .bounds
+            .rest_per_entry
+            .saturating_mul(u32::try_from(entries).unwrap_or(u32::MAX));
+        self.next_regular = self.next_regular.max(runtime.now + rest);
+    }
 }
 
-impl Peers {
+impl Receivers {
     /// Makes repair with a peer pending, because the peer lacks something that is not in its outbox. Plans a round for
     /// the time `at`.
     pub(crate) fn needs_repair(&mut self, node: NodeId, at: Duration) {
-        if let Some(receiver) = self.receivers.get_mut(&node) {
+        if let Some(receiver) = self.by_node.get_mut(&node) {
             receiver.pending_rounds = PENDING_REPAIR_ROUNDS;
             receiver.outbox_gaps += 1;
             if matches!(receiver.delivery, Delivery::Sending(_)) {
@@ -123,28 +149,15 @@ impl Peers {
         }
     }
 
-    /// Makes repair pending with all peers of this shard, because this node is about to leave. A peer whose disk has failed
-    /// answers none of these rounds, so this node never relies on the entries that such a peer has only in memory.
-    ///
-    /// A stalled node begins no rounds, so it would wait for them in vain.
-    pub(crate) fn compare_with_all(&mut self, now: Duration) {
-        if self.readiness.is_stalled() {
-            return;
-        }
-        for node in Vec::from_iter(self.of_this_shard()) {
-            self.needs_repair(node, now);
-        }
-    }
-
-    /// Plans a round with a peer for now, unless a round is planned already or this node has no link to the peer.
-    pub(crate) fn repair_unless_planned(&mut self, node: NodeId, now: Duration) {
-        if self.receivers.contains_key(&node) {
-            self.schedule.due.entry(node).or_insert(now);
+    /// Plans a round with a peer for the time `at`, unless a round is planned already or this node has no link to the peer.
+    pub(crate) fn repair_unless_planned(&mut self, node: NodeId, at: Duration) {
+        if self.by_node.contains_key(&node) {
+            self.schedule.due.entry(node).or_insert(at);
         }
     }
 
     /// If a round with a peer is planned for later, makes it due now.
-    pub(super) fn hasten_planned_repair(&mut self, node: NodeId, now: Duration) {
+    pub(crate) fn hasten_planned_repair(&mut self, node: NodeId, now: Duration) {
         if let Some(due) = self.schedule.due.get_mut(&node) {
             *due = now.min(*due);
         }
@@ -153,34 +166,17 @@ impl Peers {
     /// Compares states with all peers soon, because a client knows of a deletion that this node has not heard of.
     pub(crate) fn look_for_deletions(&mut self, now: Duration) {
         let due = now + REPAIR_RETRY_INTERVAL;
-        for &node in self.receivers.keys() {
+        for &node in self.by_node.keys() {
             self.schedule.due.entry(node).or_insert(due);
         }
-    }
-
-    /// Notes that a peer sends whole slots, or is about to. No round begins meanwhile.
-    pub(crate) fn transfer_from(&mut self, node: NodeId, now: Duration) {
-        if !self.has_other_transfer(node, now) {
-            self.schedule.transfer = Some((node, now));
-        }
-    }
-
-    /// A peer has sent all its slots, or its link has closed. Other peers need not wait for the transfer to time out.
-    pub(crate) fn end_transfer_from(&mut self, node: NodeId) {
-        self.schedule.transfer.take_if(|(from, _)| *from == node);
-    }
-
-    /// Whether another peer than this one sends whole slots.
-    pub(crate) fn has_other_transfer(&self, node: NodeId, now: Duration) -> bool {
-        self.schedule.running_transfer(now).is_some_and(|(from, _)| from != node)
     }
 
     /// The round that begins now, if one is due.
     #[inline]
     pub(crate) fn take_due_repair(&mut self, now: Duration) -> Option<DueRound> {
         let node = self.next_to_repair(now)?;
-        assert!(self.receivers.contains_key(&node), "a repair is due only for a peer with a link");
-        let receiver = &self.receivers[&node];
+        assert!(self.by_node.contains_key(&node), "a repair is due only for a peer with a link");
+        let receiver = &self.by_node[&node];
         // Repair would only find what is on its way.
         if receiver.outbox.is_transferring() {
             self.repair_again(node, REPAIR_RETRY_INTERVAL, now);
@@ -191,20 +187,9 @@ impl Peers {
         Some(DueRound { node, link: receiver.link, salt: self.schedule.salt(now), is_regular })
     }
 
-    /// Delays the next regular round by [`REST_PER_ENTRY`](crate::limits::REST_PER_ENTRY) for each entry that the last
-    /// one has sketched. A planned round never waits for this.
-    pub(crate) fn rest_after_sketching(&mut self, entries: usize, runtime: &Runtime) {
-        let rest = runtime
-            .bounds
-            .rest_per_entry
-            .saturating_mul(u32::try_from(entries).unwrap_or(u32::MAX));
-        self.schedule.next_regular = self.schedule.next_regular.max(runtime.now + rest);
-    }
-
-    /// When the next round is due. A stalled node begins no round until an input says that its disk and its memory have
-    /// room again.
+    /// When the next round is due.
     pub(crate) fn next_repair_at(&self, now: Duration) -> Option<Duration> {
-        if self.receivers.is_empty() || self.readiness.is_stalled() {
+        if self.by_node.is_empty() {
             return None;
         }
         let RepairSchedule { due, next_regular, .. } = &self.schedule;
@@ -218,7 +203,7 @@ impl Peers {
             self.schedule.due.clear();
             self.schedule.next_regular = now + REPAIR_INTERVAL;
         });
-        if self.readiness.is_stalled() || self.schedule.running_transfer(now).is_some() {
+        if self.schedule.running_transfer(now).is_some() {
             return None;
         }
         // A peer that needs a repair goes before the regular rounds.
@@ -236,48 +221,32 @@ impl Peers {
         Some(next)
     }
 
-    /// Whether a comparison would only find what is on its way, or what this node has no room for.
-    pub(crate) fn is_busy_for(&self, link: LinkId, now: Duration) -> bool {
-        let node = self.links[&link].peer.node;
-        let receiver = self.receivers.get(&node);
-        let is_transferring = receiver.is_some_and(|receiver| receiver.outbox.is_transferring());
-        is_transferring || !self.can_take_from(node, now)
-    }
-
-    /// Whether this node has room for the entries of a peer, and is not getting them in another way.
-    pub(crate) fn can_take_from(&self, node: NodeId, now: Duration) -> bool {
-        !(self.readiness.is_stalled()
-            || self.has_other_transfer(node, now)
-            || self.awaits_backlogs(now))
-    }
-
-    /// A round is over, and everything that it found missing at a peer is in the outbox.
-    pub(crate) fn round_done(&mut self, node: NodeId, runtime: &mut Runtime) {
-        let Some(receiver) = self.receivers.get_mut(&node) else { return };
+    /// Counts a finished round towards the end of the pending repair with a peer.
+    pub(crate) fn count_round(&mut self, node: NodeId) {
+        let Some(receiver) = self.by_node.get_mut(&node) else { return };
         receiver.busy_delay = Duration::ZERO;
         // If another round is due already, the outbox may have had no room for all entries. Then this round does not count.
         if !self.schedule.due.contains_key(&node) {
             receiver.pending_rounds = receiver.pending_rounds.saturating_sub(1);
         }
-        self.follow_delivery(node, runtime);
     }
 
     /// Whether a peer may lack entries that are not in its outbox.
     pub(crate) fn is_repair_pending(&self, node: NodeId) -> bool {
-        self.receivers.get(&node).is_some_and(|receiver| receiver.pending_rounds > 0)
+        self.by_node.get(&node).is_some_and(|receiver| receiver.pending_rounds > 0)
     }
 
     /// Plans a round with a peer after this delay, in place of any round that was planned.
     pub(crate) fn repair_again(&mut self, node: NodeId, delay: Duration, now: Duration) {
         // The link may have been replaced and closed by now.
-        if self.receivers.contains_key(&node) {
+        if self.by_node.contains_key(&node) {
             self.schedule.due.insert(node, now + delay);
         }
     }
 
     /// A peer is too busy for a repair. The peer may stay busy for long, so the delay doubles each time in a row.
     pub(crate) fn found_busy(&mut self, node: NodeId, now: Duration) {
-        let Some(Receiver { busy_delay, .. }) = self.receivers.get_mut(&node) else { return };
+        let Some(Receiver { busy_delay, .. }) = self.by_node.get_mut(&node) else { return };
         *busy_delay = (*busy_delay * 2).clamp(REPAIR_RETRY_INTERVAL, REPAIR_INTERVAL);
         self.schedule.due.insert(node, now + *busy_delay);
     }
@@ -285,26 +254,8 @@ impl Peers {
     /// Notes that a peer has begun a round with this node. The peer is then busy only until that round ends, so the
     /// delay for a busy peer is reset.
     pub(crate) fn found_repairing(&mut self, node: NodeId) {
-        if let Some(receiver) = self.receivers.get_mut(&node) {
+        if let Some(receiver) = self.by_node.get_mut(&node) {
             receiver.busy_delay = Duration::ZERO;
-        }
-    }
-
-    /// The peers of the same shard that this node sends its changes to.
-    pub(super) fn of_this_shard(&self) -> impl Iterator<Item = NodeId> {
-        let peers = self.receivers.iter().filter(|(_, peer)| peer.is_same_shard);
-        peers.map(|(&node, _)| node)
-    }
-
-    /// Plans a round with a peer of another shard if the digest in its heartbeat differs.
-    ///
-    /// Usually one of the two nodes then lacks the floor of a user. The round waits a moment, because that floor may be
-    /// on its way.
-    pub(super) fn compare_if_different(&mut self, link: LinkId, theirs: Digest, runtime: &Runtime) {
-        let Some(known) = self.links.get(&link) else { return };
-        let node = known.peer.node;
-        if theirs != known.view.root_digest(&runtime.state) && self.receivers.contains_key(&node) {
-            self.schedule.due.entry(node).or_insert(runtime.now + SETTLING_TIME);
         }
     }
 }
