@@ -288,7 +288,7 @@ impl Membership {
                 for (member, left) in &members {
                     let known = self.roster.find_mut(member.id().node);
                     if let Some(known) = known.filter(|_| *left) {
-                        known.leaving = Some(member.id().incarnation);
+                        known.hear_goodbye(member.id().incarnation);
                     }
                 }
                 // Members that are gone, and that this node has never met, matter only if they are its shard peers.
@@ -307,7 +307,7 @@ impl Membership {
             }
             Notice::Leaving(identity) if identity.node != self.me().node => {
                 if let Some(known) = self.roster.find_mut(identity.node) {
-                    known.leaving = Some(identity.incarnation);
+                    known.hear_goodbye(identity.incarnation);
                 }
                 let gone = foca::Member::down(identity);
                 let _ = self.foca.apply_many([gone].into_iter(), true, &mut self.runtime);

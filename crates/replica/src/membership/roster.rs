@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use foca::State;
+use likewise_state::mistake;
 
 use super::identity::Identity;
 use super::output::EventKind;
@@ -91,6 +92,13 @@ impl Member {
             leaving: None,
             was_seen,
             is_forgotten: false,
+        }
+    }
+
+    /// Notes that the member has left in this incarnation, unless this node has heard of a later one since its own start.
+    pub(super) fn hear_goodbye(&mut self, incarnation: u64) {
+        if incarnation >= self.identity.incarnation || self.gone_before_start.is_some() {
+            self.leaving = Some(incarnation);
         }
     }
 
@@ -186,7 +194,9 @@ pub(super) fn compare_one(
         roster.insert(Member::new(identity, state, now));
         return state.is_active().then_some(EventKind::Joined);
     };
-    let has_left = known.leaving >= Some(identity.incarnation) && known.leaving.is_some();
+    // A goodbye holds for one incarnation. A restart can lower that number, so a later run may be below or equal to it.
+    let has_left = known.leaving == Some(identity.incarnation);
+    mistake!("a member that is back has still left" => let has_left = known.leaving >= Some(identity.incarnation));
     let (state, was) = (state_of(member.state(), has_left), known.state);
     let is_same = known.identity == identity;
     known.identity = identity;
@@ -197,6 +207,9 @@ pub(super) fn compare_one(
     known.was_seen |= state.is_active();
     known.is_forgotten &= !state.is_active();
     known.gone_before_start.take_if(|_| state.is_active());
+    if state.is_active() && !was.is_active() && !mistake!("a member that is back has still left") {
+        known.leaving = None;
+    }
     if state != was {
         known.since = now;
         known.state = state;

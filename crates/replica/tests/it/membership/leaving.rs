@@ -36,3 +36,29 @@ fn nodes_that_leave_together_stop_replying_to_each_other() {
         assert!((1..4).all(|number| world.state(4, number) == Some(MemberState::Left)));
     }
 }
+
+#[test]
+fn a_member_that_has_left_and_is_back_is_down_when_it_fails() {
+    // A member takes new incarnations in a split, and a restart forgets them.
+    for incarnation_after_restart in [2, 5, 6] {
+        let mut world = World::new(&[1]);
+        world.start(1, 1, address(1));
+        world.start(2, 5, address(2));
+        world.run_until("formed", |world| world.all_see_active(1));
+        world.introduce(1, 2, "second");
+        world.nodes.get_mut(&2).unwrap().membership.leave(world.now);
+        world.run_until("left", |world| world.nodes[&2].membership.has_left());
+
+        let saved = world.nodes[&1].membership.remembered(world.now);
+        let node = world.nodes.get_mut(&1).unwrap();
+        node.membership =
+            Membership::new(*node.membership.me(), 1, world.now).with_remembered(saved);
+        world.wire.clear();
+        world.start(2, incarnation_after_restart, address(2));
+        world.run_until("back", |world| world.all_see_active(1));
+
+        world.nodes.remove(&2);
+        world.run_for(Duration::from_secs(20));
+        assert_eq!(world.state(1, 2), Some(MemberState::Down), "{incarnation_after_restart}");
+    }
+}
