@@ -243,3 +243,14 @@ pub(crate) fn is_no_space(error: &io::Error) -> bool {
 fn is_too_many_open_files(error: &io::Error) -> bool {
     matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE))
 }
+
+/// Whether the disk has a bad sector, or the file system has found a wrong checksum or a damaged structure. An error that an
+/// operator can mend, such as a missing permission, is no damage.
+pub(crate) fn is_unreadable(error: &io::Error) -> bool {
+    match Errno::from_io_error(error) {
+        Some(Errno::IO | Errno::BADMSG | Errno::ILSEQ) => true,
+        #[cfg(target_os = "linux")]
+        Some(Errno::NODATA | Errno::UCLEAN) => true,
+        _ => false,
+    }
+}

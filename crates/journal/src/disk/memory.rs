@@ -35,6 +35,8 @@ pub struct Faults {
     pub sync: bool,
     /// Each sync of the folder fails.
     pub sync_folder: bool,
+    /// Each read of the file with this name fails with this error number.
+    pub read: Option<(&'static str, i32)>,
     /// The size of the disk in bytes. A write beyond it fails because the disk is full.
     pub bytes_max: Option<u64>,
     /// No file can be created, because too many files are open.
@@ -313,6 +315,11 @@ impl DiskFile for MemoryFile {
 
     fn read_at(&self, offset: u64, bytes: &mut [u8]) -> io::Result<()> {
         let mut disk = self.disk();
+        if let Some((name, number)) = disk.faults.read
+            && disk.names.get(name) == Some(&self.id)
+        {
+            return Err(io::Error::from_raw_os_error(number));
+        }
         let visible = &disk.content(self.id).visible;
         let found = usize::try_from(offset)
             .ok()

@@ -8,7 +8,7 @@ use likewise_state::state::State;
 
 use super::Recovery;
 use crate::disk::Disk;
-use crate::error::JournalError;
+use crate::error::{JournalError, is_unreadable};
 use crate::journal::{Journal, Options};
 use crate::segment;
 use crate::snapshot;
@@ -19,7 +19,7 @@ use crate::store::StoreId;
 pub struct Damaged {
     /// The new name of the file.
     pub file: String,
-    /// The offset of the damage, and what is wrong there.
+    /// What is wrong, with the offset if that is known.
     pub problem: String,
 }
 
@@ -40,16 +40,26 @@ impl<D: Disk> Journal<D> {
             Ok((journal, report, state))
         };
         attempt(None).or_else(|error| {
-            let JournalError::Corrupt { file, offset, found, .. } = &error else {
-                return Err(error);
-            };
-            let Some(number) = snapshot::number(file) else { return Err(error) };
-            let problem = format!("byte {offset}: {found}");
+            let Some((number, problem)) = damaged_snapshot(&error) else { return Err(error) };
             let Ok((journal, report, state)) = attempt(Some(number)) else { return Err(error) };
             let damaged = Some(Damaged { file: snapshot::damaged_name(number), problem });
             Ok((journal, Recovery { damaged, ..report }, state))
         })
     }
+}
+
+/// The number of the snapshot whose damage has caused an error, and what is wrong with it.
+fn damaged_snapshot(error: &JournalError) -> Option<(u64, String)> {
+    let (file, problem) = match error {
+        JournalError::Corrupt { file, offset, found, .. } => {
+            (file, format!("byte {offset}: {found}"))
+        }
+        JournalError::Io { file, source, .. } if is_unreadable(source) => {
+            (file, source.to_string())
+        }
+        _ => return None,
+    };
+    Some((snapshot::number(file)?, problem))
 }
 
 /// Sets a damaged snapshot aside, after the journal has been replayed without it up to the segment `last_segment`.

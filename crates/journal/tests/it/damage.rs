@@ -1,10 +1,11 @@
 //! Tests that damaged files are never ignored: the journal doesn't open, and the error names the file.
 
 use likewise_journal::disk::Disk;
-use likewise_journal::disk::memory::MemoryDisk;
+use likewise_journal::disk::memory::{Faults, MemoryDisk};
 use likewise_journal::error::{Corruption, JournalError};
 use likewise_journal::journal::{Journal, Options};
 use likewise_journal::store::StoreId;
+use rustix::io::Errno;
 
 use crate::{
     assert_holds_exactly, commit, flipped, names, open, open_error, options, state, take_snapshot,
@@ -155,6 +156,19 @@ fn a_damaged_snapshot_is_set_aside_until_no_erasure_could_leave_an_id_in_it() {
             assert_eq!(journal.stats().oldest_file < snapshots as u64, is_kept);
         }
         assert_holds_exactly(&open(&disk).unwrap().1, 50);
+    }
+}
+
+#[test]
+fn a_snapshot_that_the_disk_cannot_read_is_damaged_but_a_forbidden_one_is_not() {
+    for (error, is_damage) in [(Errno::IO, true), (Errno::BADMSG, true), (Errno::ACCESS, false)] {
+        let disk = with_snapshots(2, 10, 50);
+        let read = Some(("snapshot-0000000002.snap", error.raw_os_error()));
+        disk.set_faults(Faults { read, ..Faults::default() });
+        let opened = Journal::open_despite_damage(&disk, &options(), state);
+        assert_eq!(opened.is_ok(), is_damage, "{error}");
+        assert_eq!(names(&disk, ".damaged").len(), usize::from(is_damage));
+        opened.iter().for_each(|(_, _, likes)| assert_holds_exactly(likes, 50));
     }
 }
 
