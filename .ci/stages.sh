@@ -207,6 +207,7 @@ stage_sweep() {
     target/debug/likewise-sim --runs 1000 --scenario copies
     target/debug/likewise-sim --runs 1000 --scenario health
     target/debug/likewise-sim --runs 1000 --scenario clicks
+    target/debug/likewise-sim --runs 1000 --scenario marks
 }
 
 stage_macos() { .ci/macos; }

@@ -24,7 +24,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [advisories, simulator-default, simulator-moving, simulator-copies, simulator-health, simulator-clicks, fuzzer, schedules, drills, mixed]
+        part: [advisories, simulator-default, simulator-moving, simulator-copies, simulator-health, simulator-clicks, simulator-marks, fuzzer, schedules, drills, mixed]
     steps:
       - uses: actions/checkout@v6
         with:

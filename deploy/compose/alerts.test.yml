@@ -228,7 +228,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: likewise, instance: "cut:8080", state: unsure}
             exp_annotations:
-              summary: "cut:8080 is unsure: it has lost touch with half or more of its shard, so its answers may be old"
+              summary: "cut:8080 is unsure: it is in touch with too few other nodes, so its answers may be old"
               description: >-
                 It keeps answering. Start or reconnect the members that `likewise members` shows as unreachable there,
                 or remove those that will not come back with `likewise forget NAME`. See

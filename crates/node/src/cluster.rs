@@ -52,7 +52,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use likewise_replica::cluster::copies::CopySettings;
 use likewise_replica::cluster::health::{CatchUp, Health, HealthReport};
-use likewise_replica::cluster::member::{NodeId, Peer};
+use likewise_replica::cluster::member::{CountedMembers, NodeId, Peer};
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::PEERS_MAX;
 use likewise_replica::membership::{
@@ -68,6 +68,7 @@ use crate::cluster::gossip::{Command, Gossip};
 use crate::cluster::handshake::Versions;
 use crate::cluster::image::newcomers::Newcomers;
 use crate::cluster::links::Links;
+use crate::cluster::members_file::Kept;
 use crate::cluster::metadata::{NodeMetadata, PeerMetadata};
 use crate::cluster::metrics::ClusterMetrics;
 use crate::cluster::secret::Secret;
@@ -257,8 +258,14 @@ impl Cluster {
     #[must_use]
     pub fn standalone(cluster: String, me: Peer, node: Node) -> Self {
         node.start_alone();
-        node.set_members(BTreeSet::new(), BTreeSet::new());
+        node.set_members(BTreeSet::new(), CountedMembers::default());
         Self(Arc::new(Shared::new(cluster, me, None, node, None, None)))
+    }
+
+    /// The cluster of a [stand-in](Node::stand_in), which knows no other member. `address` is where peers will reach the node.
+    #[must_use]
+    pub fn of_stand_in(cluster: String, me: Peer, address: SocketAddr, node: Node) -> Self {
+        Self(Arc::new(Shared::new(cluster, me, Some(address), node, None, None)))
     }
 
     /// Starts gossip and links: the node joins through its seeds, and peers can reach it.
@@ -266,9 +273,14 @@ impl Cluster {
         let (commands, queue) = mpsc::channel(COMMANDS_MAX);
         let StartOptions { cluster, me, advertise, data, secret, faults, .. } = options;
         let identity = Identity { node: me.node, incarnation: me.incarnation, address: advertise };
+        let Kept { members, is_learner } = data.map(members_file::read).unwrap_or_default();
+        let is_learner = if members.is_empty() { joining::is_new(&me, data) } else { is_learner };
+        if is_learner {
+            node.start_as_learner();
+        }
         let membership = Membership::new(identity, options.seed, Duration::ZERO)
             .with_voters(options.voters)
-            .with_remembered(data.map(members_file::read).unwrap_or_default());
+            .with_remembered(members);
         let queued = Some(commands.clone());
         let shared = Shared::new(cluster, me, Some(advertise), node, queued, faults);
         let shared = Arc::new(Shared { visitor_settings: options.visitor_settings, ..shared });
@@ -278,7 +290,7 @@ impl Cluster {
         // A joining node has been told that peers exist, and waits for them to connect.
         if !knows_others && shared.node.health() != Health::Joining {
             shared.node.start_alone();
-            shared.node.set_members(BTreeSet::new(), BTreeSet::new());
+            shared.node.set_members(BTreeSet::new(), CountedMembers::default());
         }
         let targets = shared.targets.subscribe();
         let links = Links::new(shared.clone(), secret.clone(), options.versions, commands.clone());
@@ -492,8 +504,9 @@ impl Shared {
         self.faults.as_ref().is_some_and(|faults| faults.is_cut(address))
     }
 
-    /// This node with its present incarnation.
+    /// This node as it introduces itself at present.
     fn me(&self) -> Peer {
-        Peer { incarnation: self.incarnation.load(Ordering::Relaxed), ..self.me.clone() }
+        let incarnation = self.incarnation.load(Ordering::Relaxed);
+        Peer { incarnation, is_learner: self.node.health_report().is_learner, ..self.me.clone() }
     }
 }

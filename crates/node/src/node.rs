@@ -23,7 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, mpsc as std_mpsc};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use likewise_changes::log::Log;
 use likewise_changes::question::Followed;
@@ -33,7 +33,7 @@ use likewise_journal::journal::{Durability, Journal};
 use likewise_journal::stats::{SharedStats, Stats};
 use likewise_journal::writer::{self, Writer};
 use likewise_replica::cluster::directory::Directory;
-use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
+use likewise_replica::cluster::member::{CountedMembers, Direction, LinkId, NodeId, Peer};
 use likewise_replica::cluster::shard::{OwnShard, Shard};
 use likewise_replica::input::Input;
 use likewise_replica::quorum::QuorumConfig;
@@ -345,10 +345,10 @@ impl Node {
         self.0.cluster.lock().votes.clone()
     }
 
-    /// Tells the replica who the other members are: all of them, and those of its shard that have not left.
-    pub(crate) fn set_members(&self, all: BTreeSet<NodeId>, of_shard: BTreeSet<NodeId>) {
+    /// Tells the replica who the other members are: all of them, and those that count for its health.
+    pub(crate) fn set_members(&self, all: BTreeSet<NodeId>, counted: CountedMembers) {
         self.0.turns.events.send(Event::Input(Input::Members(all)));
-        self.0.turns.events.send(Event::Input(Input::ShardMembers(of_shard)));
+        self.0.turns.events.send(Event::Input(Input::CountedMembers(counted)));
     }
 
     /// The changes that clients have made here, and whether other nodes have them.
@@ -394,6 +394,7 @@ impl Node {
     /// Delivers a message from a peer. Waits while the node is busy; the link then reads no further, which slows
     /// the peer down.
     pub async fn link_received(&self, link: LinkId, message: Vec<u8>) {
+        self.heard_peer();
         let permit = self.0.received.clone().acquire_owned().await.expect("it is never closed");
         self.0.turns.events.send(Event::Received { link, message, _permit: permit });
     }
@@ -415,7 +416,7 @@ impl Node {
     pub fn metrics(&self) -> NodeMetrics {
         NodeMetrics {
             journal: self.0.journal.as_ref().map(SharedStats::read),
-            persisting: self.0.persisting.time(Instant::now()),
+            persisting: self.0.persisting.time(self.uptime()),
             queued: self.0.queued.load(Ordering::Relaxed),
             shed: self.0.shed.load(Ordering::Relaxed),
             read_only: self.read_only().is_some(),
@@ -424,7 +425,7 @@ impl Node {
 
     fn read_only(&self) -> Option<String> {
         let error = self.0.read_only.lock().clone();
-        error.or_else(|| self.0.persisting.hang())
+        error.or_else(|| self.0.persisting.hang(self.uptime()))
     }
 
     fn set_read_only(&self, detail: Option<String>) {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
+use crate::cluster::member::{CountedMembers, Direction, LinkId, NodeId, Peer};
 use crate::cluster::shard::map::ShardMap;
 use crate::output::BatchId;
 use crate::replication::shared_batch::Merged;
@@ -93,13 +93,16 @@ pub enum Input {
         /// The number of peers.
         peers: usize,
     },
+    /// This node is a [learner](crate::cluster::health::Standing). This input must come before any link.
+    Learning,
+    /// The operator has said that this node's shard has at least this many nodes.
+    ExpectNodes(usize),
     /// This node is empty, and a member of its shard that is down may have the likes.
     ShardPeerAbsent,
     /// The other members in all states, after each change. A node without seeds begins with none.
     Members(BTreeSet<NodeId>),
-    /// The other members of this node's shard that have not left, after each change. This node is current only while it
-    /// is in touch with most of them.
-    ShardMembers(BTreeSet<NodeId>),
+    /// The members that count for the health of this node, after each change.
+    CountedMembers(CountedMembers),
     /// The memory of the node has reached another level.
     Memory(Memory),
     /// The journal can't write at present. It keeps what it was given, and tries again.

@@ -55,6 +55,7 @@ mod leaving;
 mod shard_peers;
 mod remembered;
 mod member_names;
+mod counting;
 
 pub use identity::{GossipError, Identity, SameNode};
 pub use output::{Event, EventKind, ForgetError, Output};
@@ -291,6 +292,7 @@ impl Membership {
                         known.hear_goodbye(member.id().incarnation);
                     }
                 }
+                self.outgrow_earlier_run(&members);
                 // Members that are gone, and that this node has never met, matter only if they are its shard peers.
                 let members = members.into_iter().map(|(member, _)| member).filter(|member| {
                     let node = member.id().node;
@@ -326,6 +328,21 @@ impl Membership {
         }
         self.settle();
         Ok(())
+    }
+
+    /// Takes a new incarnation if a peer has this node as gone in a later one, which a restart has forgotten. Gossip would
+    /// say the same, but its packets may be lost. The peer would then count this node as having left.
+    fn outgrow_earlier_run(&mut self, view: &[(foca::Member<Identity>, bool)]) {
+        let me = *self.me();
+        let earlier = view.iter().find(|(member, _)| {
+            let identity = member.id();
+            let is_later = identity.node == me.node && identity.incarnation > me.incarnation;
+            is_later && member.state() == State::Down
+        });
+        if let Some((earlier, _)) = earlier.filter(|_| self.leaving.is_none()) {
+            self.renew(earlier.id().incarnation);
+            self.next_notice = self.now;
+        }
     }
 
     /// A peer has introduced itself on a link.
@@ -443,7 +460,7 @@ impl Membership {
             }
         }
         if defunct && self.leaving.is_none() {
-            self.renew();
+            self.renew(self.me().incarnation);
         }
         while let Some((to, packet)) = self.runtime.to_send() {
             let packet = packet.to_vec();
@@ -456,9 +473,9 @@ impl Membership {
         self.compare();
     }
 
-    /// This node was marked down, and can only come back in a later incarnation. Which one is late enough is not known,
+    /// This node was marked down in this incarnation, and can only come back in a later one. Which one is late enough is not known,
     /// because the node may run on an old copy of its data. So each attempt raises the incarnation by twice the last step.
-    fn renew(&mut self) {
+    fn renew(&mut self, incarnation: u64) {
         mistake!("a member that was marked down does not rejoin" => return);
         while self.renewals.front().is_some_and(|&at| at + RENEWAL_WINDOW < self.now) {
             self.renewals.pop_front();
@@ -471,7 +488,7 @@ impl Membership {
             self.outputs.push_back(Output::DuplicateId { address: None });
         }
         let me = *self.me();
-        let renewed = Identity { incarnation: me.incarnation.saturating_add(step), ..me };
+        let renewed = Identity { incarnation: incarnation.saturating_add(step), ..me };
         self.connected = false;
         // It fails only for the same identity, or if a packet does not fit.
         let _ = self.foca.change_identity(renewed, &mut self.runtime);

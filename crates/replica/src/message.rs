@@ -59,7 +59,7 @@ use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::slot::SLOTS;
 
-use crate::cluster::health::CatchUp;
+use crate::cluster::health::{CatchUp, Standing};
 use crate::cluster::identities::VoterIdentities;
 use crate::cluster::member::Direction;
 use crate::limits::{CONTEXTS_MAX, QUORUM_MESSAGE_ITEMS_MAX};
@@ -111,10 +111,19 @@ pub enum Message {
         /// The last of them.
         frame: u64,
     },
-    /// The heartbeat of the sender: the digest of its state.
+    /// The heartbeat of release 0.5.0, which has only the digest.
     Status {
         /// The digest, or a reserved value if the sender is stalled or has not caught up.
         root: Digest,
+    },
+    /// The heartbeat of the sender. Only for peers that [take it](crate::cluster::member::Peer::tells_standing).
+    Heartbeat {
+        /// As in [`Self::Status`].
+        root: Digest,
+        /// The health of the sender.
+        standing: Standing,
+        /// Whether the sender's outbox has dropped entries since the last heartbeat.
+        has_gap: bool,
     },
     /// Begins a repair: are the states equal?
     Compare {
@@ -244,7 +253,7 @@ pub enum Message {
     },
     /// About slots that move. Only for peers that [can move](crate::cluster::member::Peer::can_move).
     Moving(Box<MoveMessage>),
-    /// Follows a status while the sender is in a long repair. Since version 4.
+    /// Follows a heartbeat while the sender is in a long repair. Since version 4.
     CatchUp(CatchUp),
     /// A frame whose acknowledgement clients wait for. Only for peers that
     /// [report newer entries](crate::cluster::member::Peer::reports_newer). Other peers get its entries as a [`Self::Delta`].
@@ -284,6 +293,10 @@ impl Message {
             }
             Self::Ack { frame } => put_varint(&mut bytes, *frame),
             Self::Status { root } => bytes.extend_from_slice(&root.to_bytes()),
+            Self::Heartbeat { root, standing, has_gap } => {
+                bytes.extend_from_slice(&root.to_bytes());
+                bytes.extend([*standing as u8, u8::from(*has_gap)]);
+            }
             Self::CatchUp(pass) => bytes.extend([u8::from(pass.is_copying), pass.percent]),
             Self::Compare { salt, root, fingerprints } => {
                 bytes.extend_from_slice(&salt.to_le_bytes());
@@ -362,6 +375,7 @@ impl Message {
             Self::CatchUp(_) => (24, "CatchUp"),
             Self::WriteSet { .. } => (25, "WriteSet"),
             Self::Newer { .. } => (26, "Newer"),
+            Self::Heartbeat { .. } => (27, "Heartbeat"),
         }
     }
 
@@ -452,8 +466,9 @@ impl Message {
                 Self::WriteSet { frame: reader.varint()?, write_set: WriteSet::read(&mut reader)? }
             }
             26 => Self::Newer { frame: reader.varint()?, delta: delta(&mut reader)? },
+            27 => heartbeat(&mut reader)?,
             tag => {
-                return Err(reader.error(DecodeCause::UnknownVersion { found: tag, known: 26 }));
+                return Err(reader.error(DecodeCause::UnknownVersion { found: tag, known: 27 }));
             }
         };
         if reader.is_at_end() {
@@ -462,6 +477,13 @@ impl Message {
             Err(reader.error(DecodeCause::NumberTooLarge))
         }
     }
+}
+
+fn heartbeat(reader: &mut Reader<'_>) -> Result<Message, DecodeError> {
+    let root = Digest::from_bytes(reader.array()?);
+    let standing = Standing::ALL.get(usize::from(reader.byte()?));
+    let &standing = standing.ok_or_else(|| reader.error(DecodeCause::NumberTooLarge))?;
+    Ok(Message::Heartbeat { root, standing, has_gap: reader.byte()? != 0 })
 }
 
 /// Reads entries up to the end of a message.

@@ -192,8 +192,10 @@ impl Replica {
             Input::Alone => self.replication.peers.end_first_catch_up(),
             Input::Joining { peers } => self.replication.peers.readiness.start_as_new(peers),
             Input::ShardPeerAbsent => self.replication.peers.readiness.await_shard_peer(),
-            Input::ShardMembers(members) => {
-                self.replication.peers.set_shard_members(&members, self.replication.runtime.now)
+            Input::Learning => self.replication.peers.readiness.start_as_learner(),
+            Input::ExpectNodes(nodes) => self.replication.peers.readiness.expect_nodes(nodes),
+            Input::CountedMembers(members) => {
+                self.replication.peers.set_counted_members(members, now)
             }
             Input::Members(members) => self.replication.set_members(members),
             Input::Memory(memory) => self.replication.peers.readiness.set_memory(memory),
@@ -277,7 +279,7 @@ impl Replica {
             forwarding
                 .asking
                 .routes
-                .review(|node| peers.is_peer_fit(node, runtime.now), runtime.now);
+                .review(|node| peers.contacts.is_current(node, runtime.now), runtime.now);
         }
     }
 
@@ -423,7 +425,7 @@ impl Replica {
                     self.replication.answer(origin, Answer::written(outcomes));
                 }
                 Waiter::Copies => {}
-                Waiter::Join => self.replication.peers.readiness.join_saved(),
+                Waiter::Join => self.replication.peers.readiness.join_saved(self.replication.now()),
                 Waiter::Peer(link, frame) => {
                     self.replication.peers.acknowledge(link, frame, &mut self.replication.runtime)
                 }

@@ -169,7 +169,7 @@ impl Replication {
     pub(crate) fn review(&mut self) {
         self.peers.review(&mut self.runtime);
         if self.peers.readiness.begin_saving_join() {
-            mistake!("a new node is ready before its copy is on disk" => return self.peers.readiness.join_saved());
+            mistake!("a new node is ready before its copy is on disk" => return self.peers.readiness.join_saved(self.runtime.now));
             // Once the new node is ready, an operator may destroy the peers that it has copied from. The copied entries are
             // in the next batch or in earlier ones, so the node waits for that batch.
             self.commit.wait(Waiter::Join);
@@ -259,6 +259,7 @@ impl Replication {
             if self.pending_copies.len() > 0 {
                 self.peers.send_write_sets(&self.pending_copies, &mut self.runtime);
             }
+            self.peers.tell_gaps(&mut self.runtime);
             self.peers.receivers.advance(&mut self.runtime);
             self.repair.advance(&mut self.peers, &mut self.runtime);
             self.runtime.outputs.pop_front()

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_replica::cluster::health::CatchUp;
+use likewise_replica::cluster::health::{CatchUp, Standing};
 use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::input::Input;
 use likewise_replica::limits::CONTEXTS_MAX;
@@ -87,6 +87,7 @@ fn message_seeds() -> Vec<Vec<u8>> {
         Message::Chunk { frame: 1, first: true, chunk: vec![1, 0] },
         Message::Ack { frame: 127 },
         Message::Status { root },
+        Message::Heartbeat { root, standing: Standing::Vouching, has_gap: true },
         Message::CatchUp(CatchUp { is_copying: true, percent: 40 }),
         Message::Compare { salt: 7, root, fingerprints: Box::new([3; 128]) },
         Message::Equal { bootstrapped: true },

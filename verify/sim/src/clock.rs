@@ -36,7 +36,12 @@ impl Clock {
         (at + wait).max(now)
     }
 
-    /// Jumps forward, as after a machine was suspended.
+    /// Takes back the time since `from`, in which the clock has stood still.
+    pub fn stood_still(&mut self, from: Duration, now: Duration) {
+        self.set = (now, self.shows(from));
+    }
+
+    /// Jumps forward.
     pub fn jump(&mut self, now: Duration, by: Duration) {
         self.set = (now, self.shows(now) + by);
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use likewise_journal::disk::memory::{Faults, MemoryDisk};
 use likewise_journal::journal::Durability;
-use likewise_replica::cluster::member::{LinkId, NodeId, Peer};
+use likewise_replica::cluster::member::{CountedMembers, LinkId, NodeId, Peer};
 use likewise_replica::cluster::shard::OwnShard;
 use likewise_replica::input::Input;
 use likewise_replica::membership::backoff::Backoff;
@@ -46,13 +46,20 @@ pub(crate) struct Machine {
     pub(crate) durability: Option<Durability>,
     /// The speed of its clock.
     pub(crate) rate: f64,
+    /// The clock of the replica, which counts the time that the machine sleeps.
     pub(crate) clock: Clock,
+    /// The clock of gossip and of the timeouts of links, which does not.
+    pub(crate) monotonic: Clock,
     /// The number of starts. Events of an earlier process are dropped.
     pub(crate) epoch: u64,
     /// The addresses of the members that the last process knew.
     pub(crate) known_addresses: Vec<SocketAddr>,
     /// What the last process has saved about the members.
     pub(crate) remembered: Vec<Remembered>,
+    /// Whether the last process has saved that it is a learner.
+    pub(crate) is_learner: bool,
+    /// Whether its node expects more nodes than there will ever be.
+    pub(crate) never_joins: bool,
     /// Whether its data folder has the mark of a node that has not finished its first copy.
     pub(crate) is_joining: bool,
     /// Whether its node has copied an image, and has not caught up since.
@@ -81,6 +88,8 @@ pub(crate) struct Node {
     pub(crate) state: Arc<State>,
     pub(crate) replica: Replica,
     pub(crate) membership: Membership,
+    /// What the replica was last told about the members that count.
+    pub(crate) counted: CountedMembers,
     pub(crate) join_timeout: Option<JoinTimeout>,
     /// `None` keeps everything in memory only.
     pub(crate) storage: Option<Storage>,
@@ -131,6 +140,11 @@ pub(crate) struct Node {
 }
 
 impl Node {
+    /// How the node introduces itself on a new link.
+    pub(crate) fn hello(&self) -> Peer {
+        Peer { is_learner: self.replica.health_report().is_learner, ..self.me.clone() }
+    }
+
     /// Numbers a request that arrives now.
     pub(crate) fn next_request(&mut self) -> RequestId {
         self.requests_taken += 1;
@@ -202,9 +216,12 @@ impl Machine {
             durability,
             rate,
             clock: Clock::new(Duration::ZERO, rate),
+            monotonic: Clock::new(Duration::ZERO, rate),
             epoch: 0,
             known_addresses: Vec::new(),
             remembered: Vec::new(),
+            is_learner: false,
+            never_joins: false,
             is_joining: false,
             has_fresh_image: false,
             was_excused: false,

@@ -248,6 +248,10 @@ fn print_totals(totals: &Totals) {
         "plain clicks: {} acknowledged, {} of them beyond the promise; {} given up by a proxy",
         stats.plain_clicks, stats.exempt_clicks, stats.abandoned_clicks
     ));
+    print(&format!(
+        "marks: {} checks found a marked node that lacked a due like",
+        stats.marked_lags
+    ));
 }
 
 fn print_shrunk(spec: &RunSpec, failure: &Failure, runs_max: usize) {

@@ -4,6 +4,7 @@ use crate::scenario::Scenario::{self, Copies, Default, Health, Moving};
 
 mod asserted;
 mod clicks;
+mod marks;
 mod variants;
 
 pub use variants::VARIANTS;
@@ -54,7 +55,7 @@ const JOURNALED: &[&str] = &[
 
 /// All planted mistakes.
 pub fn all() -> impl Iterator<Item = &'static Mistake> {
-    CHECKED.iter().chain(clicks::OF_CLICKS).chain(asserted::ASSERTED)
+    CHECKED.iter().chain(clicks::OF_CLICKS).chain(marks::OF_MARKS).chain(asserted::ASSERTED)
 }
 
 /// The mistakes that a check of the simulator finds.
@@ -133,7 +134,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a second transfer has no start flag",
-        run: (Default, 2),
+        run: (Default, 5),
         found_by: &["the state of a node", "no node rejects", "all nodes converge"],
     },
     Mistake {
@@ -180,7 +181,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "the floor of a like is the highest floor",
-        run: (Default, 29),
+        run: (Default, 14_024),
         found_by: &[DELETED, ERASED, REMOVED],
     },
     Mistake {
@@ -229,7 +230,7 @@ const CHECKED: &[Mistake] = &[
     Mistake { name: "a displaced choice stays", run: (Default, 33), found_by: &[ONE_CHOICE] },
     Mistake {
         name: "the unlike of a group leaves the choice",
-        run: (Default, 20),
+        run: (Default, 14_880),
         found_by: &["the unlike of a group leaves no choice"],
     },
     Mistake {
@@ -244,7 +245,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "voters compare a choice without its group",
-        run: (Default, 217),
+        run: (Default, 2146),
         found_by: &["a choice is linearizable", "a switch leaves a choice"],
     },
     Mistake {
@@ -342,7 +343,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "readers join a round that has started",
-        run: (Default, 24),
+        run: (Default, 16_943),
         found_by: &[POST],
     },
     Mistake {
@@ -350,7 +351,7 @@ const CHECKED: &[Mistake] = &[
         run: (Default, 2),
         found_by: &[POST, LIKE],
     },
-    Mistake { name: "a list is not the agreed one", run: (Default, 18), found_by: &[POST] },
+    Mistake { name: "a list is not the agreed one", run: (Default, 14_950), found_by: &[POST] },
     Mistake {
         name: "the length of a like is not written back",
         run: (Default, 78),
@@ -412,10 +413,10 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a confirmation counts although something came since",
-        run: (Moving, 12),
+        run: (Moving, 42_661),
         found_by: &[DROPPED],
     },
-    Mistake { name: "a confirmation outlives its link", run: (Moving, 514), found_by: &[DROPPED] },
+    Mistake { name: "a confirmation outlives its link", run: (Moving, 7209), found_by: &[DROPPED] },
     Mistake {
         name: "a node answers for a slot that it has stopped serving",
         run: (Moving, 84),
@@ -467,7 +468,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a write without copies is acknowledged at its deadline",
-        run: (Copies, 9),
+        run: (Copies, 1128),
         found_by: &[CLICK],
     },
     Mistake {
@@ -499,7 +500,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a new node is ready with the likes of one peer",
-        run: (Health, 16),
+        run: (Health, 35_823),
         found_by: &[JOINED, "replacing a ready node"],
     },
     Mistake {
@@ -509,7 +510,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a new node is ready before its copy is on disk",
-        run: (Health, 3),
+        run: (Health, 52_127),
         found_by: &[JOINED],
     },
     Mistake {

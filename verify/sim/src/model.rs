@@ -249,6 +249,11 @@ impl Model {
         }
     }
 
+    /// What the memory of a machine had after its last turn.
+    pub(crate) fn observed(&self, machine: usize) -> &Lengths {
+        &self.observed[machine]
+    }
+
     /// What the disk of a machine has.
     pub(crate) fn durable(&self, machine: usize) -> &Lengths {
         &self.durable[machine]

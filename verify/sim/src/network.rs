@@ -27,6 +27,8 @@ pub(crate) struct Network {
     packet_loss: BTreeMap<usize, f64>,
     /// How many faults drop the datagrams of each machine.
     datagram_loss: BTreeMap<usize, u32>,
+    /// The largest message that passes to or from each machine with that fault.
+    message_limits: BTreeMap<usize, usize>,
 }
 
 impl Network {
@@ -41,6 +43,7 @@ impl Network {
             firewalls: BTreeMap::new(),
             packet_loss: BTreeMap::new(),
             datagram_loss: BTreeMap::new(),
+            message_limits: BTreeMap::new(),
         }
     }
 
@@ -63,7 +66,7 @@ impl Network {
 
     /// Whether any fault blocks connections.
     pub(crate) fn blocks_any_connection(&self) -> bool {
-        !(self.cuts.is_empty() && self.firewalls.is_empty())
+        !(self.cuts.is_empty() && self.firewalls.is_empty() && self.message_limits.is_empty())
     }
 
     /// Whether any fault blocks the datagrams of a machine.
@@ -134,12 +137,22 @@ impl Network {
         count(&mut self.datagram_loss, machine, is_blocked);
     }
 
+    pub(crate) fn limit_messages(&mut self, machine: usize, bytes_max: usize) {
+        self.message_limits.insert(machine, bytes_max);
+    }
+
+    /// Whether a message of this size can pass between two machines.
+    pub(crate) fn carries(&self, machines: [usize; 2], bytes: usize) -> bool {
+        machines.iter().filter_map(|it| self.message_limits.get(it)).all(|&limit| bytes <= limit)
+    }
+
     /// Removes all faults. Packets now arrive once and soon.
     pub(crate) fn heal(&mut self) {
         self.cuts.clear();
         self.firewalls.clear();
         self.packet_loss.clear();
         self.datagram_loss.clear();
+        self.message_limits.clear();
         self.tail = 0.0;
         self.loss = 0.0;
         self.duplicates = 0.0;

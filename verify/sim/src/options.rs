@@ -18,10 +18,13 @@ use crate::schedule::Kind;
 mod clicks;
 mod copies;
 mod health;
+mod marks;
 mod quorum;
 
 pub use copies::CopyOptions;
 pub use health::HealthOptions;
+pub(crate) use marks::SCENE_START;
+pub use marks::{Scene, UNMARKED_LAG_MAX};
 pub use quorum::QuorumOptions;
 
 /// The nodes of each shard in the production recipe.
@@ -115,6 +118,8 @@ pub struct Options {
     pub copies: Option<CopyOptions>,
     /// What the runs about health have.
     pub health: Option<HealthOptions>,
+    /// What happens in a run about marks.
+    pub scene: Option<Scene>,
     /// Whether users click without `seen`, and their last clicks must stand.
     pub has_stories: bool,
 }
@@ -133,6 +138,7 @@ impl Options {
             Scenario::Copies => drawn.with_copies(),
             Scenario::Health => drawn.with_health(),
             Scenario::Clicks => drawn.with_stories(),
+            Scenario::Marks => drawn.with_scene(),
         }
     }
 
@@ -190,6 +196,7 @@ impl Options {
             quorum: None,
             copies: None,
             health: None,
+            scene: None,
             has_stories: false,
         };
         // A batch has room for each request. Else clients would repeat it forever.
@@ -288,11 +295,15 @@ impl Options {
         self.seed.wrapping_add(machine as u64).is_multiple_of(2)
     }
 
-    /// Whether a machine reports newer entries. In one run in seven, every second machine has the previous release, which
-    /// does not. The promise about plain clicks needs this release on all nodes.
+    /// Whether a machine runs this release. In one run in seven, every second machine has the previous release, which
+    /// reports no newer entries and tells no standing. The promises about plain clicks and marks need this release on all
+    /// nodes.
     #[must_use]
-    pub const fn reports_newer(&self, machine: usize) -> bool {
-        self.has_stories || self.seed % 7 != 3 || (machine / self.shards).is_multiple_of(2)
+    pub const fn has_this_release(&self, machine: usize) -> bool {
+        self.has_stories
+            || self.scene.is_some()
+            || self.seed % 7 != 3
+            || (machine / self.shards).is_multiple_of(2)
     }
 
     /// Whether an empty node begins with the image of a peer, as in four runs in eleven. Real nodes do so if the peer is large.
@@ -387,7 +398,7 @@ impl Options {
                 run.machines.min(run.quorum.as_ref().map_or(least, |quorum| quorum.voters));
         }),
         ("all-but-two-machines", |run| {
-            if run.moves == 0 && run.copies.is_none() {
+            if run.moves == 0 && run.copies.is_none() && run.scene.is_none() {
                 run.machines = run.machines.min(2)
             }
         }),
@@ -467,6 +478,9 @@ impl fmt::Display for Options {
         }
         if let Some(health) = self.health {
             writeln!(f, "health      {health:?}")?;
+        }
+        if let Some(scene) = self.scene {
+            writeln!(f, "scene       {scene:?}")?;
         }
         writeln!(f, "bounds      {:?}", self.bounds)?;
         write!(

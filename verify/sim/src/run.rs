@@ -81,7 +81,8 @@ impl RunSpec {
 /// The first violation. A panic of the code under test is one too.
 pub fn run(spec: &RunSpec, trace: Trace) -> (Result<Stats, Failure>, Trace) {
     let options = spec.options();
-    let machines = options.machines;
+    // The faults of a scene may be about machines that the scene adds.
+    let machines = if options.scene.is_some() { usize::MAX } else { options.machines };
     let planned = spec.schedule().into_iter().map(|(_, planned)| planned);
     let planned = planned.filter(|planned| planned.fault.is_about_less_than(machines)).collect();
     let mut world = World::new(options, planned, trace);
@@ -207,6 +208,7 @@ impl Totals {
         sum.plain_clicks += run.plain_clicks;
         sum.exempt_clicks += run.exempt_clicks;
         sum.abandoned_clicks += run.abandoned_clicks;
+        sum.marked_lags += run.marked_lags;
         sum.lines += run.lines;
     }
 }

@@ -18,6 +18,8 @@ pub enum Scenario {
     Health,
     /// Users click without `seen` at nodes of the production recipe, whose links are cut often
     Clicks,
+    /// A long split, or an operator's routine, tests when nodes mark their answers. Each run has one scene
+    Marks,
 }
 
 impl Scenario {
@@ -32,6 +34,7 @@ impl Scenario {
             Self::Copies => 2_000_000_000,
             Self::Health => 3_000_000_000,
             Self::Clicks => 4_000_000_000,
+            Self::Marks => 5_000_000_000,
         })
     }
 }

@@ -11,6 +11,7 @@ use crate::options::Options;
 use crate::rng::Rng;
 
 mod gray;
+pub(crate) mod scenes;
 
 /// The first fault happens after this time, when the cluster has formed or is about to.
 const FIRST: Duration = Duration::from_millis(500);
@@ -88,30 +89,38 @@ pub enum Fault {
     HungDisk { machine: usize, lasts: Duration },
     /// A firewall blocks the connections that others open to the machine, or else those that it opens. Datagrams pass.
     OneWayLinks { machine: usize, is_inbound: bool, lasts: Duration },
+    /// A larger message to or from the machine blocks its connection for good, as behind a tunnel with a wrong MTU.
+    LargeMessageLoss { machine: usize, bytes_max: usize },
+    /// The machine is suspended, and its monotonic clock stands still.
+    Sleep { machine: usize, lasts: Duration },
+    /// A new machine joins, never becomes ready, and is removed without leaving.
+    FailedJoin { lasts: Duration },
+    /// An operator opens or closes the last shard at the machine.
+    ChangeShard { machine: usize },
 }
 
 impl Fault {
-    /// The kind of this fault.
+    /// The kind of this fault. A change of the shards is planned like a fault, but is none.
     #[must_use]
-    pub const fn kind(&self) -> Kind {
-        match self {
+    pub const fn kind(&self) -> Option<Kind> {
+        Some(match self {
             Self::Kill { .. } => Kind::Kill,
             Self::PowerLoss { .. } => Kind::PowerLoss,
             Self::DiskLoss { .. } => Kind::DiskLoss,
             Self::Rollback { .. } => Kind::Rollback,
-            Self::Pause { .. } => Kind::Pause,
+            Self::Pause { .. } | Self::Sleep { .. } => Kind::Pause,
             Self::SlowProcess { .. } => Kind::SlowProcess,
             Self::ClockJump { .. } => Kind::ClockJump,
             Self::Partition { .. } => Kind::Partition,
             Self::Flap { .. } => Kind::Flap,
-            Self::PacketLoss { .. } => Kind::PacketLoss,
+            Self::PacketLoss { .. } | Self::LargeMessageLoss { .. } => Kind::PacketLoss,
             Self::DatagramLoss { .. } => Kind::DatagramLoss,
             Self::DiskFull { .. } => Kind::DiskFull,
             Self::FileLimit { .. } => Kind::FileLimit,
             Self::SyncFails { .. } => Kind::SyncFails,
             Self::WriteFails { .. } => Kind::WriteFails,
             Self::SlowDisk { .. } => Kind::SlowDisk,
-            Self::Add { .. } => Kind::Add,
+            Self::Add { .. } | Self::FailedJoin { .. } => Kind::Add,
             Self::Remove { .. } => Kind::Remove,
             Self::Destroy { .. } => Kind::Destroy,
             Self::Restart { .. } => Kind::Restart,
@@ -123,14 +132,15 @@ impl Fault {
             Self::MemoryFull { .. } => Kind::MemoryFull,
             Self::HungDisk { .. } => Kind::HungDisk,
             Self::OneWayLinks { .. } => Kind::OneWayLinks,
-        }
+            Self::ChangeShard { .. } => return None,
+        })
     }
 
     /// Whether the numbers of its machines are below `machines`.
     #[must_use]
     pub fn is_about_less_than(&self, machines: usize) -> bool {
         match *self {
-            Self::Partition { .. } | Self::Add { .. } => true,
+            Self::Partition { .. } | Self::Add { .. } | Self::FailedJoin { .. } => true,
             Self::Flap { one, other, .. }
             | Self::Swap { one, other, .. }
             | Self::ReplacedVoter { machine: one, voter: other, .. } => one.max(other) < machines,
@@ -156,6 +166,9 @@ impl Fault {
             | Self::Restart { machine, .. }
             | Self::Move { machine, .. }
             | Self::Forget { machine }
+            | Self::LargeMessageLoss { machine, .. }
+            | Self::Sleep { machine, .. }
+            | Self::ChangeShard { machine }
             | Self::Burst { machine, .. } => machine < machines,
         }
     }
@@ -243,6 +256,9 @@ impl Kind {
 /// The faults of a run, by time.
 #[must_use]
 pub fn schedule(options: &Options) -> Vec<Planned> {
+    if let Some(scene) = options.scene {
+        return scenes::faults(scene, options);
+    }
     let mut rng = Rng::new(options.seed, "schedule");
     let enabled: Vec<Kind> = Kind::ALL
         .into_iter()

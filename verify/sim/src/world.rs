@@ -15,7 +15,7 @@ use crate::clients::Client;
 use crate::machine::{ConnectionEnd, GossipInput, Machine};
 use crate::model::{Key, Model, Violation};
 use crate::network::Network;
-use crate::options::Options;
+use crate::options::{Options, SCENE_START};
 use crate::quorum_clients::QuorumClients;
 use crate::rng::Rng;
 use crate::schedule::{Kind, Planned};
@@ -32,6 +32,8 @@ mod connections;
 mod requests;
 mod copies;
 mod health;
+mod marks;
+mod routine;
 mod images;
 mod replacing;
 mod deletions;
@@ -62,6 +64,7 @@ use deletions::Deletions;
 use faults::FaultEnd;
 use feed::Feed;
 use handovers::Handovers;
+use marks::Marks;
 use moves::Moves;
 use quorum_calls::Step;
 use returning::Returning;
@@ -101,6 +104,7 @@ pub struct World {
     returning: Option<Returning>,
     /// Exists in the runs about plain clicks.
     stories: Option<Stories>,
+    marks: Marks,
     model: Model,
     planned: Vec<Planned>,
     rng: Rng,
@@ -145,6 +149,8 @@ enum Event {
     ChangeShards,
     CheckComplete,
     CheckHealth,
+    CheckMarks,
+    Routine { step: usize },
     Replace,
     Break(ConnectionEnd),
 }
@@ -235,6 +241,8 @@ pub struct Stats {
     pub exempt_clicks: u64,
     /// Plain clicks that a proxy has given up on.
     pub abandoned_clicks: u64,
+    /// Checks at which a node lacked a like that was due, and had the mark.
+    pub marked_lags: u64,
     /// Lines of the trace.
     pub lines: u64,
     /// The hash of the trace.
@@ -270,6 +278,7 @@ impl World {
             handovers: Handovers::of(&options),
             returning: Returning::of(&options),
             stories: Stories::of(&options),
+            marks: Marks::default(),
             planned,
             rng: Rng::new(options.seed, "world"),
             merge_rng: Rng::new(options.seed, "merges"),
@@ -316,7 +325,13 @@ impl World {
             self.after(Duration::ZERO, Event::CheckHealth);
             self.after(Duration::ZERO, Event::Replace);
         }
-        if self.options.copies.is_some_and(|it| it.only_fails_disk || self.options.health.is_some())
+        if self.options.scene.is_some() {
+            self.after(Duration::ZERO, Event::CheckMarks);
+            self.after(SCENE_START, Event::Routine { step: 0 });
+        } else if self
+            .options
+            .copies
+            .is_some_and(|it| it.only_fails_disk || self.options.health.is_some())
         {
             self.after(Duration::ZERO, Event::CheckComplete);
         }
@@ -414,7 +429,9 @@ impl World {
             Event::Story { post } => self.continue_story(post),
             Event::ReadElsewhere => self.read_elsewhere(),
             Event::ReadBack { machine, key } => self.read_like(machine, key),
-            Event::ChangeShards => self.change_shards(),
+            Event::ChangeShards => self.change_any_shard(),
+            Event::Routine { step } => self.continue_routine(step),
+            Event::CheckMarks => self.check_marks(),
             Event::CheckComplete => self.check_complete(),
             Event::CheckHealth => self.check_health(),
             Event::Replace => self.replace_if_all_are_ready(),

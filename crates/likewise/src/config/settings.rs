@@ -96,8 +96,8 @@ pub struct Settings {
     pub join: Option<Vec<String>>,
 
     /// Nodes to wait for when starting without data. The number includes this node, and counts only the nodes of its
-    /// shard. The node serves no likes until it has met that many nodes and has copied their likes. Use 3 with three or
-    /// more nodes
+    /// shard. The node serves no likes until it has met that many nodes and has copied their likes. Later, the node marks
+    /// its answers as stale while it reaches fewer than half that many. Use 3 with three or more nodes
     #[arg(long, env = "LIKEWISE_EXPECT_NODES", value_name = "COUNT")]
     pub expect_nodes: Option<u32>,
 

@@ -47,7 +47,9 @@ impl Side {
                 format!("settled {bootstrapped}, groups {}", list(groups))
             }
             Message::Moving(message) => format!("{message:?}"),
-            Message::WriteSet { .. } | Message::Newer { .. } => format!("{message:?}"),
+            Message::WriteSet { .. } | Message::Newer { .. } | Message::Heartbeat { .. } => {
+                format!("{message:?}")
+            }
             Message::SketchSlots { salt, slots, entries }
             | Message::PushSlots { salt, slots, entries } => {
                 let slots = list(slots.iter().map(u16::to_string));
@@ -70,10 +72,8 @@ impl Side {
                 format!("list {voters_hash:016x}, {}", list(replies.iter().map(voter_reply)))
             }
             Message::Identities { voters_hash, is_active, identities } => {
-                format!(
-                    "list {voters_hash:016x}, active {is_active}, seats {}",
-                    identity_list(identities)
-                )
+                let seats = identity_list(identities);
+                format!("list {voters_hash:016x}, active {is_active}, seats {seats}")
             }
             Message::CopyState { voters_hash, generation, digests } => {
                 let whole: Vec<u8> = digests.iter().flat_map(|digest| digest.to_bytes()).collect();

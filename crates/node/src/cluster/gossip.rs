@@ -19,13 +19,15 @@ use std::time::{Duration, Instant, SystemTime};
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::limits::VIEW_LINKS;
 use likewise_replica::membership::{
-    Event, EventKind, ForgetError, Identity, JoinTimeout, Membership, Output, Remembered,
+    Event, EventKind, ForgetError, Identity, JoinTimeout, Membership, Output,
 };
+use likewise_replica::replication::peers::PeerStatus;
 use tokio::net::UdpSocket;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::sleep_until;
 
 use crate::cluster::log_limiter::LogLimiter;
+use crate::cluster::members_file::Kept;
 use crate::cluster::packet::{self, NONCE_BYTES, PACKET_BYTES_MAX};
 use crate::cluster::secret::Secret;
 use crate::cluster::seeds::{Seeds, canonical};
@@ -71,7 +73,7 @@ pub(crate) struct Gossip {
     /// The queue for notices of each open link.
     notices: Vec<mpsc::Sender<Vec<u8>>>,
     /// Takes the members to save for the next start. `None` without a data folder.
-    saved: Option<watch::Sender<Vec<Remembered>>>,
+    saved: Option<watch::Sender<Kept>>,
     /// Limits log lines about rejected packets, which anyone can send.
     rejected_log: LogLimiter,
     /// Limits log lines about duplicates of this node. It is separate, so that a flood of rejected packets can't
@@ -88,7 +90,7 @@ impl Gossip {
         shared: Arc<Shared>,
         seeds: Seeds,
         join_timeout: Duration,
-        saved: Option<watch::Sender<Vec<Remembered>>>,
+        saved: Option<watch::Sender<Kept>>,
     ) -> Self {
         let is_catching_up = !shared.node.health().has_caught_up();
         let catch_up_timeout =
@@ -283,15 +285,22 @@ impl Gossip {
     /// Publishes the members to the [`Cluster`](super::Cluster) handles, to the replica, to the task that keeps the links,
     /// and to the task that saves them.
     fn publish(&mut self) {
+        if self.membership.has_learners() {
+            let peers = self.shared.node.cluster().peers;
+            self.membership.promote_learners(peers.iter().filter_map(PeerStatus::id_if_promoted));
+        }
+        let is_learner = self.shared.node.health_report().is_learner;
+        let is_promoted =
+            self.saved.as_ref().is_some_and(|saved| saved.borrow().is_learner && !is_learner);
         let mut known = self.shared.members.lock();
         // Most packets change nothing, and then nothing is copied.
-        if known.iter().eq(self.membership.members()) {
+        if known.iter().eq(self.membership.members()) && !is_promoted {
             return;
         }
         *known = self.membership.members().cloned().collect();
         drop(known);
         let all = self.membership.members().map(|member| member.identity.node).collect();
-        self.shared.node.set_members(all, self.membership.shard_members(&self.shared.me.shard));
+        self.shared.node.set_members(all, self.membership.counted_members(&self.shared.me.shard));
         let targets = self.membership.targets();
         self.shared.targets.send_if_modified(|current| {
             let is_other = *current != targets;
@@ -299,7 +308,8 @@ impl Gossip {
             is_other
         });
         if let Some(saved) = &self.saved {
-            saved.send_replace(self.membership.remembered(self.started.elapsed()));
+            let members = self.membership.remembered(self.started.elapsed());
+            saved.send_replace(Kept { members, is_learner });
         }
     }
 

@@ -57,6 +57,12 @@ pub(crate) struct Hello {
     /// Whether it reports the entries that are newer than a write set. Left out by nodes of release 0.5.0.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     reports_newer: bool,
+    /// Whether it takes heartbeats that tell the sender's standing. Left out by nodes of release 0.5.0.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    tells_standing: bool,
+    /// Whether it is a learner, which no node counts for a majority.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_learner: bool,
     /// Its zone. Left out by a node that is a zone of its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     zone: Option<String>,
@@ -113,6 +119,8 @@ impl Hello {
             started_empty: me.started_empty,
             wants_image: metadata.wants_image,
             reports_newer: me.reports_newer,
+            tells_standing: me.tells_standing,
+            is_learner: me.is_learner,
             zone: me.copies.zone.clone(),
             min_copies: (me.copies.min_copies > 1).then_some(me.copies.min_copies),
             syncs: me.copies.storage == Storage::SyncedDisk,
@@ -177,6 +185,8 @@ impl Hello {
             can_move,
             started_empty,
             reports_newer: hello.reports_newer,
+            tells_standing: hello.tells_standing,
+            is_learner: hello.is_learner,
             copies,
         };
         Ok((peer, metadata))
@@ -224,7 +234,14 @@ mod tests {
     fn peer(node: u64, name: &str) -> Peer {
         let http = "127.0.0.1:8080".to_owned();
         let named = Peer::named(NodeId(node), name);
-        Peer { http, incarnation: 7, can_move: false, reports_newer: false, ..named }
+        Peer {
+            http,
+            incarnation: 7,
+            can_move: false,
+            reports_newer: false,
+            tells_standing: false,
+            ..named
+        }
     }
 
     fn hello_of(peer: &Peer) -> Vec<u8> {
@@ -287,7 +304,13 @@ mod tests {
         let metadata = NodeMetadata { shard, copies, ..NodeMetadata::default() };
         assert_eq!(read(before.as_bytes()).unwrap(), (peer(0xab, "likes-0"), metadata));
         assert_eq!(String::from_utf8(hello(0xab, "likes-0")).unwrap(), before);
-        let takes = Peer { takes_contexts: true, reports_newer: true, ..peer(0xab, "likes-0") };
+        let takes = Peer {
+            takes_contexts: true,
+            reports_newer: true,
+            tells_standing: true,
+            is_learner: true,
+            ..peer(0xab, "likes-0")
+        };
         assert_eq!(read(&hello_of(&takes)).unwrap().0, takes);
     }
 

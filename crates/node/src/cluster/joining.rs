@@ -3,6 +3,8 @@
 //! An empty node that finds no peer can't tell whether it is the first of a cluster, or has lost its disk while DNS is
 //! down. The setting tells the node how many peers exist.
 //!
+//! The setting also holds later: a node that reaches fewer than half as many nodes is unsure.
+//!
 //! The file `joining` marks the data folder until the node has caught up. A node that is restarted in the middle of its first
 //! copy is not empty any more, and without the file it would take a part of the likes for all of them.
 
@@ -29,13 +31,18 @@ pub fn mark(folder: &Path) -> io::Result<()> {
     File::create(folder.join(JOINING_NAME))?.sync_all()
 }
 
+/// Whether the node has no data, or only a part of its first copy.
+pub(super) fn is_new(me: &Peer, folder: Option<&Path>) -> bool {
+    me.started_empty || folder.is_some_and(|folder| folder.join(JOINING_NAME).exists())
+}
+
 /// Makes the node wait for `nodes - 1` peers, unless its folder has a complete copy. Call it before the first link opens.
 ///
 /// # Errors
 /// If the folder can't be marked.
 pub fn expect_nodes(node: &Node, me: &Peer, nodes: usize, folder: Option<&Path>) -> io::Result<()> {
-    let is_marked = folder.is_some_and(|folder| folder.join(JOINING_NAME).exists());
-    if !is_marked && !me.started_empty {
+    node.expect_nodes(nodes);
+    if !is_new(me, folder) {
         return Ok(());
     }
     node.expect_peers(nodes - 1);

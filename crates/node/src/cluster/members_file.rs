@@ -25,9 +25,20 @@ const VERSION: u32 = 1;
 /// Bytes of the file that are read. A thousand members with the longest names have less.
 const BYTES_MAX: u64 = 4 << 20;
 
+/// What a node keeps for its next start.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Kept {
+    pub(super) members: Vec<Remembered>,
+    /// Whether the node itself is a [learner](likewise_replica::cluster::health::Standing).
+    pub(super) is_learner: bool,
+}
+
 #[derive(Serialize, Deserialize)]
 struct Content {
     version: u32,
+    /// Release 0.5.0 has no learners, and ignores the fields that have a default.
+    #[serde(default)]
+    is_learner: bool,
     members: Vec<Saved>,
 }
 
@@ -40,18 +51,22 @@ struct Saved {
     name: Option<String>,
     http: Option<String>,
     shard: Option<Shard>,
+    #[serde(default)]
+    is_learner: bool,
+    #[serde(default)]
+    is_inherited_peer: bool,
     has_left: bool,
     /// Since when it is down or has left, in seconds since 1970. `None` if it was active.
     gone_since: Option<u64>,
 }
 
 /// The members that the node knew before this start. Without a readable file, the node starts as if it knew none.
-pub(super) fn read(folder: &Path) -> Vec<Remembered> {
+pub(super) fn read(folder: &Path) -> Kept {
     let (path, mut bytes) = (folder.join(MEMBERS_NAME), Vec::new());
     let read = File::open(&path).and_then(|file| file.take(BYTES_MAX).read_to_end(&mut bytes));
     match read.and_then(|_| decode(&bytes, since_1970().as_secs())) {
-        Ok(members) => members,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+        Ok(kept) => kept,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Kept::default(),
         Err(error) => {
             tracing::warn!(
                 %error,
@@ -59,20 +74,18 @@ pub(super) fn read(folder: &Path) -> Vec<Remembered> {
                 "can't read the list of members, so this node does not know those that are down; `likewise members` at \
                  another node shows them"
             );
-            Vec::new()
+            Kept::default()
         }
     }
 }
 
 /// Starts a task that saves the latest list that is sent. A disk that hangs holds up this task and nothing else.
-pub(super) fn keep_saved(folder: PathBuf) -> watch::Sender<Vec<Remembered>> {
-    let (sender, mut receiver) = watch::channel(Vec::new());
+pub(super) fn keep_saved(folder: PathBuf) -> watch::Sender<Kept> {
+    let (sender, mut receiver) = watch::channel(Kept::default());
     tokio::spawn(async move {
         while receiver.changed().await.is_ok() {
-            let (members, folder) = (receiver.borrow_and_update().clone(), folder.clone());
-            if let Ok(Err(error)) =
-                tokio::task::spawn_blocking(move || save(&folder, members)).await
-            {
+            let (kept, folder) = (receiver.borrow_and_update().clone(), folder.clone());
+            if let Ok(Err(error)) = tokio::task::spawn_blocking(move || save(&folder, kept)).await {
                 tracing::warn!(%error, "can't save the list of members; the next change of a member tries again");
             }
         }
@@ -80,14 +93,14 @@ pub(super) fn keep_saved(folder: PathBuf) -> watch::Sender<Vec<Remembered>> {
     sender
 }
 
-fn save(folder: &Path, members: Vec<Remembered>) -> io::Result<()> {
-    let active = members.iter().filter(|member| member.gone_for.is_none());
+fn save(folder: &Path, kept: Kept) -> io::Result<()> {
+    let active = kept.members.iter().filter(|member| member.gone_for.is_none());
     let addresses: String = active.map(|member| format!("{}\n", member.identity.address)).collect();
     // A node that is now alone keeps the last addresses: it may still find those members after a restart.
     if !addresses.is_empty() {
         replace(&folder.join(PEERS_NAME), addresses.as_bytes())?;
     }
-    replace(&folder.join(MEMBERS_NAME), &encode(members, since_1970().as_secs()))?;
+    replace(&folder.join(MEMBERS_NAME), &encode(kept, since_1970().as_secs()))?;
     File::open(folder)?.sync_all()
 }
 
@@ -100,7 +113,7 @@ fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     std::fs::rename(&temporary, path)
 }
 
-fn encode(members: Vec<Remembered>, now: u64) -> Vec<u8> {
+fn encode(Kept { members, is_learner }: Kept, now: u64) -> Vec<u8> {
     let saved = |member: Remembered| Saved {
         id: member.identity.node.0,
         incarnation: member.identity.incarnation,
@@ -108,15 +121,18 @@ fn encode(members: Vec<Remembered>, now: u64) -> Vec<u8> {
         name: member.name,
         http: member.http,
         shard: member.shard,
+        is_learner: member.is_learner,
+        is_inherited_peer: member.is_inherited_peer,
         has_left: member.has_left,
         gone_since: member.gone_for.map(|time| now.saturating_sub(time.as_secs())),
     };
-    let content = Content { version: VERSION, members: members.into_iter().map(saved).collect() };
+    let content =
+        Content { version: VERSION, is_learner, members: members.into_iter().map(saved).collect() };
     serde_json::to_vec_pretty(&content).expect("the members serialize to JSON")
 }
 
-fn decode(bytes: &[u8], now: u64) -> io::Result<Vec<Remembered>> {
-    let Content { version, members } = serde_json::from_slice(bytes)?;
+fn decode(bytes: &[u8], now: u64) -> io::Result<Kept> {
+    let Content { version, is_learner, members } = serde_json::from_slice(bytes)?;
     if version != VERSION {
         return Err(io::Error::other(format!("the file has version {version}, not {VERSION}")));
     }
@@ -129,11 +145,13 @@ fn decode(bytes: &[u8], now: u64) -> io::Result<Vec<Remembered>> {
         name: saved.name,
         http: saved.http,
         shard: saved.shard,
+        is_learner: saved.is_learner,
+        is_inherited_peer: saved.is_inherited_peer,
         has_left: saved.has_left,
         // If the clock has stepped back, the member is remembered for longer.
         gone_for: saved.gone_since.map(|since| Duration::from_secs(now.saturating_sub(since))),
     };
-    Ok(members.into_iter().map(remembered).collect())
+    Ok(Kept { members: members.into_iter().map(remembered).collect(), is_learner })
 }
 
 #[cfg(test)]
@@ -151,25 +169,38 @@ mod tests {
             name: Some("third".to_owned()),
             http: Some("10.0.0.7:8080".to_owned()),
             shard: Some("a".into()),
+            is_learner: false,
+            is_inherited_peer: false,
             has_left: false,
             gone_for: gone_for.map(Duration::from_secs),
         }
     }
 
+    fn kept<const N: usize>(members: [Remembered; N]) -> Kept {
+        Kept { members: members.into(), is_learner: false }
+    }
+
     #[test]
     fn a_member_ages_while_the_node_is_down() {
-        assert_eq!(decode(VERSION_1.as_bytes(), 1_060).unwrap(), [third(Some(60))]);
-        let written = encode(vec![third(Some(60)), third(None)], 2_000);
-        assert_eq!(decode(&written, 2_005).unwrap(), [third(Some(65)), third(None)]);
+        assert_eq!(decode(VERSION_1.as_bytes(), 1_060).unwrap(), kept([third(Some(60))]));
+        let written = encode(kept([third(Some(60)), third(None)]), 2_000);
+        assert_eq!(decode(&written, 2_005).unwrap(), kept([third(Some(65)), third(None)]));
+    }
+
+    #[test]
+    fn learners_stay_learners_through_a_restart() {
+        let members = vec![Remembered { is_learner: true, is_inherited_peer: true, ..third(None) }];
+        let learners = Kept { members, is_learner: true };
+        assert_eq!(decode(&encode(learners.clone(), 0), 0).unwrap(), learners);
     }
 
     #[test]
     fn the_addresses_of_the_last_active_members_stay() {
         let folder = tempfile::tempdir().unwrap();
-        save(folder.path(), vec![third(None)]).unwrap();
-        assert_eq!(read(folder.path()), [third(None)]);
-        save(folder.path(), Vec::new()).unwrap();
-        assert_eq!(read(folder.path()), []);
+        save(folder.path(), kept([third(None)])).unwrap();
+        assert_eq!(read(folder.path()), kept([third(None)]));
+        save(folder.path(), kept([])).unwrap();
+        assert_eq!(read(folder.path()), kept([]));
         let addresses = std::fs::read_to_string(folder.path().join(PEERS_NAME)).unwrap();
         assert_eq!(addresses, "10.0.0.7:9293\n");
     }
@@ -177,10 +208,10 @@ mod tests {
     #[test]
     fn a_file_that_is_missing_damaged_or_newer_names_no_member() {
         let folder = tempfile::tempdir().unwrap();
-        assert_eq!(read(folder.path()), []);
+        assert_eq!(read(folder.path()), kept([]));
         for text in [&VERSION_1[..50], &VERSION_1.replace(r#""version": 1"#, r#""version": 2"#)] {
             std::fs::write(folder.path().join(MEMBERS_NAME), text).unwrap();
-            assert_eq!(read(folder.path()), []);
+            assert_eq!(read(folder.path()), kept([]));
         }
     }
 }

@@ -1,18 +1,48 @@
-//! The wall clock, from which likes and floors get their times.
+//! The clocks of a node: the wall clock, from which likes and floors get their times, and the clock of the replica.
 //!
-//! The node follows the clock in
-//! both directions, because it can't tell a correction from a mistake. Only a date at which no node ran is replaced by
+//! The node follows the wall clock in both directions, because it can't tell a correction from a mistake. Only a date at which no node ran is replaced by
 //! the last valid time: some machines start in 1970, and are right a few seconds later.
 
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use rustix::time::{ClockId, clock_gettime};
+
+/// A monotonic clock that goes on while the machine sleeps. The clock of [`Instant`] does not.
+#[cfg(target_os = "linux")]
+const COUNTS_SLEEP: ClockId = ClockId::Boottime;
+#[cfg(not(target_os = "linux"))]
+const COUNTS_SLEEP: ClockId = ClockId::Monotonic;
+
 /// 2005-01-01, in microseconds since 1970. No node ran before.
 const EARLIEST: u64 = 1_104_537_600_000_000;
 
 /// If the wall clock and the monotonic clock differ by more than this, the wall clock was set.
 const STEP_MIN: Duration = Duration::from_secs(2);
+
+/// The clock of the replica: the time since the node has started, including the time that its machine has slept. The peers
+/// take likes during that time, so it must count as time without contact.
+#[derive(Clone, Copy)]
+pub(super) struct Uptime {
+    start: Duration,
+}
+
+impl Uptime {
+    pub(super) fn start() -> Self {
+        Self { start: since_boot() }
+    }
+
+    #[inline]
+    pub(super) fn now(self) -> Duration {
+        since_boot().saturating_sub(self.start)
+    }
+}
+
+#[inline]
+fn since_boot() -> Duration {
+    clock_gettime(COUNTS_SLEEP).try_into().unwrap_or_default()
+}
 
 /// The wall clock of a node.
 pub(super) struct Clock {

@@ -44,6 +44,7 @@ use likewise_state::state::Totals;
 use likewise_state::state::sweep::SweepDue;
 use tokio::sync::{mpsc, oneshot};
 
+use super::clock::Uptime;
 use super::moving::log_moves;
 use super::readiness::Decided;
 use super::requests::Reply;
@@ -71,8 +72,7 @@ pub(super) struct EventLoop {
     pub(super) node: Node,
     replica: Replica,
     writer: Option<Writer>,
-    /// Zero of the replica's clock.
-    started: Instant,
+    uptime: Uptime,
     /// When the replica got its last input.
     last_input: Duration,
     last_request: u64,
@@ -119,12 +119,15 @@ impl Loop for EventLoop {
         while let Some(output) = self.replica.poll_output() {
             self.handle_output(output);
         }
-        self.publish_state();
+        let now = self.uptime.now();
+        self.publish_state(now);
         let measurement =
             self.node.0.memory_limit.get().map(|_| self.next_measurement + IDLE_TIME_MAX);
         match self.replica.next_deadline().into_iter().chain(measurement).min() {
             _ if self.is_over() => Next::Over,
-            Some(deadline) => self.started.checked_add(deadline).map_or(Next::Idle, Next::At),
+            Some(deadline) => Instant::now()
+                .checked_add(deadline.saturating_sub(now))
+                .map_or(Next::Idle, Next::At),
             None => Next::Idle,
         }
     }
@@ -137,7 +140,7 @@ impl EventLoop {
             deciding: None,
             replica,
             voter_status: None,
-            started: node.0.readiness.started,
+            uptime: node.0.readiness.uptime,
             node,
             writer,
             last_input: Duration::ZERO,
@@ -207,7 +210,7 @@ impl EventLoop {
     }
 
     fn handle(&mut self, input: Input) {
-        let now = self.started.elapsed();
+        let now = self.uptime.now();
         self.last_input = now;
         if now >= self.next_measurement {
             self.measure_memory(now);
@@ -247,7 +250,7 @@ impl EventLoop {
     }
 
     /// Publishes the state of the replica to the [`Node`] handles, and wakes callers of [`Node::flushed`].
-    fn publish_state(&mut self) {
+    fn publish_state(&mut self, now: Duration) {
         let shared = &self.node.0;
         let decided = Decided::by(&self.replica);
         if self.decided != decided {
@@ -267,7 +270,7 @@ impl EventLoop {
                 let _ = done.send(());
             }
         }
-        let (now, voter_status) = (self.started.elapsed(), self.replica.voter_status());
+        let voter_status = self.replica.voter_status();
         // A new voter status is published at once: a client whose quorum request succeeded must not then read that
         // there is no quorum.
         // The same goes for an operator who has changed the map.
@@ -365,7 +368,7 @@ impl EventLoop {
     fn handle_journal_event(&mut self, event: writer::Event) {
         match event {
             writer::Event::Persisted(batch) => {
-                if self.node.0.persisting.end(Instant::now()) >= DISK_HANG_TIME {
+                if self.node.0.persisting.end(self.uptime.now()) >= DISK_HANG_TIME {
                     tracing::info!("the disk has finished the write that hung: writes resume");
                 }
                 self.persisted(BatchId(batch.0));
@@ -412,7 +415,7 @@ impl EventLoop {
                 }
                 let Some(writer) = &self.writer else { return self.persisted(batch) };
                 // By the replica's clock, so that both agree on the moment at which a disk hangs.
-                self.node.0.persisting.begin(self.started + self.last_input);
+                self.node.0.persisting.begin(self.last_input);
                 // A batch with nothing but entries can often be written by this thread, which saves waking the journal thread.
                 if identities.is_none()
                     && placement.is_none()
@@ -446,7 +449,7 @@ impl EventLoop {
                 }
             }
             Output::Applied { peer, since, contexts } => {
-                let took = self.started.elapsed().saturating_sub(since);
+                let took = self.uptime.now().saturating_sub(since);
                 if let Some(traces) = self.node.traces() {
                     traces.applied(&peer, took, &contexts);
                 }

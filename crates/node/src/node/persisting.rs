@@ -3,7 +3,7 @@
 //! A disk that is slow or hangs returns no error, so this time is the only sign of it. Any thread can ask, also while the
 //! event loop itself is stuck in a write to that disk.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use likewise_replica::limits::{COPIES_TIMEOUT, DISK_HANG_TIME};
 use parking_lot::Mutex;
@@ -12,26 +12,26 @@ use parking_lot::Mutex;
 /// further write that would show a fast disk.
 const SLOW_TIME: Duration = Duration::from_secs(5);
 
-/// The times of the batches. The journal has one batch at a time.
+/// The times of the batches, by the replica's clock. The journal has one batch at a time.
 #[derive(Debug, Default)]
 pub(super) struct Persisting(Mutex<Times>);
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Times {
     /// When the journal got the batch that it is writing.
-    since: Option<Instant>,
+    since: Option<Duration>,
     /// When the last batch ended, if it took longer than a write waits for its copies.
-    slow_ended: Option<Instant>,
+    slow_ended: Option<Duration>,
 }
 
 impl Persisting {
     /// A batch was handed to the journal.
-    pub(super) fn begin(&self, now: Instant) {
+    pub(super) fn begin(&self, now: Duration) {
         self.0.lock().since = Some(now);
     }
 
     /// The batch is durable. Returns how long it took.
-    pub(super) fn end(&self, now: Instant) -> Duration {
+    pub(super) fn end(&self, now: Duration) -> Duration {
         let took = self.time(now);
         *self.0.lock() = Times { since: None, slow_ended: (took >= COPIES_TIMEOUT).then_some(now) };
         took
@@ -43,14 +43,14 @@ impl Persisting {
     }
 
     /// The age of the batch; zero if there is none.
-    pub(super) fn time(&self, now: Instant) -> Duration {
+    pub(super) fn time(&self, now: Duration) -> Duration {
         let since = self.0.lock().since;
-        since.map_or(Duration::ZERO, |since| now.saturating_duration_since(since))
+        since.map_or(Duration::ZERO, |since| now.saturating_sub(since))
     }
 
     /// Says so if the disk hangs.
-    pub(super) fn hang(&self) -> Option<String> {
-        let time = self.time(Instant::now());
+    pub(super) fn hang(&self, now: Duration) -> Option<String> {
+        let time = self.time(now);
         (time >= DISK_HANG_TIME).then(|| {
             format!(
                 "the disk of this node hangs: it has not finished a write for {} s",
@@ -60,8 +60,8 @@ impl Persisting {
     }
 
     /// Says so if the disk is too slow for writes that wait for copies.
-    pub(super) fn slowness(&self) -> Option<String> {
-        self.is_slow(Instant::now()).then(|| {
+    pub(super) fn slowness(&self, now: Duration) -> Option<String> {
+        self.is_slow(now).then(|| {
             format!(
                 "the disk of this node is slow: it takes more than the {} s that a write waits for its copies",
                 COPIES_TIMEOUT.as_secs()
@@ -69,7 +69,7 @@ impl Persisting {
         })
     }
 
-    fn is_slow(&self, now: Instant) -> bool {
+    fn is_slow(&self, now: Duration) -> bool {
         let slow_ended = self.0.lock().slow_ended;
         self.time(now) >= COPIES_TIMEOUT || slow_ended.is_some_and(|at| now < at + SLOW_TIME)
     }
@@ -81,8 +81,7 @@ mod tests {
 
     #[test]
     fn a_batch_waits_from_its_beginning_to_its_end() {
-        let begun = Instant::now();
-        let at = |seconds| begun + Duration::from_secs(seconds);
+        let at = Duration::from_secs;
         let persisting = Persisting::default();
         assert_eq!(persisting.time(at(9)), Duration::ZERO);
         persisting.begin(at(2));
@@ -93,8 +92,7 @@ mod tests {
 
     #[test]
     fn a_disk_is_slow_until_a_fast_batch_or_a_rest() {
-        let begun = Instant::now();
-        let at = |seconds| begun + Duration::from_secs(seconds);
+        let at = Duration::from_secs;
         let persisting = Persisting::default();
         persisting.begin(at(0));
         assert_eq!([1, 2].map(|second| persisting.is_slow(at(second))), [false, true]);

@@ -12,6 +12,9 @@
 //! [`Memory::Critical`] on, the node takes no changes of peers either. Once a peer has other likes, the node is then
 //! *behind*, and not ready.
 //!
+//! A replica that is stuck publishes nothing. So a node marks its answers when a review of the replica is 2 s late, and
+//! counts as *behind* after 10 s if a peer still sends messages.
+//!
 //! A node begins as *starting* or *joining*, and is not ready for anything until it has *caught up*. There are three ways:
 //!
 //! | situation | the node has caught up | decided in |
@@ -26,15 +29,17 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 use std::sync::mpsc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use likewise_replica::cluster::copies::CopyStatus;
 use likewise_replica::cluster::health::{CatchUp, Health, HealthReport};
 use likewise_replica::input::Input;
+use likewise_replica::limits::DISK_HANG_TIME;
 use likewise_replica::replica::Replica;
 use likewise_replica::request::memory::Memory;
 use parking_lot::Mutex;
 
+use super::clock::Uptime;
 use super::{Event, Node};
 use crate::memory::{self, MemoryLimit, MemoryUsage};
 
@@ -86,8 +91,12 @@ pub(super) struct Readiness {
     /// Whether the node is shutting down.
     draining: AtomicBool,
     decided: Mutex<Decided>,
-    /// The instant at which the replica's clock began.
-    pub(super) started: Instant,
+    /// The replica's clock.
+    pub(super) uptime: Uptime,
+    /// What a [stand-in](Node::stand_in) says about the copy that its process is making.
+    copying: Mutex<Option<(String, CatchUp)>>,
+    /// When the last message of a peer has arrived, in whole seconds of the replica's clock.
+    heard_in_second: AtomicU64,
     // Every request reads these two, so they repeat `decided` without its lock.
     /// The index of the health in [`Health::ALL`].
     health: AtomicU8,
@@ -98,10 +107,17 @@ pub(super) struct Readiness {
 
 impl Readiness {
     pub(super) fn new(decided: Decided) -> Self {
-        let (draining, health, stale_from_second) = Default::default();
-        let started = Instant::now();
-        let readiness =
-            Self { draining, decided: Mutex::new(decided), started, health, stale_from_second };
+        let (draining, copying, heard_in_second, health, stale_from_second) = Default::default();
+        let uptime = Uptime::start();
+        let readiness = Self {
+            draining,
+            decided: Mutex::new(decided),
+            uptime,
+            copying,
+            heard_in_second,
+            health,
+            stale_from_second,
+        };
         readiness.set(decided);
         readiness
     }
@@ -119,7 +135,8 @@ impl Readiness {
 }
 
 impl Node {
-    /// Whether the likes of this node are current.
+    /// What the replica has decided last. This takes no lock. Probes and displays use [`Self::health_report`], which also
+    /// notices a replica that is stuck.
     #[must_use]
     #[inline]
     pub fn health(&self) -> Health {
@@ -129,29 +146,52 @@ impl Node {
     /// The health of this node, with the details that explain it.
     #[must_use]
     pub fn health_report(&self) -> HealthReport {
-        self.0.readiness.decided.lock().report
+        let readiness = &self.0.readiness;
+        let Decided { mut report, next_review, .. } = *readiness.decided.lock();
+        if let Some((_, progress)) = *readiness.copying.lock() {
+            report.catch_up = Some(progress);
+        }
+        // With `--durability interval`, the event loop writes to the disk itself, and hangs if the disk does.
+        let Some(due) = next_review.filter(|&due| self.uptime() > due + DISK_HANG_TIME) else {
+            return report;
+        };
+        // Peers whose disks hang too have sent their last message at about the time when this node got stuck.
+        let heard_at = Duration::from_secs(readiness.heard_in_second.load(Ordering::Relaxed));
+        report.when_stuck(heard_at > due + DISK_HANG_TIME / 2)
+    }
+
+    /// Notes that a message of a peer has arrived, which shows that the peer's event loop runs.
+    pub(super) fn heard_peer(&self) {
+        self.0.readiness.heard_in_second.store(self.uptime().as_secs(), Ordering::Relaxed);
     }
 
     /// Whether an answer that is read at this moment may be old, and so must be marked as stale.
     #[must_use]
     #[inline]
-    pub fn is_stale(&self, now: Instant) -> bool {
+    pub fn is_stale(&self) -> bool {
         let readiness = &self.0.readiness;
         let until = readiness.stale_from_second.load(Ordering::Relaxed);
-        until != u64::MAX && now.duration_since(readiness.started).as_secs() >= until
+        until != u64::MAX && readiness.uptime.now().as_secs() >= until
+    }
+
+    /// The time on the replica's clock.
+    pub(super) fn uptime(&self) -> Duration {
+        self.0.readiness.uptime.now()
     }
 
     /// Whether the node is ready, and why not.
     #[must_use]
     pub fn status(&self) -> Status {
-        let Decided { report, copies, .. } = *self.0.readiness.decided.lock();
+        let (report, copies) = (self.health_report(), self.copy_status());
         let draining = self.is_draining().then(|| "shutting down".to_owned());
         let readable = draining.is_none() && report.health.is_readable();
         let read_only = self.read_only();
         let writable = read_only.is_none();
         // A slow disk makes the node unready only with `--min-copies` above 1. Such writes have a deadline, and would
         // fail. Other writes have none, and only take longer.
-        let slow = (writable && copies.wanted > 1).then(|| self.0.persisting.slowness()).flatten();
+        let slow = (writable && copies.wanted > 1)
+            .then(|| self.0.persisting.slowness(self.uptime()))
+            .flatten();
         let shortage = copies.shortage().map(|shortage| shortage.to_string());
         let ready_for_writes = readable && writable && slow.is_none() && shortage.is_none();
         let full = self.memory().and_then(|(level, usage)| memory::problem(level, usage));
@@ -171,6 +211,9 @@ impl Node {
         let health = report.health;
         if health.has_caught_up() {
             return Some(format!("{} is {}: {}", self.name(), health.name(), report.cause()?));
+        }
+        if let Some((doing, _)) = &*self.0.readiness.copying.lock() {
+            return Some(format!("catching up with the cluster: {doing}"));
         }
         let mut why = match self.0.cluster.lock().peers.len() {
             0 => "no link to any member yet".to_owned(),
@@ -207,11 +250,11 @@ impl Node {
         let (name, was, health) = (self.name(), before.report, now.report.health);
         // The journal reports all other problems of the disk itself.
         let has_just_stalled = now.report.is_stalled && !was.is_stalled;
-        if has_just_stalled && let Some(hang) = self.0.persisting.hang() {
+        if has_just_stalled && let Some(hang) = self.0.persisting.hang(self.uptime()) {
             tracing::error!("writes are refused, and reads go on: {hang}");
         }
         match now.report.cause() {
-            _ if health == was.health => {}
+            _ if (health, now.report.doubt) == (was.health, was.doubt) => {}
             Some(cause) => tracing::warn!("{name} is {}: {cause}", health.name()),
             None if was.cause().is_some() => tracing::info!("{name} is current again"),
             None => {}
@@ -258,6 +301,32 @@ impl Node {
     /// of its shard. Call it before the first link opens.
     pub(crate) fn expect_peers(&self, peers: usize) {
         self.decide(Input::Joining { peers });
+    }
+
+    /// Tells the replica how many nodes its shard has at least.
+    pub(crate) fn expect_nodes(&self, nodes: usize) {
+        self.decide(Input::ExpectNodes(nodes));
+    }
+
+    /// Tells the replica that no other node counts it yet. Call it before the first link opens.
+    pub(crate) fn start_as_learner(&self) {
+        self.decide(Input::Learning);
+    }
+
+    /// Makes this the stand-in of a node that is copying an [image](crate::cluster::image), and can't start before that
+    /// is over. A stand-in is joining, has no links, and shows operators what its process is `doing`.
+    pub fn stand_in(&self, doing: String, percent: u8) {
+        let progress = CatchUp { is_copying: true, percent: percent.min(99) };
+        let before = self.0.readiness.copying.lock().replace((doing, progress));
+        if before.is_none() {
+            self.expect_peers(1);
+        }
+    }
+
+    /// Whether this is a [stand-in](Self::stand_in).
+    #[must_use]
+    pub fn is_stand_in(&self) -> bool {
+        self.0.readiness.copying.lock().is_some()
     }
 
     /// Keeps the node from serving likes until it has caught up, because a member of its shard that is down may have them.

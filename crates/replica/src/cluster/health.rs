@@ -8,11 +8,14 @@
 //! - A node that can store no more changes, and sees that a peer has other likes, is [behind](Health::Behind). That is
 //!   evidence, so the node reports that it is not ready.
 //!
+//! A node is unsure for one of four reasons, each a [`Doubt`]. All follow from one rule: **two nodes that can't exchange
+//! likes must not both be current.**
+//!
 //! docs/operating/health.md has the table of what a node does in each state.
 //!
 //! `replication/peers/readiness.rs` collects the facts, and explains the steps until a node is ready.
 //!
-//! Health depends on whether a node hears from its peers, and not on how far replication lags. During an import, all
+//! Health depends on whether the likes of its peers reach a node, and not on how far replication lags. During an import, all
 //! peers of the importing node lag. If lag made them unready, all clients would be sent to the one node that is
 //! busiest.
 
@@ -40,10 +43,57 @@ pub enum Health {
     ///
     /// A node that merely lags is never in this state.
     Behind,
-    /// The node and the peers that it is in touch with are at most half of its shard, so the other part may have newer likes.
+    /// Nodes that this node can't reach may have newer likes: see [`Doubt`].
     Unsure,
     /// None of the other states applies.
     Current,
+}
+
+/// Why a node is unsure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Doubt {
+    /// The node and the peers that it is in touch with are at most half of its shard.
+    Minority,
+    /// The other members have left, but fewer than half of the expected nodes remain. The members that have left may be
+    /// back where this node can't reach them.
+    TooFewNodes,
+    /// The node is a [learner](Standing), and no peer is current. So the node may have copied old likes.
+    NoCurrentPeer,
+    /// Slots are moving between this node and another shard, and the node is in touch with at most half of that shard.
+    Move,
+}
+
+/// What a node tells a peer about its own health, with each heartbeat.
+///
+/// The first three are said by a *learner*: a node that began empty, and that no peer has vouched for yet. A learner counts for
+/// no majority. Otherwise new nodes could make a majority beside a node that is cut off, or spoil one by crashing. Raft has the
+/// same term.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Standing {
+    /// The node is a learner, and knows of no older member of its shard.
+    Founder,
+    /// The node is a learner in a shard with older members, and is not current.
+    Learner,
+    /// The node is a learner and is current, so it waits for a peer to vouch for it.
+    Candidate,
+    /// The node is not current.
+    NotCurrent,
+    /// The node is current.
+    Current,
+    /// The node is current, and has heard from a majority since the receiver has become a candidate. So the receiver
+    /// has not joined the smaller side of a split that is still unnoticed.
+    Vouching,
+}
+
+/// The members of one shard, from the view of one node.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Tally {
+    /// The members that the node is in touch with.
+    pub(crate) in_touch: usize,
+    /// The members that may have likes which don't reach the node.
+    pub(crate) out_of_touch: usize,
+    /// The members that count on neither side, because they take no likes and pass none on.
+    pub(crate) excused: usize,
 }
 
 /// All that the health of a node depends on.
@@ -55,11 +105,82 @@ pub(crate) struct Facts {
     pub(crate) has_caught_up: bool,
     /// Whether the node is stalled, and a peer that was not stalled has told a digest that differs.
     pub(crate) has_peer_ahead: bool,
-    /// The other members of the shard that may have likes of their own.
-    pub(crate) peers: usize,
-    /// How many of these members the node has caught up with, and has heard from ever since. A peer does not count if
-    /// it has handed over slots in a move that the node has missed.
-    pub(crate) peers_in_touch: usize,
+    /// The shard of the node. The node itself is among those in touch.
+    pub(crate) own_shard: Tally,
+    /// Whether the node has lately been in touch with half of the nodes that it was told to expect, itself included.
+    pub(crate) has_enough_nodes: bool,
+    /// Whether the node is a learner in a shard with older members, and is in touch with no current peer.
+    pub(crate) lacks_current_peer: bool,
+    /// Whether the node is in touch with a majority of each shard that it shares moving slots with.
+    pub(crate) reaches_sharing_shards: bool,
+}
+
+impl Standing {
+    /// All standings, in the order of their bytes on the wire.
+    pub const ALL: [Self; 6] = [
+        Self::Founder,
+        Self::Learner,
+        Self::Candidate,
+        Self::NotCurrent,
+        Self::Current,
+        Self::Vouching,
+    ];
+
+    pub(crate) fn is_learner(self) -> bool {
+        self <= Self::Candidate
+    }
+}
+
+impl Tally {
+    /// Whether more members are in touch than out of touch, or else all are excused.
+    ///
+    /// Two such majorities of one shard always have a common member that passes likes on.
+    pub(crate) fn has_majority(self) -> bool {
+        // In a very large shard, a node has links to only some members. A majority of those is enough.
+        let nodes = (self.in_touch + self.out_of_touch).min(1 + PEERS_MAX);
+        2 * self.in_touch > nodes || nodes == 0 && self.excused > 0
+    }
+}
+
+impl Facts {
+    /// The first reason to be unsure that applies.
+    pub(crate) fn doubt(self) -> Option<Doubt> {
+        mistake!("a node that is cut off calls itself current" => return None);
+        if !self.own_shard.has_majority() {
+            Some(Doubt::Minority)
+        } else if self.lacks_current_peer {
+            Some(Doubt::NoCurrentPeer)
+        } else if !self.has_enough_nodes && !mistake!("a shard shrinks by silence") {
+            Some(Doubt::TooFewNodes)
+        } else if !self.reaches_sharing_shards && !mistake!("only the own shard counts in a move") {
+            Some(Doubt::Move)
+        } else {
+            None
+        }
+    }
+}
+
+impl Doubt {
+    /// The words for [`Health::cause`].
+    const fn cause(self) -> &'static str {
+        match self {
+            Self::Minority => {
+                "it has lost touch with half or more of its shard, so its answers may be old"
+            }
+            Self::TooFewNodes => {
+                "it reaches fewer than half of the nodes that expect-nodes names, so its answers may be old; start the \
+                 others, or restart it with a lower number"
+            }
+            Self::NoCurrentPeer => {
+                "it is new, and no peer of its shard is current, so the likes that it has copied may be old; run \
+                 `likewise forget` for the older members that will not return, also for those that have left"
+            }
+            Self::Move => {
+                "posts are moving between its shard and another one, and it has lost touch with half or more of that \
+                 shard, so its answers may be old"
+            }
+        }
+    }
 }
 
 impl Health {
@@ -69,15 +190,11 @@ impl Health {
 
     /// The first state that applies.
     pub(crate) fn of(facts: Facts) -> Self {
-        // In a very large shard, a node has links to only some members. A majority of those is enough.
-        let nodes = 1 + facts.peers.min(PEERS_MAX);
-        let has_majority = 2 * (1 + facts.peers_in_touch) > nodes;
-        mistake!("a node that is cut off calls itself current" => let has_majority = true);
         match facts {
             Facts { has_caught_up: false, is_new: true, .. } => Self::Joining,
             Facts { has_caught_up: false, .. } => Self::Starting,
             Facts { has_peer_ahead: true, .. } => Self::Behind,
-            _ if !has_majority => Self::Unsure,
+            _ if facts.doubt().is_some() => Self::Unsure,
             _ => Self::Current,
         }
     }
@@ -115,9 +232,7 @@ impl Health {
     pub const fn cause(self, is_stalled: bool) -> Option<&'static str> {
         match (self, is_stalled) {
             (Self::Behind, _) | (Self::Unsure, true) => Some(STALLED),
-            (Self::Unsure, false) => {
-                Some("it has lost touch with half or more of its shard, so its answers may be old")
-            }
+            (Self::Unsure, false) => Some(Doubt::Minority.cause()),
             (Self::Joining | Self::Starting | Self::Current, _) => None,
         }
     }
@@ -132,8 +247,10 @@ pub struct HealthReport {
     pub is_stale: bool,
     /// Whether the disk or the memory of the node takes no changes of peers.
     pub is_stalled: bool,
-    /// Whether the node serves slots that a peer has handed over, and may lack the likes that their new owner has taken.
-    pub has_missed_move: bool,
+    /// Why the node is unsure, if it is.
+    pub doubt: Option<Doubt>,
+    /// Whether the node is a [learner](Standing).
+    pub is_learner: bool,
     /// How many peers a joining node must copy from.
     pub expected_peers: usize,
     /// How many of those it still waits for.
@@ -171,12 +288,24 @@ impl HealthReport {
     /// See [`Health::cause`].
     #[must_use]
     pub const fn cause(&self) -> Option<&'static str> {
-        match self.health {
-            Health::Unsure if self.has_missed_move && !self.is_stalled => Some(
-                "it has missed a move of posts to another shard, so its answers may be old until it reaches that shard",
-            ),
-            health => health.cause(self.is_stalled),
+        match self.doubt {
+            Some(doubt) if !self.is_stalled => Some(doubt.cause()),
+            _ => self.health.cause(self.is_stalled),
         }
+    }
+
+    /// What holds in place of this report once the replica has been stuck for a long time, as in a write to a disk that
+    /// hangs. A stuck replica merges no likes of peers, and can't compare digests.
+    ///
+    /// So the only evidence for being behind is a peer that still runs. If all nodes are stuck, reads go on.
+    #[must_use]
+    pub const fn when_stuck(self, has_running_peer: bool) -> Self {
+        let health = match self.health {
+            Health::Current | Health::Unsure if has_running_peer => Health::Behind,
+            Health::Current => Health::Unsure,
+            health => health,
+        };
+        Self { health, is_stale: true, is_stalled: true, doubt: None, ..self }
     }
 }
 
@@ -188,13 +317,19 @@ mod tests {
         is_new: false,
         has_caught_up: true,
         has_peer_ahead: false,
-        peers: 0,
-        peers_in_touch: 0,
+        own_shard: tally(1, 0, 0),
+        has_enough_nodes: true,
+        lacks_current_peer: false,
+        reaches_sharing_shards: true,
     };
+
+    const fn tally(in_touch: usize, out_of_touch: usize, excused: usize) -> Tally {
+        Tally { in_touch, out_of_touch, excused }
+    }
 
     #[test]
     fn the_first_state_that_applies_counts() {
-        let unsure = Facts { peers: 2, ..ALONE };
+        let unsure = Facts { own_shard: tally(1, 2, 0), ..ALONE };
         let behind = Facts { has_peer_ahead: true, ..unsure };
         let starting = Facts { has_caught_up: false, ..behind };
         let joining = Facts { is_new: true, ..starting };
@@ -203,10 +338,12 @@ mod tests {
     }
 
     #[test]
-    fn a_node_is_current_only_in_the_larger_half_of_its_shard() {
-        for (peers, needed) in [(1, 1), (2, 1), (3, 2), (4, 2), (1_000, PEERS_MAX / 2)] {
-            let health = |peers_in_touch| Health::of(Facts { peers, peers_in_touch, ..ALONE });
-            assert_eq!([needed - 1, needed].map(health), [Health::Unsure, Health::Current]);
+    fn a_majority_is_more_than_half_of_the_members_that_are_not_excused() {
+        for (nodes, needed) in [(2, 2), (3, 2), (4, 3), (5, 3), (1_000, 1 + PEERS_MAX / 2)] {
+            let has_majority = |in_touch| tally(in_touch, nodes - in_touch, 3).has_majority();
+            assert_eq!([needed - 1, needed].map(has_majority), [false, true]);
         }
+        assert!(tally(0, 0, 2).has_majority(), "no node of the shard takes likes");
+        assert!(!tally(0, 0, 0).has_majority(), "no node of the shard is known");
     }
 }

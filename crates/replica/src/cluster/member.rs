@@ -1,5 +1,6 @@
 //! Nodes, and the links between them.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use crate::cluster::copies::CopySettings;
@@ -54,8 +55,32 @@ pub struct Peer {
     /// Whether it takes the message [`WriteSet`](crate::message::Message::WriteSet), and reports newer entries. Nodes of
     /// release 0.5.0 don't.
     pub reports_newer: bool,
+    /// Whether it takes the message [`Heartbeat`](crate::message::Message::Heartbeat). Nodes of release 0.5.0 don't.
+    pub tells_standing: bool,
+    /// Whether it was a [learner](crate::cluster::health::Standing) when the link opened.
+    pub is_learner: bool,
     /// Its zone, and how it stores writes.
     pub copies: CopySettings,
+}
+
+/// The other members that count for a majority: those that have not left, and are no learners.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CountedMembers {
+    /// Those of this node's shard, and the active members that have not told their shard yet.
+    pub of_own_shard: BTreeSet<NodeId>,
+    /// Those of each other shard.
+    pub of_other_shards: BTreeMap<Shard, BTreeSet<NodeId>>,
+    /// Whether this node knows of any member of its shard that is no learner, even if that member does not count.
+    pub has_older_member: bool,
+    /// Whether this node's shard has another member that has not left, even if that member is a learner.
+    pub has_peer: bool,
+}
+
+impl CountedMembers {
+    /// The members of all shards.
+    pub(crate) fn all(&self) -> impl Iterator<Item = NodeId> {
+        self.of_own_shard.iter().chain(self.of_other_shards.values().flatten()).copied()
+    }
 }
 
 impl Peer {
@@ -73,6 +98,8 @@ impl Peer {
             can_move: true,
             started_empty: false,
             reports_newer: true,
+            tells_standing: true,
+            is_learner: false,
             copies: CopySettings::default(),
         }
     }

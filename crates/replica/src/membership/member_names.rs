@@ -5,7 +5,9 @@
 //! another one at once would list its own predecessor as a member that is down.
 //!
 //! The shard of a member is not inherited, so the member does not count for the [health](crate::cluster::health) of the new
-//! node. Otherwise nodes with random names would pass on their dead members until these are half of the shard.
+//! node. Otherwise nodes with random names would pass on their dead members until these are half of the shard. A peer of
+//! the new node's shard says only which members are of that shard. While the new node knows of such a member, it does not take
+//! itself for the founder of the shard.
 
 use std::time::Duration;
 
@@ -22,9 +24,16 @@ impl Membership {
         let mut notices = vec![self.view_for(peer, own)];
         let mut members = self.remembered(now);
         members.retain(|member| member.name.is_some() && member.identity.node != peer.node);
-        // Gossip tells an empty node of the other members. So the notice is needed only if a member is gone or replaced.
+        let tells_shard = peer.tells_standing && peer.shard == *own;
+        for member in &mut members {
+            let is_older = member.shard.as_ref() == Some(own) && !member.is_learner;
+            member.is_inherited_peer = tells_shard && (is_older || member.is_inherited_peer);
+        }
+        // Gossip tells an empty node the rest about the other members.
         let matters = |member: &Remembered| {
-            member.gone_for.is_some() || member.name.as_ref() == Some(&peer.name)
+            member.gone_for.is_some()
+                || member.name.as_ref() == Some(&peer.name)
+                || member.is_inherited_peer && peer.is_learner
         };
         if peer.started_empty && members.iter().any(matters) {
             notices.push(Notice::MemberNames { receiver: peer.name.clone(), members }.encode());
@@ -45,6 +54,7 @@ impl Membership {
             let others = self.roster.others_named(told.name.as_deref().unwrap_or_default(), node);
             if let Some(known) = self.roster.find_mut(node).filter(|known| known.was_seen) {
                 (known.name, known.http) = (told.name, told.http);
+                known.is_inherited_peer = told.is_inherited_peer;
             } else if told.gone_for.is_some() && told.name.as_ref() != Some(&own_name) {
                 let kind = if told.has_left { EventKind::Left } else { EventKind::Down };
                 if let Some(member) = self.add_gone(told) {

@@ -8,7 +8,8 @@
 //! 3  forget:       id and incarnation of a member that will not come back
 //! 4  shard peers:  how many (2 bytes), the id and the name of each, and then the members as in 1
 //! 5  member names: the name of the receiver, and for each member: as in 1, the seconds for which it has been gone
-//!                  (4 bytes), its name and its HTTP address
+//!                  (4 bytes), its name and its HTTP address. If the receiver's hello has `tells_standing`, the byte for
+//!                  "has left" gets the bit 2 for a member of the receiver's shard that is no learner.
 //! ```
 
 use std::time::Duration;
@@ -72,7 +73,7 @@ fn read_text(bytes: &mut &[u8]) -> Result<String, GossipError> {
 fn put_inherited(bytes: &mut Vec<u8>, member: &Remembered) {
     let state = if member.gone_for.is_some() { State::Down } else { State::Alive };
     put_member(bytes, &Member::new(member.identity, 0, state));
-    bytes.push(u8::from(member.has_left));
+    bytes.push(u8::from(member.has_left) | (u8::from(member.is_inherited_peer) << 1));
     bytes.put_u32_le(member.gone_for.unwrap_or_default().as_secs() as u32);
     put_text(bytes, member.name.as_deref().unwrap_or_default());
     put_text(bytes, member.http.as_deref().unwrap_or_default());
@@ -80,14 +81,16 @@ fn put_inherited(bytes: &mut Vec<u8>, member: &Remembered) {
 
 fn read_inherited(bytes: &mut &[u8]) -> Result<Remembered, GossipError> {
     let member = read_member(&mut *bytes)?;
-    let has_left = bytes.try_get_u8()? != 0;
+    let flags = bytes.try_get_u8()?;
     let gone_for = Duration::from_secs(bytes.try_get_u32_le()?.into());
     Ok(Remembered {
         identity: *member.id(),
         name: Some(read_text(bytes)?),
         http: Some(read_text(bytes)?),
         shard: None,
-        has_left,
+        is_learner: false,
+        is_inherited_peer: flags & 2 != 0,
+        has_left: flags & 1 != 0,
         gone_for: (member.state() == State::Down).then_some(gone_for),
     })
 }

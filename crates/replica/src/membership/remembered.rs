@@ -6,12 +6,11 @@
 //! A remembered member counts as down until gossip finds it. The node never waits for it, and never names it as a
 //! [shard peer](super::shard_peers): the member may have been destroyed while this node was down.
 
-use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::{Identity, Member, MemberState, Membership};
-use crate::cluster::member::{NodeId, Peer};
+use crate::cluster::member::Peer;
 use crate::cluster::shard::Shard;
 use crate::limits::{LOST_AFTER, MEMBERS_MAX};
 
@@ -26,6 +25,10 @@ pub struct Remembered {
     pub http: Option<String>,
     /// Its shard, if there has been a link.
     pub shard: Option<Shard>,
+    /// Whether it is a learner.
+    pub is_learner: bool,
+    /// Whether a peer has told that it is of this node's shard, and no learner.
+    pub is_inherited_peer: bool,
     /// Whether it has left by itself.
     pub has_left: bool,
     /// How long it has been down, or how long ago it has left. `None` if it is active.
@@ -35,7 +38,7 @@ pub struct Remembered {
 impl Member {
     /// Whether it is gone, and never had a link with this node. A node that replaces another one hears of its predecessor
     /// for a few seconds. Each replacement would add such a member, until they are half of the shard.
-    const fn is_only_gossiped(&self) -> bool {
+    pub(super) const fn is_only_gossiped(&self) -> bool {
         !self.state.is_active() && self.shard.is_none()
     }
 }
@@ -49,6 +52,8 @@ impl Membership {
             name: member.name.clone(),
             http: member.http.clone(),
             shard: member.shard.clone(),
+            is_learner: member.is_learner,
+            is_inherited_peer: member.is_inherited_peer,
             has_left: member.state == MemberState::Left,
             gone_for: (!member.state.is_active()).then(|| member.time_in_state(now)),
         };
@@ -82,6 +87,8 @@ impl Membership {
                 name,
                 http,
                 shard: None,
+                is_learner: false,
+                is_inherited_peer: false,
                 has_left: true,
                 gone_for: None,
             });
@@ -99,6 +106,8 @@ impl Membership {
             name: gone.name,
             http: gone.http,
             shard: gone.shard,
+            is_learner: gone.is_learner,
+            is_inherited_peer: gone.is_inherited_peer,
             leaving: gone.has_left.then_some(gone.identity.incarnation),
             was_seen: true,
             gone_before_start: Some(gone_for),
@@ -106,15 +115,5 @@ impl Membership {
         };
         self.roster.insert(member.clone());
         Some(member)
-    }
-
-    /// The other members of this node's shard that have not left. An active member that has not told its shard yet counts too.
-    #[must_use]
-    pub fn shard_members(&self, own: &Shard) -> BTreeSet<NodeId> {
-        let met = self.members().filter(|member| !member.is_only_gossiped());
-        let staying = met.filter(|member| member.state != MemberState::Left);
-        let of_shard =
-            staying.filter(|member| member.shard.as_ref().is_none_or(|shard| shard == own));
-        of_shard.map(|member| member.identity.node).collect()
     }
 }

@@ -66,6 +66,10 @@ pub struct Member {
     pub http: Option<String>,
     /// Its shard, once there has been a link.
     pub shard: Option<Shard>,
+    /// Whether it is a [learner](crate::cluster::health::Standing), as far as this node has heard.
+    pub is_learner: bool,
+    /// Whether a peer of this node's shard has [told](super::member_names) that the member is of that shard, and no learner.
+    pub(super) is_inherited_peer: bool,
     /// Its name as another member has told it, if it is a [shard peer](super::shard_peers) of this node.
     pub(super) name_as_shard_peer: Option<String>,
     /// The incarnation in which it has said that it leaves.
@@ -88,6 +92,8 @@ impl Member {
             name: None,
             http: None,
             shard: None,
+            is_learner: false,
+            is_inherited_peer: false,
             name_as_shard_peer: None,
             leaving: None,
             was_seen,
@@ -154,6 +160,7 @@ impl Roster {
             member.name = Some(peer.name.clone());
             member.http = Some(peer.http.clone());
             member.shard = Some(peer.shard.clone());
+            member.is_learner = peer.is_learner;
         }
         self.others_named(&peer.name, peer.node)
     }

@@ -14,6 +14,7 @@
 //! | `heartbeat`, `contacts` | what nodes tell each other about themselves once a second, and the record that this node keeps of each peer |
 //! | `catching_up` | how this node finds out that it has all entries of one peer |
 //! | `readiness` | when this node is ready, with a table of the terms for that |
+//! | `doubts` | whether this node is in touch with enough nodes to be current, and when a learner begins to count |
 //! | `status`, `passes` | what operators see |
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -41,11 +42,13 @@ mod write_sets;
 mod heartbeat;
 mod passes;
 mod readiness;
+pub(crate) mod doubts;
 mod resuming;
 mod status;
 mod transfer;
 
-use contacts::{Contact, Contacts};
+use catching_up::Rounds;
+use contacts::Contacts;
 use passes::Pass;
 use readiness::Readiness;
 use receivers::Receivers;
@@ -63,7 +66,7 @@ pub(crate) struct Peers {
     pub(crate) links: BTreeMap<LinkId, Link>,
     pub(crate) receivers: Receivers,
     /// Each peer with a link has a record.
-    contacts: Contacts,
+    pub(crate) contacts: Contacts,
     /// The other members, in all states.
     pub(crate) members: BTreeSet<NodeId>,
     /// When the first link of this node opened.
@@ -116,7 +119,7 @@ impl Peers {
             copy_status: CopyStatus::default(),
             links: BTreeMap::new(),
             receivers: Receivers::new(came_with_data, runtime),
-            contacts: Contacts::new(),
+            contacts: Contacts::default(),
             members: BTreeSet::new(),
             first_link: None,
             readiness: Readiness::new(came_with_data),
@@ -146,8 +149,9 @@ impl Peers {
             let keeps_entries = peer.copies.can_replace(&self.copy_settings);
             self.receivers.add(link, &peer, is_same_shard, keeps_entries, runtime);
         }
-        let now = runtime.now;
-        self.contact(peer.node).link_opened(peer.incarnation, direction, now);
+        let contact = self.contacts.of(peer.node);
+        contact.is_same_shard = is_same_shard;
+        contact.link_opened(peer.incarnation, direction, runtime.now);
         self.first_link.get_or_insert(runtime.now);
         let node = peer.node;
         let opened = Link {
@@ -167,14 +171,14 @@ impl Peers {
         self.end_backlog(node, runtime);
     }
 
-    fn contact(&mut self, node: NodeId) -> &mut Contact {
-        self.contacts.entry(node).or_default()
-    }
-
     pub(crate) fn closed(&mut self, link: LinkId, now: Duration) {
         let Some(closed) = self.links.remove(&link) else { return };
         if self.receivers.get(&closed.peer.node).is_some_and(|receiver| receiver.link == link) {
             self.receivers.suspend(closed.peer.node, now);
+        }
+        // Repair must prove the next link. This node may have that link already.
+        if self.contacts.of(closed.peer.node).is_proven {
+            self.prove_again(closed.peer.node, now);
         }
         if closed.direction == Direction::Incoming {
             self.receivers.schedule.end_transfer_from(closed.peer.node);
@@ -222,7 +226,13 @@ impl Peers {
                 }
             }
             (Direction::Incoming, Message::Status { root }) => {
-                self.heartbeat_received(link, root, runtime)
+                self.heartbeat_received(link, root, None, runtime);
+            }
+            (Direction::Incoming, Message::Heartbeat { root, standing, has_gap }) => {
+                if has_gap {
+                    self.contacts.of(known.peer.node).rounds = Rounds::beginning_at(runtime.now);
+                }
+                self.heartbeat_received(link, root, Some(standing), runtime);
             }
             (Direction::Incoming, Message::CatchUp(catch_up)) => known.catch_up = Some(catch_up),
             (Direction::Incoming, Message::Contexts { frame, contexts }) => {
@@ -302,7 +312,7 @@ impl Peers {
         if known.is_same_shard && !before.includes(&common) {
             self.deliver_again(node, now);
         }
-        self.contact(node).common = common;
+        self.contacts.of(node).common = common;
     }
 
     /// Whether a comparison would only find what is on its way, or what this node has no room for.

@@ -116,6 +116,7 @@ struct Round {
     missing: u64,
     /// The slots that both nodes served when the round began.
     view: View,
+    began_at: Duration,
     /// When this node last sent a request of this round, or got a reply. The timeout runs from this time.
     last_message_at: Duration,
     /// When this node sent the request that was answered last.
@@ -152,6 +153,7 @@ impl Round {
             is_peer_bootstrapped: false,
             missing: 0,
             view: peers.view(link),
+            began_at: runtime.now,
             last_message_at: runtime.now,
             asked_at: runtime.now,
             push_repair: None,
@@ -172,9 +174,14 @@ impl Round {
 
     /// The result of this round for catching up: when the peer was compared, and whether the peer is bootstrapped.
     fn compared(&self, peers: &Peers) -> Compared {
-        let has_all_slots =
-            peers.serves_all_to_copy(self.link) && self.view == peers.view(self.link);
-        Compared { at: self.asked_at, is_bootstrapped: self.is_peer_bootstrapped, has_all_slots }
+        let has_common_slots = self.view == peers.view(self.link);
+        Compared {
+            began_at: self.began_at,
+            at: self.asked_at,
+            is_bootstrapped: self.is_peer_bootstrapped,
+            has_all_slots: has_common_slots && peers.serves_all_to_copy(self.link),
+            has_common_slots,
+        }
     }
 
     /// Ends a round whose missing entries are all on their way, and plans the next round with the same peer.

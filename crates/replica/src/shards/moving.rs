@@ -85,6 +85,7 @@ use crate::message::moving::{Held, MoveMessage};
 use crate::output::{BatchId, Save};
 use crate::replication::Replication;
 use crate::replication::peers::Peers;
+use crate::replication::peers::doubts::Serving;
 use crate::replication::peers::receivers::spreading::WantedSlots;
 use crate::replication::runtime::Runtime;
 
@@ -115,6 +116,8 @@ pub(crate) struct Moving {
     pub(crate) placement: Placement,
     /// What the peer on each link holds.
     peer_placements: BTreeMap<LinkId, PeerPlacement>,
+    /// What the linked nodes of each other shard serve. The last report of a shard stays while no node of it is linked.
+    served_by_shards: BTreeMap<Shard, Slots>,
     /// `Some` once this node takes part in moving. The value is the last `Holding` that the node has sent: the hash of
     /// its map, and its slots. Before the first `Holding`, the value is empty.
     ///
@@ -165,6 +168,7 @@ impl Moving {
             last_holding: placement.needs_telling().then(Default::default),
             placement,
             peer_placements: BTreeMap::new(),
+            served_by_shards: BTreeMap::new(),
             migrations: BTreeMap::new(),
             requests: 0,
             as_destination: Destination::default(),
@@ -397,14 +401,39 @@ impl Moving {
 
     /// Adapts replication to the present slots. Repair on a link compares only the slots that both ends serve, and a change
     /// goes to the peers that own or serve its slot.
-    fn adapt_replication(&self, peers: &mut Peers, now: Duration) {
+    fn adapt_replication(&mut self, peers: &mut Peers, now: Duration) {
+        self.note_what_shards_serve();
+        peers.set_serving(self.serving(), self.has_started());
         let placement = &self.placement;
-        peers.set_serving(placement.serving, placement.owned(), self.has_started());
         for (&link, peer) in &self.peer_placements {
             peers.set_slots(link, placement.serving, peer.held.serving, placement.owned(), now);
             if peers.is_sending_on(link) {
                 self.adapt_outbox(peer, peers);
             }
+        }
+    }
+
+    fn note_what_shards_serve(&mut self) {
+        let mut reports = BTreeMap::<Shard, Slots>::new();
+        for peer in self.peer_placements.values() {
+            if peer.map.is_some() && peer.shard != self.placement.shard {
+                *reports.entry(peer.shard.clone()).or_default() |= peer.held.serving;
+            }
+        }
+        self.served_by_shards.extend(reports);
+    }
+
+    /// What the health of this node needs to know about moves.
+    fn serving(&self) -> Serving {
+        let (slots, owners) = (self.placement.serving, &self.placement.owners);
+        let outgoing = slots - self.placement.owned();
+        let owners = owners.iter().filter(|(_, owned)| owned.intersects(&outgoing));
+        let sharing = self.served_by_shards.iter().filter(|(_, served)| served.intersects(&slots));
+        Serving {
+            slots,
+            outgoing,
+            owners: owners.map(|(shard, _)| shard.clone()).collect(),
+            sharing: sharing.map(|(shard, _)| shard.clone()).collect(),
         }
     }
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use likewise_replica::cluster::copies::CopySettings;
 use likewise_replica::cluster::identities::PersistedIdentities;
+use likewise_replica::cluster::member::CountedMembers;
 use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
 use likewise_replica::cluster::voters::Voters;
@@ -299,10 +300,31 @@ impl Cluster {
             node: described.id.unwrap_or(NodeId(node as u64)),
             takes_contexts: described.takes_contexts,
             reports_newer: described.reports_newer,
+            tells_standing: described.reports_newer,
             shard: described.shard.clone(),
             copies: described.copies.clone(),
             ..peer(described.namesake)
         }
+    }
+
+    /// Tells a node that these other nodes count.
+    pub(crate) fn count(&mut self, node: usize, others: impl IntoIterator<Item = usize>) {
+        let mut counted = CountedMembers::default();
+        for Peer { node: id, shard, .. } in others.into_iter().map(|other| self.peer(other)) {
+            match shard == self.nodes[node].shard {
+                true => counted.of_own_shard.insert(id),
+                false => counted.of_other_shards.entry(shard).or_default().insert(id),
+            };
+        }
+        counted.has_peer = !counted.of_own_shard.is_empty();
+        counted.has_older_member = counted.has_peer;
+        self.handle(node, Input::CountedMembers(counted));
+    }
+
+    /// Tells each node that all others count.
+    pub(crate) fn count_all(&mut self) {
+        let nodes = 0..self.nodes.len();
+        nodes.clone().for_each(|node| self.count(node, nodes.clone().filter(|&it| it != node)));
     }
 
     pub(crate) fn handle(&mut self, node: usize, input: Input) {

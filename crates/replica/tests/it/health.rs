@@ -1,6 +1,7 @@
 //! Single rules of health that the simulator does not check. It checks when a node must and must not doubt its likes.
 
 use likewise_replica::cluster::copies::Shortage;
+use likewise_replica::cluster::health::Doubt;
 use likewise_replica::limits::{
     Bounds, CONTACT_TIMEOUT, DOUBT_TIME, HEARTBEAT_INTERVAL, NEW_MEMBER_TIME, ZONE_RETURN_TIME,
 };
@@ -19,11 +20,7 @@ const SILENCE: Duration = CONTACT_TIMEOUT.saturating_add(HEARTBEAT_INTERVAL);
 fn recipe(shards: &[&str]) -> Cluster {
     let zones = ["x", "y", "z"].into_iter().flat_map(|zone| vec![in_zone(zone); shards.len()]);
     let mut cluster = start(&Vec::from_iter(zones), shards, Bounds::default());
-    let nodes = cluster.nodes.len();
-    for node in 0..nodes {
-        let others = (node % shards.len()..nodes).step_by(shards.len()).filter(|&it| it != node);
-        cluster.handle(node, Input::ShardMembers(others.map(|it| NodeId(it as u64)).collect()));
-    }
+    cluster.count_all();
     cluster.run_for(2 * HEARTBEAT_INTERVAL);
     cluster
 }
@@ -58,8 +55,9 @@ fn a_node_that_returns_takes_no_write_until_it_has_the_likes_that_it_missed() {
 
 #[test]
 fn a_member_that_has_just_appeared_is_no_reason_for_doubt() {
-    let mut cluster = Cluster::connected(1);
-    cluster.handle(0, Input::ShardMembers([NodeId(1)].into()));
+    let mut cluster = Cluster::new(2);
+    cluster.handle(0, Input::Alone);
+    cluster.count(0, [1]);
     assert_eq!(health(&cluster, 0), Health::Current);
     cluster.run_for(NEW_MEMBER_TIME + HEARTBEAT_INTERVAL);
     assert_eq!(health(&cluster, 0), Health::Unsure);
@@ -97,7 +95,7 @@ fn a_node_whose_disk_returns_is_not_current_while_a_missed_like_waits_behind_oth
     let mut cluster = Cluster::with_bounds(2, narrow);
     cluster.latency = Duration::from_millis(25);
     cluster.form();
-    cluster.handle(1, Input::ShardMembers([NodeId(0)].into()));
+    cluster.count(1, [0]);
     cluster.nodes[1].disk_is_paused = true;
     // Sending these changes takes five seconds, and repair finds none of them missing.
     for action in [Action::Like, Action::Unlike].repeat(200) {
@@ -112,4 +110,102 @@ fn a_node_whose_disk_returns_is_not_current_while_a_missed_like_waits_behind_oth
     cluster.resume_disk(1);
     cluster.run_until("current", |cluster| health(cluster, 1) == Health::Current);
     assert_eq!(cluster.nodes[1].likes(), 1);
+}
+
+fn doubt(cluster: &Cluster, node: usize) -> Option<Doubt> {
+    cluster.nodes[node].replica.health_report().doubt
+}
+
+/// How many of 1,140 likes a node has when it becomes current after a split, while its peer takes many other changes.
+fn likes_when_current_again(has_this_release: bool) -> u64 {
+    let mut cluster = Cluster::with_bounds(2, Bounds { outbox_entries: 16, ..Bounds::default() });
+    cluster.nodes[1].reports_newer = has_this_release;
+    cluster.form();
+    cluster.count_all();
+    // With many common likes, repair sends single entries, and not whole slots.
+    let user = |number| format!("user-{number}");
+    for number in 0..1_000 {
+        cluster.write(0, like(&user(number)), Action::Like);
+        cluster.run_for(Duration::from_millis(5));
+    }
+    cluster.disconnect(0, 1);
+    (1_000..1_140).for_each(|number| _ = cluster.write(0, like(&user(number)), Action::Like));
+    cluster.run_for(SILENCE);
+    assert_eq!(health(&cluster, 1), Health::Unsure);
+
+    cluster.connect(0, 1);
+    // These changes leave the number of likes as it is.
+    for action in [Action::Like, Action::Unlike].repeat(3_000) {
+        if health(&cluster, 1) == Health::Current {
+            break;
+        }
+        cluster.write(0, like("bob"), action);
+        cluster.run_for(Duration::from_millis(2));
+    }
+    assert_eq!(health(&cluster, 1), Health::Current);
+    cluster.nodes[1].likes()
+}
+
+#[test]
+fn a_node_takes_no_new_changes_for_the_likes_that_an_outbox_had_no_room_for() {
+    assert!(likes_when_current_again(true) >= 1_140);
+    // A node of release 0.5.0 is not told about the outbox. This shows that the scene has the trap.
+    assert!(likes_when_current_again(false) < 1_140);
+}
+
+#[test]
+fn a_node_whose_peers_have_left_needs_half_of_the_expected_nodes() {
+    for (expected, doubt_alone) in [(1, None), (2, None), (3, Some(Doubt::TooFewNodes))] {
+        let mut cluster = Cluster::connected(3);
+        cluster.handle(0, Input::ExpectNodes(expected));
+        cluster.count_all();
+        for (leaver, staying, doubt_then) in [(2, vec![1], None), (1, vec![], doubt_alone)] {
+            cluster.run_for(SILENCE);
+            cluster.disconnect(0, leaver);
+            cluster.count(0, staying);
+            assert_eq!(doubt(&cluster, 0), None);
+            cluster.run_for(SILENCE);
+            assert_eq!(doubt(&cluster, 0), doubt_then, "{expected} nodes are expected");
+        }
+    }
+}
+
+#[test]
+fn no_node_vouches_for_a_learner_during_a_split_that_is_still_unnoticed() {
+    let mut cluster = Cluster::new(4);
+    for node in 0..3 {
+        cluster.handle(node, Input::Alone);
+        cluster.connect_to(node, 0..node);
+        cluster.count(node, (0..3).filter(|&other| other != node));
+    }
+    cluster.run_for(2 * HEARTBEAT_INTERVAL);
+    cluster.disconnect_from(0, [1, 2]);
+    cluster.handle(3, Input::Learning);
+    cluster.count(3, [0]);
+    cluster.connect(3, 0);
+    cluster.run_until("current", |cluster| health(cluster, 3) == Health::Current);
+    cluster.run_for(SILENCE);
+    assert_eq!(
+        [0, 3].map(|it| doubt(&cluster, it)),
+        [Doubt::Minority, Doubt::NoCurrentPeer].map(Some)
+    );
+
+    cluster.connect(0, 1);
+    cluster.run_until("promoted", |it| !it.nodes[3].replica.health_report().is_learner);
+    assert_eq!(health(&cluster, 3), Health::Current);
+}
+
+#[test]
+fn a_learner_founds_no_shard_beside_a_learner_that_knows_of_older_members() {
+    let mut cluster = Cluster::new(3);
+    (0..2).for_each(|node| cluster.handle(node, Input::Learning));
+    cluster.count(0, [2]);
+    cluster.handle(0, Input::Alone);
+    cluster.connect(1, 0);
+    cluster.run_for(SILENCE);
+    assert_eq!(doubt(&cluster, 1), Some(Doubt::NoCurrentPeer));
+
+    // An operator forgets the older member.
+    cluster.count(0, []);
+    cluster.run_until("promoted", |it| !it.nodes[1].replica.health_report().is_learner);
 }

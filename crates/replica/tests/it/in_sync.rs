@@ -128,10 +128,11 @@ fn changes_are_unshared_again_when_the_peer_that_had_them_is_forgotten() {
 
 #[test]
 fn a_node_without_links_has_unshared_changes_only_if_it_knows_of_peers() {
-    let mut cluster = Cluster::connected(1);
+    let mut cluster = Cluster::new(2);
+    cluster.handle(0, Input::Alone);
     (0..3).for_each(|user| cluster.like(0, 1, user));
     cluster.run_for(START_TIME);
     assert_eq!(unshared(&cluster), 0);
-    cluster.handle(0, Input::ShardMembers([NodeId(1)].into()));
+    cluster.count(0, [1]);
     assert_eq!(unshared(&cluster), 3);
 }

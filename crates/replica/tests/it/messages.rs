@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use likewise_replica::cluster::health::CatchUp;
+use likewise_replica::cluster::health::{CatchUp, Standing};
 use likewise_replica::cluster::identities::{VoterIdentities, VoterIdentity};
 use likewise_replica::cluster::member::{Direction, LinkId, Peer};
 use likewise_replica::cluster::voters::Voters;
@@ -126,6 +126,14 @@ fn copy_messages() -> Vec<Message> {
     vec![Message::WriteSet { frame: 300, write_set }, Message::Newer { frame: 300, delta }]
 }
 
+/// A heartbeat with each standing.
+fn heartbeats() -> Vec<Message> {
+    let root = Digest::from_bytes(std::array::from_fn(|at| at as u8));
+    let heartbeat =
+        |standing| Message::Heartbeat { root, standing, has_gap: standing == Standing::Current };
+    Standing::ALL.map(heartbeat).to_vec()
+}
+
 fn all_messages() -> impl Iterator<Item = Message> {
     let between_shards = every_shard_message();
     every_message()
@@ -134,6 +142,7 @@ fn all_messages() -> impl Iterator<Item = Message> {
         .chain(between_shards)
         .chain(moving_messages())
         .chain(copy_messages())
+        .chain(heartbeats().pop())
         .chain([contexts(2), Message::CatchUp(CatchUp { is_copying: true, percent: 40 })])
 }
 
@@ -158,6 +167,7 @@ fn messages_match_the_golden_files() {
     compare_with_golden("shards-2.bin", &every_shard_message());
     compare_with_golden("moving-3.bin", &moving_messages());
     compare_with_golden("copies-4.bin", &copy_messages());
+    compare_with_golden("heartbeats-4.bin", &heartbeats());
 }
 
 /// Peers no longer send version 2, but old journals and backups have such deltas.

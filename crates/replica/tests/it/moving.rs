@@ -244,25 +244,24 @@ fn a_node_that_was_away_hands_over_what_only_it_has_and_serves_no_old_counts() {
 fn a_node_that_has_missed_a_move_is_unsure_until_it_reaches_the_new_shard() {
     for restarts in [false, true] {
         let mut cluster = cluster(Bounds::default());
-        let members = || Input::ShardMembers([NodeId(0)].into());
-        cluster.handle(1, members());
+        cluster.count(1, [0, 2, 3]);
         cluster.disconnect_from(1, [0, 2, 3]);
         cluster.handle(0, Input::Map(grown()));
         cluster.run_for(Duration::from_secs(15));
         assert_eq!(status(&cluster, 0).outgoing, Slots::NONE);
         if restarts {
             cluster.start_in_shard(1, None);
-            cluster.handle(1, members());
+            cluster.count(1, [0, 2, 3]);
         }
         cluster.connect(1, 0);
         cluster.run_for(Duration::from_secs(30));
         let report = cluster.nodes[1].replica.health_report();
         assert_eq!(report.health, Health::Unsure);
-        assert!(report.cause().unwrap().contains("has missed a move"));
+        assert!(report.cause().unwrap().contains("posts are moving"));
 
         cluster.connect_to(1, [2, 3]);
         cluster.run_until("current", |it| it.nodes[1].replica.health() == Health::Current);
-        assert_eq!(status(&cluster, 1).outgoing, Slots::NONE);
+        cluster.run_until("handed over", |it| status(it, 1).outgoing == Slots::NONE);
     }
 }
 
@@ -329,7 +328,8 @@ fn a_node_that_waits_for_its_slots_asks_those_who_will_hand_them_over() {
     let mut cluster = stuck();
     cluster.nodes[3].disk_is_paused = true;
     cluster.connect_to(3, 0..3);
-    cluster.run_for(Duration::from_secs(1));
+    cluster.count_all();
+    cluster.run_for(Duration::from_secs(2));
     let slots = status(&cluster, 3).incoming;
     assert!(!slots.is_empty() && status(&cluster, 2).held == slots);
     let question = Question::read(&CountAll, slots);

@@ -424,14 +424,22 @@ fn periodic_repair_rests_after_sketching_but_a_new_link_does_not_wait() {
     (0..10_000).for_each(|post| (0..2).for_each(|node| cluster.recover(node, post, 0)));
     cluster.connect(0, 1);
     cluster.run_for(6 * REPAIR_INTERVAL);
+    // Without clients, a heartbeat with another digest would begin a round at once.
+    let run_with_a_client = |cluster: &mut Cluster, intervals: u32| {
+        for action in [Action::Like, Action::Unlike].repeat(2 * intervals as usize) {
+            cluster.write(0, like("bob"), action);
+            cluster.run_for(REPAIR_INTERVAL / 4);
+        }
+    };
     // Each of the two nodes has its own turns.
     for user in 1..=2 {
         cluster.recover(0, 1, user);
-        assert!(cluster.run_until_equal() <= 3 * REPAIR_INTERVAL);
-        cluster.run_for(6 * REPAIR_INTERVAL);
+        run_with_a_client(&mut cluster, 3);
+        assert_eq!(cluster.nodes[1].likes(), cluster.nodes[0].likes());
+        run_with_a_client(&mut cluster, 6);
     }
     cluster.recover(0, 1, 3);
-    cluster.run_for(3 * REPAIR_INTERVAL);
+    run_with_a_client(&mut cluster, 3);
     assert_eq!(cluster.nodes[1].likes(), 10_002);
     cluster.disconnect(0, 1);
     cluster.connect(0, 1);

@@ -98,7 +98,7 @@ impl Router {
         let mut exchange =
             Exchange { route, head, body, peer, presence, client, span, visitor: None };
 
-        let was_stale = api.node.is_stale(begun);
+        let was_stale = api.node.is_stale();
         let mut response = match admission::admit(api, route.shedding, &exchange.head) {
             Ok(_in_flight) => self.answer_admitted(&mut exchange).await,
             Err(error) => error.into_response(),
@@ -124,7 +124,7 @@ impl Router {
         let ended = Instant::now();
         // The handler has read the likes at an unknown moment of the request. So the response is marked if the node was
         // stale at the beginning or at the end.
-        if route.shedding == Shedding::Sheds && (was_stale || api.node.is_stale(ended)) {
+        if route.shedding == Shedding::Sheds && (was_stale || api.node.is_stale()) {
             response.headers_mut().insert(STALE, HeaderValue::from_static("true"));
         }
         let took = ended - begun;

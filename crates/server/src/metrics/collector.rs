@@ -89,7 +89,7 @@ impl Collector for NodeCollector {
 }
 
 fn encode_health(lines: &mut Lines<'_>, node: &Node) -> fmt::Result {
-    let health = node.health();
+    let health = node.health_report().health;
     let states = Health::ALL.map(|state| (state.name(), u64::from(state == health)));
     let help = "Whether the likes of this node are current. The series of the present state is 1";
     lines.gauges("health", help, None, "state", states)?;

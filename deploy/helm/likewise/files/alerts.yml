@@ -92,7 +92,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            {{ $labels.instance }} is unsure: it has lost touch with half or more of its shard, so its answers may be
+            {{ $labels.instance }} is unsure: it is in touch with too few other nodes, so its answers may be
             old
           description: >-
             It keeps answering. Start or reconnect the members that `likewise members` shows as unreachable there, or

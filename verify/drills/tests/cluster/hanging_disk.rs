@@ -1,4 +1,4 @@
-//! A disk whose syncs hang on demand. A small library that the node loads first replaces the system's sync calls.
+//! A disk that hangs on demand. A small library that the node loads first replaces the system's calls.
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -6,21 +6,32 @@ use std::process::{Command, Stdio};
 
 use likewise_harness::node::Setup;
 
-/// Each sync waits for as long as the file named by the variable exists.
+/// Each call waits for as long as the file named by its variable exists.
 const LIBRARY: &str = r#"
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-static int sync_when_allowed(long call, int file) {
-    while (access(getenv("SYNCS_HANG_WHILE"), F_OK) == 0) {
+static void wait_while(const char *variable) {
+    while (access(getenv(variable), F_OK) == 0) {
         usleep(10000);
     }
-    return syscall(call, file);
 }
 
-int fsync(int file) { return sync_when_allowed(SYS_fsync, file); }
-int fdatasync(int file) { return sync_when_allowed(SYS_fdatasync, file); }
+int fsync(int file) {
+    wait_while("SYNCS_HANG_WHILE");
+    return syscall(SYS_fsync, file);
+}
+
+int fdatasync(int file) {
+    wait_while("SYNCS_HANG_WHILE");
+    return syscall(SYS_fdatasync, file);
+}
+
+ssize_t pwrite64(int file, const void *bytes, size_t length, off_t offset) {
+    wait_while("WRITES_HANG_WHILE");
+    return syscall(SYS_pwrite64, file, bytes, length, offset);
+}
 "#;
 
 /// The disk of one node.
@@ -43,10 +54,17 @@ impl HangingDisk {
             "env".to_owned(),
             format!("LD_PRELOAD={}", library.display()),
             format!("SYNCS_HANG_WHILE={}", switch.display()),
+            format!("WRITES_HANG_WHILE={}", switch.with_extension("stuck").display()),
         ];
         Self { switch }
     }
 
+    /// Makes all writes hang for good.
+    pub(crate) fn hang_writes(&self) {
+        std::fs::write(self.switch.with_extension("stuck"), "").unwrap();
+    }
+
+    /// Makes the syncs hang.
     pub(crate) fn hang(&self) {
         std::fs::write(&self.switch, "").unwrap();
     }

@@ -100,6 +100,31 @@ fn a_node_whose_disk_hangs_names_its_disk_and_is_avoided() {
     assert_eq!(get(&format!("{}/v1/posts/p", sick.url)).unwrap()["likes"], 2);
 }
 
+#[test]
+fn a_node_that_is_stuck_in_a_write_leaves_the_load_balancer_unless_all_are() {
+    let folder = tempfile::tempdir().unwrap();
+    let setup = |name| Setup::new(name, folder.path()).with(&["--durability", "interval"]);
+    let start = |mut setup: Setup| (HangingDisk::attach(&mut setup), setup.start());
+    let (disk_of_a, a) = start(setup("a"));
+    let (disk_of_c, c) = start(setup("c").join(&a.address));
+    wait_until_formed(&[&a, &c]);
+
+    disk_of_c.hang_writes();
+    like(&a, "ann");
+    let probe = wait_until_failing(&c, "/readyz/reads");
+    assert!(probe.contains(BEHIND), "{probe}");
+    assert_eq!(metric(&c.url, "likewise_behind"), Ok(1.0));
+
+    disk_of_a.hang_writes();
+    let url = format!("{}/v1/posts/p/likes/bob", a.url);
+    assert!(agent(Duration::from_secs(1)).put(url).send_empty().is_err(), "the write hangs");
+    wait_until("the last node says that its disk hangs", TIMEOUT, || {
+        let verdict = get(&format!("{}/v1/cluster", a.url))?["verdict"].to_string();
+        check(verdict.contains("a is unsure: its disk hangs"), || verdict)
+    });
+    get(&format!("{}/readyz/reads", a.url)).unwrap();
+}
+
 fn fetch_status(node: &Node, path: &str) -> u16 {
     agent(TIMEOUT).get(format!("{}{path}", node.url)).call().unwrap().status().as_u16()
 }

@@ -125,11 +125,17 @@ impl World {
             }
             return;
         }
+        if let Some(Frame::Message(bytes) | Frame::Notice(bytes)) = end.frames.front()
+            && !self.network.carries([sender, machine], bytes.len())
+        {
+            let retry = self.network.retry();
+            return self.after(retry, Event::Frame { connection, side });
+        }
         let is_full = host.node.as_ref().is_some_and(|node| node.inbox.len() >= INBOX_MAX);
         if host.is_paused() || is_full {
             return self.after(RETRY_INTERVAL, Event::Frame { connection, side });
         }
-        let local = host.clock.shows(self.now);
+        let local = host.monotonic.shows(self.now);
         let end =
             &mut self.connections.get_mut(&connection).expect("the connection exists").ends[side];
         end.last_received = local;
@@ -158,7 +164,7 @@ impl World {
         if host.is_paused() {
             return self.after(RETRY_INTERVAL, Event::KeepAlive { connection, side });
         }
-        let silence = host.clock.shows(self.now).saturating_sub(end.last_received);
+        let silence = host.monotonic.shows(self.now).saturating_sub(end.last_received);
         if silence > SILENCE_MAX {
             return self.close_end(ConnectionEnd { connection, side }, "no keep-alive");
         }

@@ -24,6 +24,8 @@ const IMAGE_TRIES: u32 = 4;
 #[derive(Clone, Debug)]
 pub(super) enum FaultEnd {
     Pause(usize),
+    Sleep { machine: usize, since: Duration },
+    FailedJoin(usize),
     SlowProcess(usize),
     Cut(Vec<(usize, usize)>),
     Flap { pairs: Vec<(usize, usize)>, is_cut: bool, period: Duration, until: Duration },
@@ -44,10 +46,16 @@ pub(super) enum FaultEnd {
 impl World {
     pub(super) fn inject_planned(&mut self, number: usize) {
         let fault = self.planned[number].fault.clone();
-        let is_injected = self.inject(&fault);
-        self.disturb(matches!(fault, Fault::Add { .. } | Fault::Forget { .. }));
-        self.stats.faults += u64::from(is_injected);
-        self.stats.faults_by_kind[fault.kind() as usize] += u64::from(is_injected);
+        self.inject_and_record(number, &fault);
+    }
+
+    pub(super) fn inject_and_record(&mut self, number: usize, fault: &Fault) {
+        let is_injected = self.inject(fault);
+        if let Some(kind) = fault.kind() {
+            self.disturb(matches!(fault, Fault::Add { .. } | Fault::Forget { .. }));
+            self.stats.faults += u64::from(is_injected);
+            self.stats.faults_by_kind[kind as usize] += u64::from(is_injected);
+        }
         self.record(number, "fault", u64::from(is_injected), || {
             format!("{fault:?}{}", if is_injected { "" } else { " (no effect)" })
         });
@@ -55,7 +63,10 @@ impl World {
 
     /// Injects a fault. Returns false if it has no effect.
     fn inject(&mut self, fault: &Fault) -> bool {
-        if !self.copies_tolerate(fault) || !self.voters_tolerate(fault) {
+        if !fault.is_about_less_than(self.machines.len())
+            || !self.copies_tolerate(fault)
+            || !self.voters_tolerate(fault)
+        {
             return false;
         }
         match *fault {
@@ -90,9 +101,24 @@ impl World {
             Fault::ClockJump { machine, by } => {
                 let now = self.now;
                 self.machines[machine].clock.jump(now, by);
+                self.machines[machine].monotonic.jump(now, by);
                 self.wake(machine);
                 true
             }
+            Fault::Sleep { machine, lasts } => {
+                self.machines[machine].pauses += 1;
+                self.end_after(lasts, FaultEnd::Sleep { machine, since: self.now })
+            }
+            Fault::MemoryFull { machine, level, lasts } => {
+                self.set_memory(machine, level)
+                    && self.end_after(lasts, FaultEnd::MemoryFull(machine))
+            }
+            ref of_the_network => self.inject_network_fault(of_the_network),
+        }
+    }
+
+    fn inject_network_fault(&mut self, fault: &Fault) -> bool {
+        match *fault {
             Fault::Partition { side, one_way, lasts } => self.partition(side, one_way, lasts),
             Fault::Flap { one, other, period, lasts } => {
                 let pairs = vec![(one, other), (other, one)];
@@ -114,9 +140,9 @@ impl World {
                 self.network.set_firewall(&pairs, true);
                 self.end_after(lasts, FaultEnd::Firewall(pairs))
             }
-            Fault::MemoryFull { machine, level, lasts } => {
-                self.set_memory(machine, level)
-                    && self.end_after(lasts, FaultEnd::MemoryFull(machine))
+            Fault::LargeMessageLoss { machine, bytes_max } => {
+                self.network.limit_messages(machine, bytes_max);
+                true
             }
             ref of_a_disk => self.inject_disk_fault(of_a_disk),
         }
@@ -163,6 +189,17 @@ impl World {
     fn inject_member_fault(&mut self, fault: &Fault) -> bool {
         match *fault {
             Fault::Add { paused } => self.add(paused),
+            Fault::FailedJoin { lasts } => {
+                let machine = self.machines.len();
+                self.add(false) && {
+                    self.machines[machine].never_joins = true;
+                    self.end_after(lasts, FaultEnd::FailedJoin(machine))
+                }
+            }
+            Fault::ChangeShard { machine } => {
+                self.change_shard(machine, self.options.shards - 1, self.copies() as u8);
+                true
+            }
             Fault::Remove { machine } => {
                 self.may_lose(machine) && {
                     self.leave(machine, None);
@@ -282,7 +319,8 @@ impl World {
     }
 
     fn partition(&mut self, side: u32, one_way: bool, lasts: Duration) -> bool {
-        let machines = 0..self.machines.len();
+        // In a scene, the machines that are added later have a side too.
+        let machines = 0..self.options.scene.map_or(self.machines.len(), |_| MACHINES_MAX);
         let is_in = |machine: usize| side >> machine & 1 == 1;
         let mut pairs = Vec::new();
         for from in machines.clone().filter(|&machine| is_in(machine)) {
@@ -309,7 +347,7 @@ impl World {
     }
 
     pub(super) fn forget_gone(&mut self, machine: usize) -> bool {
-        let local = self.machines[machine].clock.shows(self.now);
+        let local = self.machines[machine].monotonic.shows(self.now);
         let Some(node) = &mut self.machines[machine].node else { return false };
         let members = node.membership.members().filter(|member| !member.state.is_active());
         let gone: Vec<_> = members.map(|member| member.identity.node).collect();
@@ -331,6 +369,11 @@ impl World {
                 host.pauses = host.pauses.saturating_sub(1);
                 self.wake(machine);
             }
+            FaultEnd::Sleep { machine, since } => {
+                self.machines[machine].monotonic.stood_still(since, self.now);
+                self.end_fault(FaultEnd::Pause(machine));
+            }
+            FaultEnd::FailedJoin(machine) => self.take_away(machine, false),
             FaultEnd::SlowProcess(machine) => self.machines[machine].slow_turn = None,
             FaultEnd::Cut(pairs) => self.network.cut(&pairs, false),
             FaultEnd::Flap { pairs, is_cut, period, until } => {

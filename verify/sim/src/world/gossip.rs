@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use likewise_replica::input::Input;
 use likewise_replica::limits::VIEW_LINKS;
 use likewise_replica::membership::{EventKind, Output};
+use likewise_replica::replication::peers::PeerStatus;
 
 use super::connections::Frame;
 use super::{Event, World};
@@ -29,7 +30,7 @@ impl World {
     pub(super) fn handle_gossip(&mut self, machine: usize, epoch: u64, input: GossipInput) {
         let now = self.now;
         let host = &mut self.machines[machine];
-        let (is_paused, local) = (host.is_paused(), host.clock.shows(now));
+        let (is_paused, local) = (host.is_paused(), host.monotonic.shows(now));
         let Some(node) = host.node.as_mut().filter(|_| host.epoch == epoch) else { return };
         if is_paused {
             if node.deferred.len() < DEFERRED_MAX {
@@ -69,11 +70,19 @@ impl World {
     pub(super) fn drive_membership(&mut self, machine: usize) {
         let now = self.now;
         let host = &mut self.machines[machine];
-        let local = host.clock.shows(now);
+        let local = host.monotonic.shows(now);
         let Some(node) = &mut host.node else { return };
         node.membership.tick(local);
         while let Some(output) = self.next_output(machine) {
             self.execute_gossip(machine, output);
+        }
+        if let Some(node) = &mut self.machines[machine].node
+            && node.membership.has_learners()
+            && node.membership.promote_learners(
+                node.replica.peers().iter().filter_map(PeerStatus::id_if_promoted),
+            )
+        {
+            self.tell_counted_members(machine);
         }
         self.check_join_timeout(machine);
         self.follow_targets(machine);
@@ -89,7 +98,7 @@ impl World {
         let host = &mut self.machines[machine];
         let epoch = host.epoch;
         let Some(node) = &mut host.node else { return };
-        let at = host.clock.when(node.membership.next_deadline(), self.now);
+        let at = host.monotonic.when(node.membership.next_deadline(), self.now);
         if node.gossip_at.is_none_or(|set| at < set) {
             node.gossip_at = Some(at);
             self.at(at, Event::Gossip { machine, epoch });
@@ -173,7 +182,7 @@ impl World {
 
     fn check_join_timeout(&mut self, machine: usize) {
         let host = &mut self.machines[machine];
-        let local = host.clock.shows(self.now);
+        let local = host.monotonic.shows(self.now);
         let Some(node) = &mut host.node else { return };
         let Some(join_timeout) = &mut node.join_timeout else { return };
         if node.replica.health_report().missing_peers > 0 {

@@ -2,10 +2,10 @@
 //!
 //! The checks use what the simulator has seen by itself, and never the records of the replica.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use likewise_replica::cluster::health::Health;
+use likewise_replica::cluster::health::{Doubt, Health};
 use likewise_replica::cluster::member::NodeId;
 
 use super::{Event, World};
@@ -29,12 +29,18 @@ const RECOVERY_TIME: Duration = Duration::from_secs(20);
 pub(crate) struct Observed {
     /// When the node last got a status or a new link from each member of its shard, or else since when it has known the member.
     pub(super) heard: BTreeMap<NodeId, Duration>,
+    /// The members of its shard that have counted at any check.
+    members: BTreeSet<NodeId>,
     /// Since when the journal has had its present batch.
     pub(super) persisting_since: Option<Duration>,
     /// When the node was last seen stalled.
     pub(super) stalled_at: Option<Duration>,
     /// While the node is new: what the disk of each peer had when their first link opened, and when that was.
     pub(super) to_copy: BTreeMap<usize, (Lengths, Duration)>,
+    /// The health in the last line of the trace, with its reason, and whether the node was a learner.
+    traced: Option<(Health, Option<Doubt>, bool)>,
+    /// Whether the node has answered without the mark during the scene of the run.
+    pub(super) was_unmarked: bool,
     /// Since when each condition has held at every check.
     holds_since: BTreeMap<Condition, Duration>,
 }
@@ -88,18 +94,37 @@ impl World {
         }
     }
 
+    /// Adds a line to the trace if the health of a node has changed.
+    pub(super) fn trace_health(&mut self, machine: usize) {
+        let Some(node) = &mut self.machines[machine].node else { return };
+        let report = node.replica.health_report();
+        let told = (report.health, report.doubt, report.is_learner);
+        if node.observed.traced.replace(told) != Some(told) {
+            self.record(machine, "health", report.health as u64, || {
+                let doubt = report.doubt.map(|doubt| format!(": {doubt:?}")).unwrap_or_default();
+                let learner = if report.is_learner { ", a learner" } else { "" };
+                format!("{}{doubt}{learner}", report.health.name())
+            });
+        }
+    }
+
     /// A node that has a reason for doubt says so in time.
     fn check_doubt(&mut self, machine: usize) {
         let (now, is_unmarked) = (self.now, self.machines[machine].answers_unmarked(self.now));
         let Node { membership, me, observed, .. } =
             self.machines[machine].node.as_mut().expect("the node runs");
-        let members = membership.shard_members(&me.shard);
-        observed.heard.retain(|member, _| members.contains(member));
-        let mut is_silent =
-            |member| now >= *observed.heard.entry(member).or_insert(now) + NOTICE_TIME;
+        let members = membership.counted_members(&me.shard).of_own_shard;
+        // A member that has left, or was replaced, counts for as long as one that has crashed.
+        observed.members.extend(&members);
+        let Observed { heard, members: ever, .. } = observed;
+        heard.retain(|node, at| {
+            members.contains(node) || ever.contains(node) && now < *at + NOTICE_TIME
+        });
+        let former = heard.keys().filter(|node| !members.contains(node)).count();
+        let mut is_silent = |member| now >= *heard.entry(member).or_insert(now) + NOTICE_TIME;
         let silent = members.iter().filter(|&&member| is_silent(member)).count();
         let hangs = observed.persisting_since.is_some_and(|since| now >= since + NOTICE_TIME);
-        if is_unmarked && 2 * silent > members.len() {
+        if is_unmarked && 2 * silent > members.len() + former {
             let detail = format!("n{machine} has not heard {silent} of {} peers", members.len());
             self.fail("a node that has lost touch is not current", detail);
         }
@@ -143,7 +168,15 @@ impl World {
         let health = report(machine).expect("the node runs").health;
         // A new node finds its peers by gossip. If it gets its slots by a move, it also depends on the other shards.
         let finds_peers = !self.network.blocks_any_datagram() && self.moves.is_none();
-        let can_join = has_disk(&machine) && (shard.iter().any(is_fit) || are_new) && finds_peers;
+        let can_join = has_disk(&machine)
+            && (shard.iter().any(is_fit) || are_new)
+            && finds_peers
+            && !self.machines[machine].never_joins;
+        // During a move, a node also needs the other shard.
+        let all_are_well = match self.moves {
+            Some(_) => self.running().all(|peer| runs(&peer) && is_fit(&peer)),
+            None => shard.iter().all(is_fit),
+        };
         let checks = [
             (
                 Condition::AllStalled,
@@ -151,7 +184,7 @@ impl World {
                 TELLING_TIME,
             ),
             (Condition::CanJoin, can_join, RECOVERY_TIME),
-            (Condition::AllWell, shard.iter().all(is_fit), RECOVERY_TIME),
+            (Condition::AllWell, all_are_well, RECOVERY_TIME),
         ];
         for (condition, holds, time) in checks {
             let (is_kept, check) = match condition {
@@ -182,8 +215,10 @@ impl World {
 
     /// After all faults, a node is current unless half of the members that it knows in its shard are gone for good.
     pub(super) fn check_current(&self, machine: usize, node: &Node) -> Result<(), String> {
-        let members = 1 + node.membership.shard_members(&node.me.shard).len();
-        let has_majority = 2 * self.shard_machines(&node.me.shard).len() > members;
+        let members = node.membership.counted_members(&node.me.shard).of_own_shard;
+        let nodes = self.machines.iter().flat_map(|host| &host.node);
+        let running = nodes.filter(|peer| members.contains(&peer.me.node)).count();
+        let has_majority = 2 * (1 + running) > 1 + members.len();
         match node.replica.health() {
             health if has_majority && health != Health::Current => {
                 Err(format!("n{machine} is {}", health.name()))

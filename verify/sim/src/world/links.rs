@@ -122,13 +122,13 @@ impl World {
         if dial.attempt != attempt || dial.stage != Stage::Trying {
             return;
         }
-        let (me, address) = (node.me.clone(), dial.target.identity.address);
+        let (me, address) = (node.hello(), dial.target.identity.address);
         let answers = |&to: &usize| {
             let there = &self.machines[to];
             let is_open = self.network.connects(machine, to);
             let node = there.node.as_ref().filter(|_| is_open && !there.is_paused())?;
             // After the handshake the node rejects another member, and itself.
-            (node.me.node == member && node.me.node != me.node).then(|| node.me.clone())
+            (node.me.node == member && node.me.node != me.node).then(|| node.hello())
         };
         let to = self.at_address(address);
         let peer = to.as_ref().and_then(answers);
@@ -150,7 +150,7 @@ impl World {
             let (machine, _) = sides[side];
             let host = &self.machines[machine];
             let peer = sides[1 - side].1.node;
-            End::new(machine, host.epoch, links[side], peer, host.clock.shows(now))
+            End::new(machine, host.epoch, links[side], peer, host.monotonic.shows(now))
         };
         self.connections.insert(connection, Connection { ends: [end(0), end(1)] });
         self.begin_keep_alives(connection);
@@ -186,14 +186,18 @@ impl World {
         }
     }
 
-    fn opened(&mut self, machine: usize, end: ConnectionEnd, link: LinkId, peer: Peer) {
+    fn opened(&mut self, machine: usize, end: ConnectionEnd, link: LinkId, mut peer: Peer) {
+        // The previous release ignores these fields of the hello.
+        let knows_standings = self.options.has_this_release(machine);
+        peer.tells_standing &= knows_standings;
+        peer.is_learner &= knows_standings;
         let name = peer.name.clone();
         self.record(machine, "link", end.connection, || {
             format!("connection {} with {name}", end.connection)
         });
         let now = self.now;
         let host = &mut self.machines[machine];
-        let local = host.clock.shows(now);
+        let local = host.monotonic.shows(now);
         let node = host.node.as_mut().expect("the node runs");
         node.may_be_ready |= peer.shard == node.me.shard;
         node.links.insert(link, end);
@@ -214,11 +218,12 @@ impl World {
             self.send_frame(end, Frame::Notice(notice));
         }
         self.drive_membership(machine);
+        self.tell_counted_members(machine);
     }
 
     /// An outgoing link is closed.
     pub(super) fn outgoing_ended(&mut self, machine: usize, member: NodeId, connection: u64) {
-        let local = self.machines[machine].clock.shows(self.now);
+        let local = self.machines[machine].monotonic.shows(self.now);
         let Some(node) = &mut self.machines[machine].node else { return };
         let Some(dial) = node.dials.get(&member) else { return };
         if let Stage::Open { connection: open, since } = dial.stage

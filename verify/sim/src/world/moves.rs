@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use likewise_journal::journal::Durability;
-use likewise_replica::cluster::health::Health;
+use likewise_replica::cluster::health::Doubt;
 use likewise_replica::input::Input;
 use likewise_replica::limits::{Bounds, HANDOVER_TIME_MAX, JOIN_TIMEOUT};
 use likewise_replica::message::Message;
@@ -65,6 +65,9 @@ impl Moves {
 impl World {
     /// Most changes come when the cluster is ready, and many while the last one is under way.
     pub(super) fn plan_moves(&mut self) {
+        if self.options.scene.is_some() {
+            return;
+        }
         let mut last = None;
         for _ in 0..self.options.moves {
             let (Some(Moves { rng, .. }), end) = (&mut self.moves, self.options.fault_phase) else {
@@ -89,13 +92,20 @@ impl World {
         if self.moves.is_some() { (self.options.machines / self.options.shards).min(2) } else { 1 }
     }
 
-    /// Opens or closes a shard by what one node knows, without the checks that spare real operators a stuck move.
-    pub(super) fn change_shards(&mut self) {
+    /// Opens or closes any shard at any node.
+    pub(super) fn change_any_shard(&mut self) {
         let copies = self.copies() as u8;
         let moves = self.moves.as_mut().expect("the run has an operator");
         let machine = moves.rng.below(self.machines.len());
-        let shard = self.machines[moves.rng.below(self.options.shards)].own.shard.clone();
+        let shard = moves.rng.below(self.options.shards);
         let copies_of_new = if moves.rng.chance(0.2) { 1 } else { copies };
+        self.change_shard(machine, shard, copies_of_new);
+    }
+
+    /// Opens or closes a shard by what one node knows, without the checks that spare real operators a stuck move.
+    pub(super) fn change_shard(&mut self, machine: usize, shard: usize, copies_of_new: u8) {
+        let (copies, shard) = (self.copies() as u8, self.shard_of(shard));
+        let moves = self.moves.as_mut().expect("the run has an operator");
         let host = &self.machines[machine];
         let knows_first = host.own.first_shards().is_some() || host.is_ready();
         let Some(status) =
@@ -166,7 +176,7 @@ impl World {
     pub(super) fn has_unsure_node(&self) -> bool {
         let nodes = self.machines.iter().flat_map(|host| &host.node);
         let mut reports = nodes.map(|node| node.replica.health_report());
-        reports.any(|report| report.health == Health::Unsure && !report.has_missed_move)
+        reports.any(|report| report.doubt.is_some_and(|doubt| doubt != Doubt::Move))
     }
 
     /// A request has failed, perhaps because no node answered for its post.

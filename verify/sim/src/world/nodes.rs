@@ -62,9 +62,18 @@ impl World {
     pub(super) fn tell_members(&mut self, machine: usize) {
         let Some(node) = &self.machines[machine].node else { return };
         let members = node.membership.members().map(|member| member.identity.node).collect();
-        let of_shard = node.membership.shard_members(&node.me.shard);
         self.enqueue(machine, Input::Members(members));
-        self.enqueue(machine, Input::ShardMembers(of_shard));
+        self.tell_counted_members(machine);
+    }
+
+    /// Tells a replica which members count, if that has changed.
+    pub(super) fn tell_counted_members(&mut self, machine: usize) {
+        let Some(node) = &mut self.machines[machine].node else { return };
+        let counted = node.membership.counted_members(&node.me.shard);
+        if counted != node.counted {
+            node.counted = counted.clone();
+            self.enqueue(machine, Input::CountedMembers(counted));
+        }
     }
 
     /// An empty state with the cluster's digest key and a random table key.
@@ -161,7 +170,8 @@ impl World {
             shard: self.shard_of(machine),
             can_move: self.options.quorum.is_none(),
             started_empty: found.was_empty,
-            reports_newer: self.options.reports_newer(machine),
+            reports_newer: self.options.has_this_release(machine),
+            tells_standing: self.options.has_this_release(machine),
             copies: self.options.copy_settings(machine, self.machines[machine].durability),
             ..Peer::named(node, format!("n{machine}"))
         }
@@ -199,6 +209,7 @@ impl World {
         let host = &mut self.machines[machine];
         host.epoch += 1;
         host.clock = Clock::new(self.now, host.rate);
+        host.monotonic = host.clock;
         // The id 0 is reserved for an unknown node.
         let id = u64::from_le_bytes(*found.store.first_chunk().expect("an id has 16 bytes")).max(1);
         let (node, incarnation, address) = (NodeId(id), found.incarnation, host.address);
@@ -214,6 +225,7 @@ impl World {
             replica,
             state: found.state,
             membership: Membership::new(identity, seed, Duration::ZERO).with_remembered(remembered),
+            counted: Default::default(),
             join_timeout: (!is_alone).then(|| JoinTimeout::new(Duration::ZERO, JOIN_TIMEOUT)),
             storage: found.storage,
             links: Default::default(),
@@ -249,6 +261,13 @@ impl World {
 
     /// The first steps of a process.
     fn look_for_cluster(&mut self, machine: usize, is_alone: bool) {
+        let host = &mut self.machines[machine];
+        let node = host.node.as_mut().expect("the node has just started");
+        let is_learner =
+            if host.remembered.is_empty() { node.me.started_empty } else { host.is_learner };
+        if is_learner && node.me.tells_standing {
+            node.replica.handle(Input::Learning, Duration::ZERO);
+        }
         self.expect_nodes(machine);
         if is_alone {
             self.enqueue(machine, Input::Alone);
@@ -269,7 +288,8 @@ impl World {
         host.known_addresses =
             node.targets.values().map(|target| target.identity.address).collect();
         if host.durability.is_some() {
-            host.remembered = node.membership.remembered(host.clock.shows(self.now));
+            host.remembered = node.membership.remembered(host.monotonic.shows(self.now));
+            host.is_learner = node.replica.health_report().is_learner;
         }
         for end in node.links.values() {
             self.end_is_gone(*end, has_power);

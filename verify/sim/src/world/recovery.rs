@@ -63,8 +63,8 @@ impl World {
                 }
                 continue;
             }
-            // Slots whose disks are lost wait for their old members.
-            if self.options.shards > 1 && waited == FORGET_AFTER {
+            // Slots whose disks are lost wait for their old members, and so does a learner without a current peer.
+            if waited == FORGET_AFTER && (self.options.shards > 1 || self.has_learner()) {
                 Vec::from_iter(self.running()).into_iter().for_each(|it| _ = self.forget_gone(it));
             }
             match self.check_settled().and_then(|()| self.check_convergence()) {
@@ -110,6 +110,11 @@ impl World {
                 self.after(CHECK_INTERVAL, Event::Start { machine, epoch });
             }
         }
+    }
+
+    fn has_learner(&self) -> bool {
+        let mut nodes = self.machines.iter().flat_map(|host| &host.node);
+        nodes.any(|node| node.replica.health_report().is_learner)
     }
 
     /// Whether clients are done, and leaving nodes have left.

@@ -50,9 +50,14 @@ impl World {
     pub(super) fn expect_nodes(&mut self, machine: usize) {
         let host = &mut self.machines[machine];
         let node = host.node.as_mut().expect("the node has just started");
-        host.is_joining |= node.me.started_empty && self.options.expect_nodes().is_some();
+        let expected =
+            if host.never_joins { Some(usize::MAX) } else { self.options.expect_nodes() };
+        host.is_joining |= node.me.started_empty && expected.is_some();
+        if let Some(nodes) = expected.filter(|_| node.me.tells_standing) {
+            node.replica.handle(Input::ExpectNodes(nodes), Duration::ZERO);
+        }
         if host.is_joining || host.has_fresh_image {
-            let peers = self.options.expect_nodes().map_or(0, |nodes| nodes - 1);
+            let peers = expected.map_or(0, |nodes| nodes - 1);
             node.replica.handle(Input::Joining { peers }, Duration::ZERO);
         }
     }

@@ -23,6 +23,9 @@ const MERGED_SOON: Duration = Duration::from_micros(50);
 /// The longest time until then.
 const MERGED_LATE_MAX: Duration = Duration::from_millis(30);
 
+/// The longest rest of a client in a run with a scene.
+const SCENE_REST_MAX: Duration = Duration::from_secs(5);
+
 impl World {
     /// A client makes its next request.
     pub(super) fn next_request(&mut self, client: usize) {
@@ -265,6 +268,8 @@ impl World {
         let rests_long =
             self.moves.is_some() || self.clicks.is_some() || self.options.health.is_some();
         let wait = if rests_long { wait.min(self.options.fault_phase / 2) } else { wait };
+        // A scene needs likes in each of its steps.
+        let wait = if self.options.scene.is_some() { wait.min(SCENE_REST_MAX) } else { wait };
         self.after(wait, Event::NextRequest { client });
     }
 }

@@ -246,7 +246,7 @@ impl World {
             }
         };
         self.check_questions(machine, &decoded, false);
-        if matches!(decoded, Message::Status { .. }) {
+        if matches!(decoded, Message::Status { .. } | Message::Heartbeat { .. }) {
             self.note_status(machine, link);
         }
         let name = decoded.name();
@@ -270,7 +270,7 @@ impl World {
                 format!("n{machine} did not"),
             );
         }
-        if matches!(decoded, Message::WriteSet { .. }) && !self.options.reports_newer(machine) {
+        if matches!(decoded, Message::WriteSet { .. }) && !self.options.has_this_release(machine) {
             self.fail("only peers that report receive write sets", format!("n{machine} does not"));
         }
         if let Some((frame, _)) = frame {
@@ -321,6 +321,8 @@ impl World {
         }
         self.check_shard(machine);
         self.check_joined(machine);
+        self.trace_health(machine);
+        self.check_no_needless_mark(machine);
         self.check_serving(machine);
         self.check_spread(machine);
         self.check_bounds(machine);
@@ -328,7 +330,7 @@ impl World {
 
     /// A node begins to leave the cluster.
     pub(super) fn leave(&mut self, machine: usize, back_after: Option<Duration>) {
-        let local = self.machines[machine].clock.shows(self.now);
+        let local = self.machines[machine].monotonic.shows(self.now);
         let Some(node) = &mut self.machines[machine].node else { return };
         if node.leaving.is_none() {
             let until = local + FLUSH_TIME;
@@ -349,7 +351,7 @@ impl World {
         }
         let are_peers_running = self.are_peers_running(node);
         let host = &mut self.machines[machine];
-        let local = host.clock.shows(now);
+        let local = host.monotonic.shows(now);
         let Some(node) = &mut host.node else { return };
         let Some(leaving) = &mut node.leaving else { return };
         if node.membership.has_left() {

@@ -4,9 +4,9 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use likewise_sim::options::Options;
+use likewise_sim::options::{Options, Scene};
 use likewise_sim::run::Totals;
-use likewise_sim::scenario::Scenario::{self, Clicks, Copies, Default, Health, Moving};
+use likewise_sim::scenario::Scenario::{self, Clicks, Copies, Default, Health, Marks, Moving};
 use likewise_sim::schedule::{Fault, Kind, Planned};
 use likewise_sim::world::World;
 
@@ -130,6 +130,12 @@ fn runs_with_gray_failures_pass_and_replace_nodes() {
     for kind in [Kind::HungDisk, Kind::OneWayLinks, Kind::Pause] {
         assert!(sum.stats.faults_by_kind[kind as usize] > 0, "no {kind:?}");
     }
+}
+
+#[test]
+fn runs_of_each_scene_pass_and_have_nodes_that_need_the_mark() {
+    let Totals { runs, stats, .. } = totals_of(Marks, 0..5 * Scene::ALL.len() as u64);
+    assert!(stats.marked_lags > runs, "{stats:?}");
 }
 
 /// Each retransmission waits twice as long as the last one, so packet loss delays streams for seconds after it ends.

@@ -9,8 +9,10 @@
 //! peer accepts no sketch of a further round until the entries of the last round are acknowledged. After two rounds,
 //! this node therefore has all that the first round found.
 //!
-//! A round can still overlook a slot, and the peer's outbox can overflow and drop the missing entries. That is good
-//! enough for a node that has its own data. But once a new node is ready, an operator may destroy the peer. So a new
+//! If the peer's outbox has no room for the missing entries, the peer says so with a heartbeat, and the count of rounds
+//! begins anew.
+//!
+//! A round can still overlook a slot. That is good enough for a node that has its own data. But once a new node is ready, an operator may destroy the peer. So a new
 //! node also needs a confirmation from the peer, which knows exactly what was acknowledged. The peer tracks that in a
 //! [`Delivery`]. Its heartbeat says [`StillSending`](Heartbeat::StillSending) until the delivery is done. The
 //! confirmation is the first heartbeat with a digest, [`Heartbeat::Fit`]. Every node plays both roles, so this file has
@@ -34,12 +36,16 @@ use crate::replication::runtime::Runtime;
 /// The result of a finished round of repair that this node has begun.
 #[derive(Clone, Copy)]
 pub(crate) struct Compared {
+    /// When this node began the round.
+    pub(crate) began_at: Duration,
     /// When this node sent the last request of the round.
     pub(crate) at: Duration,
     /// Whether the peer was bootstrapped, by its own reply: the peer had caught up, or had started with data.
     pub(crate) is_bootstrapped: bool,
     /// Whether the round was about all slots that this node must get from the peer.
     pub(crate) has_all_slots: bool,
+    /// Whether the round was about all slots that both nodes serve now.
+    pub(crate) has_common_slots: bool,
 }
 
 /// The rounds of repair with one peer.
@@ -49,6 +55,15 @@ pub(super) struct Rounds {
     completed: u32,
     /// The last round, and how many of its entries are still to come.
     awaited: Option<(Compared, u64)>,
+    /// A round that began earlier does not count.
+    first_at: Duration,
+}
+
+impl Rounds {
+    /// Forgets the earlier rounds, and the one that is under way.
+    pub(super) const fn beginning_at(now: Duration) -> Self {
+        Self { completed: 0, awaited: None, first_at: now }
+    }
 }
 
 /// The sender's side of catching up: how far this node has come in sending one peer the entries that this node had when
@@ -68,21 +83,21 @@ pub(super) enum Delivery {
 impl Peers {
     /// Whether the last round on this link should be followed by another one soon, so that this node catches up.
     pub(crate) fn needs_another_round(&self, link: LinkId, now: Duration) -> bool {
-        let Some(known) = self.links.get(&link).filter(|known| known.is_same_shard) else {
-            return false;
-        };
-        let contact = &self.contacts[&known.peer.node];
+        let Some(known) = self.links.get(&link) else { return false };
+        let contact = &self.contacts.by_node[&known.peer.node];
+        // Further rounds can bring this node in touch only with a peer that takes part. A peer that sends no heartbeats
+        // sends no changes either.
+        let needs_contact =
+            contact.takes_part(now) && !(contact.is_in_touch(now) && contact.is_proven);
         let needs_copy = !self.readiness.has_caught_up() && !contact.was_copied_from;
-        // Further rounds can bring this node in touch only with a fit peer. A peer that sends no heartbeats sends no
-        // changes either.
-        let needs_contact = contact.is_fit(now) && !contact.is_in_touch(now);
-        !self.readiness.is_first_catch_up_over() || needs_copy || needs_contact
+        let is_starting = !self.readiness.is_first_catch_up_over() || needs_copy;
+        needs_contact || known.is_same_shard && is_starting
     }
 
     /// Whether one of the two nodes on a link waits for repair before it is ready or current.
     pub(crate) fn is_repair_urgent(&self, link: LinkId, now: Duration) -> bool {
         let known = self.links.get(&link).filter(|known| known.is_same_shard);
-        let heartbeat = known.and_then(|known| self.heartbeat_of(known.peer.node, now));
+        let heartbeat = known.and_then(|known| self.contacts.heartbeat(known.peer.node, now));
         self.needs_another_round(link, now) || heartbeat == Some(Heartbeat::CatchingUp)
     }
 
@@ -100,7 +115,8 @@ impl Peers {
         entries: u64,
         now: Duration,
     ) {
-        self.contact(node).rounds.awaited = Some((round, entries));
+        let rounds = &mut self.contacts.of(node).rounds;
+        rounds.awaited = (round.began_at >= rounds.first_at).then_some((round, entries));
         // If nothing is missing, the round is complete already.
         self.arrived(node, 0, now);
     }
@@ -108,7 +124,7 @@ impl Peers {
     /// Counts entries that have arrived from a peer. They may complete a round, and so end the catching up with that
     /// peer.
     pub(super) fn arrived(&mut self, node: NodeId, entries: u64, now: Duration) {
-        let Some(contact) = self.contacts.get_mut(&node) else { return };
+        let Some(contact) = self.contacts.by_node.get_mut(&node) else { return };
         let Some((round, awaited)) = &mut contact.rounds.awaited else { return };
         *awaited = awaited.saturating_sub(entries);
         if *awaited > 0 {
@@ -133,14 +149,22 @@ impl Peers {
 
     /// Notes that this node has all that a peer had at the time of a round.
     pub(crate) fn caught_up_with(&mut self, node: NodeId, round: Compared) {
-        let contact = self.contact(node);
+        let contact = self.contacts.of(node);
         contact.was_copied_from |= round.has_all_slots;
-        // A peer that is not bootstrapped may be empty itself. Being equal to it does not show that this node has the
-        // likes of the shard.
-        if round.is_bootstrapped {
+        // A peer of this shard that is not bootstrapped may be empty itself. Being equal to it does not show that this
+        // node has the likes of the shard.
+        let begins_contact =
+            if contact.is_same_shard { round.is_bootstrapped } else { round.has_common_slots };
+        if begins_contact {
             // The time must not be later than the peer's last heartbeat. A peer that has stopped sending heartbeats
             // sends no changes either, so its next like would be missing here.
             contact.synced_at = contact.synced_at.max(Some(round.at.min(contact.heard_at)));
+            contact.explained_at = contact.explained_at.max(round.at);
+            contact.is_proven = true;
+        }
+        // The health of a learner depends on the standing of the peer, which comes with the first heartbeat.
+        let lacks_standing = self.readiness.doubts.is_learner && contact.last_heartbeat.is_none();
+        if round.is_bootstrapped && !lacks_standing {
             self.end_first_catch_up();
         }
         self.readiness.review_soon();
@@ -162,7 +186,7 @@ impl Peers {
     /// repairs nothing, so a node that has data of its own goes on without that peer.
     pub(crate) fn can_catch_up_with(&self, node: NodeId, now: Duration) -> Option<bool> {
         if self.readiness.is_restarting()
-            && self.heartbeat_of(node, now) == Some(Heartbeat::Stalled)
+            && self.contacts.heartbeat(node, now) == Some(Heartbeat::Stalled)
         {
             return Some(false);
         }
@@ -196,7 +220,7 @@ impl Peers {
     /// A peer of this shard has begun to serve more slots. If the peer is new, it has got these slots from another node.
     /// So the peer may lack entries that only this node has, and the [`Delivery`] begins again.
     pub(super) fn deliver_again(&mut self, node: NodeId, now: Duration) {
-        if self.may_be_catching_up(node, now)
+        if self.contacts.may_be_catching_up(node, now)
             && let Some(receiver) = self.receivers.get_mut(&node)
         {
             receiver.pending_rounds = PENDING_REPAIR_ROUNDS;
@@ -205,8 +229,10 @@ impl Peers {
         }
     }
 
-    /// Whether a peer has said that it is catching up, or has said nothing.
-    pub(super) fn may_be_catching_up(&self, node: NodeId, now: Duration) -> bool {
-        matches!(self.heartbeat_of(node, now), None | Some(Heartbeat::CatchingUp))
+    /// Makes this node catch up with a peer anew, before heartbeats with another digest count again.
+    pub(super) fn prove_again(&mut self, node: NodeId, now: Duration) {
+        let contact = self.contacts.of(node);
+        (contact.is_proven, contact.rounds) = (false, Rounds::default());
+        self.receivers.repair_unless_planned(node, now);
     }
 }

@@ -1,34 +1,55 @@
-//! One record for each peer: its last heartbeat, and whether this node has caught up with the peer.
+//! One record for each peer: its last heartbeat, and whether this node is *in touch* with the peer.
 //!
-//! A record belongs to the peer and not to a link, so a link that breaks for a moment changes nothing. All times are
-//! those of this node's clock.
+//! A node comes in touch with a peer by [catching up](super::catching_up) with it. From then on the peer sends each of its
+//! changes, and its heartbeats travel behind those changes on the same link. So each heartbeat keeps the node in touch
+//! for another [`CONTACT_TIMEOUT`].
+//!
+//! That reasoning needs links that carry likes, and a small heartbeat may pass where a large frame does not. So a heartbeat
+//! counts only if its digest is equal, or if the links are *proven*: the node has caught up over them. The proof ends when a
+//! link closes, and when the digests go on differing although no change is on its way.
+//!
+//! A record belongs to the peer and not to a link, so a link that breaks for a moment changes no health. All times are those of
+//! this node's clock.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
 use super::catching_up::Rounds;
 use super::heartbeat::Heartbeat;
-use crate::cluster::member::{Direction, NodeId};
+use crate::cluster::health::{Standing, Tally};
+use crate::cluster::member::{CountedMembers, Direction, NodeId};
 use crate::limits::CONTACT_TIMEOUT;
 
-/// The records of the linked peers, of the members of this shard, and of other peers while they still matter.
-pub(super) type Contacts = BTreeMap<NodeId, Contact>;
+/// The records of the linked peers, of the members that count, and of other peers while they still matter.
+#[derive(Default)]
+pub(crate) struct Contacts {
+    pub(super) by_node: BTreeMap<NodeId, Contact>,
+    pub(super) members: CountedMembers,
+}
 
 /// What this node knows about one peer.
 #[derive(Default)]
 pub(super) struct Contact {
-    /// The last heartbeat of the peer's present *incarnation*. The incarnation is a number that grows when the peer
-    /// restarts.
-    pub(super) last_heartbeat: Option<Heartbeat>,
+    /// Whether the peer has introduced itself as a node of this shard.
+    pub(super) is_same_shard: bool,
+    /// The last heartbeat of the peer's present *incarnation*, with the standing in it. The incarnation is a number that
+    /// grows when the peer restarts.
+    pub(super) last_heartbeat: Option<(Heartbeat, Standing)>,
     /// When that heartbeat arrived, or else when this incarnation last opened a link to this node.
     pub(super) heard_at: Duration,
+    /// When the peer has last become a [candidate](Standing::Candidate).
+    pub(super) candidate_since: Duration,
     /// The highest incarnation that the peer has opened a link with.
     pub(super) incarnation: u64,
-    /// The latest time up to which this node has the changes of the peer. Catching up with the peer sets this time.
-    /// From then on the peer sends each of its changes, so each further heartbeat moves the time forward.
+    /// The latest time up to which this node has the changes of the peer.
     pub(super) synced_at: Option<Duration>,
+    /// Whether the present links are known to carry likes.
+    pub(super) is_proven: bool,
+    /// When a heartbeat last had an equal digest, or changes on their way explained the difference.
+    pub(super) explained_at: Duration,
     /// The slots that both nodes serve.
     pub(super) common: Slots,
     /// How far this node has come in catching up with the peer.
@@ -36,11 +57,13 @@ pub(super) struct Contact {
     /// Whether this node has at some time had all entries of the peer. A joining node needs that for each expected
     /// peer, even for an empty one.
     pub(super) was_copied_from: bool,
-    /// Whether the peer is a member of this shard that has not left.
+    /// Whether the peer is among the members that count.
     pub(super) is_member: bool,
-    /// Until when this member is left out when this node counts the majority of its shard. A member that has just
-    /// appeared, or is catching up, is assumed to have no likes that this node lacks.
-    pub(super) uncounted_until: Duration,
+    /// Whether the peer has ever been among them.
+    was_member: bool,
+    /// Until when this member is excused if it is out of touch. A member that has just appeared, or is catching up, is
+    /// assumed to have no likes that this node lacks.
+    pub(super) excused_until: Duration,
     /// `Some` if the peer is *ahead*: while this node was stalled, the peer was fit and told a digest that differs from
     /// this node's. The value is the slots that both nodes served then.
     ///
@@ -49,10 +72,109 @@ pub(super) struct Contact {
     pub(super) slots_ahead: Option<Slots>,
 }
 
+impl Contacts {
+    /// The record of a peer, which is made if there is none.
+    pub(super) fn of(&mut self, node: NodeId) -> &mut Contact {
+        self.by_node.entry(node).or_default()
+    }
+
+    /// The records of the peers of this shard.
+    pub(super) fn of_own_shard(&self) -> impl Iterator<Item = &Contact> {
+        self.by_node.values().filter(|contact| contact.is_same_shard)
+    }
+
+    /// The last heartbeat of a peer, unless it is too old to rely on.
+    pub(super) fn heartbeat(&self, node: NodeId, now: Duration) -> Option<Heartbeat> {
+        self.by_node.get(&node)?.heartbeat(now)
+    }
+
+    /// Whether a peer has recently said that it has caught up and is not stalled. A fit peer of this shard may be unsure.
+    pub(super) fn is_fit(&self, node: NodeId, now: Duration) -> bool {
+        self.by_node.get(&node).is_some_and(|contact| contact.is_fit(now))
+    }
+
+    /// Whether a peer is fit, and its answers would have no mark.
+    pub(crate) fn is_current(&self, node: NodeId, now: Duration) -> bool {
+        let Some(contact) = self.by_node.get(&node) else { return false };
+        mistake!("a forwarded answer loses its mark" => return contact.is_fit(now));
+        // A node of another shard is fit only while it is current. That holds for a learner too.
+        contact.is_fit(now)
+            && (!contact.is_same_shard || contact.standing(now) >= Some(Standing::Current))
+    }
+
+    /// Whether a peer has said that it is catching up, or has said nothing.
+    pub(super) fn may_be_catching_up(&self, node: NodeId, now: Duration) -> bool {
+        matches!(self.heartbeat(node, now), None | Some(Heartbeat::CatchingUp))
+    }
+
+    /// Sets the members that count. Those that have just appeared are excused until the given time.
+    pub(super) fn set_members(&mut self, members: CountedMembers, excused_until: Duration) {
+        let all = BTreeSet::from_iter(members.all());
+        for (node, contact) in &mut self.by_node {
+            contact.is_member &= all.contains(node);
+        }
+        for node in all {
+            let contact = self.of(node);
+            if !contact.is_member {
+                (contact.is_member, contact.was_member) = (true, true);
+                contact.excused_until = contact.excused_until.max(excused_until);
+            }
+        }
+        self.members = members;
+    }
+
+    /// Counts these members. A member that this node has not heard from since the given time is out of touch.
+    pub(super) fn tally(
+        &self,
+        members: &BTreeSet<NodeId>,
+        since: Duration,
+        now: Duration,
+    ) -> Tally {
+        let mut tally = Tally::default();
+        for contact in members.iter().map(|node| &self.by_node[node]) {
+            let is_in_touch = contact.is_in_touch_since(since, now);
+            // A stalled peer repairs nothing, so the likes of third nodes don't come through it.
+            let is_stalled = contact.heartbeat(now) == Some(Heartbeat::Stalled)
+                && !mistake!("a stalled peer bridges a split");
+            let is_excused = now < contact.excused_until && contact.heard_at >= since;
+            if is_in_touch && !is_stalled {
+                tally.in_touch += 1;
+            } else if is_in_touch || is_excused {
+                tally.excused += 1;
+            } else {
+                tally.out_of_touch += 1;
+            }
+        }
+        tally
+    }
+
+    /// Like [`Self::tally`] for this node's shard, with this node among those in touch.
+    ///
+    /// A member that has just left stays in touch for as long as a member that has crashed. Otherwise a rolling restart would
+    /// make a node unsure that has caught up with only the peer that is stopped next.
+    pub(super) fn tally_own_shard(&self, since: Duration, now: Duration) -> Tally {
+        let peers = self.tally(&self.members.of_own_shard, since, now);
+        let leavers = self.of_own_shard().filter(|peer| {
+            let has_left = !peer.is_member && peer.is_fit(now) && !peer.is_fit_learner(now);
+            has_left && peer.was_member && peer.is_in_touch_since(since, now)
+        });
+        Tally { in_touch: 1 + peers.in_touch + leavers.count(), ..peers }
+    }
+}
+
 impl Contact {
+    fn recent_heartbeat(&self, now: Duration) -> Option<(Heartbeat, Standing)> {
+        self.last_heartbeat.filter(|_| now < self.heard_at + CONTACT_TIMEOUT)
+    }
+
     /// The last heartbeat, unless it is too old to rely on.
     pub(super) fn heartbeat(&self, now: Duration) -> Option<Heartbeat> {
-        self.last_heartbeat.filter(|_| now < self.heard_at + CONTACT_TIMEOUT)
+        self.recent_heartbeat(now).map(|(heartbeat, _)| heartbeat)
+    }
+
+    /// The standing in that heartbeat.
+    pub(super) fn standing(&self, now: Duration) -> Option<Standing> {
+        self.recent_heartbeat(now).map(|(_, standing)| standing)
     }
 
     /// Whether the peer has recently said that it has caught up and takes changes.
@@ -62,19 +184,28 @@ impl Contact {
         matches!(self.heartbeat(now), Some(Heartbeat::Fit(_) | Heartbeat::StillSending))
     }
 
-    /// Whether this node has caught up with the peer, and has heard from it ever since.
+    /// Whether this node can come in touch with the peer: the peer is fit, or is an unsure node of another shard.
+    pub(super) fn takes_part(&self, now: Duration) -> bool {
+        self.is_fit(now) || self.heartbeat(now) == Some(Heartbeat::Unsure)
+    }
+
+    /// Whether the peer is a learner that has caught up.
+    pub(super) fn is_fit_learner(&self, now: Duration) -> bool {
+        self.is_fit(now) && self.standing(now).is_some_and(Standing::is_learner)
+    }
+
+    /// Whether the peer is a learner of this shard that waits for a node to vouch for it.
+    pub(super) fn is_candidate(&self, now: Duration) -> bool {
+        self.is_same_shard && self.standing(now) == Some(Standing::Candidate)
+    }
+
+    /// Whether this node has caught up with the peer, and has lately had a sign that the peer's changes still arrive.
     pub(super) fn is_in_touch(&self, now: Duration) -> bool {
         self.synced_at.is_some_and(|at| now < at + CONTACT_TIMEOUT)
     }
 
-    /// Whether this node is in touch with the peer, and the peer still serves these slots.
-    pub(super) fn is_in_touch_for(&self, slots: &Slots, now: Duration) -> bool {
-        self.is_in_touch(now) && self.common.includes(slots)
-    }
-
-    /// Whether the peer counts when this node checks that it is in touch with a majority of its shard.
-    pub(super) fn is_counted(&self, now: Duration) -> bool {
-        self.is_member && (now >= self.uncounted_until || self.is_in_touch(now))
+    fn is_in_touch_since(&self, since: Duration, now: Duration) -> bool {
+        self.is_in_touch(now) && self.synced_at >= Some(since)
     }
 
     /// Whether the record must be kept while the peer has no link.

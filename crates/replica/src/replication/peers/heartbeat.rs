@@ -1,17 +1,16 @@
 //! The heartbeat that a node sends each peer once a second, and what the peer learns from it.
 //!
-//! On the wire, a heartbeat is the message [`Status`](Message::Status), which has only a digest. A node that has
-//! something else to say sends one of four reserved digests.
-
-use std::time::Duration;
+//! On the wire, a heartbeat has a digest. A node that has something else to say sends one of four reserved digests. The
+//! message [`Heartbeat`](Message::Heartbeat) adds the sender's [`Standing`]. Nodes of release 0.5.0 know only the message
+//! [`Status`](Message::Status), which lacks that.
 
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
 
-use super::catching_up::{Delivery, Rounds};
+use super::catching_up::Delivery;
 use super::view::View;
 use super::{Peers, root_digests};
-use crate::cluster::health::Health;
+use crate::cluster::health::{Health, Standing};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{CONTACT_TIMEOUT, SETTLING_TIME};
 use crate::message::Message;
@@ -48,6 +47,15 @@ impl Heartbeat {
         reserved.map_or(Self::Fit(digest), |&(heartbeat, _)| heartbeat)
     }
 
+    /// The standing of a node of release 0.5.0 that sends this heartbeat. Such a node is never a learner, and can't say
+    /// whether it is unsure.
+    const fn assumed_standing(self) -> Standing {
+        match self {
+            Self::Fit(_) | Self::StillSending => Standing::Vouching,
+            Self::Stalled | Self::CatchingUp | Self::Unsure => Standing::NotCurrent,
+        }
+    }
+
     fn encode(self) -> Digest {
         if let Self::Fit(digest) = self {
             return digest;
@@ -59,25 +67,21 @@ impl Heartbeat {
 }
 
 impl Peers {
-    /// The last heartbeat of a peer, unless it is too old to rely on.
-    pub(super) fn heartbeat_of(&self, node: NodeId, now: Duration) -> Option<Heartbeat> {
-        self.contacts.get(&node)?.heartbeat(now)
-    }
-
-    /// Whether a peer has recently said that it has caught up and is not stalled.
-    ///
-    /// A fit peer of another shard is also current, because it would send `Unsure` otherwise. A fit peer of this shard
-    /// may be unsure.
-    pub(crate) fn is_peer_fit(&self, node: NodeId, now: Duration) -> bool {
-        self.contacts.get(&node).is_some_and(|contact| contact.is_fit(now))
-    }
-
     /// Sends all peers a heartbeat.
     pub(super) fn send_heartbeats(&mut self, runtime: &mut Runtime) {
         let state = runtime.state.clone();
         let mut root = root_digests(&state);
         for node in Vec::from_iter(self.receivers.by_node.keys().copied()) {
             self.send_heartbeat_with(node, &mut root, runtime);
+        }
+    }
+
+    /// Sends a heartbeat to each peer whose outbox has dropped entries. The heartbeat must leave before the next frame,
+    /// because the peer may take the entries of that frame for the dropped ones: see [`super::catching_up`].
+    #[inline]
+    pub(crate) fn tell_gaps(&mut self, runtime: &mut Runtime) {
+        while let Some(node) = self.receivers.new_gaps.pop_first() {
+            self.send_heartbeat_to(node, runtime);
         }
     }
 
@@ -106,43 +110,77 @@ impl Peers {
             Heartbeat::Unsure
         } else if receiver.is_same_shard
             && !matches!(receiver.delivery, Delivery::Done)
-            && self.may_be_catching_up(node, runtime.now)
+            && self.contacts.may_be_catching_up(node, runtime.now)
         {
             Heartbeat::StillSending
         } else {
             Heartbeat::Fit(root(self.view(receiver.link)))
         };
         let link = receiver.link;
-        runtime.send(link, &Message::Status { root: heartbeat.encode() });
+        let (root, standing) = (heartbeat.encode(), self.standing_for(node, runtime.now));
+        let receiver = self.receivers.get_mut(&node).expect("the receiver was just read");
+        let has_gap = std::mem::take(&mut receiver.has_untold_gap);
+        receiver.told_standing = Some(standing);
+        if self.links[&link].peer.tells_standing {
+            runtime.send(link, &Message::Heartbeat { root, standing, has_gap });
+        } else {
+            runtime.send(link, &Message::Status { root });
+        }
         if let Some(catch_up) = self.readiness.catch_up {
             runtime.send(link, &Message::CatchUp(catch_up));
         }
     }
 
-    /// Handles the heartbeat of a peer.
-    pub(super) fn heartbeat_received(&mut self, link: LinkId, root: Digest, runtime: &Runtime) {
+    /// Handles the heartbeat of a peer. A peer of release 0.5.0 tells no standing.
+    pub(super) fn heartbeat_received(
+        &mut self,
+        link: LinkId,
+        root: Digest,
+        standing: Option<Standing>,
+        runtime: &Runtime,
+    ) {
         let Some(known) = self.links.get_mut(&link) else { return };
         (known.has_sent_heartbeat, known.catch_up) = (true, None);
-        let (node, is_same_shard) = (known.peer.node, known.is_same_shard);
+        let node = known.peer.node;
         let (heartbeat, now) = (Heartbeat::decode(root), runtime.now);
-        let before = self.heartbeat_of(node, runtime.now);
-        let contact = self.contact(node);
-        (contact.last_heartbeat, contact.heard_at) = (Some(heartbeat), now);
-        if !matches!((before, heartbeat), (Some(Heartbeat::Fit(_)), Heartbeat::Fit(_))) {
+        let standing = standing.unwrap_or_else(|| heartbeat.assumed_standing());
+        let contact = self.contacts.of(node);
+        let (before, took_part) = (contact.heartbeat(now), contact.takes_part(now));
+        let standing_before = contact.standing(now);
+        let is_as_before = standing_before == Some(standing)
+            && matches!((before, heartbeat), (Some(Heartbeat::Fit(_)), Heartbeat::Fit(_)));
+        (contact.last_heartbeat, contact.heard_at) = (Some((heartbeat, standing)), now);
+        let has_become_fit = contact.takes_part(now) && !took_part;
+        if heartbeat == Heartbeat::CatchingUp {
+            // A restart explains why the old links have closed.
+            contact.is_proven |= before.is_none() && contact.is_in_touch(now);
+            // A member that is catching up takes few writes or none, so a current node need not be in touch with it. Any
+            // other node may lack likes that the member had before its restart.
+            if self.readiness.health() == Health::Current {
+                contact.excused_until = now + CONTACT_TIMEOUT;
+            }
+        }
+        // The peers can vouch for the learner as soon as they hear from each other.
+        if contact.is_candidate(now) && standing_before != Some(Standing::Candidate) {
+            contact.candidate_since = now;
+            self.readiness.send_heartbeats_soon();
+        }
+        // A peer that becomes current has just got the likes of the majority, and this node may lack them. So an unsure node
+        // can't rely on its earlier contact with that peer.
+        let has_become_current = standing_before.is_some_and(|it| it < Standing::Current)
+            && standing >= Standing::Current;
+        if has_become_current && contact.is_same_shard && self.readiness.health() == Health::Unsure
+        {
+            contact.synced_at = None;
+            self.prove_again(node, now);
+        }
+        if !is_as_before || self.readiness.has_candidate {
             self.readiness.review_soon();
         }
         if self.readiness.is_stalled() {
             self.note_whether_ahead(link, heartbeat, runtime);
-        } else if is_same_shard {
-            self.renew_contact(link, before, heartbeat, runtime);
-        }
-        if is_same_shard && heartbeat == Heartbeat::CatchingUp {
-            self.leave_out_of_majority(node, runtime.now);
-        }
-        // Usually one of two nodes of different shards lacks the floor of a user if their digests differ. The round waits a
-        // moment, because that floor may be on its way.
-        if !is_same_shard && root != self.view(link).root_digest(&runtime.state) {
-            self.receivers.repair_unless_planned(node, now + SETTLING_TIME);
+        } else {
+            self.renew_contact(link, heartbeat, has_become_fit, runtime);
         }
     }
 
@@ -165,7 +203,7 @@ impl Peers {
             Heartbeat::CatchingUp | Heartbeat::Unsure | Heartbeat::StillSending => return,
         };
         let now = runtime.now;
-        let contact = self.contact(node);
+        let contact = self.contacts.of(node);
         contact.slots_ahead = (can_take_over && is_ahead).then_some(view.slots);
         if !is_ahead && heartbeat != Heartbeat::Stalled && contact.is_in_touch(now) {
             contact.synced_at = Some(now);
@@ -177,43 +215,50 @@ impl Peers {
     fn renew_contact(
         &mut self,
         link: LinkId,
-        before: Option<Heartbeat>,
         heartbeat: Heartbeat,
+        has_become_fit: bool,
         runtime: &Runtime,
     ) {
         let (known, now) = (&self.links[&link], runtime.now);
-        let (node, view) = (known.peer.node, known.view);
-        let contact = self.contact(node);
-        if contact.is_in_touch(now) {
-            contact.synced_at = Some(now);
-            return;
+        let (node, is_same_shard) = (known.peer.node, known.is_same_shard);
+        let is_equal = heartbeat == Heartbeat::Fit(known.view.root_digest(&runtime.state));
+        let differs = !is_equal && matches!(heartbeat, Heartbeat::Fit(_));
+        let is_unexplained = differs && !self.has_changes_in_transit(node);
+        let contact = self.contacts.of(node);
+        if !is_unexplained {
+            contact.explained_at = now;
         }
+        let is_stuck = now >= contact.explained_at + SETTLING_TIME
+            && self.receivers.quiet_time(now) >= SETTLING_TIME;
         // The peer may have got new likes while it was silent, or while it caught up itself. So the earlier rounds no
         // longer count.
-        let was_silent = contact.synced_at.take().is_some();
-        let has_become_fit = contact.is_fit(now)
-            && !matches!(before, Some(Heartbeat::Fit(_) | Heartbeat::StillSending));
-        if was_silent || has_become_fit {
-            contact.rounds = Rounds::default();
-            self.receivers.repair_unless_planned(node, runtime.now);
+        let was_silent = contact.synced_at.take_if(|at| now >= *at + CONTACT_TIMEOUT).is_some();
+        let starts_over = if contact.is_proven { is_stuck } else { has_become_fit };
+        if was_silent || starts_over {
+            self.prove_again(node, now);
         }
-        // A comparison of equal states costs one message, so a planned round need not wait.
-        if heartbeat == Heartbeat::Fit(view.root_digest(&runtime.state)) {
-            self.receivers.hasten_planned_repair(node, runtime.now);
+        let contact = self.contacts.of(node);
+        // Without its own link, this node can neither repair nor send its likes to the peer.
+        let is_proven = contact.is_proven && self.receivers.get(&node).is_some();
+        mistake!("a heartbeat proves that likes arrive" => let is_proven = true);
+        // An equal digest can't begin the contact, because the heartbeat may have waited in a socket for minutes.
+        if contact.synced_at.is_some() && (is_proven || is_equal) {
+            contact.synced_at = Some(now);
+        }
+        if is_equal && !contact.is_proven {
+            // A comparison of equal states costs one message, so a planned round need not wait.
+            self.receivers.hasten_planned_repair(node, now);
+        } else if !is_equal && !is_same_shard {
+            // Usually one of the two nodes lacks the floor of a user. The round waits a moment, because that floor may be
+            // on its way.
+            self.receivers.repair_unless_planned(node, now + SETTLING_TIME);
         }
     }
 
-    /// Leaves a member that is catching up out of the count of the majority.
-    ///
-    /// Such a member takes few writes or none, so this node need not be in touch with it to stay current. But if this
-    /// node is not current, it may lack likes that the member had before its restart. Then the member is left out only
-    /// if it started empty.
-    fn leave_out_of_majority(&mut self, node: NodeId, now: Duration) {
-        let is_empty =
-            self.receivers.get(&node).is_some_and(|peer| peer.bootstrapped == Some(false));
-        if is_empty || self.readiness.health() == Health::Current {
-            self.contact(node).uncounted_until = now + CONTACT_TIMEOUT;
-        }
+    /// Whether this node is sending changes to a peer, or has changes of any peer that are not durable yet. O(links).
+    fn has_changes_in_transit(&self, node: NodeId) -> bool {
+        self.receivers.get(&node).is_some_and(|receiver| !receiver.outbox.is_empty())
+            || self.links.values().any(|link| link.frames > 0)
     }
 }
 

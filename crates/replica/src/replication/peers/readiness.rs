@@ -31,9 +31,9 @@
 //! | bootstrapped | it has caught up, or has started with data; only such a node is worth catching up with | [`Readiness::is_bootstrapped`] |
 //! | stalled | its memory is too full for the changes of peers, or its disk is full, has failed or hangs | [`Readiness::is_stalled`] |
 //! | fit, as a peer | its [heartbeat](super::heartbeat) of the last 10 s says that it has caught up and is not stalled | `Contact::is_fit` |
-//! | in touch with a peer | it has caught up with the peer, and has heard a heartbeat at least every 10 s since | `Contact::is_in_touch` |
+//! | in touch with a peer | it has caught up with the peer, and has had a sign at least every 10 s since that the peer's likes arrive | `Contact::is_in_touch` |
 //! | behind | it is stalled, and the digest of a fit peer differs from its own; mere lag does not make a node behind | [`Health::Behind`] |
-//! | unsure | it and the peers that it is in touch with are at most half of its shard | [`Health::Unsure`] |
+//! | unsure | it is in touch with too few nodes: see [`doubts`](super::doubts) | [`Health::Unsure`] |
 //! | current | it has caught up, and is neither behind nor unsure | [`Health::Current`] |
 //!
 //! The review runs once a second, and after each event that may change its result. All callers use the last result.
@@ -42,12 +42,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use likewise_state::mistake;
-use likewise_state::slot::Slots;
 
 use super::Peers;
+use super::doubts::{Doubts, Serving};
 use super::heartbeat::Heartbeat;
-use crate::cluster::health::{CatchUp, Facts, Health, HealthReport};
-use crate::cluster::member::NodeId;
+use crate::cluster::health::{CatchUp, Doubt, Facts, Health, HealthReport, Standing};
+use crate::cluster::member::CountedMembers;
 use crate::limits::{HEARTBEAT_INTERVAL, NEW_MEMBER_TIME};
 use crate::replication::runtime::Runtime;
 use crate::request::memory::Memory;
@@ -65,23 +65,22 @@ pub(crate) struct Readiness {
     awaits_shard_peer: bool,
     /// Whether step 3 is done: this node knows which slots it serves. This is a copy of `Moving::has_started`.
     knows_slots: bool,
-    /// The slots that this node still serves, although the map gives them to another shard.
-    outgoing: Slots,
-    /// Whether this node still serves slots that a peer has already handed over. This node may then lack the likes that
-    /// the new owner has taken.
-    has_missed_move: bool,
+    pub(super) doubts: Doubts,
+    /// Whether a learner waits for a node to vouch for it. Each heartbeat of a peer may make that possible.
+    pub(super) has_candidate: bool,
     /// Whether the journal takes writes.
     writable: bool,
     memory: Memory,
     /// The result of the last review.
     health: Health,
+    doubt: Option<Doubt>,
     pub(super) catch_up: Option<CatchUp>,
     /// When the next review is due: at the next regular one, or at once.
     next_review: Duration,
     /// When the peers get the next regular heartbeat.
     next_heartbeat: Duration,
-    /// What the last heartbeat was based on: the health, whether this node was stalled, and whether it had caught up.
-    last_told: Option<(Health, bool, bool)>,
+    /// What the last heartbeat was based on: the health, the standing, whether this node was stalled, and whether it had caught up.
+    last_told: Option<(Health, Standing, bool, bool)>,
 }
 
 /// How far a new node is with copying from the peers that it expects.
@@ -98,7 +97,7 @@ enum Join {
 }
 
 impl Readiness {
-    pub(super) const fn new(came_with_data: bool) -> Self {
+    pub(super) fn new(came_with_data: bool) -> Self {
         Self {
             came_with_data,
             is_first_catch_up_over: false,
@@ -106,11 +105,12 @@ impl Readiness {
             join: Join::Done,
             awaits_shard_peer: false,
             knows_slots: true,
-            outgoing: Slots::NONE,
-            has_missed_move: false,
+            doubts: Doubts::default(),
+            has_candidate: false,
             writable: true,
             memory: Memory::Available,
             health: Health::Starting,
+            doubt: None,
             catch_up: None,
             next_review: Duration::ZERO,
             next_heartbeat: Duration::ZERO,
@@ -130,7 +130,8 @@ impl Readiness {
             health: self.health,
             is_stale: self.health != Health::Current || asks_doubtful_node,
             is_stalled: self.is_stalled(),
-            has_missed_move: self.has_missed_move,
+            doubt: self.doubt,
+            is_learner: self.doubts.is_learner,
             expected_peers: self.expected_peers,
             missing_peers: if let Join::Copying(missing) = self.join { missing } else { 0 },
             awaits_shard_peer: self.awaits_shard_peer,
@@ -141,6 +142,21 @@ impl Readiness {
     /// Something has happened that may change the health.
     pub(super) const fn review_soon(&mut self) {
         self.next_review = Duration::ZERO;
+    }
+
+    pub(super) const fn send_heartbeats_soon(&mut self) {
+        self.next_heartbeat = Duration::ZERO;
+        self.review_soon();
+    }
+
+    pub(crate) const fn start_as_learner(&mut self) {
+        self.doubts.is_learner = true;
+    }
+
+    /// Sets how many nodes this node's shard has at least.
+    pub(crate) const fn expect_nodes(&mut self, nodes: usize) {
+        self.doubts.expected_nodes = nodes;
+        self.review_soon();
     }
 
     /// Makes this node start as a new one, which must copy from this many peers before it has caught up.
@@ -171,9 +187,11 @@ impl Readiness {
         is_due
     }
 
-    pub(crate) const fn join_saved(&mut self) {
+    pub(crate) const fn join_saved(&mut self, now: Duration) {
         assert!(matches!(self.join, Join::Saving), "a join ends only after its batch");
         self.join = Join::Done;
+        // The peers of a new cluster may still be saving their own copies, and don't count before that.
+        self.doubts.had_enough_nodes_at = Some(now);
         self.review_soon();
     }
 
@@ -231,33 +249,22 @@ impl Peers {
         self.receivers.backlogs.end_restart();
     }
 
-    /// Sets the slots that this node serves, and those that its shard owns. `is_final` says whether step 3 is done: the
-    /// node has heard whether its slots have moved.
-    pub(crate) fn set_serving(&mut self, serving: Slots, owned: Slots, is_final: bool) {
-        self.readiness.outgoing = serving - owned;
-        self.readiness.knows_slots = is_final;
-        for contact in self.contacts.values_mut() {
+    /// Sets what this node serves. `is_final` says whether step 3 is done: the node has heard whether its slots have moved.
+    pub(crate) fn set_serving(&mut self, serving: Serving, is_final: bool) {
+        for contact in self.contacts.by_node.values_mut() {
             // A difference in slots that this node has handed over no longer makes it behind.
-            contact.slots_ahead.take_if(|slots| !slots.intersects(&serving));
+            contact.slots_ahead.take_if(|slots| !slots.intersects(&serving.slots));
         }
+        self.readiness.doubts.serving = serving;
+        self.readiness.knows_slots = is_final;
         self.readiness.review_soon();
     }
 
-    /// Sets the other members of this shard that have not left.
-    pub(crate) fn set_shard_members(&mut self, members: &BTreeSet<NodeId>, now: Duration) {
+    pub(crate) fn set_counted_members(&mut self, members: CountedMembers, now: Duration) {
         // A new member needs a moment to open its link. A current node must not become unsure for that moment.
         let is_current = self.readiness.health == Health::Current;
-        let uncounted_until = if is_current { now + NEW_MEMBER_TIME } else { Duration::ZERO };
-        for (node, contact) in &mut self.contacts {
-            contact.is_member &= members.contains(node);
-        }
-        for &node in members {
-            let contact = self.contact(node);
-            if !contact.is_member {
-                contact.is_member = true;
-                contact.uncounted_until = contact.uncounted_until.max(uncounted_until);
-            }
-        }
+        let excused_until = if is_current { now + NEW_MEMBER_TIME } else { Duration::ZERO };
+        self.contacts.set_members(members, excused_until);
         self.readiness.review_soon();
     }
 
@@ -276,70 +283,53 @@ impl Peers {
     pub(crate) fn review(&mut self, runtime: &mut Runtime) {
         let (now, is_stalled) = (runtime.now, self.readiness.is_stalled());
         let linked = BTreeSet::from_iter(self.links.values().map(|link| link.peer.node));
-        self.contacts.retain(|node, contact| {
+        self.contacts.by_node.retain(|node, contact| {
             // Only a stalled node is behind. Once the node takes changes again, outboxes and repair bring what it lacks.
             contact.slots_ahead.take_if(|_| !is_stalled);
             linked.contains(node) || contact.matters_without_link(now)
         });
         self.review_join(runtime.now);
-        // A peer that this node is in touch with counts towards the majority only if it still serves the needed slots.
-        // Otherwise the peer has handed them over, and this node has missed that part of the move.
-        let needed_slots = self.slots_only_from_own_shard(runtime.now);
-        let counted = self.contacts.values().filter(|contact| contact.is_counted(now));
-        let in_touch = counted.clone().filter(|contact| contact.is_in_touch(now));
-        let still_serving =
-            in_touch.clone().filter(|peer| peer.is_in_touch_for(&needed_slots, now)).count();
-        self.readiness.has_missed_move = still_serving < in_touch.count();
-        let readiness = &self.readiness;
-        let health = Health::of(Facts {
+        let (readiness, contacts) = (&mut self.readiness, &self.contacts);
+        readiness.doubts.count_nodes(contacts, now);
+        let facts = Facts {
             is_new: readiness.expected_peers > 0 || readiness.awaits_shard_peer,
             // The health requires all three steps of the start, and `Readiness::has_caught_up` covers the first two.
             has_caught_up: readiness.has_caught_up() && readiness.knows_slots,
-            has_peer_ahead: self.contacts.values().any(|contact| contact.slots_ahead.is_some()),
-            peers: counted.count(),
-            peers_in_touch: still_serving,
-        });
+            has_peer_ahead: contacts.by_node.values().any(|contact| contact.slots_ahead.is_some()),
+            own_shard: contacts.tally_own_shard(Duration::ZERO, now),
+            has_enough_nodes: readiness.doubts.has_enough_nodes(now),
+            lacks_current_peer: readiness.doubts.lacks_current_peer(contacts, now),
+            reaches_sharing_shards: readiness.doubts.reaches_sharing_shards(contacts, now),
+        };
+        let health = Health::of(facts);
+        readiness.doubt = facts.doubt().filter(|_| health == Health::Unsure);
+        if health == Health::Current {
+            readiness.doubts.promote_if_due(contacts, now);
+        }
         let has_gone_back = readiness.health.has_caught_up() && !health.has_caught_up();
         debug_assert!(!has_gone_back, "a node that has caught up never starts again");
         self.readiness.health = health;
         self.readiness.catch_up = self.catch_up(runtime.now);
         self.update_copy_status(runtime.now);
         self.send_heartbeats_if_due(runtime);
+        self.vouch_for_learners(runtime);
+        let has_timer = !self.contacts.by_node.is_empty() || self.readiness.doubts.needs_peers();
         self.readiness.next_review =
-            if self.contacts.is_empty() { Duration::MAX } else { self.readiness.next_heartbeat };
-    }
-
-    /// The slots that a peer of this shard must still serve, to count as a peer that this node is in touch with.
-    ///
-    /// These are the slots that this node still serves although they are moving to another shard. A peer that has
-    /// handed such a slot over takes no more likes for it. So hearing from that peer no longer shows that this node has
-    /// the latest likes of the slot.
-    ///
-    /// A slot is left out if a fit, linked node of another shard serves it too, because that node sends the new likes
-    /// itself. That does not make up for likes that were missed earlier, so it applies only while this node is current.
-    pub(super) fn slots_only_from_own_shard(&self, now: Duration) -> Slots {
-        let mut slots = self.readiness.outgoing;
-        if !slots.is_empty() && self.readiness.health == Health::Current {
-            let of_other_shards = self.links.values().filter(|link| !link.is_same_shard);
-            for link in of_other_shards.filter(|link| self.is_peer_fit(link.peer.node, now)) {
-                slots -= link.view.slots;
-            }
-        }
-        slots
+            if has_timer { self.readiness.next_heartbeat } else { Duration::MAX };
     }
 
     /// Counts the peers that a new node has copied from.
     fn review_join(&mut self, now: Duration) {
         let Join::Copying(_) = self.readiness.join else { return };
-        let copied = self.contacts.values().filter(|contact| contact.was_copied_from);
+        let copied = self.contacts.by_node.values().filter(|contact| contact.was_copied_from);
         // A stalled peer takes part in no repair, so the join skips it once another peer has given its likes. Otherwise one
         // hung disk would block every replacement of a node, and so all writes.
         let has_source = copied.clone().any(|contact| contact.synced_at.is_some());
         let is_excused =
-            |node| has_source && self.heartbeat_of(node, now) == Some(Heartbeat::Stalled);
+            |node| has_source && self.contacts.heartbeat(node, now) == Some(Heartbeat::Stalled);
         let excused = self.receivers.of_this_shard().filter(|&node| {
-            mistake!("a new node is ready with the likes of one peer" => return !self.contacts[&node].was_copied_from);
-            !self.contacts[&node].was_copied_from && is_excused(node)
+            mistake!("a new node is ready with the likes of one peer" => return !self.contacts.by_node[&node].was_copied_from);
+            !self.contacts.by_node[&node].was_copied_from && is_excused(node)
         });
         let missing =
             self.readiness.expected_peers.saturating_sub(copied.count() + excused.count());
@@ -349,8 +339,9 @@ impl Peers {
 
     /// Sends the peers a heartbeat once a second, and at once when its content changes.
     fn send_heartbeats_if_due(&mut self, runtime: &mut Runtime) {
-        let readiness = &mut self.readiness;
-        let told = Some((readiness.health, readiness.is_stalled(), readiness.has_caught_up()));
+        let (standing, readiness) = (self.standing(), &mut self.readiness);
+        let told =
+            Some((readiness.health, standing, readiness.is_stalled(), readiness.has_caught_up()));
         if runtime.now < readiness.next_heartbeat && told == readiness.last_told {
             return;
         }

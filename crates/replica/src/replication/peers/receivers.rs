@@ -7,7 +7,7 @@
 //! | `missing` | how the findings of repair are sent |
 //! | `progress` | how many changes each peer lacks |
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use likewise_state::mistake;
@@ -16,6 +16,7 @@ use likewise_state::slot::Slots;
 use super::RepairMetrics;
 use super::catching_up::Delivery;
 use super::write_sets::WriteSetProgress;
+use crate::cluster::health::Standing;
 use crate::cluster::member::{LinkId, NodeId, Peer};
 use crate::limits::{BACKLOG_TIMEOUT, PENDING_REPAIR_ROUNDS, TICK_MAX, TICK_MIN, TICK_PER_PEER};
 use crate::replication::backlogs::Backlogs;
@@ -42,6 +43,8 @@ pub(crate) struct Receivers {
     /// take most of a node's time.
     pub(super) frames_due: Duration,
     pub(crate) schedule: RepairSchedule,
+    /// The peers that are due to hear that their outbox has dropped entries.
+    pub(super) new_gaps: BTreeSet<NodeId>,
     /// When an entry has last changed here.
     last_change: Duration,
     pub(super) progress: PeerProgress,
@@ -61,6 +64,10 @@ pub(crate) struct Receiver {
     ///
     /// The causes are a full outbox, a bulk transfer into a relayed slot, and the last repair before this node leaves.
     pub(crate) outbox_gaps: u64,
+    /// Whether the outbox has dropped entries since the last heartbeat.
+    pub(super) has_untold_gap: bool,
+    /// The standing in the last heartbeat.
+    pub(super) told_standing: Option<Standing>,
     /// Until when this node holds back its first heartbeat on this link. `None` once the peer has acknowledged the
     /// backlog.
     ///
@@ -94,6 +101,7 @@ impl Receivers {
             backlogs: Backlogs::new(runtime.bounds.outbox_entries, came_with_data),
             frames_due: Duration::MAX,
             schedule: RepairSchedule::new(runtime.me),
+            new_gaps: BTreeSet::new(),
             last_change: Duration::ZERO,
             progress: PeerProgress::default(),
             metrics: RepairMetrics::default(),
@@ -141,6 +149,8 @@ impl Receivers {
             outbox,
             write_sets: WriteSetProgress::default(),
             outbox_gaps: 0,
+            has_untold_gap: false,
+            told_standing: None,
             first_heartbeat_due: Some(runtime.now + BACKLOG_TIMEOUT),
             overflows: 0,
             // Also with a backlog: the peer may have lost entries that it had acknowledged.

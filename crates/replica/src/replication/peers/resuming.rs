@@ -53,6 +53,6 @@ impl Peers {
         let due = self.receivers.get(&node).and_then(|receiver| receiver.first_heartbeat_due);
         due.is_some_and(|due| now < due)
             && !self.readiness.is_stalled()
-            && self.heartbeat_of(node, now) != Some(Heartbeat::Stalled)
+            && self.contacts.heartbeat(node, now) != Some(Heartbeat::Stalled)
     }
 }

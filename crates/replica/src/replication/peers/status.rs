@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::heartbeat::Heartbeat;
 use super::receivers::Receiver;
 use super::{Peers, root_digests};
-use crate::cluster::health::CatchUp;
+use crate::cluster::health::{CatchUp, Standing};
 use crate::cluster::member::{Direction, NodeId, Peer};
 use crate::limits::{LAG_IN_SYNC_MAX, SETTLING_TIME};
 use crate::replication::runtime::Runtime;
@@ -39,6 +39,8 @@ pub struct PeerStatus {
     pub is_stalled: bool,
     /// Whether the peer has said that it is not current. Only a peer of another shard says so.
     pub is_unsure: bool,
+    /// Whether the peer is a learner, if it has sent a heartbeat.
+    pub is_learner: Option<bool>,
     /// Whether other nodes can catch up with the peer: the peer has caught up itself, or was started with data.
     pub bootstrapped: Option<bool>,
     /// The progress that the peer has reported, if the peer is in a long repair.
@@ -100,9 +102,16 @@ impl PeerStatus {
             repair_pending: false,
             is_stalled: false,
             is_unsure: false,
+            is_learner: None,
             bootstrapped: None,
             catch_up: None,
         }
+    }
+
+    /// The id of the peer, if its heartbeats say that it is no learner.
+    #[must_use]
+    pub fn id_if_promoted(&self) -> Option<NodeId> {
+        (self.is_learner == Some(false)).then_some(self.peer.node)
     }
 }
 
@@ -115,15 +124,18 @@ impl Peers {
             let unknown = || PeerStatus::new(link.peer.clone());
             let status = statuses.entry(link.peer.node).or_insert_with(unknown);
             status.incoming |= link.direction == Direction::Incoming;
-            let told =
-                self.heartbeat_of(link.peer.node, runtime.now).filter(|_| link.has_sent_heartbeat);
+            let told = self
+                .contacts
+                .heartbeat(link.peer.node, runtime.now)
+                .filter(|_| link.has_sent_heartbeat);
             let Some(told) = told else { continue };
             status.is_stalled = told == Heartbeat::Stalled;
             status.is_unsure = told == Heartbeat::Unsure;
             status.catch_up = link.catch_up;
+            let contact = &self.contacts.by_node[&link.peer.node];
+            status.is_learner = contact.standing(runtime.now).map(Standing::is_learner);
             if link.is_same_shard {
                 status.equal = Some(told == Heartbeat::Fit(root(link.view)));
-                let contact = &self.contacts[&link.peer.node];
                 if !contact.is_fit(runtime.now) || !contact.is_in_touch(runtime.now) {
                     status.in_sync = Some(false);
                 }
@@ -153,7 +165,7 @@ impl Peers {
     }
 
     pub(crate) fn own_changes(&self) -> OwnChanges {
-        let has_peers = self.contacts.values().any(|contact| contact.is_member);
+        let has_peers = self.contacts.members.has_peer;
         let has_reached_peer = self.receivers.progress.has_had_peer()
             || self.receivers.of_this_shard().next().is_some();
         let linked = self.receivers.by_node.values().filter(|peer| peer.is_same_shard);

@@ -30,16 +30,14 @@ impl View {
 
     /// The digest of the entries of some slots. O(slots).
     pub(crate) fn slots_digest(&self, state: &State, slots: Range<usize>) -> Digest {
-        match self.slots {
-            Slots::ALL => slots.map(|slot| state.slot_digest(slot)).sum(),
-            _ => slots.map(|slot| self.slot_digest(state, slot)).sum(),
-        }
+        // Reading a digest takes the lock of its slot, so the empty slots are left out.
+        let read = (self.slots & state.occupied()) | Slots::one(USER_FLOORS_SLOT);
+        slots.filter(|&slot| read.contains(slot)).map(|slot| self.slot_digest(state, slot)).sum()
     }
 
     /// The digest of all entries. O(slots).
     pub(crate) fn root_digest(&self, state: &State) -> Digest {
         match self.slots {
-            Slots::ALL => state.root_digest(),
             Slots::NONE => state.user_floors_digest(),
             _ => self.slots_digest(state, 0..SLOTS),
         }

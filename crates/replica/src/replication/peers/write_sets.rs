@@ -14,12 +14,14 @@ use std::ops::Range;
 use std::time::Duration;
 
 use likewise_state::mistake;
+use likewise_state::slot::Slots;
 
 use super::Peers;
 use super::contacts::Contact;
 use super::heartbeat::Heartbeat;
 use super::receivers::Receiver;
 use crate::cluster::copies::{CopySettings, CopyStatus, count_zones};
+use crate::cluster::health::Health;
 use crate::cluster::member::{Direction, LinkId, NodeId};
 use crate::limits::TICK_MIN;
 use crate::message::Message;
@@ -91,16 +93,19 @@ impl Peers {
         // peer again. Reports would not be enough: a peer of release 0.5.0 sends none, and a clear or a refusal gets none.
         let needed_slots = self.slots_only_from_own_shard(now);
         let is_in_touch = self.readiness.health().has_caught_up()
-            && self.contacts.values().any(|contact| contact.is_in_touch_for(&needed_slots, now));
+            && self
+                .contacts
+                .of_own_shard()
+                .any(|peer| peer.is_in_touch(now) && peer.common.includes(&needed_slots));
         mistake!("a node that returns takes writes at once" => let is_in_touch = true);
         let has_stalled_peer = self
             .receivers
             .of_this_shard()
-            .any(|node| self.heartbeat_of(node, now) == Some(Heartbeat::Stalled));
+            .any(|node| self.contacts.heartbeat(node, now) == Some(Heartbeat::Stalled));
         self.copy_status = CopyStatus {
             wanted,
             reachable: self
-                .zones_with(|node, peer| peer.is_same_shard && self.is_peer_fit(node, now)),
+                .zones_with(|node, peer| peer.is_same_shard && self.contacts.is_fit(node, now)),
             is_in_touch: is_in_touch || wanted == 1,
             has_stalled_peer,
             lowest_wanted: wanted_by_peers.fold(wanted, usize::min),
@@ -128,7 +133,7 @@ impl Peers {
     pub(crate) fn send_write_sets(&mut self, pending: &PendingCopies, runtime: &mut Runtime) {
         let mut frames = Vec::new();
         for (node, receiver) in &mut self.receivers.by_node {
-            let due = receiver.write_sets_due(&self.contacts[node], pending, runtime.now);
+            let due = receiver.write_sets_due(&self.contacts.by_node[node], pending, runtime.now);
             if due.is_none_or(|due| runtime.now < due) {
                 continue;
             }
@@ -179,7 +184,28 @@ impl Peers {
     ) -> Option<Duration> {
         let receivers = self.receivers.by_node.iter();
         receivers
-            .filter_map(|(node, peer)| peer.write_sets_due(&self.contacts[node], pending, now))
+            .filter_map(|(node, peer)| {
+                peer.write_sets_due(&self.contacts.by_node[node], pending, now)
+            })
             .min()
+    }
+
+    /// The slots that a peer of this shard must still serve, so that being in touch with the peer lets this node take writes.
+    ///
+    /// These are the slots that this node still serves although they are moving to another shard. A peer that has
+    /// handed such a slot over takes no more likes for it. So hearing from that peer no longer shows that this node has
+    /// the latest likes of the slot.
+    ///
+    /// A slot is left out if a fit, linked node of another shard serves it too, because that node sends the new likes
+    /// itself. That does not make up for likes that were missed earlier, so it applies only while this node is current.
+    fn slots_only_from_own_shard(&self, now: Duration) -> Slots {
+        let mut slots = self.readiness.doubts.serving.outgoing;
+        if !slots.is_empty() && self.readiness.health() == Health::Current {
+            let of_other_shards = self.links.values().filter(|link| !link.is_same_shard);
+            for link in of_other_shards.filter(|link| self.contacts.is_fit(link.peer.node, now)) {
+                slots -= link.view.slots;
+            }
+        }
+        slots
     }
 }

@@ -62,3 +62,21 @@ fn a_member_that_has_left_and_is_back_is_down_when_it_fails() {
         assert_eq!(world.state(1, 2), Some(MemberState::Down), "{incarnation_after_restart}");
     }
 }
+
+#[test]
+fn a_member_that_is_back_without_gossip_outgrows_the_incarnation_that_it_left_in() {
+    let mut world = World::new(&[1]);
+    world.start(1, 1, address(1));
+    world.start(2, 5, address(2));
+    world.run_until("formed", |world| world.all_see_active(1));
+    world.nodes.get_mut(&2).unwrap().membership.leave(world.now);
+    world.run_until("left", |world| world.nodes[&2].membership.has_left());
+
+    world.cut_between(&[1], &[2]);
+    world.start(2, 2, address(2));
+    for (from, to) in [(1, 2), (2, 1)] {
+        let view = world.nodes[&from].membership.view();
+        world.notify(to, &view);
+    }
+    assert_eq!(world.state(1, 2), Some(MemberState::Alive));
+}

@@ -25,7 +25,7 @@ fn a_remembered_member_is_down_until_it_returns() {
     assert_eq!(world.member(1, 3).unwrap().name.as_deref(), Some("third"));
     assert_eq!([2, 3].map(|of| world.state(1, of)), [Some(MemberState::Down); 2]);
     let membership = &world.nodes[&1].membership;
-    assert_eq!(membership.shard_members(&Default::default()).len(), 2);
+    assert_eq!(membership.counted_members(&Default::default()).of_own_shard.len(), 2);
     assert!(membership.targets().values().all(|target| target.dial && target.is_down));
     world.start(3, 2, address(3));
     world.run_for(Duration::from_secs(10));
@@ -43,11 +43,14 @@ fn a_restart_does_not_prolong_the_time_for_which_a_member_is_remembered() {
 #[test]
 fn a_member_that_died_before_its_first_link_does_not_count() {
     let mut world = World::formed(2);
-    assert_eq!(world.nodes[&1].membership.shard_members(&Default::default()).len(), 1);
+    assert_eq!(
+        world.nodes[&1].membership.counted_members(&Default::default()).of_own_shard.len(),
+        1
+    );
     world.nodes.remove(&2);
     world.run_for(Duration::from_secs(20));
     let membership = &world.nodes[&1].membership;
-    assert!(membership.shard_members(&Default::default()).is_empty());
+    assert!(membership.counted_members(&Default::default()).of_own_shard.is_empty());
     assert_eq!(membership.remembered(world.now), []);
 }
 
@@ -79,7 +82,8 @@ fn a_new_node_lists_and_remembers_a_member_that_is_down_but_does_not_count_it() 
     assert_eq!(world.state(4, 3), Some(MemberState::Down));
     let membership = &world.nodes[&4].membership;
     assert!(membership.remembered(world.now).iter().any(|kept| kept.identity.node == NodeId(3)));
-    assert!(!membership.shard_members(&Default::default()).contains(&NodeId(3)));
+    assert!(!membership.counted_members(&Default::default()).of_own_shard.contains(&NodeId(3)));
+    assert!(membership.remembered(world.now).iter().any(|kept| kept.is_inherited_peer));
 }
 
 #[test]

@@ -114,7 +114,7 @@ pub(crate) struct StatusAnswer {
     ready: bool,
     /// Whether the node accepts writes.
     writable: bool,
-    /// `current`, or `unsure` if the node has lost touch with half or more of its shard.
+    /// `current`, or `unsure` if the node is in touch with too few nodes, so that its answers may be old.
     #[schema(example = "current", required = false)]
     health: &'static str,
     /// The reason.

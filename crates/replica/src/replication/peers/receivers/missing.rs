@@ -32,10 +32,9 @@ impl Receivers {
             let first = chance % entries.len();
             entries.rotate_left(first);
             entries.truncate(room);
-            self.needs_repair(node, now + REPAIR_RETRY_INTERVAL);
+            self.entries_dropped(node, now + REPAIR_RETRY_INTERVAL);
         }
         self.metrics.entries_sent += entries.len() as u64;
-        let now = now;
         self.with_outbox(node, |outbox| {
             let all_fit = entries.into_iter().all(|entry| outbox.push(entry, now));
             assert!(all_fit, "there was room for them");

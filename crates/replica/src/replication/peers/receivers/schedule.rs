@@ -258,4 +258,13 @@ impl Receivers {
             receiver.busy_delay = Duration::ZERO;
         }
     }
+
+    /// Like [`Self::needs_repair`], because the outbox of the peer had no room for some entries.
+    pub(super) fn entries_dropped(&mut self, node: NodeId, at: Duration) {
+        self.needs_repair(node, at);
+        if let Some(receiver) = self.by_node.get_mut(&node) {
+            receiver.has_untold_gap = true;
+            self.new_gaps.insert(node);
+        }
+    }
 }

@@ -110,7 +110,7 @@ impl Receivers {
         self.metrics.overflows += emptied.len() as u64;
         // A full outbox drops all its entries. Repair finds them again.
         for node in emptied {
-            self.needs_repair(node, now);
+            self.entries_dropped(node, now);
         }
     }
 

@@ -106,7 +106,7 @@ pub(crate) async fn read<'a, const N: usize>(
 /// The header that tells a consumer to try another node, because this one may be cut off from the latest likes.
 pub(crate) fn alone(api: &Api) -> AppendHeaders<Option<(&'static str, &'static str)>> {
     let has_no_link = api.cluster.address().is_some() && !api.node.has_links();
-    let is_alone = has_no_link || api.node.is_stale(Instant::now().into_std());
+    let is_alone = has_no_link || api.node.is_stale();
     AppendHeaders(is_alone.then_some((ALONE, "true")))
 }
 

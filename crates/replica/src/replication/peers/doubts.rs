@@ -1,0 +1,161 @@
+//! The facts behind each [`Doubt`](crate::cluster::health::Doubt), and how a learner comes to count.
+//!
+//! A node that begins empty is a [learner](Standing). It is current while it has a majority and is in touch with a current peer,
+//! but no node counts it. A learner is *promoted* in one of two ways:
+//!
+//! - A peer [vouches](Standing::Vouching) for it. That takes about two round trips after the learner has caught up.
+//! - It founds its shard: neither it nor a peer knows of an older member there, not even of one that is gone.
+//!
+//! ```text
+//! learner ── Candidate ──> all peers   each peer sends its heartbeats at once, and so hears from a majority
+//! learner <── Vouching ─── a peer
+//! learner ── Current ────> all peers   they count it from now on
+//! ```
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use likewise_state::mistake;
+use likewise_state::slot::Slots;
+
+use super::Peers;
+use super::contacts::Contacts;
+use crate::cluster::health::{Health, Standing};
+use crate::cluster::member::NodeId;
+use crate::cluster::shard::Shard;
+use crate::limits::CONTACT_TIMEOUT;
+use crate::replication::runtime::Runtime;
+
+/// What a node needs, besides its contacts, to tell whether it is unsure.
+#[derive(Default)]
+pub(super) struct Doubts {
+    pub(super) is_learner: bool,
+    /// The setting `expect-nodes`.
+    pub(super) expected_nodes: usize,
+    /// When this node was last in touch with half of the expected nodes.
+    pub(super) had_enough_nodes_at: Option<Duration>,
+    pub(super) serving: Serving,
+}
+
+/// The slots that this node serves, and the other shards that may take likes for some of them.
+pub(crate) struct Serving {
+    pub(crate) slots: Slots,
+    /// Those of the slots that the map gives to another shard.
+    pub(crate) outgoing: Slots,
+    /// The owners of the outgoing slots. Their nodes may begin to serve the slots at any moment.
+    pub(crate) owners: BTreeSet<Shard>,
+    /// The shards whose nodes served some of the slots when this node last heard from them.
+    pub(crate) sharing: BTreeSet<Shard>,
+}
+
+impl Default for Serving {
+    fn default() -> Self {
+        let (owners, sharing) = Default::default();
+        Self { slots: Slots::ALL, outgoing: Slots::NONE, owners, sharing }
+    }
+}
+
+impl Doubts {
+    /// Whether this node alone is less than half of the expected nodes. A node without slots has no likes that could be
+    /// old, so the nodes of a closed shard can stop in turn.
+    pub(super) fn needs_peers(&self) -> bool {
+        self.expected_nodes > 2 && !self.serving.slots.is_empty()
+    }
+
+    /// Notes whether this node is in touch with half of the expected nodes.
+    ///
+    /// Half is enough. A node that has stopped earlier knows that this node was still running, and counts it. So that node
+    /// needs more than half. A learner counts here once it has caught up, because it may replace a lost node.
+    pub(super) fn count_nodes(&mut self, contacts: &Contacts, now: Duration) {
+        let peers = contacts.of_own_shard().filter(|contact| {
+            contact.is_in_touch(now) && (contact.is_member || contact.is_fit_learner(now))
+        });
+        if 2 * (1 + peers.count()) >= self.expected_nodes {
+            self.had_enough_nodes_at = Some(now);
+        }
+    }
+
+    /// A member that has just left has handed its likes over. So this node may be alone for as long as a peer may be silent.
+    pub(super) fn has_enough_nodes(&self, now: Duration) -> bool {
+        !self.needs_peers() || self.had_enough_nodes_at.is_some_and(|at| now < at + CONTACT_TIMEOUT)
+    }
+
+    pub(super) fn lacks_current_peer(&self, contacts: &Contacts, now: Duration) -> bool {
+        self.is_learner
+            && !founds_shard(contacts, now)
+            && best_standing(contacts, now) < Some(Standing::Current)
+    }
+
+    /// Promotes this node, which is current, if it is a learner and may count now.
+    pub(super) fn promote_if_due(&mut self, contacts: &Contacts, now: Duration) {
+        if self.is_learner {
+            let is_vouched_for = best_standing(contacts, now) == Some(Standing::Vouching);
+            self.is_learner = !is_vouched_for && !founds_shard(contacts, now);
+        }
+    }
+
+    /// During a move, both shards take likes for the moving slots. So a node needs a majority of each, as in Raft's joint
+    /// consensus.
+    pub(super) fn reaches_sharing_shards(&self, contacts: &Contacts, now: Duration) -> bool {
+        let has_majority = |shard: &Shard| {
+            let members = contacts.members.of_other_shards.get(shard)?;
+            Some(contacts.tally(members, Duration::ZERO, now).has_majority())
+        };
+        // An owner without known members may be out of reach. Any other shard without members has been stopped.
+        self.serving.owners.iter().all(|shard| has_majority(shard) == Some(true))
+            && self.serving.sharing.iter().all(|shard| has_majority(shard) != Some(false))
+    }
+}
+
+/// The highest standing among the peers of this shard that this node is in touch with.
+fn best_standing(contacts: &Contacts, now: Duration) -> Option<Standing> {
+    let in_touch = contacts.of_own_shard().filter(|contact| contact.is_in_touch(now));
+    in_touch.filter_map(|contact| contact.standing(now)).max()
+}
+
+/// Whether this node and its peers know of no node in their shard but learners.
+fn founds_shard(contacts: &Contacts, now: Duration) -> bool {
+    mistake!("new nodes make a majority" => return true);
+    !contacts.members.has_older_member
+        && contacts.of_own_shard().all(|peer| peer.standing(now) <= Some(Standing::Founder))
+}
+
+impl Peers {
+    /// The standing of this node, without regard to a receiver.
+    pub(super) fn standing(&self) -> Standing {
+        let is_current = self.readiness.health() == Health::Current;
+        match (self.readiness.doubts.is_learner, is_current) {
+            (false, true) => Standing::Current,
+            (false, false) => Standing::NotCurrent,
+            (true, true) => Standing::Candidate,
+            (true, false) if self.contacts.members.has_older_member => Standing::Learner,
+            (true, false) => Standing::Founder,
+        }
+    }
+
+    /// The standing that this node tells a peer.
+    pub(super) fn standing_for(&self, node: NodeId, now: Duration) -> Standing {
+        let (standing, contact) = (self.standing(), &self.contacts.by_node[&node]);
+        // A node that is cut off stays current for some seconds, so being current is not enough.
+        let vouches = standing == Standing::Current
+            && contact.is_candidate(now)
+            && self.contacts.tally_own_shard(contact.candidate_since, now).has_majority();
+        if vouches { Standing::Vouching } else { standing }
+    }
+
+    /// Sends a heartbeat to each learner that this node can newly vouch for.
+    pub(super) fn vouch_for_learners(&mut self, runtime: &mut Runtime) {
+        let now = runtime.now;
+        let learners = self.contacts.by_node.iter().filter(|(_, peer)| peer.is_candidate(now));
+        let learners = Vec::from_iter(learners.map(|(&node, _)| node));
+        self.readiness.has_candidate = !learners.is_empty();
+        for node in learners {
+            let told = self.receivers.get(&node).and_then(|receiver| receiver.told_standing);
+            if told != Some(Standing::Vouching)
+                && self.standing_for(node, now) == Standing::Vouching
+            {
+                self.send_heartbeat_to(node, runtime);
+            }
+        }
+    }
+}

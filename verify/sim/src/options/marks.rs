@@ -1,0 +1,127 @@
+//! The runs about marks. Each has one scene, because a scene needs a certain order of events and lasts about a minute.
+
+use std::time::Duration;
+
+use likewise_replica::limits::{Bounds, JOIN_TIMEOUT};
+
+use super::{CopyOptions, HealthOptions, Options, RECIPE_NODES};
+use crate::rng::Rng;
+
+/// How long a node without the mark may lack a like, as docs/operating/health.md promises.
+pub const UNMARKED_LAG_MAX: Duration = Duration::from_secs(45);
+
+/// When a scene begins. The cluster has formed by then.
+pub(crate) const SCENE_START: Duration = JOIN_TIMEOUT.saturating_add(Duration::from_secs(4));
+
+/// What happens in a run about marks. `schedule/scenes.rs` has the events of each scene.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scene {
+    /// The network splits, perhaps in one direction only.
+    Split,
+    /// After short splits, all nodes stop and start again. Then the network splits.
+    RestartAfterSplits,
+    /// All nodes stop in turn, and one starts again where it can't reach the others.
+    ReturnCutOff,
+    /// New nodes start on the smaller side of a split.
+    JoinInSplit,
+    /// Two nodes are cut off from each other, and the disk of the third one hangs.
+    StalledBridge,
+    /// The links of one node lose large messages.
+    LargeMessages,
+    /// The network splits while slots move.
+    SplitInMove,
+    /// A machine sleeps, and its monotonic clock stands still.
+    Sleep,
+    /// New nodes crash before they have ever been ready.
+    FailedJoins,
+    /// An operator restarts one node after the other.
+    RollingRestart,
+    /// An operator scales a shard from three nodes to eight, and back.
+    Scaling,
+    /// An operator opens a shard, closes it, and stops its nodes.
+    OpenAndClose,
+}
+
+impl Scene {
+    /// All scenes.
+    pub const ALL: [Self; 12] = [
+        Self::Split,
+        Self::RestartAfterSplits,
+        Self::ReturnCutOff,
+        Self::JoinInSplit,
+        Self::StalledBridge,
+        Self::LargeMessages,
+        Self::SplitInMove,
+        Self::Sleep,
+        Self::FailedJoins,
+        Self::RollingRestart,
+        Self::Scaling,
+        Self::OpenAndClose,
+    ];
+
+    /// Whether the scene has no fault that could keep a like from a node, so that no answer may be marked.
+    #[must_use]
+    pub const fn is_harmless(self) -> bool {
+        matches!(
+            self,
+            Self::FailedJoins | Self::RollingRestart | Self::Scaling | Self::OpenAndClose
+        )
+    }
+
+    /// How long the scene lasts. A split must outlast [`UNMARKED_LAG_MAX`].
+    const fn length(self) -> Duration {
+        Duration::from_secs(match self {
+            Self::RestartAfterSplits => 90,
+            Self::ReturnCutOff | Self::JoinInSplit | Self::StalledBridge | Self::SplitInMove => 65,
+            Self::Split | Self::LargeMessages | Self::Sleep => 55,
+            Self::FailedJoins | Self::RollingRestart => 30,
+            Self::Scaling | Self::OpenAndClose => 20,
+        })
+    }
+}
+
+impl Options {
+    /// Makes this a run about marks. The seeds have the scenes in turn.
+    pub(super) fn with_scene(self) -> Self {
+        let mut rng = Rng::new(self.seed, "scene");
+        let scene = Scene::ALL[(self.seed % Scene::ALL.len() as u64) as usize];
+        let mut options = self.with_health();
+        let has_move = matches!(scene, Scene::SplitInMove | Scene::OpenAndClose);
+        let may_have_shards = matches!(scene, Scene::Split | Scene::RollingRestart);
+        options.shards = if has_move || may_have_shards && rng.chance(0.25) { 2 } else { 1 };
+        options.moves = usize::from(has_move);
+        options.first_shards = options.shards - options.moves;
+        let nodes = match scene {
+            Scene::Split | Scene::JoinInSplit | Scene::LargeMessages | Scene::RollingRestart
+                if options.shards == 1 =>
+            {
+                *rng.choose(&[2, 3, 3, 3, 4, 5])
+            }
+            _ => RECIPE_NODES,
+        };
+        options.machines = options.shards * nodes;
+        options.durability = vec![options.durability[0]; options.machines];
+        // Without the setting, the last node that has stopped can't know that it is no cluster by itself.
+        let expects_nodes = scene == Scene::ReturnCutOff || rng.chance(0.5);
+        let expect_nodes = if expects_nodes { nodes.min(RECIPE_NODES) } else { 1 };
+        options.health = Some(HealthOptions { expect_nodes, replaces_after: None });
+        let removes_machines =
+            matches!(scene, Scene::FailedJoins | Scene::Scaling | Scene::OpenAndClose);
+        let has_copies = nodes == RECIPE_NODES && !removes_machines && rng.chance(0.3);
+        options.copies = has_copies.then_some(CopyOptions {
+            min_copies: 2,
+            zones: RECIPE_NODES,
+            first_doomed: 0,
+            only_fails_disk: false,
+        });
+        options.scene = Some(scene);
+        if scene == Scene::LargeMessages {
+            options.bounds = Bounds::default();
+        }
+        options.posts = options.posts.max(2 * options.shards);
+        options.fault_phase = SCENE_START + scene.length();
+        options.rest = rng.duration(Duration::from_millis(200)..Duration::from_secs(3));
+        options.requests = (options.fault_phase.as_millis() / options.rest.as_millis()) as usize;
+        options
+    }
+}
