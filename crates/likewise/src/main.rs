@@ -9,7 +9,7 @@ use likewise::banner::Banner;
 use likewise::config::LogFormat;
 use likewise::logging::LogQueue;
 use likewise::signals::{self, Reading};
-use likewise::{Config, Server, data, demo, keygen, logging, open_files, token};
+use likewise::{Config, Server, StartError, data, demo, keygen, logging, open_files, token};
 use likewise_cli::commands;
 use likewise_cli::error::ClientError;
 use likewise_cli::output::print;
@@ -80,7 +80,13 @@ async fn run(
     // A new node may copy an image for minutes. It has acknowledged nothing by then, so it can stop at any moment.
     let server = tokio::select! {
         biased;
-        server = Server::bind_with(config.clone(), faults) => server?,
+        server = Server::bind_with(config.clone(), faults) => match server {
+            Err(left @ StartError::Left) => {
+                tracing::info!("{left}: stopped");
+                return Ok(());
+            }
+            server => server?,
+        },
         () = &mut shutdown => return Ok(()),
     };
     let warnings = config.warnings();

@@ -35,12 +35,13 @@ use likewise_server::tls;
 use likewise_state::digest::Digest;
 use likewise_state::state::State;
 
-use crate::config::Config;
+use crate::config::{ClusterConfig, Config};
 use crate::server::advertise::{advertised, advertised_http};
 use crate::server::copying::Data;
 use crate::server::error::StartError;
 use crate::server::ports::{Ports, bind_error};
 use crate::server::recovering::{recover, warn_of_damage};
+use crate::server::stand_in::StandIn;
 
 pub mod error;
 mod advertise;
@@ -49,6 +50,7 @@ mod copying;
 mod early_timer;
 mod ports;
 mod recovering;
+mod stand_in;
 pub mod shard_file;
 
 /// A timeout that does not end, and can still be added to a time.
@@ -89,36 +91,38 @@ impl Server {
         let secret = Arc::new(secret(&config)?);
         warn_of_open_cluster(&config, &secret);
         let bound = match &config.cluster {
-            Some(cluster) => {
-                let sockets = Sockets::bind(cluster.bind)
-                    .await
-                    .map_err(bind_error("cluster", cluster.bind))?;
-                // Resolve the address before the data folder is opened, so that a wrong setting leaves no folder behind.
-                let advertise = advertised(cluster, sockets.address).await?;
-                Some((cluster, sockets, advertise))
-            }
+            Some(cluster) => Some(bind_cluster(cluster).await?),
             None => None,
         };
         let (mut data, recovery) = open_data(&config, &secret)?;
         anonymous_secret::provide(&mut access, &config, &secret)?;
         let me = me(&config, recovery.as_ref(), &data.state, address)?;
         let role = role(&config, recovery.as_ref(), &me, &data.state)?;
+        let visitor_settings = visitor_settings(&config.access, &access);
+        let (consistency, limits) = (config.consistency, config.serve_limits());
+        let (kinds, stale_files) = (config.kinds.clone(), reloader.stale());
+        let api = ApiConfig { consistency, limits, access, kinds, tls, stale_files };
         // A node that has never had data copies the image of a peer, which is faster than repair. The image replaces the
         // whole state, so the copy must end before the node starts and accepts any change.
-        let offer = match &bound {
-            Some((settings, sockets, advertise)) if data.is_unused(recovery.as_ref()) => {
-                let me =
-                    Peer { http: advertised_http(settings, *advertise, address), ..me.clone() };
-                let newcomer =
-                    copying::newcomer(me, *advertise, &config, settings, &secret, faults.clone());
-                newcomer.find_donor(&settings.join, sockets).await
+        let mut has_met_donor = false;
+        if let Some((settings, sockets, advertise)) = &bound
+            && data.is_unused(recovery.as_ref())
+        {
+            let me = Peer { http: advertised_http(settings, *advertise, address), ..me.clone() };
+            let newcomer = copying::newcomer(
+                me.clone(),
+                *advertise,
+                &config,
+                settings,
+                &secret,
+                faults.clone(),
+            );
+            if let Some(offer) = newcomer.find_donor(&settings.join, sockets).await {
+                has_met_donor = true;
+                let stand_in = StandIn::start(&config, me, *advertise, data.state.clone());
+                let copy = data.copy(offer, &config, stand_in.node().clone());
+                data = stand_in.serve_during(copy, &ports, api.clone(), &config).await?;
             }
-            _ => None,
-        };
-        let has_met_donor = offer.is_some();
-        if let Some(offer) = offer {
-            let serve = |progress| ports.serve_early(tls.as_ref(), &me.name, progress);
-            data = data.copy(offer, &config, serve).await?;
         }
         let (node, thread) = start_node(&config, &me, data, role)?;
         let name = config.cluster_name.clone();
@@ -136,7 +140,7 @@ impl Server {
                     secret,
                     versions: settings.versions,
                     voters: config.voters.clone(),
-                    visitor_settings: visitor_settings(&config.access, &access),
+                    visitor_settings,
                     faults,
                     seed: u64::from_le_bytes(*random()?.first_chunk().expect("it has 16 bytes")),
                 };
@@ -144,9 +148,6 @@ impl Server {
             }
             None => Cluster::standalone(name, me, node),
         };
-        let (consistency, limits) = (config.consistency, config.serve_limits());
-        let (kinds, stale_files) = (config.kinds.clone(), reloader.stale());
-        let api = ApiConfig { consistency, limits, access, kinds, tls, stale_files };
         Ok(Self { config, ports, recovery, cluster, thread, api, reloader })
     }
 
@@ -228,6 +229,16 @@ impl Server {
             .unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
             .map_err(StartError::Journal)
     }
+}
+
+/// Binds the cluster port. Returns the settings, the sockets, and the address at which peers reach them.
+async fn bind_cluster(
+    cluster: &ClusterConfig,
+) -> Result<(&ClusterConfig, Sockets, SocketAddr), StartError> {
+    let sockets = Sockets::bind(cluster.bind).await.map_err(bind_error("cluster", cluster.bind))?;
+    // Resolve the address before the data folder is opened, so that a wrong setting leaves no folder behind.
+    let advertise = advertised(cluster, sockets.address).await?;
+    Ok((cluster, sockets, advertise))
 }
 
 /// Recovers the likes in the data folder, and checks that the folder fits the settings.

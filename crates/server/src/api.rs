@@ -21,7 +21,7 @@ use crate::overload::Overload;
 use crate::presence::Writer;
 
 /// How a node serves its clients. The default has no access control and no TLS.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct ApiConfig {
     /// The consistency of requests that don't specify one.
     pub consistency: Consistency,
@@ -66,7 +66,7 @@ pub struct Shared {
 }
 
 /// The name of a node as the value of a header. A name may contain characters that a header can't.
-pub(crate) fn node_header(name: &str) -> HeaderValue {
+fn node_header(name: &str) -> HeaderValue {
     let encoded = utf8_percent_encode(name, CONTROLS).to_string();
     HeaderValue::from_str(&encoded).expect("percent-encoding leaves printable ASCII")
 }

@@ -23,7 +23,6 @@ mod writes;
 mod quorum;
 pub mod middleware;
 pub(crate) mod transport;
-pub mod early;
 pub mod monitoring_port;
 mod limits;
 mod openapi;

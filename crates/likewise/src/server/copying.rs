@@ -1,6 +1,5 @@
 //! The start of an empty node in a cluster: it copies the [image](likewise_node::cluster::image) of a peer, if one offers it.
 
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,9 +13,9 @@ use likewise_node::cluster::image::search::{ImageOffer, Newcomer};
 use likewise_node::cluster::joining;
 use likewise_node::cluster::secret::Secret;
 use likewise_node::memory::{self, MemoryLimit};
+use likewise_node::node::Node;
 use likewise_replica::cluster::member::Peer;
 use likewise_state::state::State;
-use tokio::sync::watch;
 
 use super::error::StartError;
 use crate::config::{ClusterConfig, Config};
@@ -54,50 +53,45 @@ impl Data {
     }
 
     /// Replaces the empty state by the image of a donor, and makes that durable. If the image fails, the state stays empty.
-    /// `serve` answers requests meanwhile, and gets a sentence that says how far the copy is.
-    pub(super) async fn copy<Serving: Future<Output = Infallible>>(
+    /// `stand_in` learns how far the copy is.
+    pub(super) async fn copy(
         mut self,
         offer: ImageOffer,
         config: &Config,
-        serve: impl FnOnce(watch::Receiver<String>) -> Serving,
+        stand_in: Node,
     ) -> Result<Self, StartError> {
-        let (progress, told) =
-            watch::channel(format!("catching up with the cluster: waiting for {}", offer.donor));
         // Mark the folder before the image is saved. After a restart without the mark, the node would find likes in its
         // folder and believe that it has caught up, although it lacks all changes since the image.
         config.data.as_deref().map(joining::mark).transpose().map_err(StartError::Joining)?;
         let copied = tokio::task::spawn_blocking(move || {
-            self.copy_on_this_thread(offer, &progress)?;
+            self.copy_on_this_thread(offer, &stand_in)?;
             // Return the buffers of the transfer to the system, and after a failure also the incomplete state.
             memory::release();
             Ok(self)
         });
-        tokio::select! {
-            copied = copied => copied.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic())),
-            never = serve(told) => match never {},
-        }
+        copied.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
     }
 
     fn copy_on_this_thread(
         &mut self,
         offer: ImageOffer,
-        progress: &watch::Sender<String>,
+        stand_in: &Node,
     ) -> Result<(), StartError> {
         let (donor, began, mut last_logged) =
             (offer.donor.clone(), Instant::now(), None::<Instant>);
-        let mut tell = |doing: String| {
+        let mut tell = |doing: String, percent: u8| {
             if last_logged.is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
                 tracing::info!("{doing}");
                 last_logged = Some(Instant::now());
             }
-            progress.send_replace(format!("catching up with the cluster: {doing}"));
+            stand_in.stand_in(doing, percent);
         };
         let received = offer.receive(&self.state, self.memory.as_ref(), |stage| match stage {
             ImageProgress::Copying(percent) => {
-                tell(format!("copying the likes of {donor}, {percent}% done"))
+                tell(format!("copying the likes of {donor}, {percent}% done"), percent)
             }
             ImageProgress::Checking => {
-                tell(format!("checking the likes that were copied from {donor}"))
+                tell(format!("checking the likes that were copied from {donor}"), 100)
             }
         });
         let instead = "this node starts empty, and gets the likes more slowly by repair";
@@ -112,7 +106,7 @@ impl Data {
                 return Ok(());
             }
         };
-        tell(format!("saving the likes that were copied from {donor}"));
+        tell(format!("saving the likes that were copied from {donor}"), 100);
         match self.journal.as_mut().map(|journal| journal.adopt(&state)) {
             Some(Err(error)) if error.is_transient() => {
                 tracing::warn!(donor, "can't save the image of a peer: {error}; {instead}");

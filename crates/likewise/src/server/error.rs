@@ -18,6 +18,9 @@ use crate::server::shard_file::ShardFileError;
 /// Why a node could not start or shut down.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
+    /// An operator has asked the node to leave before it had started. This is no failure.
+    #[error("an operator asked this node to leave while it copied the likes of a peer")]
+    Left,
     /// The data folder of a new node can't be marked as such.
     #[error(
         "can't create the file `joining` in the data folder: {0}; check its permissions and free space"

@@ -4,13 +4,12 @@ use std::convert::Infallible;
 use std::future::pending;
 use std::io;
 use std::net::SocketAddr;
+use std::os::fd::AsFd;
 
-use likewise_access::reload::Reloaded;
 use likewise_server::api::Api;
 use likewise_server::http::middleware::MiddlewareConfig;
-use likewise_server::http::{early, monitoring_port};
+use likewise_server::http::monitoring_port;
 use likewise_server::listener::listen;
-use likewise_server::tls::ServerConfig;
 use likewise_server::{http, redis};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -46,18 +45,17 @@ impl Ports {
         })
     }
 
-    /// Answers probes while a new node copies the image of a peer.
-    pub(super) async fn serve_early(
-        &self,
-        tls: Option<&Reloaded<ServerConfig>>,
-        name: &str,
-        progress: watch::Receiver<String>,
-    ) -> Infallible {
-        let serve = |listener| early::serve(listener, tls, name, progress.clone());
-        tokio::select! {
-            never = serve(&self.http) => never,
-            never = if_enabled(self.monitoring.as_ref().map(serve)) => never,
-        }
+    /// Second handles to the same sockets. A connection that waits at one handle also waits at the other.
+    pub(super) fn try_clone(&self) -> io::Result<Self> {
+        let clone = |listener: &TcpListener| {
+            TcpListener::from_std(listener.as_fd().try_clone_to_owned()?.into())
+        };
+        Ok(Self {
+            http: clone(&self.http)?,
+            http_address: self.http_address,
+            redis: self.redis.as_ref().map(clone).transpose()?,
+            monitoring: self.monitoring.as_ref().map(clone).transpose()?,
+        })
     }
 
     /// Serves clients until `shutdown` completes, and then finishes their requests within a time limit.

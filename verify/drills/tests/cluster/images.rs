@@ -1,12 +1,14 @@
 //! An empty node begins with the image of a peer.
 
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpStream;
 use std::path::Path;
 use std::time::Duration;
 
-use likewise_harness::client::{agent, get, metric};
+use likewise_harness::client::{agent, fetch, get, metric};
 use likewise_harness::log::Log;
 use likewise_harness::node::{Node, Setup};
-use likewise_harness::process::Process;
+use likewise_harness::process::{Process, free_address};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 /// A few more than a node needs to give an image.
@@ -111,9 +113,42 @@ fn an_image_comes_from_the_shard_of_the_new_node_whichever_seed_it_has() {
     assert_eq!(new.digest(), of_b.digest());
 }
 
-/// The two cases share a donor, because it takes long to fill.
+/// Starts a node whose copy stands still, checks what operators and clients see of it, and asks it to leave.
+fn check_copying_node(donor: &Node, folder: &Path) {
+    let [http, redis] = [(); 2].map(|()| free_address().to_string());
+    let setup = Setup::new("copying", folder).join(&donor.address).with(&["--redis", &redis]);
+    let (url, setup) = (format!("http://{http}"), Setup { http, ..setup });
+    let mut copying = Process::start(&mut setup.command(), &Log::default()).unwrap();
+    let is_for_it = |line: &str| line.contains("sending an image") && line.contains("copying");
+    while donor.find_log(is_for_it).is_none() {
+        assert_eq!(copying.exit_status(), None);
+        std::thread::sleep(Duration::from_millis(1));
+    }
+    donor.pause();
+
+    assert_eq!(metric(&url, r#"likewise_health{state="joining"}"#), Ok(1.0));
+    let cluster = get(&format!("{url}/v1/cluster")).unwrap();
+    assert!(cluster["members"][0]["health"] == "joining" && cluster["equal"] == false, "{cluster}");
+    let forgotten = agent(TIMEOUT).delete(format!("{url}/v1/cluster/members/frozen")).call();
+    assert_eq!(forgotten.unwrap().status(), 503);
+    assert_eq!(fetch(&format!("{url}/ui/")).unwrap().0, 200);
+    for path in ["/readyz", "/v1/posts/post-1", "/v1/cluster/shards"] {
+        let (status, body) = fetch(&format!("{url}{path}")).unwrap();
+        assert!(status == 503 && body.contains("the likes of"), "{path}: {status} {body}");
+    }
+    let (mut client, mut reply) = (TcpStream::connect(redis).unwrap(), String::new());
+    client.write_all(b"SCARD post-1\r\n").unwrap();
+    BufReader::new(client).read_line(&mut reply).unwrap();
+    assert!(reply.starts_with("-LOADING"), "{reply}");
+
+    let left = agent(TIMEOUT).post(format!("{url}/v1/cluster/leave")).send_empty().unwrap();
+    assert!(left.status().is_success() && copying.wait().success());
+    donor.resume();
+}
+
+/// The cases share a donor, because it takes long to fill.
 #[test]
-fn a_node_without_room_takes_no_image_and_a_frozen_one_holds_up_no_erasure() {
+fn a_node_that_copies_is_visible_holds_up_no_erasure_and_needs_room() {
     let folder = tempfile::tempdir().unwrap();
     let mut donor = Setup::new("donor", folder.path()).with(&["--erase-within", "1s"]).start();
     fill(&donor, 400);
@@ -134,6 +169,8 @@ fn a_node_without_room_takes_no_image_and_a_frozen_one_holds_up_no_erasure() {
     let members = get(&format!("{}/v1/cluster", donor.url)).unwrap()["members"].take();
     assert_eq!([&members[1]["name"], &members[1]["state"]], ["frozen", "left"], "{members}");
     drop(frozen);
+
+    check_copying_node(&donor, folder.path());
 
     let mut small = Setup::new("small", folder.path())
         .join(&donor.address)

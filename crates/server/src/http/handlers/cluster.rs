@@ -16,6 +16,7 @@ use likewise_replica::request::majority::ReplyStatus;
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use crate::api::Api;
 use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, segment};
 use crate::http::request::parameters::Parameters;
@@ -108,7 +109,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
         node: api.node.name().to_owned(),
         id: members[0].id.clone(),
         digest: state.tag(state.root_digest_without_times()),
-        equal: alive.all(|member| member.equal == Some(true)),
+        equal: !api.node.is_stand_in() && alive.all(|member| member.equal == Some(true)),
         sync: verdict.sync.name(),
         verdict: [vec![verdict.sentence], api.cluster.newcomers()].concat().join(" "),
         may_write: requester.may_write(),
@@ -140,6 +141,14 @@ pub(crate) async fn leave(call: Call<'_>) -> Result<Response, ApiError> {
     Ok(response)
 }
 
+/// Fails at a node that is copying an image. Such a node has not met its cluster, and knows no member and no shard map.
+pub(super) fn check_knows_cluster(api: &Api) -> Result<(), ApiError> {
+    match api.node.is_stand_in() {
+        true => Err(ApiError::NotReady(api.node.status().detail)),
+        false => Ok(()),
+    }
+}
+
 /// Removes a member that is down or has left for good, on all nodes.
 #[utoipa::path(
     delete, path = "/v1/cluster/members/{name}", operation_id = "forgetMember", tag = "operation",
@@ -149,6 +158,7 @@ pub(crate) async fn leave(call: Call<'_>) -> Result<Response, ApiError> {
 pub(crate) async fn forget(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, uri, .. } = call;
     let name = ToForget::parse(uri)?.text(&NAME).unwrap_or_default().to_owned();
+    check_knows_cluster(api)?;
     match api.cluster.forget(&name).await {
         Ok(()) => Ok(json(&ForgetAnswer { forgotten: name })),
         Err(error) => Err(ApiError::Forget { name, error }),

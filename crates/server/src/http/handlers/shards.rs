@@ -8,6 +8,7 @@ use likewise_replica::cluster::shard::Shard;
 use likewise_replica::shards::moving::status::MoveStatus;
 use likewise_state::slot::Slots;
 
+use crate::http::handlers::cluster::check_knows_cluster;
 use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, query, segment};
 use crate::http::request::parameters::Parameters;
@@ -97,6 +98,7 @@ parameters!(ToClose: NAME, DRY_RUN, IGNORE_MEMORY);
 pub(crate) async fn list(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, uri, .. } = call;
     Parameters::parse(uri, &[])?;
+    check_knows_cluster(api)?;
     answer(api.cluster.survey().await)
 }
 
@@ -118,6 +120,7 @@ pub(crate) async fn open(call: Call<'_>) -> Result<Response, ApiError> {
     });
     let change =
         MapChange::Open(parameters.text(&NAME).unwrap_or_default().into(), copies.transpose()?);
+    check_knows_cluster(api)?;
     answer(api.cluster.change_shards(&change, options(&parameters)?).await)
 }
 
@@ -134,6 +137,7 @@ pub(crate) async fn close(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, uri, .. } = call;
     let parameters = ToClose::parse(uri)?;
     let change = MapChange::Close(parameters.text(&NAME).unwrap_or_default().into());
+    check_knows_cluster(api)?;
     answer(api.cluster.change_shards(&change, options(&parameters)?).await)
 }
 
