@@ -68,7 +68,7 @@
 //!
 //! [`crate::message::moving`] has the messages, and `forwarding::routes` shows how requests follow the slots.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use likewise_state::lattice::Lattice;
@@ -116,7 +116,7 @@ pub(crate) struct Moving {
     pub(crate) placement: Placement,
     /// What the peer on each link holds.
     peer_placements: BTreeMap<LinkId, PeerPlacement>,
-    /// What the linked nodes of each other shard serve. The last report of a shard stays while no node of it is linked.
+    /// The slots that the nodes of each other shard may still serve.
     served_by_shards: BTreeMap<Shard, Slots>,
     /// `Some` once this node takes part in moving. The value is the last `Holding` that the node has sent: the hash of
     /// its map, and its slots. Before the first `Holding`, the value is empty.
@@ -402,7 +402,7 @@ impl Moving {
     /// Adapts replication to the present slots. Repair on a link compares only the slots that both ends serve, and a change
     /// goes to the peers that own or serve its slot.
     fn adapt_replication(&mut self, peers: &mut Peers, now: Duration) {
-        self.note_what_shards_serve();
+        self.note_what_shards_serve(peers);
         peers.set_serving(self.serving(), self.has_started());
         let placement = &self.placement;
         for (&link, peer) in &self.peer_placements {
@@ -413,14 +413,23 @@ impl Moving {
         }
     }
 
-    fn note_what_shards_serve(&mut self) {
-        let mut reports = BTreeMap::<Shard, Slots>::new();
+    /// Only a majority of a shard can say that the shard has stopped serving a slot. In a split, the links close one by one,
+    /// and the last one may lead to the only node that has handed the slot over.
+    fn note_what_shards_serve(&mut self, peers: &Peers) {
+        let mut reports = BTreeMap::<&Shard, (Slots, BTreeSet<NodeId>)>::new();
         for peer in self.peer_placements.values() {
             if peer.map.is_some() && peer.shard != self.placement.shard {
-                *reports.entry(peer.shard.clone()).or_default() |= peer.held.serving;
+                let (served, reporters) = reports.entry(&peer.shard).or_default();
+                *served |= peer.held.serving;
+                reporters.insert(peer.node);
             }
         }
-        self.served_by_shards.extend(reports);
+        for (shard, (served, reporters)) in reports {
+            let known = self.served_by_shards.entry(shard.clone()).or_default();
+            let is_final = peers.contacts.are_majority_of(shard, &reporters)
+                || mistake!("the last linked node speaks for its shard");
+            *known = if is_final { served } else { *known | served };
+        }
     }
 
     /// What the health of this node needs to know about moves.

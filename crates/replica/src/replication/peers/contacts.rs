@@ -21,6 +21,7 @@ use super::catching_up::Rounds;
 use super::heartbeat::Heartbeat;
 use crate::cluster::health::{Standing, Tally};
 use crate::cluster::member::{CountedMembers, Direction, NodeId};
+use crate::cluster::shard::Shard;
 use crate::limits::CONTACT_TIMEOUT;
 
 /// The records of the linked peers, of the members that count, and of other peers while they still matter.
@@ -146,6 +147,14 @@ impl Contacts {
             }
         }
         tally
+    }
+
+    /// Whether these nodes are more than half of the members of another shard, or that shard has no members.
+    pub(crate) fn are_majority_of(&self, shard: &Shard, nodes: &BTreeSet<NodeId>) -> bool {
+        self.members.of_other_shards.get(shard).is_none_or(|members| {
+            let in_touch = members.intersection(nodes).count();
+            Tally { in_touch, out_of_touch: members.len() - in_touch, excused: 0 }.has_majority()
+        })
     }
 
     /// Like [`Self::tally`] for this node's shard, with this node among those in touch.
