@@ -18,8 +18,11 @@ from urllib.parse import urlsplit
 # "shorten" is a response that ends after its first line and looks complete, as nginx sends it when the node dies.
 # A redirect leads to the node. A pair is the type and the Retry-After of a node's 503.
 # "stale" is the 503 `behind` of a node that says that it may lag.
-Named = Literal["lose", "cut", "shorten", "hang", "drip", "stale"]
+# "limit" is a 429 with the detail `LIMIT_DETAIL`, and without a Retry-After.
+Named = Literal["lose", "cut", "shorten", "hang", "drip", "stale", "limit"]
 Fault = int | bytes | tuple[str, int] | Named | Callable[[], object]
+
+LIMIT_DETAIL = "requests without a token share one budget; send a token"
 
 
 class Proxy(ThreadingHTTPServer):
@@ -78,6 +81,11 @@ class Handler(BaseHTTPRequestHandler):
             self.send_header("Likewise-Stale", "true")
             self.end_headers()
             self.wfile.write(b'{"type": "/problems/behind"}')
+            return
+        if fault == "limit":
+            self.send_response(429)
+            self.end_headers()
+            self.wfile.write(json.dumps({"detail": LIMIT_DETAIL}).encode())
             return
         if isinstance(fault, bytes):
             self.send_response(200)

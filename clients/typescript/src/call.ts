@@ -36,7 +36,24 @@ export class Call {
   }
 
   /** Sends a request with retries, and returns the JSON of the response. */
-  async request<T>(request: Request, { watch = (attempt) => attempt, isRepetition, mayBeLost }: Hooks<T> = {}): Promise<T> {
+  async request<T>(request: Request, { watch = (attempt) => attempt, ...hooks }: Hooks<T> = {}): Promise<T> {
+    let rateLimit: LikewiseError | undefined;
+    const noteRateLimit = (error: unknown) => {
+      if (error instanceof LikewiseError && error.status === 429) rateLimit = error;
+      throw error;
+    };
+    try {
+      return await this.#retry(request, { ...hooks, watch: (attempt) => watch(attempt).catch(noteRateLimit) });
+    } catch (error) {
+      // A rate limit names a remedy, which the failure of a retry must not hide.
+      if (rateLimit && error instanceof LikewiseError && error.isTemporary && !error.message.includes(rateLimit.message)) {
+        error.message += `; an earlier attempt was refused: ${rateLimit.message}`;
+      }
+      throw error;
+    }
+  }
+
+  async #retry<T>(request: Request, { watch = (attempt) => attempt, isRepetition, mayBeLost }: Hooks<T>): Promise<T> {
     const askOne: Ask<T> = (request, signal) => watch(this.#connection.attempt<T>(request, signal));
     const ask = mayBeLost ? this.#askingAround(askOne) : askOne;
     const milliseconds = this.#milliseconds;

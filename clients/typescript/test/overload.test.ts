@@ -137,6 +137,28 @@ test("the change feed needs no budget", async (t) => {
   equal(world.requests, 20 * 6);
 });
 
+const REMEDY = "requests without a token share one budget; send a token";
+const limited: Behavior = () => json({ type: "/problems/rate-limited", detail: REMEDY }, { status: 429, headers: { "Retry-After": "1" } });
+/** The options of the client, and what its requests meet in turn. The last behavior repeats. */
+const ENDS_AFTER_A_RATE_LIMIT: Record<string, [{ attempts?: number; deadline?: number }, ...Behavior[]]> = {
+  "no retry is allowed": [{ attempts: 1 }, limited],
+  "the deadline comes before the retry": [{ deadline: 500 }, limited],
+  "the retry misses the deadline": [{ deadline: 3000 }, limited, hung],
+  "another node is silent until the deadline": [{ deadline: 500 }, hung, limited],
+  "the retries fail for another reason": [{}, limited, overloaded],
+};
+
+for (const [name, [options, ...behaviors]] of Object.entries(ENDS_AFTER_A_RATE_LIMIT)) {
+  test(`the error names the remedy for a rate limit once: ${name}`, async (t) => {
+    const node: Behavior = (...request) => behaviors[Math.min(world.requests, behaviors.length) - 1](...request);
+    const world: ReturnType<typeof simulate> = simulate(t, node, node);
+    const outcome = new Likewise(URLS.slice(0, 2), options).count("p").then(() => "no error", (error: Error) => error.message);
+    await world.pass(60_000);
+    const message = await outcome;
+    equal(message.split(REMEDY).length, 2, message);
+  });
+}
+
 const ELEMENTS = {
   "like-button": '<like-button post="p" user="ann"></like-button>',
   "like-reactions": '<like-reactions post="p" user="ann" kinds="like"></like-reactions>',

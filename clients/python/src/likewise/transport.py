@@ -50,12 +50,20 @@ class _Progress:
     is_budgeted: bool
     has_begun: bool = False
     failure: Exception = field(default_factory=lambda: TimeoutError("the earlier requests have used up the time"))
+    # The last refusal with the status 429.
+    rate_limit: Refused | None = None
     # The node of the last outcome.
     node: int = 0
     # The longest Retry-After of the current round, in seconds.
     retry_after: int = 0
     # The nodes of the current round that have refused `seen` as too new, without those that say that they may lag.
     lacking: int = 0
+
+    def reason(self) -> str:
+        """Why the request has failed. A rate limit names a remedy, which the failure of a retry must not hide."""
+        if self.rate_limit is None or self.rate_limit is self.failure:
+            return str(self.failure)
+        return f"{self.failure}; an earlier attempt was refused: {self.rate_limit}"
 
 
 class Transport:
@@ -119,7 +127,7 @@ class Transport:
                 retry_until = time.monotonic() + self._retry_for
             if time.monotonic() + wait > retry_until or (deadline and wait >= deadline.left()):
                 url = self._urls[progress.node] + request.target
-                raise Unavailable(f"{request.method} {url} failed: {progress.failure}") from progress.failure
+                raise Unavailable(f"{request.method} {url} failed: {progress.reason()}") from progress.failure
             yield Pause(wait)
             backoff = min(2 * backoff, BACKOFF_MAX)
         return response
@@ -136,7 +144,7 @@ class Transport:
         while untried or running:
             if untried:
                 if deadline and not deadline.left():
-                    raise self._miss_deadline(request, running, progress.failure) from progress.failure
+                    raise self._miss_deadline(request, running, progress) from progress.failure
                 node = untried.popleft()
                 if progress.has_begun and not self._may_retry(progress, node):
                     # The request goes on, because the node may recover before a later round.
@@ -193,15 +201,15 @@ class Transport:
                 return attempt
         progress.failure = AttemptTimeout(f"no answer within {deadline}")
         if not keeps_reserve:
-            raise self._miss_deadline(request, running, progress.failure) from progress.failure
+            raise self._miss_deadline(request, running, progress) from progress.failure
         return None
 
-    def _miss_deadline(self, request: Request, running: dict[Attempt, int], failure: Exception) -> Unavailable:
+    def _miss_deadline(self, request: Request, running: dict[Attempt, int], progress: _Progress) -> Unavailable:
         """Makes the next call avoid the nodes that have not answered, and returns the error for this call."""
         for node in running.values():
             self._budgets[node].note(TimeoutError())
             self._rotation.failed(node)
-        return Unavailable(f"{request.method} {request.target} has missed {request.deadline}: {failure}")
+        return Unavailable(f"{request.method} {request.target} has missed {request.deadline}: {progress.reason()}")
 
     def _prefer_linked(self, request: Request, response: Response, node: int) -> Steps[Response]:
         """Follows the search with one read of the change feed, and returns the page of the node where it stops.
@@ -259,6 +267,8 @@ def _prefer_original(
 def _note_refusal(response: Response, progress: _Progress) -> None:
     """Raises the refusal, unless a retry may help."""
     progress.failure = Refused(response.status, response.data, response.headers.get("Location"))
+    if response.status == 429:
+        progress.rate_limit = progress.failure
     progress.attempts.failed(progress.failure)
     if progress.attempts.may_be_lost and is_seen_too_new(progress.failure) and STALE not in response.headers:
         progress.lacking += 1
