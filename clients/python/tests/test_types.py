@@ -17,6 +17,7 @@ from likewise import (
 )
 from nodes import Case
 from pydantic import TypeAdapter
+from typing_extensions import TypedDict
 
 
 class Types(Case):
@@ -57,6 +58,16 @@ class Types(Case):
                 adapter.json_schema(mode="serialization")
                 sent = adapter.dump_json(adapter.validate_python(answer), warnings="error")
                 self.assertEqual(adapter.validate_json(sent), answer)
+
+    def test_an_answer_combines_with_a_typed_dict_of_typing_extensions(self) -> None:
+        class Titled(TypedDict):
+            title: str
+
+        class TitledCount(answers.Count, Titled):
+            pass
+
+        count = {"post": "p", "likes": 1, "title": "Hello"}
+        self.assertEqual(TypeAdapter(TitledCount).validate_python(count), count)
 
     def test_both_clients_have_the_same_methods_and_parameters(self) -> None:
         def methods(client: type) -> dict[str, list[tuple[object, ...]]]:

@@ -31,7 +31,7 @@ def _call(
     route: Callable[Concatenate[Routes, P], Steps[T]],
 ) -> Callable[Concatenate["AsyncLikewise", P], Coroutine[Any, Any, T]]:
     async def method(self: "AsyncLikewise", /, *arguments: P.args, **options: P.kwargs) -> T:
-        return await self._driver.run(route(self._routes, *arguments, **options))
+        return await self._driver.run(route(self._routes.of(self), *arguments, **options))
 
     return described_as(method, route, "AsyncLikewise")
 
@@ -40,7 +40,7 @@ def _iterator(
     route: Callable[Concatenate[Routes, P], R], iterator: Callable[["AsyncDriver", R], T]
 ) -> Callable[Concatenate["AsyncLikewise", P], T]:
     def method(self: "AsyncLikewise", /, *arguments: P.args, **options: P.kwargs) -> T:
-        return iterator(self._driver, route(self._routes, *arguments, **options))
+        return iterator(self._driver, route(self._routes.of(self), *arguments, **options))
 
     return described_as(method, route, "AsyncLikewise", iterator)
 

@@ -24,7 +24,7 @@ from yarl import URL
 
 from .attempts import Unconnected
 from .pools import Pool, Pools
-from .steps import Effect, Pause, Read, Response, Start, Steps, Wait
+from .steps import Call, Effect, Pause, Read, Response, Start, Steps, Wait
 from .transport import AsyncToken, headers_with_token
 
 T = TypeVar("T")
@@ -80,6 +80,8 @@ class AsyncDriver:
                 return None
             case Read():
                 return await effect.body.read()
+            case Call():
+                return await effect.method()
 
     async def _attempt(self, start: Start) -> Response | Exception:
         request = start.request

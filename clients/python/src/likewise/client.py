@@ -46,7 +46,7 @@ def _method(
     """Makes a method that has the parameters of `route`, and that passes the route's result through `finish`."""
 
     def method(self: "Likewise", /, *arguments: P.args, **options: P.kwargs) -> T:
-        return finish(self._driver, route(self._routes, *arguments, **options))
+        return finish(self._driver, route(self._routes.of(self), *arguments, **options))
 
     return described_as(method, route, "Likewise", returns)
 

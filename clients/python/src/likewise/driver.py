@@ -14,7 +14,7 @@ from urllib3.exceptions import HTTPError
 
 from .forks import PerProcess
 from .lines import LINE_BYTES_MAX
-from .steps import Body, Effect, Pause, Read, Response, Start, Steps, Wait
+from .steps import Body, Call, Effect, Pause, Read, Response, Start, Steps, Wait
 from .transport import Token, headers_with_token
 
 T = TypeVar("T")
@@ -64,6 +64,8 @@ class Driver:
                     return effect.body.response.read1(LINE_BYTES_MAX)
                 except HTTPError as error:
                     return error
+            case Call():
+                return effect.method()
 
     def _start(self, start: Start) -> Future[Response | Exception]:
         """The timeouts of a socket cover neither the lookup of a name nor a response that arrives slowly.

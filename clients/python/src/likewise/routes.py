@@ -3,6 +3,7 @@
 import json
 import threading
 from collections.abc import Iterable, Mapping, Sequence
+from copy import copy
 from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
@@ -19,6 +20,7 @@ from .export import ExportReader
 from .forks import PerProcess
 from .ids import Id, id_text, id_texts
 from .listing import Page, Pages
+from .overrides import Client, call_request
 from .steps import Request, Response, Steps
 from .stream import EventReader
 from .transport import Transport, json_of, target
@@ -35,6 +37,9 @@ TIMEOUT = 5
 
 
 class Routes:
+    # Only the result of `of` has a client.
+    _client: Client
+
     def __init__(
         self,
         urls: str | Sequence[str],
@@ -51,10 +56,27 @@ class Routes:
         self._transport = Transport(urls, TIMEOUT if timeout is None else timeout, retry_for)
         self._clicks = PerProcess(lambda: Clicks(versions_max))
 
+    def of(self, client: Client) -> "Routes":
+        """These routes for one call of a client, with the same nodes and the same memory of clicks.
+
+        A lasting reference to the client would be a cycle, which keeps the connections of a dropped client open.
+        """
+        routes = copy(self)
+        routes._client = client
+        return routes
+
     def request(self, /, method: str, *path: Id, body: object = None, **query: object) -> Steps[Any]:
         """Calls any JSON route below /v1, such as `request("GET", "cluster")`. The request may be sent repeatedly."""
         deadline = self._begin_call(stays_with_node=method.upper() != "GET")
         return self._request(deadline, method, *path, body=body, **query)
+
+    def _client_request(self, /, *arguments: Id, **options: object) -> Steps[Any]:
+        """For calls that consist of one request. Subclasses rely on which methods come here, and with which arguments.
+
+        Clicks, `query` and `write` don't, because all their requests share one deadline. A click must also learn what
+        has become of each attempt.
+        """
+        return call_request(self._client, self.request, arguments, options)
 
     def _begin_call(self, *, stays_with_node: bool = False) -> Deadline | None:
         """Starts the deadline that all requests of one call share.
@@ -207,7 +229,7 @@ class Routes:
 
     def state(self, post: Id, user: Id, *, kind: str = "like", consistency: Consistency = None) -> Steps[answers.Like]:
         """Whether a user likes a post, or the user's `choice` in a group."""
-        like: answers.Like = yield from self.request(
+        like: answers.Like = yield from self._client_request(
             "GET", "posts", post, "likes", user, kind=kind, consistency=consistency
         )
         if "choice" in like:
@@ -219,7 +241,7 @@ class Routes:
     def count(self, post: Id, *, kind: str = "like", consistency: Consistency = None) -> Steps[answers.Count]:
         """The number of likes of a post."""
         level = _level(consistency, is_local=kind == "*")
-        return self.request("GET", "posts", post, kind=kind, consistency=level)
+        return self._client_request("GET", "posts", post, kind=kind, consistency=level)
 
     def query(
         self,
@@ -304,18 +326,18 @@ class Routes:
 
     def _listing(self, path: list[Id], field: str, limit: int, options: Mapping[str, object]) -> Pages[Any]:
         def load(cursor: str | None) -> Steps[Page[Any]]:
-            page = yield from self.request("GET", *path, limit=limit, cursor=cursor, **options)
+            page = yield from self._client_request("GET", *path, limit=limit, cursor=cursor, **options)
             return Page(page[field], page.get("next"))
 
         return load
 
     def user(self, user: Id, *, kind: str = "like") -> Steps[answers.User]:
         """The number of likes that a user has given, and whether the user is erased."""
-        return self.request("GET", "users", user, kind=kind)
+        return self._client_request("GET", "users", user, kind=kind)
 
     def total(self, prefix: str | None = None, *, kind: str = "like") -> Steps[answers.Total]:
         """The numbers of likes and of liked posts: all, or those with a prefix that ends in "/"."""
-        return self.request("GET", "total", prefix=prefix, kind=kind)
+        return self._client_request("GET", "total", prefix=prefix, kind=kind)
 
     def history(
         self,
@@ -327,7 +349,9 @@ class Routes:
         tz: str | None = None,
     ) -> Steps[list[answers.Step]]:
         """The likes of a post by when they were given. With `tz`, such as "Europe/Berlin", days and weeks are local."""
-        history = yield from self.request("GET", "posts", post, "history", kind=kind, since=since, step=step, tz=tz)
+        history = yield from self._client_request(
+            "GET", "posts", post, "history", kind=kind, since=since, step=step, tz=tz
+        )
         return cast(list[answers.Step], history["steps"])
 
     def events(
@@ -366,29 +390,29 @@ class Routes:
 
     def clear_post(self, post: Id, *, kind: str = "like", consistency: Consistency = None) -> Steps[int]:
         """Removes the likes of one kind or group from a post, and returns their number."""
-        cleared = yield from self.request("DELETE", "posts", post, "likes", kind=kind, consistency=consistency)
+        cleared = yield from self._client_request("DELETE", "posts", post, "likes", kind=kind, consistency=consistency)
         return int(cleared["removed"])
 
     def delete_post(self, post: Id, *, consistency: Consistency = None) -> Steps[None]:
         """Removes all likes of a post, and refuses new ones until it is reopened."""
-        yield from self.request("DELETE", "posts", post, consistency=consistency)
+        yield from self._client_request("DELETE", "posts", post, consistency=consistency)
 
     def reopen_post(self, post: Id, *, consistency: Consistency = None) -> Steps[None]:
         """Lets a deleted post take likes again."""
-        yield from self.request("PUT", "posts", post, consistency=consistency)
+        yield from self._client_request("PUT", "posts", post, consistency=consistency)
 
     def clear_user(self, user: Id, *, consistency: Consistency = None) -> Steps[int]:
         """Removes all likes of a user, and returns their number."""
-        cleared = yield from self.request("DELETE", "users", user, "likes", consistency=consistency)
+        cleared = yield from self._client_request("DELETE", "users", user, "likes", consistency=consistency)
         return int(cleared["removed"])
 
     def erase_user(self, user: Id, *, consistency: Consistency = None) -> Steps[None]:
         """Removes all likes and the id of a user, and refuses new likes until the user is reopened."""
-        yield from self.request("DELETE", "users", user, consistency=consistency)
+        yield from self._client_request("DELETE", "users", user, consistency=consistency)
 
     def reopen_user(self, user: Id, *, consistency: Consistency = None) -> Steps[None]:
         """Lets an erased user like posts again."""
-        yield from self.request("PUT", "users", user, consistency=consistency)
+        yield from self._client_request("PUT", "users", user, consistency=consistency)
 
 
 def _level(consistency: Consistency, *, is_local: bool) -> Consistency:

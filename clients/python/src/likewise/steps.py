@@ -4,7 +4,7 @@ The logic consists of generators, called steps. Steps never touch the network an
 and a driver performs the effect and sends the result back. So the same steps serve a thread and an event loop.
 """
 
-from collections.abc import Collection, Generator, Mapping
+from collections.abc import Callable, Collection, Generator, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Protocol, TypeVar
 
@@ -86,7 +86,14 @@ class Read:
     body: Any
 
 
-Effect = Start | Wait | Pause | Read
+@dataclass(frozen=True)
+class Call:
+    """Calls a method of the client. The result is what the method returns, which an event loop awaits first."""
+
+    method: Callable[[], Any]
+
+
+Effect = Start | Wait | Pause | Read | Call
 Steps = Generator[Effect, Any, T]
 
 
