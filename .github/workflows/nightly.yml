@@ -24,7 +24,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [advisories, simulator-default, simulator-moving, simulator-copies, simulator-health, simulator-clicks, simulator-marks, fuzzer, schedules, drills, mixed]
+        # A copy of the list in .ci/nightly. `.ci/nightly --check` compares the two.
+        part: [simulator-default, simulator-moving, simulator-copies, simulator-health, simulator-clicks, simulator-marks, fuzzer, schedules, drills, mixed, advisories]
     steps:
       - uses: actions/checkout@v6
         with:
