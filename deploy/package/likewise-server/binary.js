@@ -58,6 +58,9 @@ function findInPackage() {
  * @returns {string}
  */
 function findManifest(name) {
+  // Only a likewise-server that was packed to be installed from a file has this copy.
+  const included = path.join(__dirname, name, "package.json");
+  if (fs.existsSync(included)) return included;
   try {
     return require.resolve(`${name}/package.json`);
   } catch (cause) {

@@ -2,6 +2,7 @@
 // The command `likewise`. This wrapper runs the binary with the wrapper's arguments and streams, and ends as the binary ends.
 
 const { spawn } = require("node:child_process");
+const fs = require("node:fs");
 const os = require("node:os");
 const path = require("node:path");
 
@@ -13,8 +14,17 @@ const { findBinary } = require("./binary.js");
 const SIGNALS = ["SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM"];
 /** Two requests to stop count as one within this time, because npm repeats a Ctrl-C that the wrapper has already received. */
 const REPEAT_MS = 250;
-/** How often the wrapper checks that npx is still running. */
-const NPX_CHECK_MS = 200;
+/** How often the wrapper checks that its parent is still running. */
+const PARENT_CHECK_MS = 200;
+/** A parent that ends within this time of a SIGHUP has ended with its terminal. */
+const HANGUP_MS = 2000;
+/** In a shell command: an `&` that is no part of `&&` or of a redirection such as `2>&1`, or a program that detaches. */
+const BACKGROUND = /(?<![&<>])&(?!&)|\b(nohup|setsid)\b/;
+
+/**
+ * When the wrapper has last passed on a SIGHUP, and a request to stop.
+ * @typedef {{ hangupMs: number, stopMs: number }} LastSignals
+ */
 
 function main() {
   // Read first, because the parent may end while the wrapper starts.
@@ -32,8 +42,8 @@ function main() {
   if (binary.pid === undefined) return;
 
   const sendSignal = startGuard(binary);
-  forwardSignals(sendSignal);
-  stopWithNpx(parent, sendSignal);
+  const last = forwardSignals(sendSignal);
+  stopWithPackageManager(parent, last, sendSignal);
   binary.on("exit", exitLikeBinary);
 }
 
@@ -64,37 +74,72 @@ function startGuard(binary) {
   };
 }
 
-/** @param {(signal: NodeJS.Signals) => void} sendSignal */
+/**
+ * @param {(signal: NodeJS.Signals) => void} sendSignal
+ * @returns {LastSignals} an object that each later signal updates
+ */
 function forwardSignals(sendSignal) {
+  const last = { hangupMs: -Infinity, stopMs: -Infinity };
   for (const signal of SIGNALS) {
-    let previousMs = -Infinity;
     process.on(signal, () => {
       const nowMs = performance.now();
-      // SIGHUP makes a node reload its files, which may have changed again.
-      if (signal !== "SIGHUP" && nowMs - previousMs < REPEAT_MS) return;
-      previousMs = nowMs;
+      // SIGHUP makes a node reload its files, which may have changed again. So no SIGHUP counts as a repetition.
+      if (signal === "SIGHUP") last.hangupMs = nowMs;
+      else if (nowMs - last.stopMs < REPEAT_MS) return;
+      else last.stopMs = nowMs;
       sendSignal(signal);
     });
   }
+  return last;
 }
 
 /**
- * npx starts the wrapper through a shell, and passes SIGTERM only to that shell. The shell of Debian and Ubuntu then ends
- * without passing the signal on. The wrapper notices that by getting a new parent.
+ * A package manager starts the wrapper through a shell, and passes SIGTERM only to that shell. The shell of Debian and
+ * Ubuntu then ends without passing the signal on. The wrapper notices that by getting a new parent.
  * @param {number} parent is the process id of the wrapper's first parent
+ * @param {LastSignals} last
  * @param {(signal: NodeJS.Signals) => void} sendSignal
  */
-function stopWithNpx(parent, sendSignal) {
+function stopWithPackageManager(parent, last, sendSignal) {
+  const { npm_lifecycle_event: event, npm_lifecycle_script: script = "", npm_config_user_agent: manager } = process.env;
+  const isNpx = event === "npx" && /^["']?likewise\b/.test(script);
   // Any other parent may have put the node into the background on purpose.
-  const { npm_lifecycle_event: event, npm_lifecycle_script: script = "" } = process.env;
-  if (event !== "npx" || !/^["']?likewise\b/.test(script)) return;
+  if (!isNpx && !(manager && isWaitingShell(parent))) return;
 
+  const stop = () => {
+    // A signal to the whole process group has reached the node too, and a second one would drop its open requests.
+    if (last.stopMs !== -Infinity) return;
+    // After `nohup npm start &`, closing the terminal ends npm and its shell, because Node.js undoes what nohup does.
+    if (!isNpx && performance.now() - last.hangupMs < HANGUP_MS) return;
+    sendSignal("SIGTERM");
+  };
   const timer = setInterval(() => {
     if (process.ppid === parent) return;
     clearInterval(timer);
-    sendSignal("SIGTERM");
-  }, NPX_CHECK_MS);
+    // The signal that has ended the parent may be waiting for its handler in this process.
+    setImmediate(stop);
+  }, PARENT_CHECK_MS);
   timer.unref();
+}
+
+/**
+ * Whether a process is `sh -c COMMAND`, where COMMAND runs this wrapper and puts nothing into the background.
+ * Such a shell waits for the wrapper, so only a signal can end the shell first.
+ * @param {number} processId
+ * @returns {boolean}
+ */
+function isWaitingShell(processId) {
+  let commandLine;
+  try {
+    commandLine = fs.readFileSync(`/proc/${processId}/cmdline`, "utf8");
+  } catch {
+    // The process has ended, or the system is not Linux.
+    return false;
+  }
+  const [program, flag, command = ""] = commandLine.split("\0");
+  if (!program.endsWith("sh") || flag !== "-c" || BACKGROUND.test(command)) return false;
+  const words = command.split(/[\s"';&|()]+/);
+  return words.some((word, place) => path.basename(word) === "likewise" && words[place + 1] === process.argv[2]);
 }
 
 /**
