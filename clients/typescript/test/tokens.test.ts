@@ -22,7 +22,11 @@ const TOKEN_URL = 'LikeButton.tokenUrl = "/token";';
 function jwtOf(sub: string, claims = {}, key = KEY): string {
   const exp = Math.floor(Date.now() / 1000) + LIFETIME_SECONDS;
   const parts = [{ alg: "HS256" }, { sub, exp, jti: randomUUID(), ...claims }];
-  const signed = parts.map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".");
+  return sign(parts.map((part) => JSON.stringify(part)), key);
+}
+
+function sign(parts: string[], key = KEY): string {
+  const signed = parts.map((part) => Buffer.from(part).toString("base64url")).join(".");
   return `${signed}.${createHmac("sha256", key).update(signed).digest("base64url")}`;
 }
 
@@ -153,6 +157,19 @@ test("the user may be in another claim than `sub`", async (t) => {
   const { site, visit } = await start(t, "--jwt-user-claim", "id");
   site.respond = (response) => response.end(jwtOf("auth0|abc", { id: 7 }));
   await toggle(await visit(TOKEN_URL, 'user="7"'), "#p");
+});
+
+test("the user may be an integer of 64 bits, and is not taken for its neighbor", async (t) => {
+  const { site, visit } = await start(t, "--jwt-user-claim", "id");
+  const exp = Math.floor(Date.now() / 1000) + LIFETIME_SECONDS;
+  const others = '"name": "a \\" 12345678901234567890", "ratio": 0.12345678901234567';
+  for (const id of ["9007199254740993", "18446744073709551615", "9223372036854775807"]) {
+    site.respond = (response) => response.end(sign(['{ "alg": "HS256" }', `{ ${others}, "id": ${id}, "exp": ${exp} }`]));
+    await toggle(await visit(TOKEN_URL, `user="${id}"`), "#p");
+  }
+  const page = await visit(TOKEN_URL, 'user="9223372036854775806"');
+  await logs(page, /but the element has user="9223372036854775806"/);
+  await shows(page, "#p", "🎉: 4");
 });
 
 test("public counts stay live while a token function fails, and the user's like appears when it works", async (t) => {

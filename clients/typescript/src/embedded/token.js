@@ -145,11 +145,21 @@ function claimsOf(token) {
     const [, payload = ""] = token.split(".");
     const bytes = atob(payload.replaceAll("-", "+").replaceAll("_", "/"));
     // `escape` writes each byte as a percent escape, and `decodeURIComponent` reads the escapes as UTF-8.
-    const claims = JSON.parse(decodeURIComponent(escape(bytes)));
+    const claims = JSON.parse(quoteLongIntegers(decodeURIComponent(escape(bytes))));
     return typeof claims === "object" ? claims : null;
   } catch {
     return null;
   }
+}
+
+/**
+ * `JSON.parse` may round an integer of 16 digits or more, such as an id of 64 bits. This turns them into strings.
+ * @param {string} json
+ */
+function quoteLongIntegers(json) {
+  // Strings are matched as a whole, so that the digits in them stay as they are.
+  const stringOrNumber = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
+  return json.replace(stringOrNumber, (value) => (/^-?\d{16,}$/.test(value) ? `"${value}"` : value));
 }
 
 /** @param {string} text */
