@@ -17,6 +17,8 @@ export interface LikeAttributes {
   user?: string | number;
   anonymous?: boolean;
   base?: string;
+  /** The count to show until the node has answered. For reactions, one number for each kind, separated by spaces. */
+  count?: string | number;
   label?: string;
   "label-count"?: string;
   "label-error"?: string;

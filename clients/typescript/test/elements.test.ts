@@ -161,6 +161,26 @@ test("the keyboard reaches all reactions, also in the picker", async (t) => {
   equal(await page.locator("#b").getByRole("alert").textContent(), "Log in to like this");
 });
 
+test("an empty span renames a built-in icon, and any child that draws something replaces it", async (t) => {
+  const node = await startNode(t, "--cors-origins", "*");
+  const children = [
+    '<span slot="vote:up" aria-label="Gut"></span>',
+    '<span slot="vote:up" aria-label="Gut">+</span>',
+    '<span slot="vote:up" aria-label="Gut" class="icon"></span>',
+    '<span slot="vote:up" aria-label="Gut" id="drawn"></span>',
+    '<i slot="vote:up" aria-label="Gut"></i>',
+  ];
+  const tags = children.map((child) => `<like-reactions post="p" kinds="vote:up">${child}</like-reactions>`).join("");
+  const head = `<style>#drawn::before { content: "+" }</style><script type="module" async src="${node.url}/like-button.js"></script>`;
+  const page = await open(t, await serve(t, (_, response) => void response.end(documentOf(head + tags))));
+  await shows(page, "body", children.map(() => "Gut: 0").join(" "));
+  const builtIn = () => page.locator("[data-kind] svg").evaluateAll((icons) => icons.map((icon) => icon.getClientRects().length));
+  deepEqual(await builtIn(), [1, 0, 0, 0, 0]);
+  equal(await page.locator("#drawn").isVisible(), true);
+  await page.locator("span[slot]").first().evaluate((child) => child.append("+"));
+  deepEqual(await builtIn(), [0, 0, 0, 0, 0]);
+});
+
 test("an emoji is the listed one despite U+FE0F, and an unlisted kind rolls back", async (t) => {
   const element = '<like-reactions id="a" post="p" user="ann" kinds="\u2764 👍\uFE0F 🎉"></like-reactions>';
   const { likes, visit } = await start(t, element, "--kinds", "\u2764\uFE0F,👍");

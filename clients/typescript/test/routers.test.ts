@@ -1,4 +1,4 @@
-// The attribute `page` on sites whose router changes the address, the canonical link and the content without a reload.
+// The attribute `page` on sites whose scripts change the address, the canonical link and the content without a reload.
 
 import { deepEqual, equal } from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -12,154 +12,108 @@ import { eventually, serve, startNode } from "./nodes.js";
 
 const BUTTON = '<like-button page="blog/" user="ann"></like-button>';
 
-async function start(t: TestContext, { hasNavigationApi = false } = {}) {
+async function start(t: TestContext) {
   const node = await startNode(t, "--cors-origins", "*");
-  let head = "";
-  let body = "";
-  const site = await serve(t, (_, response) => {
-    const setUp = hasNavigationApi ? "" : "<script>window.navigation = undefined</script>";
-    const script = `<script type="module" src="${node.url}/like-button.js"></script>`;
-    response.end(documentOf(body).replace("</head>", `${head}${setUp}${script}</head>`));
-  });
+  let html = "";
+  const site = await serve(t, (_, response) => void response.end(html));
   const page = await open(t, "about:blank");
+  /** Loads the address /one, with a canonical link if `link` is given. */
   const visit = (tags: string, link = "") => {
-    head = link && `<link rel="canonical" href="${link}">`;
-    body = tags;
+    const head = `${link && `<link rel="canonical" href="${link}">`}<script type="module" async src="${node.url}/like-button.js"></script>`;
+    html = documentOf(tags).replace("</head>", `${head}</head>`);
     return page.goto(`${site}/one`);
   };
-  return { likes: new Likewise(node.url), page, visit, script: `${node.url}/like-button.js` };
+  return { likes: new Likewise(node.url), page, visit };
 }
 
-/** Does one step of a router on its way to the page `two`, and clicks in the same task. Returns the id of the click. */
-async function clickAfter(page: Page, step: string): Promise<string> {
-  return page.evaluate((step) => {
-    const button = () => document.querySelector("like-button") as LikeButton;
-    if (step === "address") history.pushState(null, "", "/two");
-    if (step === "comments") history.replaceState(null, "", "/one/comments");
-    if (step === "link") document.querySelector("link")?.setAttribute("href", "/posts/two");
-    if (step === "comments") document.body.append("3 comments");
-    if (["text", "swap"].includes(step)) document.querySelector("h1")?.append(" and more");
-    if (step === "swap") button().outerHTML = '<like-button page="blog/" user="ann"></like-button>';
-    const saved = new Promise<string>((done) => button().addEventListener("like-change", ({ detail }) => done(detail.post)));
-    button().toggle();
+/** What a script changes. An empty `link` removes the link, and `isRedrawn` brings a new title, heading and element. */
+interface Change {
+  push?: string;
+  replace?: string;
+  link?: string;
+  isRedrawn?: boolean;
+}
+
+/** Makes a change, and clicks in the same task. Returns the id of the click. */
+function clickAfter(page: Page, change: Change = {}): Promise<string> {
+  return page.evaluate(({ push, replace, link, isRedrawn }) => {
+    if (push) history.pushState(null, "", push);
+    if (replace) history.replaceState(null, "", replace);
+    if (link !== undefined) document.querySelector("link")?.remove();
+    if (link) document.head.append(Object.assign(document.createElement("link"), { rel: "canonical", href: link }));
+    if (isRedrawn) {
+      document.title += " and more";
+      document.body.innerHTML = `<h1>${document.title}</h1>${document.querySelector("like-button")?.outerHTML}`;
+    }
+    const button = document.querySelector("like-button") as LikeButton;
+    const saved = new Promise<string>((done) => {
+      button.addEventListener("like-change", ({ detail }) => detail.source === "here" && done(detail.post));
+    });
+    button.toggle();
     return saved;
-  }, step);
+  }, change);
 }
 
-test("a click belongs to the page that the reader sees, in each order of a router's steps", async (t) => {
+test("a click counts for the canonical link, or else for the address, whatever happens to the content", async (t) => {
   const { page, visit } = await start(t);
-  // The first canonical link, the steps, and the id after each step. `text` keeps the element, and `swap` replaces it.
-  // A question mark stands for a moment in which nothing but the content names the new page.
-  const cases = [
-    ["", "address text", "one two"],
-    ["", "address swap", "one two"],
-    ["", "text address", "? two"],
-    ["", "swap address", "? two"],
-    ["/one", "address text", "one two"],
-    ["/one", "address swap", "one two"],
-    ["/one", "comments", "one"],
-    ["/posts/one", "comments", "posts/one"],
-    ["/posts/one", "address text link", "posts/one two posts/two"],
-    ["/posts/one", "address link text", "posts/one posts/one posts/two"],
-    ["/posts/one", "link address text", "posts/one posts/one posts/two"],
-    ["/posts/one", "link swap address", "posts/one posts/two posts/two"],
-    ["/posts/one", "text link address", "? posts/two posts/two"],
-    ["/posts/one", "swap address link", "? two posts/two"],
+  // The first link, the change, the path in the id, and whether the console warns.
+  const cases: [string, Change, string, boolean][] = [
+    ["", { push: "/two" }, "two", false],
+    ["", { replace: "/two" }, "two", false],
+    ["", { link: "/two", push: "/two" }, "two", false],
+    ["/one", { push: "/two", link: "/two" }, "two", false],
+    ["/one", { push: "/two", link: "/two.html" }, "two.html", false],
+    ["/one", { push: "/two", link: "" }, "two", false],
+    ["/one", { replace: "/en/one" }, "one", false],
+    ["/one", { push: "/en/one" }, "one", false],
+    ["/one", { push: "/one/comments" }, "one", true],
+    ["/one", { replace: "/de/eins" }, "one", true],
+    ["/one", { link: "/two" }, "two", true],
   ];
-  for (const [link, steps, expected] of cases) {
-    await visit(`<h1>One</h1>${BUTTON}`, link);
-    // The router's time limit must not pass on a slow machine.
-    await page.evaluate(() => void (performance.now = () => 1));
-    const ids = [];
-    for (const step of steps.split(" ")) ids.push((await clickAfter(page, step)).replace("blog/", ""));
-    if (expected.startsWith("?")) ids[0] = "?";
-    equal(ids.join(" "), expected, `${steps}, with the link "${link}"`);
+  for (const [link, change, path, warns] of cases) {
+    for (const isRedrawn of [false, true]) {
+      await visit(`<h1>One</h1>${BUTTON}`, link);
+      equal(await clickAfter(page, { ...change, isRedrawn }), `blog/${path}`, JSON.stringify({ link, change, isRedrawn }));
+      if (warns) await logs(page, /because the canonical link names that path/);
+    }
   }
 });
 
-/** Does all steps of a router at once. The title stays as it is, and so does the canonical link without `link`. */
-function route(page: Page, address: string, html: string, link?: string) {
-  return page.evaluate(
-    ({ address, html, link }) => {
-      history.pushState(null, "", address);
-      if (link) document.querySelector("link")?.setAttribute("href", link);
-      document.body.innerHTML = html;
-    },
-    { address, html, link },
-  );
-}
-
-test("the canonical link of an earlier page is ignored, even if that page had no element", async (t) => {
-  for (const hasNavigationApi of [false, true]) {
-    const { page, visit } = await start(t, { hasNavigationApi });
-    await visit("List", "/");
-    await route(page, "/two", BUTTON);
-    equal(await clickAfter(page, ""), "blog/two");
-    await route(page, "/about", "About", "/about");
-    await route(page, "/three", BUTTON);
-    equal(await clickAfter(page, ""), "blog/three");
-  }
+test("a page keeps its likes if a script changes the address before the elements load", async (t) => {
+  const { likes, page, visit } = await start(t);
+  await likes.like("blog/one", "bob");
+  await visit(`<script>history.replaceState(null, "", "/en/one")</script>${BUTTON}`, "/one");
+  await page.getByRole("img", { name: "Likes: 1" }).waitFor();
+  equal(await clickAfter(page), "blog/one");
 });
 
-test("a script that loads late finds the earlier pages in the history", async (t) => {
-  const { script } = await start(t);
-  const page = await open(t, await serve(t, (_, response) => void response.end(documentOf('<link rel="canonical" href="/">'))));
-  await page.evaluate(() => void document.head.append(...document.querySelectorAll("link")));
-  await route(page, "/about", "About", "/about");
-  await route(page, "/two", BUTTON);
-  await page.addScriptTag({ url: script, type: "module" });
-  equal(await clickAfter(page, ""), "blog/two");
-});
-
-test("on a site with one title, a post below a list is not taken for a tab of the list", async (t) => {
+test("a link that may be stale or wrong prints one line with the remedy, unless the element names its page", async (t) => {
   const { page, visit } = await start(t);
-  for (const [list, post] of [["List", BUTTON], [`<h1>List</h1>${BUTTON}`, `<h1>Post</h1>${BUTTON}`]]) {
-    await visit(list, "/one");
-    await route(page, "/one/post", post);
-    equal(await clickAfter(page, ""), "blog/one/post");
-  }
+  await visit(BUTTON, "/one");
+  for (const push of ["/two", "/three"]) equal(await clickAfter(page, { push, isRedrawn: true }), "blog/one");
+  await logs(page, /a click at \/two counts for \/one, .* set the link for each page, or remove the link/);
+  await visit(BUTTON, "/");
+  equal(await clickAfter(page), "blog/");
+  await logs(page, /a click at \/one counts for \/,/);
+  await visit('<like-button page="blog/" href="/two" user="ann"></like-button>', "/");
+  equal(await clickAfter(page), "blog/two");
 });
 
-test("after the Back button, text that has loaded late is not taken for the previous page", async (t) => {
-  const { page, visit } = await start(t, { hasNavigationApi: true });
-  await visit(BUTTON);
-  await page.evaluate(() => void (performance.now = () => 1));
-  await route(page, "/two", `<h1>Two</h1>${BUTTON}`);
-  await clickAfter(page, "text");
-  await page.goBack();
-  equal(await clickAfter(page, ""), "blog/two");
-  equal(await clickAfter(page, "text"), "blog/one");
-});
-
-test("the count follows a router without a click, also back, and also if no text changes", async (t) => {
+test("the count follows the address, the Back button and the link without a click", async (t) => {
   const { likes, page, visit } = await start(t);
   await likes.write([{ post: "blog/two", user: "bob" }, { post: "blog/three", user: "bob" }, { post: "blog/three", user: "carl" }]);
+  const hasCount = (count: number) => page.getByRole("img", { name: `Likes: ${count}` }).waitFor();
   await visit(BUTTON);
-  await page.getByRole("img", { name: "Likes: 0" }).waitFor();
-  await page.evaluate(() => {
-    history.pushState(null, "", "/two");
-    document.title = "Two";
-  });
-  await page.getByRole("img", { name: "Likes: 1" }).waitFor();
-  await page.evaluate(() => {
-    history.back();
-    document.title = "One";
-  });
-  await page.getByRole("img", { name: "Likes: 0" }).waitFor();
-  await page.evaluate(() => {
-    history.pushState(null, "", "/three");
-    const now = performance.now.bind(performance);
-    performance.now = () => 100 * now();
-  });
-  await page.getByRole("img", { name: "Likes: 2" }).waitFor();
-});
-
-test("text that has loaded before the reader follows a link is not taken for the next page", async (t) => {
-  const { page, visit } = await start(t);
-  await visit(`<h1>One</h1><a href="#next">Next</a>${BUTTON}`);
-  await clickAfter(page, "text");
-  await page.getByText("Next").click();
-  equal(await clickAfter(page, "address"), "blog/one");
+  await hasCount(0);
+  await page.evaluate(() => history.pushState(null, "", "/two"));
+  await hasCount(1);
+  await page.goBack();
+  await hasCount(0);
+  // Next.js may put the link into the body.
+  await page.evaluate(() => document.body.insertAdjacentHTML("beforeend", '<link rel="canonical" href="/three">'));
+  await hasCount(2);
+  await page.locator("link").evaluate((link) => link.setAttribute("href", "/two"));
+  await hasCount(1);
 });
 
 test("a list shows the count of each page from its link", async (t) => {
@@ -175,7 +129,7 @@ test("a list shows the count of each page from its link", async (t) => {
 test("the button restores its attributes after a library has morphed the page", async (t) => {
   const { page, visit } = await start(t);
   await visit(BUTTON);
-  await clickAfter(page, "");
+  await clickAfter(page);
   const restored = await page.locator("like-button").evaluate((button) => {
     for (const name of ["liked", "state"]) button.removeAttribute(name);
     return button.matches("[liked][state=idle]");

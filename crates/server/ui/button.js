@@ -11,7 +11,7 @@ const LOG_MAX = 5;
 LikeButton.token = token;
 
 const module = new URL("../like-button.js", import.meta.url).href;
-byId("snippet").textContent = `<script type="module"
+byId("snippet").textContent = `<script type="module" async
   src="${module}"></script>
 
 <like-button post="my-post" user="ann"></like-button>

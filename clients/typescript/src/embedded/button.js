@@ -63,7 +63,7 @@ export class LikeButton extends LikeElement {
 
   /** The count, or undefined until it is known. */
   get likes() {
-    return this.choiceOf(this.#kind)?.likes(this.#kind);
+    return this.likesOf(this.#kind);
   }
 
   /**

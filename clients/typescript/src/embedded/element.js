@@ -3,9 +3,10 @@
 /** @import { Notice } from "./choice.js" */
 import { Choice } from "./choice.js";
 import { LikewiseError, resolveUrl } from "./connection.js";
+import { renderedCount } from "./counts.js";
 import { isWorthRetrying, logError, logMistake } from "./errors.js";
 import { groupOf } from "./kind.js";
-import { checkPage, followPage, unfollowPage, watchContent } from "./page.js";
+import { checkPage, followPage, unfollowPage, warnOfOtherLink } from "./page.js";
 import { dependsOnPage, flawOf, postOf } from "./post.js";
 import { joinFeed, leaveFeed, onVisitorChange, retryTokens, scheduleFeeds } from "./schedule.js";
 import { Session } from "./session.js";
@@ -35,6 +36,9 @@ button:disabled { opacity: .5; cursor: default }
   [aria-pressed=true] { border: 3px solid Highlight }
 }`;
 
+/** How long bundled elements wait for `LikeButton.base`. After that, they look for a node at the page's own origin. */
+const BASE_WAIT_MS = 3000;
+
 /** A server has no HTMLElement, and must still be able to import the classes. */
 const BaseElement = globalThis.HTMLElement ?? /** @type {typeof HTMLElement} */ (/** @type {unknown} */ (Object));
 
@@ -43,13 +47,16 @@ const connectedElements = new Set();
 /** @type {Map<string, CSSStyleSheet>} */
 const sheets = new Map();
 let defaultBase = "/";
+let hasDefaultBase = false;
+/** @type {ReturnType<typeof setTimeout> | undefined} */
+let baseTimer;
 /** @type {Token} */
 let defaultToken = null;
 /** @type {string | null} */
 let defaultTokenUrl = null;
 
 export class LikeElement extends BaseElement {
-  static observedAttributes = ["post", "page", "href", "user", "anonymous", "base", "label", "label-count", "label-error", "label-login"];
+  static observedAttributes = ["post", "page", "href", "user", "anonymous", "base", "count", "label", "label-count", "label-error", "label-login"];
 
   /** The node for all elements without the attribute `base`. */
   static get base() {
@@ -58,6 +65,12 @@ export class LikeElement extends BaseElement {
   static set base(url) {
     checkCopy();
     defaultBase = typeof document === "undefined" ? url : (folderOf(url) ?? url);
+    LikeElement.#endWaitForBase();
+  }
+
+  static #endWaitForBase() {
+    hasDefaultBase = true;
+    clearTimeout(baseTimer);
     for (const element of connectedElements) element.#attach();
   }
 
@@ -90,6 +103,16 @@ export class LikeElement extends BaseElement {
   #choices = [];
   /** The attributes that the choices were made for. */
   #key = "";
+  /**
+   * The counts from before a change of the user or of the kinds, until the node has answered again.
+   * @type {Map<string, number | undefined>}
+   */
+  #keptCounts = new Map();
+  /**
+   * The clicks made while the element waits for `LikeButton.base`, and so for at most BASE_WAIT_MS.
+   * @type {{ post: string, user: string | null, kind: string, liked: boolean | undefined }[]}
+   */
+  #earlyClicks = [];
   #status = make("span", { role: "status" });
   #message = make("span", { part: "message", role: "alert" });
   /**
@@ -158,6 +181,14 @@ export class LikeElement extends BaseElement {
   }
 
   /**
+   * The same with repetitions, as the attribute `count` must match them.
+   * @protected
+   */
+  listedKinds() {
+    return this.namedKinds();
+  }
+
+  /**
    * Brings the shadow tree up to date.
    * @protected
    */
@@ -188,6 +219,19 @@ export class LikeElement extends BaseElement {
   }
 
   /**
+   * The count to show: that of the node, or else the last one known, or else the one that a server has rendered.
+   * @protected
+   * @param {string} kind
+   */
+  likesOf(kind) {
+    const choice = this.choiceOf(kind);
+    const likes = choice?.likes(kind);
+    if (likes !== undefined) return likes;
+    const earlier = this.#keptCounts.get(kind) ?? renderedCount(this, this.listedKinds(), kind);
+    return earlier === undefined ? undefined : earlier + Number(choice?.chosen === kind);
+  }
+
+  /**
    * Does what a click on a kind does.
    * @protected
    * @param {string} kind
@@ -195,11 +239,13 @@ export class LikeElement extends BaseElement {
    */
   choose(kind, liked) {
     if (dependsOnPage(this)) checkPage();
+    if (dependsOnPage(this) && !this.hasAttribute("href")) warnOfOtherLink();
     const choice = this.choiceOf(kind);
     this.#message.textContent = "";
     if (choice?.session.mayWrite) {
       this.onState("saving");
-      void choice.set(kind, liked === undefined ? choice.chosen !== kind : liked);
+      if (this.#waitsForBase) this.#earlyClicks.push({ post: choice.post, user: this.getAttribute("user"), kind, liked });
+      else void choice.set(kind, liked === undefined ? choice.chosen !== kind : liked);
     } else if (choice) {
       this.#askForLogin(choice, kind);
     }
@@ -212,6 +258,10 @@ export class LikeElement extends BaseElement {
   loginHint() {
     const mustLogIn = this.#choices[0]?.session.mayWrite === false;
     return mustLogIn ? this.#loginLabel : "";
+  }
+
+  get #waitsForBase() {
+    return !hasDefaultBase && !this.hasAttribute("base");
   }
 
   get #loginLabel() {
@@ -254,12 +304,33 @@ export class LikeElement extends BaseElement {
       this.#choices.forEach(leaveFeed);
       const flaw = post === null ? null : flawOf(post);
       if (flaw) logError(flaw);
+      this.#keepCounts(base, post);
       this.#choices = post && !flaw ? byGroup(kinds).map((group) => this.#newChoice(session, post, group)) : [];
       this.#message.textContent = "";
       this.onState("idle");
     }
-    this.#choices.forEach(joinFeed);
+    if (this.#waitsForBase) baseTimer ??= setTimeout(LikeElement.#endWaitForBase, BASE_WAIT_MS);
+    else this.#start();
     this.#onVisitor();
+  }
+
+  /** Asks for the counts, and saves the early clicks that were meant for the present post and user. */
+  #start() {
+    this.#choices.forEach(joinFeed);
+    for (const { post, user, kind, liked } of this.#earlyClicks.splice(0)) {
+      if (this.choiceOf(kind)?.post === post && this.getAttribute("user") === user) this.choose(kind, liked);
+    }
+  }
+
+  /**
+   * A count does not depend on the reader, so it holds as long as the node and the post stay the same.
+   * @param {string} base
+   * @param {string | null} post
+   */
+  #keepCounts(base, post) {
+    const staying = this.#choices.filter((choice) => choice.session.base === base && choice.post === post);
+    const counts = staying.flatMap((choice) => choice.kinds.map((kind) => ({ kind, likes: choice.likes(kind) })));
+    this.#keptCounts = new Map(counts.map(({ kind, likes }) => [kind, likes ?? this.#keptCounts.get(kind)]));
   }
 
   /**
@@ -320,7 +391,7 @@ export class LikeElement extends BaseElement {
    */
   #dispatch(name, choice, kind, more) {
     const isNamed = this.getAttribute("kind") || this.getAttribute("kinds");
-    const state = { liked: choice.chosen === kind, likes: choice.likes(kind) };
+    const state = { liked: choice.chosen === kind, likes: this.likesOf(kind) };
     const detail = { post: choice.post, user: choice.session.user, kind: isNamed ? kind : null, ...state, ...more };
     return this.dispatchEvent(new CustomEvent(`like-${name}`, { detail, bubbles: true, composed: true, cancelable: true }));
   }
@@ -338,7 +409,6 @@ export function defineElements(classes) {
   for (const [name, element] of Object.entries(classes)) {
     if (!customElements.get(name)) customElements.define(name, element);
   }
-  watchContent();
 }
 
 /** A page that both bundles the elements and loads them from a node has two classes, and only the first one is in use. */

@@ -27,6 +27,14 @@ export function logError(message) {
 }
 
 /**
+ * Logs something that may or may not be a mistake in the page's setup.
+ * @param {string} message
+ */
+export function logWarning(message) {
+  console.warn("Likewise:", message);
+}
+
+/**
  * Logs a mistake in the page's setup once, however many elements and requests run into the mistake.
  * @param {string} message
  */

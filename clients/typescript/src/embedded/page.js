@@ -1,97 +1,75 @@
-// Which page the reader sees, while a router changes the address, the canonical link and the content in any order.
-//
-// Browsers without the Navigation API have no event for `history.pushState`, so this module checks the page at intervals.
-// The elements also ask for a check at each click, so the interval delays only the counts.
-import { ROUTER_MS, canonicalPath, navigationApi, pathOf, watchLink } from "./canonical.js";
+// The path that identifies the page: that of its canonical link, or that of its address if it has no such link.
+import { logWarning } from "./errors.js";
 
+/** Not every browser has an event for `history.pushState`. A click looks at the page too, so only counts are this late. */
 const PAGE_CHECK_MS = 200;
 
 /**
- * The functions to call when the reader sees another page.
- * @type {Set<() => void>}
+ * The functions to call when the page gets another path, each with the path that it knows.
+ * @type {Map<() => void, string>}
  */
-const pageFollowers = new Set();
-/** The page that the reader sees. */
-let shownPage = { path: "", address: "", hasLink: false };
-/**
- * What that page looked like, or null if that is unknown.
- * @type {string | null}
- */
-let shownContent = null;
-/** When a router began to leave that page, or Infinity. */
-let leavingSince = Infinity;
+const pageFollowers = new Map();
 /** @type {ReturnType<typeof setInterval> | undefined} */
 let pageTimer;
+let hasWarnedOfLink = false;
 
 export function pathOfPage() {
-  return shownPage.path;
+  const href = document.querySelector("link[rel~=canonical]")?.getAttribute("href");
+  return (href ? pathOf(href) : null) ?? pathOf(location.href) ?? "";
+}
+
+/**
+ * All spellings of a path give the same result. Any change here would part existing pages from their likes.
+ * Returns null for an invalid URL.
+ * @param {string} href
+ */
+export function pathOf(href) {
+  try {
+    const path = new URL(href, document.baseURI).pathname.replace(/(%[0-9a-f]{2})+/gi, decodeIfValid);
+    return path.replace(/\/index\.html$/, "").replace(/^\/+|\/+$/g, "");
+  } catch {
+    return null;
+  }
 }
 
 /** @param {() => void} follower */
 export function followPage(follower) {
-  if (pageFollowers.has(follower)) return;
-  // A new element is new content, so there is nothing to wait for.
-  checkPage(true);
-  pageFollowers.add(follower);
-  if (pageTimer !== undefined) return;
-  // The address may not belong to this content yet, because some routers change the address last.
-  shownContent = null;
-  pageTimer = setInterval(() => {
-    if (pageFollowers.size) return checkPage();
-    clearInterval(pageTimer);
-    pageTimer = undefined;
-  }, PAGE_CHECK_MS);
+  pageFollowers.set(follower, pathOfPage());
+  pageTimer ??= setInterval(checkPage, PAGE_CHECK_MS);
 }
 
 /** @param {() => void} follower */
 export function unfollowPage(follower) {
   pageFollowers.delete(follower);
+  if (pageFollowers.size) return;
+  clearInterval(pageTimer);
+  pageTimer = undefined;
 }
 
-/**
- * Moves on to the page that the address and the canonical link name, unless the reader still sees the old content.
- * @param {boolean} [hasNewContent]
- */
-export function checkPage(hasNewContent = false) {
-  const address = pathOf(location.href) ?? "";
-  const linked = canonicalPath(address);
-  const page = { path: linked ?? address, address, hasLink: linked !== null };
-  const isOther = page.path !== shownPage.path;
-  const isLateLink = !shownPage.hasLink && shownPage.address === address;
-  const content = isOther ? contentOfPage() : null;
-  if (isOther && !hasNewContent && !isLateLink && content === shownContent) {
-    // The wait has a limit, because two pages may differ only in something like a video.
-    leavingSince = Math.min(leavingSince, performance.now());
-    if (performance.now() < leavingSince + ROUTER_MS) return;
+export function checkPage() {
+  const path = pathOfPage();
+  for (const [follower, known] of pageFollowers) {
+    if (known !== path) follower();
   }
-  leavingSince = Infinity;
-  shownPage = page;
-  if (!isOther) return;
-  shownContent = content;
-  for (const follower of pageFollowers) follower();
 }
 
-/** Notes what the page looks like now, and again whenever the reader is about to follow a link or to go back. */
-export function watchContent() {
-  const note = () => {
-    if (!pageFollowers.size) return;
-    checkPage();
-    shownContent = contentOfPage();
-  };
-  const onInput = (/** @type {Event} */ { target }) => {
-    if (target instanceof Element && target.closest("a[href]")) note();
-  };
-  watchLink();
-  note();
-  // `popstate` would be too late, because the router's own listener may have changed the content by then.
-  navigationApi()?.addEventListener("navigate", (event) => {
-    if (Object(event).navigationType === "traverse") note();
-  });
-  addEventListener("pointerdown", onInput, true);
-  addEventListener("keydown", onInput, true);
+/** Only the author knows whether a link to another address is right. A prefix such as /en, or .html, needs no warning. */
+export function warnOfOtherLink() {
+  const [linked, address] = [`/${pathOfPage()}`, `/${pathOf(location.href)}`];
+  if (hasWarnedOfLink || address.replace(/\.html$/, "").endsWith(linked.replace(/\.html$/, ""))) return;
+  hasWarnedOfLink = true;
+  logWarning(
+    `a click at ${address} counts for ${linked}, because the canonical link names that path; ` +
+      "if these are different pages, let your router or theme set the link for each page, or remove the link",
+  );
 }
 
-/** The text and the images. A router's progress bar changes neither. */
-function contentOfPage() {
-  return [document.title, document.body?.innerText, ...[...document.images].map((image) => image.src)].join("\n");
+/** @param {string} encoded */
+function decodeIfValid(encoded) {
+  try {
+    return decodeURIComponent(encoded);
+  } catch {
+    // The bytes are not UTF-8.
+    return encoded.toUpperCase();
+  }
 }

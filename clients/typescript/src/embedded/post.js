@@ -1,7 +1,6 @@
 // The id of an element's post: the attribute `post`, or the attribute `page` followed by the path of a page.
-import { pathOf } from "./canonical.js";
 import { logMistake } from "./errors.js";
-import { pathOfPage } from "./page.js";
+import { pathOf, pathOfPage } from "./page.js";
 
 /** The node's limit for an id. */
 const ID_BYTES_MAX = 512;

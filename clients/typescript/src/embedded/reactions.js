@@ -27,7 +27,7 @@ svg, ::slotted(svg), ::slotted(img) { display: block; block-size: 1.25em; inline
 [aria-pressed=true] svg { fill: var(--_accent); stroke: var(--_accent) }
 [part=count] { min-inline-size: 1ch }`;
 
-/** @typedef {{ button: HTMLButtonElement, slot: HTMLSlotElement, count: HTMLElement }} Reaction */
+/** @typedef {{ button: HTMLButtonElement, icon: HTMLElement, slot: HTMLSlotElement, count: HTMLElement }} Reaction */
 
 export class LikeReactions extends LikeElement {
   /** @override */
@@ -58,7 +58,7 @@ export class LikeReactions extends LikeElement {
       this.#updateTabStop();
     });
     this.#add.onclick = () => this.#setPicking(!this.#isPicking);
-    const labels = { subtree: true, childList: true, attributeFilter: ["slot", "aria-label", "alt"] };
+    const labels = { subtree: true, childList: true, characterData: true, attributeFilter: ["slot", "class", "style", "aria-label", "alt"] };
     new MutationObserver(() => this.render()).observe(this, labels);
   }
 
@@ -72,7 +72,7 @@ export class LikeReactions extends LikeElement {
    * @returns {Record<string, number | undefined>}
    */
   get counts() {
-    return Object.fromEntries(this.namedKinds().map((kind) => [kind, this.#likes(kind)]));
+    return Object.fromEntries(this.namedKinds().map((kind) => [kind, this.likesOf(kind)]));
   }
 
   /**
@@ -88,9 +88,16 @@ export class LikeReactions extends LikeElement {
 
   /** @protected @override */
   namedKinds() {
-    /** @type {string[]} */
-    const kinds = this.getAttribute("kinds")?.match(/[^ \t\n\f\r]+/g) ?? [];
-    return [...new Map(kinds.map((kind) => [plainKind(kind), kind])).values()].slice(0, KINDS_MAX);
+    return [...new Map(this.listedKinds().map((kind) => [plainKind(kind), kind])).values()].slice(0, KINDS_MAX);
+  }
+
+  /**
+   * @protected
+   * @override
+   * @returns {string[]}
+   */
+  listedKinds() {
+    return this.getAttribute("kinds")?.match(/[^ \t\n\f\r]+/g) ?? [];
   }
 
   /**
@@ -100,7 +107,7 @@ export class LikeReactions extends LikeElement {
    */
   describe(kind) {
     const label = this.#labelOf(kind);
-    const n = formatCount(this, this.#likes(kind), "standard");
+    const n = formatCount(this, this.likesOf(kind), "standard");
     const template = this.getAttribute("label-count") ?? "{label}: {n}";
     return n ? template.replace(/\{label\}|\{n\}/g, (field) => (field === "{n}" ? n : label)) : label;
   }
@@ -116,15 +123,17 @@ export class LikeReactions extends LikeElement {
     this.#add.title = this.getAttribute("label-add") ?? "Add a reaction";
     this.#add.setAttribute("aria-label", this.#add.title);
     this.#add.setAttribute("aria-expanded", String(this.#isPicking));
-    for (const [kind, { button, count }] of this.#reactions) {
+    for (const [kind, { button, icon, slot, count }] of this.#reactions) {
       const isChosen = this.#isChosen(kind);
-      const likes = this.#likes(kind);
+      const likes = this.likesOf(kind);
       button.disabled = !this.choiceOf(kind);
       button.hidden = hasPicker && !this.#isPicking && !isChosen && !likes;
       button.title = this.loginHint() || this.describe(kind);
       button.setAttribute("part", isChosen ? "button chosen" : "button");
       button.setAttribute("aria-pressed", String(isChosen));
       button.setAttribute("aria-label", this.describe(kind));
+      slot.hidden = slot.assignedElements().every(isOnlyLabel);
+      icon.hidden = !slot.hidden;
       count.textContent = formatCount(this, likes, "compact");
     }
     if (focused instanceof HTMLButtonElement && focused.hidden) this.#add.focus();
@@ -146,15 +155,16 @@ export class LikeReactions extends LikeElement {
    */
   #newReaction(kind) {
     const button = make("button", { type: "button", "data-kind": kind });
+    const icon = button.appendChild(make("span", { part: "icon" }));
     const slot = button.appendChild(make("slot", { part: "icon", name: kind }));
     const count = button.appendChild(make("span", { part: "count" }));
     const word = WORDS.get(kind);
-    slot.append(word ? makeIcon(word.icon) : makeText(withoutGroup(kind)));
+    icon.append(word ? makeIcon(word.icon) : makeText(withoutGroup(kind)));
     button.onclick = () => {
       this.toggle(kind);
       this.#setPicking(false);
     };
-    return { button, slot, count };
+    return { button, icon, slot, count };
   }
 
   /** @param {boolean} isPicking */
@@ -200,11 +210,17 @@ export class LikeReactions extends LikeElement {
   #isChosen(kind) {
     return this.choiceOf(kind)?.chosen === kind;
   }
+}
 
-  /** @param {string} kind */
-  #likes(kind) {
-    return this.choiceOf(kind)?.likes(kind);
-  }
+/**
+ * Whether a child is an empty span that only names the button. Pages also draw icons on empty spans, with styles.
+ * @param {Element} child
+ */
+function isOnlyLabel(child) {
+  if (!child.matches("span:not([class], [style])") || child.childElementCount || child.textContent?.trim()) return false;
+  const { display, backgroundImage } = getComputedStyle(child);
+  const hasContent = ["::before", "::after"].some((part) => getComputedStyle(child, part).content !== "none");
+  return display === "inline" && backgroundImage === "none" && !hasContent;
 }
 
 /** @param {string} kind */
