@@ -192,6 +192,7 @@ impl Pass {
             return Err(fault);
         }
         history.finish()?;
+        summary.other_lines = rows.skipped_lines();
         let names = rows.names().to_vec();
         survey.columns.resize_with(names.len(), Default::default);
         Ok(Self { names, survey, summary, history })

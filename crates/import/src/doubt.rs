@@ -60,9 +60,10 @@ impl Doubts {
             Strength::Medium => !self.are_columns_named,
             Strength::Strong => true,
         };
+        let is_repeated = |earlier: &Doubt| earlier.flags() == doubt.flags();
         if stops {
             self.errors.push(doubt);
-        } else if self.warnings.iter().all(|earlier| earlier.flags() != doubt.flags()) {
+        } else if doubt.flags().is_empty() || !self.warnings.iter().any(is_repeated) {
             self.warnings.push(doubt);
         }
     }
@@ -156,7 +157,7 @@ fn typed(command: &[String], flags: &[Flag]) -> String {
 }
 
 /// A word that stays text in a shell.
-fn quoted(word: &str) -> Cow<'_, str> {
+pub(crate) fn quoted(word: &str) -> Cow<'_, str> {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:,=@+".contains(c);
     match word.chars().all(is_plain) && !word.is_empty() && !word.starts_with('=') {
         true => word.into(),

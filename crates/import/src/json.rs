@@ -43,7 +43,7 @@ impl Objects {
                 Some(Line::TooLong) => break Err(too_long()),
                 // Joined files have several marks. Some programs end each line but the last with a comma.
                 Some(Line::Whole(line)) => match line.trim_start_matches('\u{feff}').trim_ascii() {
-                    "" => {}
+                    "" => text.skipped += 1,
                     line => break self.fill(line.strip_suffix(',').unwrap_or(line), row),
                 },
             }

@@ -91,7 +91,7 @@ impl Plan {
         row: &'a Row,
         now: Timestamp,
     ) -> Result<Option<Line<'a>>, String> {
-        self.read_with(row, || self.time_of(row, now))
+        self.read_with(row, || self.time_of(row, now).map_err(|why| why + &self.without_time))
     }
 
     /// Like [`Self::read`] without the time, so a row whose time is invalid gives a line too.

@@ -6,7 +6,7 @@
 use crate::doubt::shortened;
 use crate::reading::Reading;
 use crate::template::{Column, Template, TemplatePart};
-use crate::words::{is_digits, simplified};
+use crate::words::{is_any, is_digits, simplified};
 
 /// Names of the post, in lower case and without punctuation.
 pub(crate) const POST: &[&str] = &["post", "postid", "postuuid"];
@@ -170,6 +170,14 @@ impl<'a> Names<'a> {
 pub(crate) fn is_known(name: &str) -> bool {
     let plain = simplified(name);
     [POST, USER].iter().chain(AT).any(|names| names.contains(&plain.as_str()))
+}
+
+/// Whether a text is a usual name of the post or the user.
+pub(crate) fn is_name_of_id(text: &str) -> bool {
+    // Every cell is tested, and simplifying a text allocates.
+    let may_be_name = text.get(..4).is_some_and(|start| is_any(start, &["post", "user"]))
+        && text.ends_with(['t', 'r', 'd', 'T', 'R', 'D']);
+    may_be_name && is_known(text)
 }
 
 /// Whether the user gives the post and the user by numbers, so that the file needs no header.

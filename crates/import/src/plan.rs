@@ -2,7 +2,7 @@
 
 use likewise_state::id::Kind;
 
-use crate::doubt::{Doubt, Doubts};
+use crate::doubt::{Doubt, Doubts, quoted};
 use crate::id::Style;
 use crate::json::{jq, key_of_rows};
 use crate::layout::Layout;
@@ -16,6 +16,7 @@ use crate::words::{flag, is_any, is_digits};
 
 mod vocabulary;
 mod suspects;
+mod header;
 
 /// The columns of `likewise export`. It always writes the first four.
 const EXPORTED: [&str; 6] = ["post", "user", "liked", "seen", "kind", "at"];
@@ -28,6 +29,8 @@ pub(crate) struct Plan {
     /// How each column is read as a part of an id.
     pub(crate) styles: Vec<Style>,
     pub(crate) at: Option<Template>,
+    /// What to do if the column of the time turns out to hold something else. It ends the message about such a row.
+    pub(crate) without_time: String,
     pub(crate) order: DateOrder,
     pub(crate) kind: Option<Template>,
     /// The kind for each value, unless values are kinds. An empty kind leaves the row out.
@@ -77,9 +80,17 @@ impl Plan {
             let hint = key.map(|key| format!("; {}", jq(key)));
             vec![Doubt::new(problem + &hint.unwrap_or_default())]
         })?;
+        if let Layout::Table(table) = layout {
+            planner.check_header(table, reading);
+        }
+        // With a wrong header, all further doubts would mislead.
+        if !planner.doubts.errors.is_empty() {
+            return Err(planner.doubts.errors);
+        }
         planner.find_state();
         planner.find_kind();
         planner.find_time().map_err(|problem| vec![Doubt::new(problem)])?;
+        planner.plan.without_time = planner.remedy_for_no_time(reading);
         planner.find_suspects(reading);
         planner.read_values(layout, reading);
         let Planner { mut plan, names, doubts, .. } = planner;
@@ -223,6 +234,19 @@ impl<'a> Planner<'a> {
             self.plan.at = Some(Column(vec![self.names.take(only)]).into());
         }
         Ok(())
+    }
+
+    fn remedy_for_no_time(&self, reading: &Reading) -> String {
+        let Some(at) = &self.plan.at else { return String::new() };
+        let columns = Vec::from_iter(at.indexes().map(|column| self.names.typed(column))).join(",");
+        let place = if reading.at.is_some() { " in place of --at" } else { "" };
+        match columns.is_empty() {
+            true => String::new(),
+            false => format!(
+                "; if column {columns} is not the time of the like, use --ignore {}{place}",
+                quoted(&columns)
+            ),
+        }
     }
 
     /// Decides how ids and dates are written.

@@ -34,6 +34,9 @@ pub fn text(analysis: &Analysis, source: &Source) -> Result<String, Fault> {
     let span = |(first, last)| format!("{} to {}", At(first), At(last));
     lines.extend(summary.times.map(|times| ("times", span(times))));
     lines.push(("rows", rows(summary)));
+    if summary.other_lines > 0 {
+        lines.push(("headers, titles and blank lines", summary.other_lines.to_string()));
+    }
     lines.extend(effect_of_unlikes(analysis).map(|effect| ("unlikes", effect)));
     let bound = if summary.has_more_repeats { "at least " } else { "" };
     lines.push(("rows that repeat an earlier row", format!("{bound}{}", summary.repeated)));
@@ -68,6 +71,7 @@ pub fn json(analysis: &Analysis, source: &Source) -> Result<Value, Fault> {
         "unlikes": summary.unlikes,
         "unlikes_remove_likes": analysis.plan.removes_likes,
         "left_out": summary.left_out,
+        "other_lines": summary.other_lines,
         "repeated": summary.repeated,
         "displaced": summary.displaced,
         "rejected": summary.rejected.count,

@@ -37,6 +37,11 @@ impl<'a> Rows<'a> {
         bytes.checked_div(row_bytes as u64).filter(|_| has_lines)
     }
 
+    /// The lines so far that belong to no row.
+    pub(crate) const fn skipped_lines(&self) -> u64 {
+        self.text.skipped
+    }
+
     /// The names of the columns so far.
     pub(crate) fn names(&self) -> &[String] {
         match self.layout {

@@ -39,6 +39,8 @@ pub(crate) struct Text {
     pub(crate) input: BufReader<Box<dyn Read>>,
     /// The number of the last line that was read.
     pub(crate) number: u64,
+    /// The lines so far that belong to no row of data, such as headers and blank lines.
+    pub(crate) skipped: u64,
     line: Vec<u8>,
 }
 
@@ -103,7 +105,7 @@ impl Source {
             (head, text) = peek(Box::new(LineFeeds(text)))?;
         }
         let input = BufReader::with_capacity(BUFFER_BYTES, text);
-        Ok(Text { head, encoding, is_compressed, input, number: 0, line: Vec::new() })
+        Ok(Text { head, encoding, is_compressed, input, number: 0, skipped: 0, line: Vec::new() })
     }
 }
 

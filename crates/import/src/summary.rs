@@ -24,6 +24,8 @@ pub(crate) struct Summary {
     pub(crate) unlikes: u64,
     /// The rows that are marked as removed, or that `--map` gives no kind.
     pub(crate) left_out: u64,
+    /// The lines that are no rows: headers, titles, blank lines, and the lines that draw a table.
+    pub(crate) other_lines: u64,
     /// The likes without a time.
     pub(crate) undated: u64,
     /// The rows that say the same as the previous row of their like, those that say something else, and whether there are

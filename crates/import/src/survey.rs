@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use crate::doubt::excerpt;
 use crate::like::is_removal;
 use crate::row::{Cell, Form, Row};
-use crate::{date, id, words};
+use crate::{date, id, names, words};
 
 /// The different values of a column that are kept, and the bytes of each. A column with more is no flag and no vote.
 const VALUES_MAX: usize = 32;
@@ -47,6 +47,8 @@ pub(crate) struct Profile {
     pub(crate) has_repeats: bool,
     pub(crate) has_negative: bool,
     pub(crate) has_list: bool,
+    /// The first row whose value is a usual name of the post or the user, as in a header.
+    pub(crate) row_with_name: Option<u64>,
     /// Of the first values that are no placeholders: how many there are, how many are times, how many are numbers that
     /// can be a recent time, and how many look like dates.
     tried: u32,
@@ -85,6 +87,9 @@ impl Profile {
         self.filled += 1;
         self.has_negative |= words::is_negative(value);
         self.dates.add(row, value);
+        if self.row_with_name.is_none() && names::is_name_of_id(value) {
+            self.row_with_name = Some(row);
+        }
         let is_known = !(self.has_more && self.has_repeats) && self.has(|known| known == value);
         self.has_repeats |= is_known;
         if !is_known && !self.has_more {

@@ -25,6 +25,8 @@ pub(crate) struct Table {
     pub(crate) names: Vec<String>,
     /// The lines up to the end of the header; 0 if there is none.
     pub(crate) header_lines: u64,
+    /// The rows above the header, such as titles.
+    pub(crate) above: Vec<Row>,
     /// Whether the header has spaces around its names, so that those around values mean nothing either.
     pub(crate) is_padded: bool,
     has_quoted_header: bool,
@@ -48,6 +50,7 @@ impl Table {
             dialect,
             names: (1..=columns).map(|number| number.to_string()).collect(),
             header_lines: 0,
+            above: Vec::new(),
             is_padded: false,
             has_quoted_header: false,
             has_only_data: false,
@@ -72,9 +75,8 @@ impl Table {
             if self.is_plainly_data(row) {
                 return Ok(true);
             }
-            // Joined exports repeat their header.
-            let is_header = || self.header_lines > 0 && row.cells().map(name).eq(&self.names);
-            if is_filler(row) || is_header() {
+            if is_filler(row) || self.repeats_header(row) {
+                text.skipped += 1 + text.number - row.number;
                 continue;
             }
             row.problem = self.problem(row, end, text)?;
@@ -84,6 +86,15 @@ impl Table {
             return Ok(true);
         }
         Ok(false)
+    }
+
+    /// Joined exports repeat their header. A spreadsheet may have added empty fields to one of them.
+    fn repeats_header(&self, row: &Row) -> bool {
+        let is_same = |column: usize| {
+            let known = self.names.get(column).map_or("", String::as_str);
+            name(row.cell(column)).eq_ignore_ascii_case(known)
+        };
+        self.header_lines > 0 && (0..row.len().max(self.names.len())).all(is_same)
     }
 
     /// A shortcut for the usual row, which has all fields and begins with a digit. No filler or remark does that, and a
@@ -97,7 +108,9 @@ impl Table {
 
     /// Reads the next row after the header, whatever it holds.
     fn read_fields(&self, text: &mut Text, row: &mut Row) -> Result<Option<End>, Fault> {
-        while text.number < self.header_lines && text.line()?.is_some() {}
+        while text.number < self.header_lines && text.line()?.is_some() {
+            text.skipped += 1;
+        }
         let end = self.dialect.read(text, row)?;
         if text.number > row.number && self.has_swallowed_rows(row) {
             return Err(Fault(format!(
@@ -185,7 +198,7 @@ fn has_only(row: &Row, test: impl Fn(&str) -> bool) -> bool {
 
 /// A cell as the name of a column.
 fn name(cell: Cell<'_>) -> &str {
-    cell.text.trim_start_matches('\u{feff}').trim_ascii()
+    cell.text.trim_ascii()
 }
 
 /// Whether a row has no values, or is one of those with which psql, mysql and sqlcmd draw a table.

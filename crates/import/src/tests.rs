@@ -11,6 +11,7 @@ use crate::source::Source;
 
 mod batches;
 mod forms;
+mod headers;
 mod ids;
 mod meaning;
 mod order;

@@ -11,9 +11,9 @@ use crate::doubt::{Doubt, Flag, Strength};
 use crate::like::is_removal;
 use crate::names::POST;
 use crate::plan::vocabulary::{
-    ACTION_PARTS, AGAINST, CLEARLY_AGAINST, COMMENT, DISLIKE, ENDED, FOR, HARMLESS_PARTS, HIDDEN,
-    RATING, REACTION, REMOVAL_PARTS, REMOVAL_TIME_PARTS, STATE, TABLE_ENDS, THINGS, TIME_ENDS,
-    TIME_PARTS, TYPE_ENDS, VOTE,
+    ACTION_PARTS, AGAINST, CLEARLY_AGAINST, COMMENT, COUNTER_PARTS, DISLIKE, ENDED, FOR,
+    HARMLESS_PARTS, HIDDEN, POINTS_PARTS, RATING, REACTION, REMOVAL_PARTS, REMOVAL_TIME_PARTS,
+    STATE, TABLE_ENDS, THINGS, TIME_ENDS, TIME_PARTS, TYPE_ENDS, VOTE,
 };
 use crate::plan::{Plan, Planner};
 use crate::reading::Reading;
@@ -49,7 +49,7 @@ impl Planner<'_> {
                 [Self::vote, Self::state, Self::removal, Self::thing, Self::comment, Self::time];
             let doubt = rules.iter().find_map(|rule| rule(self, &column));
             let doubt = doubt.or_else(|| self.reaction(&column).filter(|_| reading.kind.is_none()));
-            let Some(doubt) = doubt else { continue };
+            let Some(doubt) = doubt.or_else(|| column.zero_points()) else { continue };
             let ignore = [("--ignore", column.typed)];
             self.doubts.add(doubt.remedy("if the column does not matter", ignore));
         }
@@ -264,6 +264,20 @@ impl Suspect<'_> {
             return Some(kind(is_for));
         }
         (value == "0" || ENDED.has(value)).then_some("")
+    }
+
+    /// A column such as `points` that has 0 among its numbers.
+    fn zero_points(&self) -> Option<Doubt> {
+        let is_called = POINTS_PARTS.occur_in(self.name)
+            && !COUNTER_PARTS.occur_in(self.name)
+            && !self.name.ends_with("id");
+        let are_numbers = self.values.values.iter().all(|value| value.parse::<f64>().is_ok());
+        let has_zero = self.values.varies() && self.values.has(|value| value == "0");
+        (is_called && are_numbers && has_zero).then(|| {
+            let doubt = self.doubt("so the rows with 0 may be no likes");
+            let without_zero = [("--deleted", format!("{}=0", self.typed))];
+            doubt.with_strength(Strength::Weak).remedy("to leave those rows out", without_zero)
+        })
     }
 
     /// How surely a column that looks like dates holds times. Long numbers and unreadable texts need a name that says so.

@@ -47,6 +47,8 @@ impl Dialect {
                     )));
                 }
             };
+            // Each of several joined files can begin with a byte order mark.
+            let line = if is_in_quotes { line } else { line.trim_start_matches('\u{feff}') };
             is_in_quotes = self.split(line, is_in_quotes, row);
             if row.len() > COLUMNS_MAX {
                 return Err(Fault(format!(

@@ -1,4 +1,6 @@
-//! Finds the separator and the header: with the right ones, there is a column for the post and one for the user.
+//! Finds the separator and the header. **The header is the first row that has a column for the post and one for the user.**
+//!
+//! No other row is ever chosen in its place. If that row looks like data, `plan/header.rs` says so.
 
 use crate::Fault;
 use crate::names::{self, Names};
@@ -7,6 +9,7 @@ use crate::row::{Cell, Form, Row};
 use crate::source::Source;
 use crate::table::Table;
 use crate::table::fields::Dialect;
+use crate::template::Template;
 use crate::words::is_digits;
 
 /// The separators of fields.
@@ -33,14 +36,15 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
         let (rows, fault) = first_rows(source, dialect)?;
         faults.extend(fault);
         let candidates = match by_number {
-            true => Vec::from_iter(numbered(dialect, &rows)),
-            false => possible_headers(&rows)
-                .map(|(row, end)| Table::with_header(dialect, row, *end))
-                .collect(),
+            true => Vec::from_iter(numbered(dialect, &rows, reading)),
+            false => rows.iter().map(|(row, end)| Table::with_header(dialect, row, *end)).collect(),
         };
-        for table in candidates {
+        for (index, table) in candidates.into_iter().enumerate() {
             match Names::new(&table.names).find_ids(reading, &|_| false) {
-                Ok(_) => return Ok(table),
+                Ok(_) => {
+                    let above = rows.into_iter().take(index).map(|(row, _)| row).collect();
+                    return Ok(Table { above, ..table });
+                }
                 Err(problem) if table.names.len() > closest.0 => {
                     closest = (table.names.len(), problem);
                 }
@@ -77,44 +81,34 @@ fn first_rows(source: &Source, dialect: Dialect) -> Result<(Vec<Located>, Option
     Ok((rows, None))
 }
 
-/// Leaves out the rows that are data, although values such as `Post` and `User` make them look like a header.
-fn possible_headers(rows: &[Located]) -> impl Iterator<Item = &Located> {
-    let is_data = |index: usize| {
-        let (above, row, below) = (&rows[..index], &rows[index].0, &rows[index + 1..]);
-        // A title above the header has fewer cells, or empty ones.
-        let is_full = |(other, _): &Located| {
-            other.len() == row.len() && other.cells().all(|cell| cell.value().is_some())
-        };
-        (row.cells().any(has_digit) && above.iter().any(is_full))
-            || below.iter().any(|(other, _)| shares_names(row, other))
-    };
-    (0..rows.len()).filter(move |&index| !is_data(index)).map(|index| &rows[index])
-}
-
-/// Whether two different rows have the same two names of columns as values. Equal rows may be a repeated header.
-fn shares_names(row: &Row, other: &Row) -> bool {
-    let pairs = || row.cells().zip(other.cells()).map(|(cell, other)| (cell.text, other.text));
-    let shared = pairs().filter(|(text, other)| text == other && names::is_known(text));
-    row.len() == other.len() && shared.count() >= 2 && pairs().any(|(text, other)| text != other)
-}
-
-fn has_digit(cell: Cell<'_>) -> bool {
-    cell.text.bytes().any(|byte| byte.is_ascii_digit())
-}
-
 /// The table for a user who gives columns by number. It may still have a header.
-fn numbered(dialect: Dialect, rows: &[Located]) -> Option<Table> {
+fn numbered(dialect: Dialect, rows: &[Located], reading: &Reading) -> Option<Table> {
     let (first, end) = rows.first()?;
     let second = rows.get(1).map(|(row, _)| row);
-    let is_name = |cell: Cell<'_>| cell.form != Form::Null && !has_digit(cell);
-    let is_above_numbers = |second: &Row| second.cells().any(|cell| is_digits(cell.text));
+    let without_header = Table::without_header(dialect, first.len());
+    let ids = Names::new(&without_header.names).find_ids(reading, &|_| false).unwrap_or_default();
+    let mut id_cells = ids.iter().flat_map(Template::indexes).map(|column| first.cell(column));
     // pandas names columns that have no name 0, 1, 2 and so on.
     let is_counted = first.cells().zip(0..).all(|(cell, number)| cell.text.parse() == Ok(number));
-    let is_header = is_counted
-        || first.cells().any(|cell| names::is_known(cell.text))
-        || (first.cells().all(is_name) && second.is_some_and(is_above_numbers));
+    let has_number_as_id = id_cells.any(|cell| is_digits(cell.text));
+    let is_header = is_counted || (!has_number_as_id && has_names(first, second));
     Some(match is_header {
         true => Table::with_header(dialect, first, *end),
-        false => Table::without_header(dialect, first.len()),
+        false => without_header,
     })
+}
+
+/// Whether the first row has a usual name of a column, or only words above a row with a number.
+fn has_names(first: &Row, second: Option<&Row>) -> bool {
+    // A column of types has a value such as `Post` in row after row.
+    let is_value = |column: usize| {
+        second.is_some_and(|second| {
+            second.text() != first.text() && second.cell(column).text == first.cell(column).text
+        })
+    };
+    let is_known = |column: usize| names::is_known(first.cell(column).text) && !is_value(column);
+    let has_digit = |cell: Cell<'_>| cell.text.bytes().any(|byte| byte.is_ascii_digit());
+    let is_word = |cell: Cell<'_>| cell.form != Form::Null && !has_digit(cell);
+    let is_above_numbers = second.is_some_and(|row| row.cells().any(|cell| is_digits(cell.text)));
+    (0..first.len()).any(is_known) || (first.cells().all(is_word) && is_above_numbers)
 }

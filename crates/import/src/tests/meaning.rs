@@ -154,3 +154,22 @@ fn flags_choose_rows_by_their_values() {
     let found = likes(table("liked", "t NULL maybe"), "");
     assert_eq!(found[..2], ["p<1", "line 3: it does not say whether the user likes the post"]);
 }
+
+#[test]
+fn a_column_of_points_with_a_zero_gets_a_warning() {
+    for column in ["Points Assigned", "stars_given", "userRating", "claps"] {
+        let found = as_warned(&table(&column.replace(' ', "-"), "1 0 3 5"), "", "rows with 0");
+        assert_eq!(found, ["p<1", "p<3", "p<4"], "{column}");
+    }
+    for (column, values) in [("points", "1 2 5"), ("star_count", "0 2 7"), ("endpoint", "0 a b")] {
+        assert_eq!(warnings(&table(column, values), ""), "", "{column}");
+    }
+}
+
+#[test]
+fn a_column_that_is_no_time_is_named_with_the_flag_that_ignores_it() {
+    let durations = table("time", "long short");
+    refused(&durations, "", "if column time is not the time of the like, use --ignore time");
+    refused(&durations, "--at time", "use --ignore time in place of --at");
+    assert_eq!(likes(&durations, "--ignore time"), ["p<1", "p<2"]);
+}

@@ -1,0 +1,165 @@
+//! Which row is the header, and that no line of a file disappears.
+
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+
+use super::*;
+use crate::summary::Summary;
+
+/// A line of a table with the columns `id`, `post_id`, `user_id` and `deleted`.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Line {
+    Like,
+    Deleted,
+    WithoutUser,
+    Header { has_mark: bool, has_quotes: bool, has_capitals: bool },
+    Blank,
+    Rule,
+}
+
+impl Line {
+    fn any() -> impl Strategy<Value = Self> {
+        prop_oneof![
+            8 => Just(Self::Like),
+            1 => Just(Self::Deleted),
+            1 => Just(Self::WithoutUser),
+            2 => Self::header(),
+            1 => Just(Self::Blank),
+            1 => Just(Self::Rule),
+        ]
+    }
+
+    fn header() -> impl Strategy<Value = Self> {
+        any::<[bool; 3]>().prop_map(|[has_mark, has_quotes, has_capitals]| Self::Header {
+            has_mark,
+            has_quotes,
+            has_capitals,
+        })
+    }
+
+    fn text(self, id: &str, separator: &str) -> String {
+        let (post, user) = (format!("p{id}"), format!("u{id}"));
+        match self {
+            Self::Like => [id, &post, &user, "f"].join(separator),
+            Self::Deleted => [id, &post, &user, "t"].join(separator),
+            Self::WithoutUser => [id, &post, "", "f"].join(separator),
+            Self::Header { has_mark, has_quotes, has_capitals } => {
+                let quote = if has_quotes { "\"" } else { "" };
+                let names = ["id", "post_id", "user_id", "deleted"];
+                let names = names.map(|name| format!("{quote}{name}{quote}")).join(separator);
+                let mark = if has_mark { "\u{feff}" } else { "" };
+                format!("{mark}{}", if has_capitals { names.to_uppercase() } else { names })
+            }
+            Self::Blank => String::new(),
+            Self::Rule => ["---"; 4].join(separator),
+        }
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 100, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+    #[test]
+    fn every_line_is_imported_or_counted_or_reported(
+        titles in 0..3_usize,
+        likes_above in 0..3_usize,
+        header in Line::header(),
+        below in vec(Line::any(), 0..40),
+        separator in prop::sample::select(vec![",", ";"]),
+        line_end in prop::sample::select(vec!["\n", "\r\n"]),
+        id_prefix in prop::sample::select(vec!["", "x"]),
+        flags in prop::sample::select(vec!["", "--post post_id --user user_id"]),
+    ) {
+        let all = [&vec![Line::Like; likes_above][..], &[header, Line::Like], &below].concat();
+        let id = |index: usize| format!("{id_prefix}{index}");
+        let texts = all.iter().enumerate().map(|(index, line)| line.text(&id(index), separator));
+        let texts = std::iter::repeat_n("Likes of March".to_owned(), titles).chain(texts);
+        let file = String::from_iter(texts.map(|text| text + line_end));
+        let of_kind = |kind: Line| {
+            Vec::from_iter((likes_above..all.len()).filter(|&index| all[index] == kind))
+        };
+
+        let found = likes(&file, flags);
+        let imported = of_kind(Line::Like).into_iter().map(|index| format!("p{0}<u{0}", id(index)));
+        let reported = of_kind(Line::WithoutUser).into_iter().map(|index| format!("line {}", titles + index + 1));
+        let beginnings = found.iter().map(|text| text.split(':').next().unwrap());
+        prop_assert_eq!(Vec::from_iter(beginnings), Vec::from_iter(imported.chain(reported)));
+
+        let (_, analysis) = analyze(file.as_bytes(), flags).unwrap();
+        let Summary { likes, left_out, other_lines, ref rejected, .. } = analysis.pass.summary;
+        prop_assert_eq!(left_out, of_kind(Line::Deleted).len() as u64);
+        prop_assert_eq!(likes + left_out + rejected.count + other_lines, (titles + all.len()) as u64);
+        prop_assert_eq!(analysis.warnings().contains("above the header"), likes_above > 0);
+    }
+
+    #[test]
+    fn every_line_of_json_is_imported_or_counted_or_reported(
+        below in vec(prop::sample::select(vec![
+            r#"{"post":1,"user":7}"#,
+            "\u{feff}{\"post\":1,\"user\":7}",
+            r#"{"post":1,"user":7,"deleted":true}"#,
+            r#"{"post":1,"user":7}{"post":2,"user":7}"#,
+            r#"{"post":1"#,
+            "]",
+            " ",
+        ]), 0..20),
+    ) {
+        let file = format!("{{\"post\":1,\"user\":7}}\n{}", String::from_iter(below.iter().map(|line| format!("{line}\n"))));
+        let (_, analysis) = analyze(file.as_bytes(), "").unwrap();
+        let Summary { likes, left_out, other_lines, ref rejected, .. } = analysis.pass.summary;
+        prop_assert_eq!(other_lines, below.iter().filter(|&&line| line == " ").count() as u64);
+        prop_assert_eq!(likes + left_out + rejected.count + other_lines, 1 + below.len() as u64);
+    }
+}
+
+#[test]
+fn the_header_is_the_first_row_with_a_post_and_a_user() {
+    for (file, flags) in [
+        ("Report,of,March\npost,user,ipv4\np,7,\n", ""),
+        ("Report,2024,3\npost,user,2024\np,7,\n", ""),
+        ("post,user,note\np,7,\npost,user,note,,\n", ""),
+        ("post,user\nitem,member\np,7\n", "--post item --user member"),
+    ] {
+        assert_eq!(likes(file, flags), ["p<7"], "{file}");
+    }
+    assert_eq!(likes("post,user,note\npost,user,hello\n", ""), ["post<user"]);
+}
+
+#[test]
+fn a_row_with_the_types_of_post_and_user_is_no_header() {
+    let rows = "1,Post,2,User,11\n2,Comment,3,User,12\n";
+    let with_header = format!("id,likeable_type,likeable_id,liker_type,liker_id\n{rows}");
+    refused(&with_header, "", "line 2 is taken for the header, but may be a like");
+    refused(rows, "", "line 1 is taken for the header, but may be a like");
+    let expected = ["Post/2<11", "Comment/3<12"];
+    assert_eq!(likes(rows, "--post {2}/{3} --user 5"), expected);
+    assert_eq!(likes(with_header, "--post {2}/{3} --user 5"), expected);
+    assert_eq!(
+        likes("Post,a,User,ann\nPost,b,User,bob\n", "--post 2 --user 4"),
+        ["a<ann", "b<bob"]
+    );
+}
+
+#[test]
+fn a_line_that_may_be_a_like_or_a_header_gets_a_warning() {
+    for (file, flags, cause) in [
+        (
+            "p,7\npost,user\nq,8\n",
+            "",
+            "line 1 is left out, because it is above the header in line 2",
+        ),
+        ("post_id,user_id\np,7\npost,user\nq,8\n", "", "line 3 is imported as a like"),
+        ("hello,ann\nworld,8\n", "--post 1 --user 2", "line 1 is taken for the header"),
+    ] {
+        let text = warnings(file, flags);
+        assert!(text.contains(cause), "{file}\n{text}");
+    }
+    for (file, flags) in [
+        ("Likes of March,\npost,user\np,7\n", ""),
+        ("post,user\np,user\npost,7\n", ""),
+        ("post,user\np,7\n", "--post 1 --user 2"),
+    ] {
+        assert_eq!(warnings(file, flags), "", "{file}");
+    }
+}
