@@ -1,6 +1,6 @@
 //! What commands print. Standard output gets only the result, and standard error gets everything else.
 
-use std::io::{self, Write};
+use std::io::{self, IsTerminal, Write};
 
 use crate::error::ClientError;
 
@@ -25,6 +25,13 @@ pub fn print_and_go_on(text: impl AsRef<[u8]>) -> Result<(), ClientError> {
 pub fn note(text: &str) {
     let lines: String = text.split_terminator('\n').flat_map(|line| [line, "\n"]).collect();
     let _ = io::stderr().write_all(lines.as_bytes());
+}
+
+/// Whether to explain the result of a command that has gone well. Only a person at a terminal reads such a remark: cron
+/// would mail it, and a program that reads JSON would fail on it.
+#[must_use]
+pub fn wants_remarks(json: bool) -> bool {
+    !json && io::stderr().is_terminal()
 }
 
 /// Writes to standard output. `false` if its reader has stopped.

@@ -40,8 +40,8 @@ pub fn run(url: &str, arguments: &[&str]) -> Ended {
 /// Runs a command that must succeed without errors, and returns its output.
 pub fn output(url: &str, arguments: &[&str]) -> String {
     let ended = run(url, arguments);
-    // An import prints its plan there, and a deletion says how to undo it. Any command may have to wait for a node.
-    let always_comments = matches!(arguments.first(), Some(&("import" | "delete" | "erase")));
+    // An import prints its plan there, and an erasure says which members have confirmed it. Any command may have to wait for a node.
+    let always_comments = matches!(arguments.first(), Some(&("import" | "erase")));
     let is_quiet = ended.stderr.lines().all(|line| line.starts_with("waiting, "));
     assert!(ended.code == Some(0) && (always_comments || is_quiet), "{arguments:?}: {ended:?}");
     ended.stdout

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use crate::args::DeleteArgs;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
-use crate::output::{note, print};
+use crate::output::{note, print, wants_remarks};
 
 /// The command that undoes a deletion.
 const RESTORE: &str = "`likewise restore BACKUP --anew --post POST`";
@@ -21,7 +21,8 @@ pub(super) fn run(args: &DeleteArgs) -> Result<(), ClientError> {
         parameters += &format!("&kind={}", encoded(kind));
     }
     let deletes = !args.likes && !args.reopen;
-    let likes_before = if deletes { likes_of_all_kinds(&client, &path) } else { None };
+    let explains = wants_remarks(args.json);
+    let likes_before = if deletes && explains { likes_of_all_kinds(&client, &path) } else { None };
     let began = Timestamp::now();
     let answer = super::remove(&client, &path, &parameters, args.likes, args.reopen)?;
     let (result, remark) = if args.likes {
@@ -40,7 +41,7 @@ pub(super) fn run(args: &DeleteArgs) -> Result<(), ClientError> {
         (result, Some(remark))
     };
     print(if args.json { format!("{answer}\n") } else { result + "\n" })?;
-    note(&remark.unwrap_or_default());
+    note(&remark.filter(|_| explains).unwrap_or_default());
     Ok(())
 }
 

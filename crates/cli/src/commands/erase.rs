@@ -13,7 +13,7 @@ use crate::args::{EraseArgs, NodeArgs};
 use crate::client::failover::Backoff;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
-use crate::output::{note, print_and_go_on};
+use crate::output::{note, print_and_go_on, wants_remarks};
 
 /// The time between two rounds of requests to all members.
 const BACKOFF: Backoff = Backoff::between(Duration::from_secs(1), Duration::from_secs(60));
@@ -33,7 +33,7 @@ pub(super) fn run(args: &EraseArgs) -> Result<(), ClientError> {
         (_, _, true) => format!("{user}: removed {removed}\n"),
         _ => format!("{user} is erased, with {removed}\n"),
     })?;
-    if args.reopen {
+    if args.reopen && wants_remarks(args.json) {
         note(
             "the user's earlier likes stay removed; `likewise restore BACKUP --anew --user USER` brings them back",
         );

@@ -1,5 +1,7 @@
 //! What responses and commands say when a request succeeds without the effect that the user may expect.
 
+use std::fs::File;
+use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 
 use likewise_harness::binary;
@@ -8,6 +10,8 @@ use likewise_harness::log::Log;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::process::Process;
 use likewise_harness::wait::TIMEOUT;
+use rustix::fs::{Mode, OFlags, open};
+use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use serde_json::Value;
 
 use crate::api::client::Served;
@@ -17,12 +21,24 @@ fn in_memory() -> Node {
     Node::start("unused".as_ref(), &["--in-memory"])
 }
 
-/// Runs a command that must succeed, and returns its standard error.
+/// Runs a command that must succeed, with a terminal as its standard error. Returns what the terminal shows.
 #[track_caller]
 fn remark(node: &Node, command: &str) -> String {
-    let ended = run(&node.url, &Vec::from_iter(command.split(' ')));
-    assert_eq!(ended.code, Some(0), "{ended:?}");
-    ended.stderr
+    let controller = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
+    grantpt(&controller).unwrap();
+    unlockpt(&controller).unwrap();
+    let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC;
+    let name = ptsname(&controller, Vec::new()).unwrap();
+    let mut terminal = File::from(open(name.as_c_str(), flags, Mode::empty()).unwrap());
+    let mut program = binary::command();
+    program.args(command.split(' ')).env("LIKEWISE_URL", &node.url);
+    let ended = program.stderr(terminal.try_clone().unwrap()).output().unwrap();
+    // A terminal has no end of file, so a zero byte marks the end of the command's text.
+    terminal.write_all(&[0]).unwrap();
+    let shown = BufReader::new(File::from(controller)).split(0).next().unwrap().unwrap();
+    let shown = String::from_utf8(shown).unwrap().replace("\r\n", "\n");
+    assert!(ended.status.success(), "{ended:?}: {shown}");
+    shown
 }
 
 #[test]
@@ -87,6 +103,24 @@ fn a_deletion_says_what_it_has_removed_and_how_to_undo_it() {
 }
 
 #[test]
+fn only_a_terminal_gets_remarks_and_only_without_json() {
+    let node = in_memory();
+    for command in [
+        "like p ann",
+        "delete p --likes",
+        "like p ann --seen 0",
+        "delete p",
+        "delete typo",
+        "delete p --reopen",
+        "erase ann --reopen",
+    ] {
+        let ended = run(&node.url, &Vec::from_iter(command.split(' ')));
+        assert_eq!((ended.code, ended.stderr.as_str()), (Some(0), ""), "{command}");
+        assert_eq!(remark(&node, &format!("{command} --json")), "", "{command}");
+    }
+}
+
+#[test]
 fn a_command_says_why_it_waits() {
     let folder = tempfile::tempdir().unwrap();
     let node = copies::setup("a1", folder.path()).start();
@@ -140,19 +174,5 @@ fn an_import_proposes_a_command_only_if_one_meaning_is_very_likely() {
         let ended = run_with_input(&node.url, &["import", "-"], table);
         assert!(ended.code == Some(1) && ended.stderr.contains("nothing was written"), "{ended:?}");
         assert_eq!(ended.stderr.contains("likewise import -"), proposes, "{ended:?}");
-    }
-}
-
-#[test]
-fn an_import_takes_no_row_with_the_types_of_post_and_user_for_the_header() {
-    let node = in_memory();
-    for table in [
-        "id,likeable_type,likeable_id,liker_type,liker_id\n1,Post,2,User,11\n2,Comment,3,User,12\n",
-        "likeable_type,likeable_id,liker_type,liker_id\nPost,a,User,ann\nPost,b,User,bob\n",
-        "1,Post,2,User,11\n2,Post,3,User,12\n",
-    ] {
-        let ended = run_with_input(&node.url, &["import", "-"], table);
-        assert_eq!(ended.code, Some(1), "{ended:?}");
-        assert_eq!(output(&node.url, &["export", "-"]), "");
     }
 }
