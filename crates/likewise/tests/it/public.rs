@@ -18,6 +18,7 @@ mod anonymous;
 mod listed_kinds;
 mod private_kinds;
 mod settings;
+mod shared_limits;
 
 /// Timed reads cost more on a busy machine.
 const ANY_WORK: &str = "--visitor-work-per-minute=1h";

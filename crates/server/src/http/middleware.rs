@@ -15,6 +15,7 @@ pub mod cors;
 pub(crate) mod admission;
 pub(crate) mod unread_body;
 pub mod rates;
+pub(crate) mod shared_limits;
 pub mod client_address;
 pub(crate) mod access;
 pub(crate) mod bearer;

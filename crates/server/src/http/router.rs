@@ -10,7 +10,6 @@
 //! can read a 503, and operators see it in the log.
 
 use std::net::IpAddr;
-use std::sync::Once;
 use std::time::Instant;
 
 use axum::body::{Body, HttpBody};
@@ -28,6 +27,7 @@ use crate::budgets::visitor::Visitor;
 use crate::client_key::ClientKey;
 use crate::http::handlers;
 use crate::http::middleware::client_address::client_key;
+use crate::http::middleware::shared_limits::SharedLimits;
 use crate::http::middleware::{Middleware, access, access_log, admission, budgets, unread_body};
 use crate::http::request::call::Call;
 use crate::http::request::requester::Requester;
@@ -46,8 +46,7 @@ pub(crate) struct Router {
     pub(crate) middleware: Middleware,
     routes: matchit::Router<(Route, RouteMeter)>,
     unknown: (Route, RouteMeter),
-    /// Logs the warning about a proxy that is not trusted.
-    proxy_warning: Once,
+    shared_limits: SharedLimits,
 }
 
 /// A request on its way through the steps.
@@ -76,7 +75,7 @@ impl Router {
             inserted.expect("no two templates match the same path");
         }
         let unknown = with_meter(Route::unknown());
-        Self { api, middleware, routes, unknown, proxy_warning: Once::new() }
+        Self { api, middleware, routes, unknown, shared_limits: SharedLimits::default() }
     }
 
     /// Answers a request that has arrived on a connection from `peer`.
@@ -161,30 +160,14 @@ impl Router {
             }
             None => self.call_handler(exchange).await,
         };
-        let mut response =
-            result.unwrap_or_else(|error| self.blame_proxy(error, exchange).into_response());
+        let mut response = result.unwrap_or_else(|error| {
+            let (proxies, headers) = (self.middleware.proxies.as_ref(), &exchange.head.headers);
+            self.shared_limits.explain(error, proxies, exchange.peer, headers).into_response()
+        });
         if let Some((rates, verdict)) = rates.zip(verdict) {
             rates.add_headers(verdict, response.headers_mut());
         }
         response
-    }
-
-    /// Adds the likely cause to a refusal of a client that has reached its limit: a proxy that hides the clients' addresses.
-    fn blame_proxy(&self, error: ApiError, exchange: &Exchange<'_>) -> ApiError {
-        let Exchange { peer, head, .. } = exchange;
-        let proxies = self.middleware.proxies.as_ref();
-        let is_hidden =
-            proxies.is_some_and(|proxies| proxies.is_untrusted_proxy(*peer, &head.headers));
-        if error.status() != StatusCode::TOO_MANY_REQUESTS || !is_hidden {
-            return error;
-        }
-        self.proxy_warning.call_once(|| {
-            tracing::warn!(
-                "a request from {peer} with X-Forwarded-For has reached a limit; if that address is your proxy, all \
-                 your readers share the limits of one client, so add --trusted-proxies {peer}"
-            );
-        });
-        ApiError::ThroughUntrustedProxy(Box::new(error))
     }
 
     /// Checks the permission and the budgets of the caller, and calls the handler. The permission comes first, because

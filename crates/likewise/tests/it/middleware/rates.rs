@@ -39,7 +39,7 @@ fn a_client_over_its_rate_gets_429_with_the_time_to_retry() {
     let (allowed, answer) = exhaust(&mut client, &[]);
     assert!(allowed >= BURST - 1, "{allowed}");
     let detail = answer.problem(429, "rate-limited");
-    assert!(detail.contains("retry in 1 s"), "{detail}");
+    assert!(detail.contains("retry in 1 s") && detail.contains("--rate-limit"), "{detail}");
     assert_eq!(answer.header("retry-after"), Some("1"));
     assert_eq!(answer.header("ratelimit"), Some("\"client\";r=0;t=1"));
     // Another connection counts as the same client. An unread body does not disturb the next request.

@@ -22,23 +22,29 @@ pub(crate) struct TrustedProxies(pub(crate) Vec<IpNet>);
 impl TrustedProxies {
     /// Returns the client's address for a connection from `peer` and these headers.
     pub(crate) fn client(&self, peer: IpAddr, headers: &HeaderMap) -> IpAddr {
+        self.follow(peer, headers).0
+    }
+
+    /// Whether the client's address may be that of a proxy whose report is not believed. All clients of that proxy then share
+    /// one address.
+    pub(crate) fn ends_at_untrusted_proxy(&self, peer: IpAddr, headers: &HeaderMap) -> bool {
+        self.follow(peer, headers).1
+    }
+
+    /// Follows the reports of trusted proxies to an address. Also returns whether that address has reported another one.
+    fn follow(&self, peer: IpAddr, headers: &HeaderMap) -> (IpAddr, bool) {
         let mut client = peer.to_canonical();
         let lists = headers.get_all(&X_FORWARDED_FOR).iter().rev();
         let entries = lists.flat_map(|list| list.as_bytes().rsplit(|&byte| byte == b','));
         for entry in entries {
             if !self.trusts(client) {
-                break;
+                return (client, true);
             }
             // Some proxies write "unknown". Entries to the left of it can't be trusted.
             let Some(address) = address(entry) else { break };
             client = address;
         }
-        client
-    }
-
-    /// Whether a request comes through a proxy whose header is not believed, so that all its clients share one address.
-    pub(crate) fn is_untrusted_proxy(&self, peer: IpAddr, headers: &HeaderMap) -> bool {
-        headers.contains_key(&X_FORWARDED_FOR) && !self.trusts(peer.to_canonical())
+        (client, false)
     }
 
     fn trusts(&self, address: IpAddr) -> bool {

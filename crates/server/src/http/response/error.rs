@@ -88,7 +88,8 @@ pub(crate) enum ApiError {
     #[error("the Content-Type is {0:?}; send JSON, with Content-Type: application/json")]
     MediaType(String),
     #[error(
-        "too many requests; retry in {seconds} s, and keep to the rate in the RateLimit-Policy header"
+        "too many requests from this address; retry in {seconds} s, and keep to the rate in the RateLimit-Policy header; \
+         the setting --rate-limit applies to a site's own server too, so its operator may have to raise or remove it"
     )]
     RateLimited { seconds: u32 },
     #[error("the node is at its limit of {max} {what}; retry in a second, or use another node")]
@@ -122,6 +123,11 @@ pub(crate) enum ApiError {
          one limit; the operator should name the proxy with --trusted-proxies"
     )]
     ThroughUntrustedProxy(Box<Self>),
+    #[error(
+        "all requests without a token from one address count as one visitor, so a site's own server needs a token; create \
+         one with `likewise token read --name site --add-to FILE`, and start the node with --tokens-file FILE ({0})"
+    )]
+    WithoutToken(Box<Self>),
 }
 
 impl From<Refusal> for ApiError {
@@ -214,7 +220,9 @@ impl ApiError {
             Self::Denied(Denial::KeysUnavailable) => &problem::KEYS_UNAVAILABLE,
             Self::Denied(_) => &problem::INVALID_TOKEN,
             Self::Backup(_) => &problem::INVALID_BACKUP,
-            Self::Partial { cause, .. } | Self::ThroughUntrustedProxy(cause) => cause.problem(),
+            Self::Partial { cause, .. }
+            | Self::ThroughUntrustedProxy(cause)
+            | Self::WithoutToken(cause) => cause.problem(),
         }
     }
 
@@ -263,9 +271,9 @@ impl ApiError {
                 | Exceeded::Pool { resource: Resource::CountStreams, .. }
                 | Exceeded::ShareOfVisitors { resource: Resource::CountStreams, .. },
             ) => Some(REFUSED_STREAM_SECONDS),
-            Self::Partial { cause, .. } | Self::ThroughUntrustedProxy(cause) => {
-                cause.seconds_to_retry()
-            }
+            Self::Partial { cause, .. }
+            | Self::ThroughUntrustedProxy(cause)
+            | Self::WithoutToken(cause) => cause.seconds_to_retry(),
             _ => self.problem().retry_after,
         }
     }
