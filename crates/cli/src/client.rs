@@ -19,6 +19,7 @@ use crate::client::failover::Nodes;
 use crate::client::token::Token;
 use crate::client::trust::Trust;
 use crate::error::{ClientError, excerpt};
+use crate::port_variable;
 
 pub mod answer;
 pub mod downloads;
@@ -248,7 +249,11 @@ fn base(url: &str) -> Result<String, ClientError> {
     if authority.is_empty() || authority.contains(['?', '#', '@', ' ']) {
         return wrong("use a host and a port, as in http://127.0.0.1:8080");
     }
-    Ok(format!("{scheme}://{authority}"))
+    // A path after the port may have a dollar sign of its own.
+    let (address, path) = authority.split_at(authority.find('/').unwrap_or(authority.len()));
+    let address =
+        port_variable::expanded(address).map_err(|remedy| ClientError::url(url, &remedy))?;
+    Ok(format!("{scheme}://{address}{path}"))
 }
 
 /// Fails if `--url` has several nodes. A command about one certain node must not go on to another.

@@ -6,6 +6,7 @@
 pub mod error;
 pub mod output;
 pub mod signals;
+pub mod port_variable;
 pub mod args;
 pub mod client;
 mod transfer;

@@ -40,7 +40,7 @@ pub struct Banner<'a> {
     pub recovery: Option<&'a Recovery>,
     /// The current number of likes, posts and users.
     pub totals: Totals,
-    /// Warnings from [`Config::warnings`].
+    /// Warnings about the settings and the host.
     pub warnings: &'a [String],
     /// How long the node took to start.
     pub took: Duration,

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use likewise_access::AccessSettings;
 use likewise_access::kinds::KindList;
+use likewise_cli::port_variable;
 use likewise_journal::journal::Durability;
 use likewise_journal::limits::NODE_BYTES_MAX;
 use likewise_node::cluster::handshake::Versions;
@@ -231,7 +232,8 @@ impl Config {
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
         let addresses = [Some(self.http), self.redis].into_iter().flatten();
-        addresses.filter_map(|address| access::open_access(address, &self.access)).collect()
+        let open = addresses.filter_map(|address| access::open_access(address, &self.access));
+        open.chain(visitors::shared_prefix(&self.access, self.middleware.cors.as_ref())).collect()
     }
 
     /// Redis clients always get local consistency, so the port would break the promise of a stricter default.
@@ -271,11 +273,16 @@ fn name(setting: &'static str, value: String) -> Result<String, ConfigError> {
 fn address(setting: &'static str, value: &str) -> Result<SocketAddr, ConfigError> {
     let remedy = "use an IP address and a port, such as 127.0.0.1:8080 or [::]:8080";
     // The only host name that is accepted, because people expect it to work.
-    let address = match value.strip_prefix("localhost:") {
-        Some(port) => format!("127.0.0.1:{port}"),
-        None => value.to_owned(),
+    let address = match with_port(setting, value)? {
+        local if local.starts_with("localhost:") => local.replacen("localhost", "127.0.0.1", 1),
+        other => other,
     };
     address.parse().map_err(|_| invalid(setting, value, remedy))
+}
+
+/// An address with a number in place of a variable such as `$PORT`.
+fn with_port(setting: &'static str, value: &str) -> Result<String, ConfigError> {
+    port_variable::expanded(value).map_err(|remedy| invalid(setting, value, &remedy))
 }
 
 fn optional_address(

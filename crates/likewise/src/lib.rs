@@ -14,6 +14,7 @@ pub mod signals;
 pub mod banner;
 pub mod logging;
 pub mod open_files;
+pub mod hosting;
 
 pub use config::Config;
 pub use likewise_demo as demo;

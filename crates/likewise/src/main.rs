@@ -9,7 +9,9 @@ use likewise::banner::Banner;
 use likewise::config::LogFormat;
 use likewise::logging::LogQueue;
 use likewise::signals::{self, Reading};
-use likewise::{Config, Server, StartError, data, demo, keygen, logging, open_files, token};
+use likewise::{
+    Config, Server, StartError, data, demo, hosting, keygen, logging, open_files, token,
+};
 use likewise_cli::commands;
 use likewise_cli::error::ClientError;
 use likewise_cli::output::print;
@@ -89,7 +91,7 @@ async fn run(
         },
         () = &mut shutdown => return Ok(()),
     };
-    let warnings = config.warnings();
+    let warnings = [config.warnings(), hosting::warnings(&config)].concat();
     let banner = Banner::of(&server, &config, &warnings, started.elapsed());
     match config.log_format {
         LogFormat::Human => log.push(banner.to_string()),

@@ -7,7 +7,7 @@ use likewise_replica::limits::{JOIN_TIMEOUT, PEERS_MAX};
 
 use crate::config::error::{ConfigError, invalid};
 use crate::config::settings::Settings;
-use crate::config::{ClusterConfig, address};
+use crate::config::{ClusterConfig, address, with_port};
 
 /// The remedy for a setting that works only in a cluster.
 pub(super) const SET_CLUSTER: &str =
@@ -36,18 +36,18 @@ pub(super) fn cluster(settings: &Settings) -> Result<Option<ClusterConfig>, Conf
              trusted machines can reach the port";
         return Err(invalid("cluster", bind, remedy));
     }
-    let advertise = settings.advertise.clone();
+    let advertised = |setting, value: &Option<String>| {
+        value.as_deref().map(|value| host_and_port(setting, value)).transpose()
+    };
+    let advertise = advertised("advertise", &settings.advertise)?;
+    let advertise_http = advertised("advertise-http", &settings.advertise_http)?;
     if bind.ip().is_unspecified() && advertise.is_none() {
         let remedy = "this means all addresses of the machine; set advertise to the address that other nodes should \
                       connect to, as in --advertise 10.0.0.1:9293";
         return Err(invalid("cluster", bind, remedy));
     }
-    for (setting, value) in
-        [("advertise", &advertise), ("advertise-http", &settings.advertise_http)]
-    {
-        value.iter().try_for_each(|value| host_and_port(setting, value))?;
-    }
-    join.iter().try_for_each(|value| host_and_port("join", value))?;
+    let join = join.iter().map(|value| host_and_port("join", value));
+    let join = join.collect::<Result<Vec<_>, _>>()?;
     let advertised = advertise.as_ref().map_or(Some(bind), |value| value.parse().ok());
     let local = advertised.filter(|address| address.ip().is_loopback());
     let is_remote = |join: &&String| {
@@ -60,7 +60,6 @@ pub(super) fn cluster(settings: &Settings) -> Result<Option<ClusterConfig>, Conf
         );
         return Err(invalid("join", remote, &remedy));
     }
-    let advertise_http = settings.advertise_http.clone();
     let versions = Versions::SPOKEN;
     Ok(Some(ClusterConfig {
         bind,
@@ -85,11 +84,12 @@ pub(super) fn expect_nodes(settings: &Settings) -> Result<usize, ConfigError> {
     Ok(nodes)
 }
 
-fn host_and_port(setting: &'static str, value: &str) -> Result<(), ConfigError> {
-    let parts = value.rsplit_once(':');
+fn host_and_port(setting: &'static str, value: &str) -> Result<String, ConfigError> {
+    let address = with_port(setting, value)?;
+    let parts = address.rsplit_once(':');
     let fits = parts.is_some_and(|(host, port)| {
         !host.is_empty() && port.parse::<u16>().is_ok_and(|port| port > 0)
     });
     let remedy = "use a host name or an IP address, and a port, such as likes-0.likes:9293";
-    if fits { Ok(()) } else { Err(invalid(setting, value, remedy)) }
+    if fits { Ok(address) } else { Err(invalid(setting, value, remedy)) }
 }

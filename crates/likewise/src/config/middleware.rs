@@ -81,6 +81,11 @@ fn origin(value: &str) -> Result<HeaderValue, ConfigError> {
     let wrong = |remedy| invalid("cors-origins", value, remedy);
     let usual = "use a scheme, a host and optionally a port, without a path or a final slash, as in \
                  https://shop.example or http://localhost:3000";
+    if value.contains('*') {
+        let remedy = "an origin can't be a pattern with a wildcard; list each origin, or use * alone to allow all \
+                      origins, as for previews whose addresses change";
+        return Err(wrong(remedy));
+    }
     let (scheme, authority) = value.split_once("://").ok_or_else(|| wrong(usual))?;
     let is_scheme = scheme.starts_with(|c: char| c.is_ascii_lowercase())
         && scheme.chars().all(|c| matches!(c, 'a'..='z' | '0'..='9' | '+' | '-' | '.'));

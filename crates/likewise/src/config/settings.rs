@@ -23,7 +23,7 @@ pub struct Settings {
     pub name: Option<String>,
 
     /// IP address and port for clients. Use 0.0.0.0:8080 to accept clients from other machines. Port 0 picks a free
-    /// port
+    /// port, and 0.0.0.0:$PORT takes the port from the environment variable PORT
     #[arg(long, env = "LIKEWISE_HTTP", value_name = "ADDRESS")]
     pub http: Option<String>,
 
@@ -282,7 +282,8 @@ pub struct Settings {
     pub cors_origins: Option<Vec<String>>,
 
     /// Requests per second that one IP address can send. Further requests get status 429. An IPv6 /64 network counts as
-    /// one address, and a bulk write counts as one request. By default, there is no limit
+    /// one address, and a bulk write counts as one request. The limit applies to your back end too. By default, there
+    /// is no limit
     #[arg(long, env = "LIKEWISE_RATE_LIMIT", value_name = "COUNT")]
     pub rate_limit: Option<u32>,
 

@@ -1,8 +1,12 @@
 //! Validates the settings for public pages: what visitors see and like, anonymous visitors, and the list of kinds.
 
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
 use likewise_access::AccessSettings;
 use likewise_access::kinds::{KindList, KindListError, PrivateKinds};
 use likewise_access::visitors::{PublicReads, VisitorRules};
+use likewise_server::http::middleware::cors::CorsOrigins;
 
 use crate::config::error::{ConfigError, invalid};
 use crate::config::settings::Settings;
@@ -49,6 +53,32 @@ pub(super) fn check(settings: &Settings, access: &AccessSettings) -> Result<(), 
         }
         _ => Ok(()),
     }
+}
+
+/// The warning for several blogs with the recipe for one. The id of a page has its prefix and its path, but not its host.
+pub(super) fn shared_prefix(access: &AccessSettings, cors: Option<&CorsOrigins>) -> Option<String> {
+    let (Some(CorsOrigins::Listed(origins)), [prefix]) = (cors, &access.visitors.prefixes[..])
+    else {
+        return None;
+    };
+    let hosts =
+        BTreeSet::from_iter(origins.iter().filter_map(|origin| public_host(origin.to_str().ok()?)));
+    // A name such as www.blog.example belongs to the site blog.example.
+    let is_site = |host: &&str| !hosts.iter().any(|other| host.ends_with(&format!(".{other}")));
+    let sites = Vec::from_iter(hosts.iter().copied().filter(is_site));
+    (access.anonymous && sites.len() > 1).then(|| {
+        format!(
+            "{} share the prefix {prefix:?}, so their pages with the same path share their likes; if these are different \
+             sites, give each its own prefix, in visitor-prefixes and in the attribute `page`",
+            sites.join(" and ")
+        )
+    })
+}
+
+/// The host of an origin, unless the origin is that of a preview on the author's computer.
+fn public_host(origin: &str) -> Option<&str> {
+    let host = origin.split_once("://")?.1.split(':').next()?;
+    (host.contains('.') && host.parse::<IpAddr>().is_err()).then_some(host)
 }
 
 fn list<T: Default>(

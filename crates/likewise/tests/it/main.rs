@@ -14,6 +14,7 @@ mod ui;
 mod middleware;
 mod redis;
 mod config;
+mod hosting;
 mod cli;
 mod behind_proxy;
 mod remarks;

@@ -1,0 +1,114 @@
+//! Warnings about the place where a node runs: a port that the host does not expect, and a data folder that does not last.
+
+use std::net::SocketAddr;
+
+use crate::Config;
+
+/// The warnings for a node whose data folder exists.
+#[must_use]
+pub fn warnings(config: &Config) -> Vec<String> {
+    let data = config.data.as_deref().and_then(mounts::warning);
+    data.into_iter().chain(other_port(config)).collect()
+}
+
+/// A host that sets `PORT` sends its requests there. On a developer's machine the variable is meant for another program, and
+/// the node listens on the loopback address.
+fn other_port(config: &Config) -> Option<String> {
+    let port: u16 = std::env::var("PORT").ok()?.parse().ok()?;
+    let addresses = [Some(config.http), config.redis, config.monitoring];
+    let is_served = addresses.iter().flatten().map(SocketAddr::port).any(|served| served == port);
+    (config.http.ip().is_unspecified() && !is_served).then(|| {
+        format!(
+            "the variable PORT is {port}, but the node listens on {}; if your host sends requests to PORT, set \
+             LIKEWISE_HTTP to 0.0.0.0:$PORT",
+            config.http
+        )
+    })
+}
+
+#[cfg(not(target_os = "linux"))]
+mod mounts {
+    pub(super) const fn warning(_folder: &std::path::Path) -> Option<String> {
+        None
+    }
+}
+
+#[cfg(target_os = "linux")]
+mod mounts {
+    use std::path::Path;
+
+    use procfs::process::{MountInfo, Process};
+
+    /// The warning about a folder that will not outlive its container or a restart of the machine.
+    pub(super) fn warning(folder: &Path) -> Option<String> {
+        let mounts = Process::myself().ok()?.mountinfo().ok()?;
+        let cause = why_lost(&folder.canonicalize().ok()?, &mounts.0)?;
+        Some(format!(
+            "the data folder {} {cause}; to keep the likes, mount a lasting volume there, or set --data to a folder on one",
+            folder.display()
+        ))
+    }
+
+    fn why_lost(folder: &Path, mounts: &[MountInfo]) -> Option<&'static str> {
+        // Of several mounts at one place, the last one hides the others.
+        let above = mounts.iter().filter(|mount| folder.starts_with(&mount.mount_point));
+        let mount = above.max_by_key(|mount| mount.mount_point.components().count())?;
+        // Docker and Podman give a volume without a name 64 random digits.
+        let volume = mount.root.strip_suffix("/_data").and_then(|path| path.rsplit('/').next());
+        let is_random =
+            |name: &str| name.len() == 64 && name.bytes().all(|byte| byte.is_ascii_hexdigit());
+        match mount.fs_type.as_str() {
+            "tmpfs" | "ramfs" => {
+                Some("is in memory (tmpfs), and is lost when the container or the machine stops")
+            }
+            "overlay" | "fuse.fuse-overlayfs" if mount.mount_point == Path::new("/") => Some(
+                "is in the container's own file system, and is lost when the container is replaced",
+            ),
+            _ if mount.root.contains("kubernetes.io~empty-dir") => {
+                Some("is an emptyDir, and is lost when the pod is replaced")
+            }
+            _ if volume.is_some_and(is_random) => {
+                Some("is a volume without a name, which a new container may not get")
+            }
+            _ => None,
+        }
+    }
+
+    #[cfg(test)]
+    mod tests {
+        use super::*;
+
+        #[test]
+        fn the_innermost_mount_decides() {
+            let unnamed = format!("/var/lib/docker/volumes/{}/_data", "3f".repeat(32));
+            let mounts = [
+                ("/", "/", "overlay"),
+                ("/", "/run", "tmpfs"),
+                ("/", "/run/disk", "ext4"),
+                ("/", "/hidden", "ext4"),
+                ("/", "/hidden", "tmpfs"),
+                ("/var/lib/docker/volumes/likes/_data", "/named", "ext4"),
+                (&unnamed, "/unnamed", "ext4"),
+                ("/var/lib/kubelet/pods/1/volumes/kubernetes.io~empty-dir/data", "/empty", "xfs"),
+            ];
+            let mounts = mounts.map(|(root, place, kind)| {
+                MountInfo::from_line(&format!("2 1 8:1 {root} {place} rw - {kind} none rw"))
+                    .unwrap()
+            });
+            for (folder, cause) in [
+                ("/data", Some("own file system")),
+                ("/running", Some("own file system")),
+                ("/run/data", Some("tmpfs")),
+                ("/run/disk/data", None),
+                ("/hidden", Some("tmpfs")),
+                ("/named", None),
+                ("/unnamed", Some("without a name")),
+                ("/empty", Some("emptyDir")),
+            ] {
+                let found = why_lost(Path::new(folder), &mounts);
+                assert_eq!(found.is_some(), cause.is_some(), "{folder}");
+                assert!(found.unwrap_or_default().contains(cause.unwrap_or_default()), "{folder}");
+            }
+        }
+    }
+}
