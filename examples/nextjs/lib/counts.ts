@@ -3,7 +3,10 @@
 import { Likewise, LikewiseError } from "likewise";
 import { connection } from "next/server";
 
-const likes = new Likewise(process.env.NEXT_PUBLIC_LIKES_URL!, { deadline: 500 });
+const likes = new Likewise(process.env.NEXT_PUBLIC_LIKES_URL!, {
+  token: process.env.LIKES_READ_TOKEN,
+  deadline: 500,
+});
 
 /** Returns the number of reactions of each post. The map is empty if the node is unavailable. */
 export async function countsOf(posts: string[]): Promise<Map<string, number>> {

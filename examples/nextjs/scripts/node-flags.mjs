@@ -2,13 +2,15 @@
 
 /**
  * @param {string} keyFile the file from `likewise keygen --jwt`
+ * @param {string} tokensFile the file from `likewise token read --add-to`
  * @param {string[]} origins the addresses at which browsers open the site
  */
-export function nodeFlags(keyFile, origins) {
+export function nodeFlags(keyFile, tokensFile, origins) {
   return [
     ...["--jwks-file", keyFile],
     ...["--jwt-issuer", "my-site"],
     ...["--jwt-audience", "likes"],
+    ...["--tokens-file", tokensFile],
     ...["--public", "counts"],
     ...origins.flatMap((origin) => ["--cors-origins", origin]),
   ];

@@ -2,12 +2,17 @@
 
 import { spawn, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { appendFileSync, existsSync, readFileSync } from "node:fs";
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { nodeFlags } from "./node-flags.mjs";
 
 const KEY_FILE = "jwks.json";
+/** The token with which the site's server reads counts. */
+const SITE_TOKEN_FILE = "site.token";
+/** The hashes of the tokens that the node accepts. */
+const TOKENS_FILE = "tokens";
 
-makeKeyFile();
+runLikewise("keygen", "--jwt", "--keep", KEY_FILE);
+makeToken();
 loadSettings();
 
 const port = process.env.PORT ?? "3000";
@@ -15,17 +20,28 @@ const origins = [`http://localhost:${port}`, `http://127.0.0.1:${port}`];
 const nodeAddress = new URL(process.env.NEXT_PUBLIC_LIKES_URL ?? "").host;
 
 runTogether([
-  ["likewise", "serve", "--http", nodeAddress, ...nodeFlags(KEY_FILE, origins)],
+  ["likewise", "serve", "--http", nodeAddress, ...nodeFlags(KEY_FILE, TOKENS_FILE, origins)],
   // The sample login has no passwords, so only this machine may reach the site.
   ["next", process.argv[2], "--hostname", "127.0.0.1", "--port", port],
 ]);
 
-function makeKeyFile() {
-  const { error, status } = spawnSync("likewise", ["keygen", "--jwt", "--keep", KEY_FILE], { stdio: "inherit" });
+/**
+ * Runs the command `likewise`, and returns its output. Ends this script if the command fails.
+ * @param {string[]} words
+ */
+function runLikewise(...words) {
+  const { error, status, stdout } = spawnSync("likewise", words, { stdio: ["ignore", "pipe", "inherit"] });
   if (error) {
     console.error(`The command \`likewise\` did not start (${error.message}). Install it as README.md describes.`);
   }
   if (status !== 0) process.exit(1);
+  return stdout;
+}
+
+function makeToken() {
+  if (existsSync(SITE_TOKEN_FILE) && existsSync(TOKENS_FILE)) return;
+  const token = runLikewise("token", "read", "--name", "site", "--add-to", TOKENS_FILE);
+  writeFileSync(SITE_TOKEN_FILE, token, { mode: 0o600 });
 }
 
 /** Fills `process.env`, which the site inherits. As in Next.js, the first value of a variable wins. */
@@ -33,6 +49,7 @@ function loadSettings() {
   if (existsSync(".env.local")) process.loadEnvFile(".env.local");
   process.loadEnvFile(".env");
   process.env.LIKES_JWKS = readFileSync(KEY_FILE, "utf8");
+  process.env.LIKES_READ_TOKEN = readFileSync(SITE_TOKEN_FILE, "utf8").trim();
   if (!process.env.SESSION_SECRET) {
     process.env.SESSION_SECRET = randomBytes(32).toString("base64url");
     appendFileSync(".env.local", `\nSESSION_SECRET=${process.env.SESSION_SECRET}\n`, { mode: 0o600 });

@@ -1,8 +1,11 @@
 // A production build of the site in Chromium, against a real node.
 
 import type { ChildProcess } from "node:child_process";
+import { readFileSync, readdirSync } from "node:fs";
+import { join } from "node:path";
 import { type Browser, chromium } from "playwright-core";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
+import { readToken } from "./key";
 import { Reader } from "./reader";
 import { siteUrl, startNode, startSite, stop, storedLikes } from "./servers";
 
@@ -67,6 +70,15 @@ test("a reader who is logged out sees the counts, and is asked to log in after a
   await reader.page.getByText("Log in to like this").waitFor();
   await expectStored("sourdough ann like");
   expect(reader.errors).toEqual([]);
+});
+
+test("no browser gets the token of the server", async () => {
+  const entries = readdirSync(".next/static", { recursive: true, withFileTypes: true });
+  const files = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
+  const published = [await feedHtml(), ...files.map((file) => readFileSync(file, "utf8"))].join("\n");
+  // This text shows that the search covers the site's own scripts.
+  expect(published.includes("/api/like-token")).toBe(true);
+  expect(published.includes(readToken)).toBe(false);
 });
 
 test("a like survives a reload, and a second click removes the like", async () => {

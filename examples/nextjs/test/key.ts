@@ -1,4 +1,4 @@
-// A key for JWTs that lasts as long as the tests of one file.
+// A key for JWTs and a token for reads, which last as long as the tests of one file.
 
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -13,3 +13,8 @@ export const keyFile = join(secretsFolder, "jwks.json");
 execFileSync("likewise", ["keygen", "--jwt", keyFile], { stdio: "pipe" });
 
 export const jwks = readFileSync(keyFile, "utf8");
+
+export const tokensFile = join(secretsFolder, "tokens");
+export const readToken = execFileSync("likewise", ["token", "read", "--add-to", tokensFile], { stdio: "pipe" })
+  .toString()
+  .trim();

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { GET } from "@/app/api/like-token/route";
 import { endSession, startSession } from "@/lib/session";
 import { nodeFlags } from "@/scripts/node-flags.mjs";
-import { jwks, keyFile } from "./key";
+import { jwks, keyFile, tokensFile } from "./key";
 
 // Next.js has cookies only during a request, so the tests keep the cookies in a map.
 const jar = new Map<string, { value: string }>();
@@ -18,7 +18,7 @@ vi.mock("next/headers", () => ({
   }),
 }));
 
-const node = nodeForEachTest({ beforeEach, afterEach }, ...nodeFlags(keyFile, []));
+const node = nodeForEachTest({ beforeEach, afterEach }, ...nodeFlags(keyFile, tokensFile, []));
 
 beforeEach(() => {
   jar.clear();

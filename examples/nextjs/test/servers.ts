@@ -4,25 +4,21 @@ import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:net";
-import { join } from "node:path";
 import { Likewise } from "likewise";
 import { expect, vi } from "vitest";
 import { nodeFlags } from "@/scripts/node-flags.mjs";
-import { jwks, keyFile, secretsFolder } from "./key";
+import { jwks, keyFile, readToken, tokensFile } from "./key";
 
 export const siteUrl = new URL(`http://localhost:${await freePort()}`);
 // The build contains this address, so the nodes of all tests use the same port.
 const nodeUrl = new URL(`http://127.0.0.1:${await freePort()}`);
 
-const tokensFile = join(secretsFolder, "tokens");
-const readToken = execFileSync("likewise", ["token", "read", "--add-to", tokensFile], { stdio: "pipe" });
-
-/** Builds the site and starts it. The build has no secrets and no node. */
+/** Builds the site and starts it. The build has no node, and of the secrets only the token, which it must not publish. */
 export async function startSite(): Promise<ChildProcess> {
   const env = { ...process.env, NODE_ENV: "production" as const, NEXT_PUBLIC_LIKES_URL: nodeUrl.origin };
-  execFileSync("next", ["build"], { env, stdio: "inherit" });
+  execFileSync("next", ["build"], { env: { ...env, LIKES_READ_TOKEN: readToken }, stdio: "inherit" });
   const site = spawn("next", ["start", "--hostname", "127.0.0.1", "--port", siteUrl.port], {
-    env: { ...env, LIKES_JWKS: jwks, SESSION_SECRET: crypto.randomUUID() },
+    env: { ...env, LIKES_JWKS: jwks, LIKES_READ_TOKEN: readToken, SESSION_SECRET: crypto.randomUUID() },
     stdio: "inherit",
   });
   return whenServing(site, new URL("/favicon.ico", siteUrl));
@@ -30,8 +26,8 @@ export async function startSite(): Promise<ChildProcess> {
 
 /** Starts an empty node. */
 export function startNode(): Promise<ChildProcess> {
-  const flags = ["--in-memory", "--http", nodeUrl.host, "--tokens-file", tokensFile];
-  const node = spawn("likewise", ["serve", ...flags, ...nodeFlags(keyFile, [siteUrl.origin])], { stdio: "ignore" });
+  const flags = ["--in-memory", "--http", nodeUrl.host, ...nodeFlags(keyFile, tokensFile, [siteUrl.origin])];
+  const node = spawn("likewise", ["serve", ...flags], { stdio: "ignore" });
   return whenServing(node, new URL("/readyz", nodeUrl));
 }
 
@@ -41,7 +37,7 @@ export async function stop(server: ChildProcess | undefined): Promise<void> {
 
 /** Returns all likes in the node, each as "post user kind". */
 export async function storedLikes(): Promise<string[]> {
-  const client = new Likewise(nodeUrl.origin, { token: readToken.toString().trim() });
+  const client = new Likewise(nodeUrl.origin, { token: readToken });
   const likes = [];
   for await (const { post, user, kind = "like", liked = true } of client.export()) {
     if (liked) likes.push(`${post} ${user} ${kind}`);
