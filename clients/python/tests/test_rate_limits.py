@@ -38,3 +38,9 @@ class RateLimits(BothClients):
         with patch("likewise.transport.FEW_REQUESTS", 0), patch("likewise.budget.Budget.take_retry", lambda _: False):
             self.assertRaisesRegex(Unavailable, LIMIT_DETAIL, self.client(proxy.url, retry_for=0.5).count, "p")
         self.assertEqual(len(proxy.requests), 1)
+
+    def test_a_query_that_misses_its_deadline_without_a_token(self) -> None:
+        for token in (None, "secret"):
+            with self.assertRaises(Unavailable) as caught:
+                self.client(self.failing("hang").url, token=token, deadline=0.3).query(["p"])
+            self.assertEqual("pass a `token`" in str(caught.exception), token is None)

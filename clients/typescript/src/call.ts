@@ -8,6 +8,9 @@ const ORIGINAL_WAIT_MS = 1000;
 /** A version is lost if each node has refused it this often. The pause between the rounds lets a node catch up. */
 const LOST_ROUNDS = 3;
 const LOST_PAUSE_MS = 500;
+/** A node delays the costly reads of a visitor before it refuses them. So a deadline can pass before the node has said why. */
+const WITHOUT_TOKEN =
+  "this client has no token, and a node with --public slows such a client down like one visitor; on a site's server, pass a `token` with the permission `read`";
 
 /** Makes one attempt of a request. `signal` is that of `Connection.attempt`. */
 type Ask<T> = (request: Request, signal?: AbortSignal) => Promise<T>;
@@ -80,7 +83,8 @@ export class Call {
     } catch (error) {
       if (!deadline.signal.aborted || request.signal?.aborted) throw error;
       const reason = failure?.message ?? "its earlier requests have used up the time";
-      throw new LikewiseError(`the call has missed the deadline of ${milliseconds} ms: ${reason}`, { cause: failure });
+      const hint = request.path === "v1/query" && !this.#connection.hasToken ? `; ${WITHOUT_TOKEN}` : "";
+      throw new LikewiseError(`the call has missed the deadline of ${milliseconds} ms: ${reason}${hint}`, { cause: failure });
     } finally {
       race.end();
       deadline.release();

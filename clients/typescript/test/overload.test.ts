@@ -159,6 +159,15 @@ for (const [name, [options, ...behaviors]] of Object.entries(ENDS_AFTER_A_RATE_L
   });
 }
 
+test("a query that misses its deadline without a token names the remedy", async (t) => {
+  const world = simulate(t, hung);
+  const outcomes = [undefined, "secret"].map((token) =>
+    new Likewise(URLS[0], { token, deadline: 500 }).query(["p"]).then(() => false, (error: Error) => error.message.includes("pass a `token`")),
+  );
+  await world.pass(1000);
+  deepEqual(await Promise.all(outcomes), [true, false]);
+});
+
 const ELEMENTS = {
   "like-button": '<like-button post="p" user="ann"></like-button>',
   "like-reactions": '<like-reactions post="p" user="ann" kinds="like"></like-reactions>',

@@ -78,7 +78,7 @@ class AsyncLikewise:
                 "as in `pip install 'likewise[async]'` or `pip install './clients/python[async]'`"
             ) from error
         urls = [urls] if isinstance(urls, str) else urls
-        self._routes = Routes(urls, timeout, retry_for, deadline, versions_max)
+        self._routes = Routes(urls, timeout, retry_for, deadline, versions_max, has_token=bool(token))
         if tls is None and any(url.lower().startswith("https:") for url in urls):
             # The default context of aiohttp would ignore an SSL_CERT_FILE that was set after aiohttp's import.
             tls = ssl.create_default_context()

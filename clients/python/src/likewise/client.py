@@ -99,7 +99,7 @@ class Likewise:
         versions_max: int = 10_000,
         tls: ssl.SSLContext | None = None,
     ) -> None:
-        self._routes = Routes(urls, timeout, retry_for, deadline, versions_max)
+        self._routes = Routes(urls, timeout, retry_for, deadline, versions_max, has_token=bool(token))
         self._driver = Driver(1 if isinstance(urls, str) else len(urls), token, tls)
 
     def __enter__(self) -> Self:

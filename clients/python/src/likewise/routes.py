@@ -47,13 +47,14 @@ class Routes:
         retry_for: float,
         deadline: float | None,
         versions_max: int,
+        has_token: bool,
     ) -> None:
         if deadline is not None and not 0 < deadline < threading.TIMEOUT_MAX:
             raise ValueError(f"invalid deadline {deadline}; use a positive number of seconds, or None for no deadline")
         self._deadline = deadline
         urls = [urls] if isinstance(urls, str) else urls
         self._reserves_time = timeout is None and len(urls) > 1
-        self._transport = Transport(urls, TIMEOUT if timeout is None else timeout, retry_for)
+        self._transport = Transport(urls, TIMEOUT if timeout is None else timeout, retry_for, has_token)
         self._clicks = PerProcess(lambda: Clicks(versions_max))
 
     def of(self, client: Client) -> "Routes":

@@ -25,6 +25,12 @@ from .steps import Attempt, Pause, Request, Response, Start, Steps, Wait
 Token = str | Callable[[], str] | None
 AsyncToken = Token | Callable[[], Awaitable[str]]
 
+# A node delays the costly reads of a visitor before it refuses them. So a deadline can pass before the node has said why.
+WITHOUT_TOKEN = (
+    "this client has no token, and a node with --public slows such a client down like one visitor; "
+    "on a site's server, pass a `token` with the permission `read`"
+)
+
 TEMPORARY = (408, 429, 502, 503, 504)
 # Seconds between two rounds of attempts. The wait doubles with each round.
 BACKOFF_MIN = 0.1
@@ -67,7 +73,7 @@ class _Progress:
 
 
 class Transport:
-    def __init__(self, urls: Sequence[str], timeout: float, retry_for: float) -> None:
+    def __init__(self, urls: Sequence[str], timeout: float, retry_for: float, has_token: bool = True) -> None:
         if not urls:
             raise ValueError("the list of URLs is empty; name at least one node")
         for url in urls:
@@ -82,6 +88,7 @@ class Transport:
         self._in_progress: PerProcess[set[_Progress]] = PerProcess(set)
         self._timeout = timeout
         self._retry_for = retry_for
+        self._has_token = has_token
 
     def send(
         self,
@@ -209,7 +216,10 @@ class Transport:
         for node in running.values():
             self._budgets[node].note(TimeoutError())
             self._rotation.failed(node)
-        return Unavailable(f"{request.method} {request.target} has missed {request.deadline}: {progress.reason()}")
+        message = f"{request.method} {request.target} has missed {request.deadline}: {progress.reason()}"
+        if request.target.startswith("/v1/query") and not self._has_token:
+            message += f"; {WITHOUT_TOKEN}"
+        return Unavailable(message)
 
     def _prefer_linked(self, request: Request, response: Response, node: int) -> Steps[Response]:
         """Follows the search with one read of the change feed, and returns the page of the node where it stops.
