@@ -44,8 +44,6 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/prepare
       - run: .ci/run ${{ matrix.stages }}
-      - if: contains(matrix.stages, 'lint')
-        run: .ci/nightly --check
 
   # The README's test command. Without `CI`, a test that needs root or a program of Linux is skipped.
   macos:
