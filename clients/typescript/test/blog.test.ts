@@ -1,6 +1,7 @@
 // The elements on a static blog: public counts and anonymous visitors, without a back end.
 
 import { deepEqual, equal, notEqual } from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 
 import { Likewise, type Visitor } from "likewise";
@@ -56,6 +57,19 @@ test("the attribute `page` gives all spellings of a path one id", async (t) => {
     const [query] = await Promise.all([page.waitForRequest(/v1\/query/), page.goto(site + path)]);
     deepEqual(query.postDataJSON().posts, [id], path);
   }
+});
+
+test("two blogs with a prefix each keep their counts apart, as in the recipe", async (t) => {
+  const section = readFileSync(`${process.env.DOCS}/building/blog.md`, "utf8").split("## Several blogs on one node")[1];
+  const prefixes: string[] = JSON.parse(/^visitor-prefixes = (.*)/m.exec(section)?.[1] ?? "");
+  const node = await startNode(t, ...FLAGS, "--visitor-prefixes", prefixes.join(","));
+  for (const prefix of prefixes) {
+    const page = await open(t, `${await serveSite(t, node.url, `<like-button page="${prefix}" anonymous></like-button>`)}/about/`);
+    await click(page, "like-button", "Like");
+    await page.getByRole("status").getByText("Likes:").waitFor();
+  }
+  const posts = await new Likewise(node.url).query(["blog/about", "travel/about"]);
+  deepEqual(posts.map(({ likes }) => likes), [1, 1]);
 });
 
 test("the button and the reactions look alike, and follow the custom properties", async (t) => {

@@ -16,6 +16,7 @@ const PAGE = readFileSync(`${process.env.DOCS}/building/blog.md`, "utf8");
 const POST = "https://blog.example/posts/hello/";
 /** The server has made only one. */
 const NEWEST_BACKUP = "*.backup";
+const SETTINGS_FILE = "/etc/likewise/likewise.toml";
 const NGINX_FILE = "/etc/nginx/conf.d/likewise.conf";
 
 ok(existsSync("/run/programs/fresh-server"), "this test would change the machine; run it with .ci/fresh-server");
@@ -62,6 +63,18 @@ async function useUpIdsOfAnotherAddress() {
   await eventually(() => match(shell(requests), /--anonymous-per-day/));
 }
 
+/** Sends requests as a CDN at 127.0.0.9 would. That address has no ids left, but each of its readers has. */
+async function putCdnInFront() {
+  const askForId = () => shell("curl -ksS --interface 127.0.0.9 -H 'X-Forwarded-For: 192.0.2.7' -X POST https://likes.example/v1/visitors");
+  match(askForId(), /--anonymous-per-day/, "the header of a sender that is not trusted counts for nothing");
+  const [setting] = blocksOf("Behind a CDN");
+  const settings = readFileSync(SETTINGS_FILE, "utf8");
+  writeFileSync(SETTINGS_FILE, settings.replace(/^trusted-proxies.*/m, setting.replace("203.0.113.0/24", "127.0.0.8/30")));
+  shell("systemctl restart likewise; curl --fail --retry 5 --retry-connrefused http://127.0.0.1:8080/readyz");
+  await useUpIdsOfAnotherAddress();
+  match(askForId(), /"token"/);
+}
+
 async function openDashboard(t: TestContext) {
   const page = await open(t, "https://likes.example/");
   await page.locator("input[type=password]").fill(readFileSync("/etc/likewise/owner.token", "utf8").trim());
@@ -81,6 +94,7 @@ test(`the recipe for a blog works behind ${PROXY}`, async (t) => {
   follow("1.", "2.", "3.", `With ${PROXY}`);
   await publishBlog();
   await useUpIdsOfAnotherAddress();
+  await putCdnInFront();
   const [reader, stranger] = [await open(t, POST), await open(t, `${POST}index.html`)];
   await shows(stranger, "body", "Like 👍: 0 ❤️: 0 🎉: 0");
   await click(reader, "like-button", "Like");
