@@ -236,17 +236,21 @@ impl<'a> Planner<'a> {
         Ok(())
     }
 
+    /// Empty if most values are times, because a few wrong ones are no reason to drop the others.
     fn remedy_for_no_time(&self, reading: &Reading) -> String {
-        let Some(at) = &self.plan.at else { return String::new() };
-        let columns = Vec::from_iter(at.indexes().map(|column| self.names.typed(column))).join(",");
-        let place = if reading.at.is_some() { " in place of --at" } else { "" };
-        match columns.is_empty() {
-            true => String::new(),
-            false => format!(
-                "; if column {columns} is not the time of the like, use --ignore {}{place}",
-                quoted(&columns)
-            ),
+        let columns = Vec::from_iter(self.plan.at.iter().flat_map(Template::indexes));
+        if columns.is_empty()
+            || columns.iter().any(|&column| self.survey.columns[column].may_hold_times())
+        {
+            return String::new();
         }
+        let names =
+            Vec::from_iter(columns.iter().map(|&column| self.names.typed(column))).join(",");
+        let place = if reading.at.is_some() { " in place of --at" } else { "" };
+        format!(
+            "; if column {names} is not the time of the like, use --ignore {}{place}",
+            quoted(&names)
+        )
     }
 
     /// Decides how ids and dates are written.

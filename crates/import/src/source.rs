@@ -124,6 +124,8 @@ impl Text {
             return Ok(None);
         }
         self.number += 1;
+        // On Windows, `copy` ends the files that it has joined with Ctrl-Z.
+        self.line.pop_if(|byte| *byte == 0x1a);
         if self.line.len() == ROW_BYTES_MAX && self.line.last() != Some(&b'\n') {
             self.input.skip_until(b'\n')?;
             return Ok(Some(Line::TooLong));

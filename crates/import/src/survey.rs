@@ -46,8 +46,11 @@ pub(crate) struct Profile {
     /// Whether one of those values is in several rows.
     pub(crate) has_repeats: bool,
     pub(crate) has_negative: bool,
+    /// The first value that is the number zero, such as `0` or `0.00`.
+    pub(crate) zero: Option<String>,
     pub(crate) has_list: bool,
-    /// The first row whose value is a usual name of the post or the user, as in a header.
+    /// How many rows have a usual name of the post or the user as their value, and the first of those rows.
+    pub(crate) names: u64,
     pub(crate) row_with_name: Option<u64>,
     /// Of the first values that are no placeholders: how many there are, how many are times, how many are numbers that
     /// can be a recent time, and how many look like dates.
@@ -86,9 +89,13 @@ impl Profile {
         let Some(value) = cell.value() else { return };
         self.filled += 1;
         self.has_negative |= words::is_negative(value);
+        if value.starts_with('0') && self.zero.is_none() && words::is_zero(value) {
+            self.zero = Some(value.to_owned());
+        }
         self.dates.add(row, value);
-        if self.row_with_name.is_none() && names::is_name_of_id(value) {
-            self.row_with_name = Some(row);
+        if names::is_name_of_id(value) {
+            self.names += 1;
+            self.row_with_name.get_or_insert(row);
         }
         let is_known = !(self.has_more && self.has_repeats) && self.has(|known| known == value);
         self.has_repeats |= is_known;

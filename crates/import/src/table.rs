@@ -13,7 +13,26 @@ mod header;
 mod quoting;
 
 /// What reports write in the first field of their last row, and in a row below the header.
-const TOTALS: &[&str] = &["total", "totals", "subtotal", "grand total", "sum", "count"];
+const TOTALS: &[&str] = &[
+    "total",
+    "totals",
+    "subtotal",
+    "grand total",
+    "sum",
+    "count",
+    "summe",
+    "ergebnis",
+    "gesamtergebnis",
+    "somme",
+    "totale",
+    "suma",
+    "totaal",
+    "Итог",
+    "Итого",
+    "合计",
+    "合計",
+    "集計",
+];
 const TYPES: &[&str] =
     &["int", "integer", "bigint", "text", "varchar", "string", "uuid", "timestamp", "datetime"];
 
@@ -27,6 +46,8 @@ pub(crate) struct Table {
     pub(crate) header_lines: u64,
     /// The rows above the header, such as titles.
     pub(crate) above: Vec<Row>,
+    /// Whether the table is taken to have no header, although its first row has only words.
+    pub(crate) starts_with_words: bool,
     /// Whether the header has spaces around its names, so that those around values mean nothing either.
     pub(crate) is_padded: bool,
     has_quoted_header: bool,
@@ -51,6 +72,7 @@ impl Table {
             names: (1..=columns).map(|number| number.to_string()).collect(),
             header_lines: 0,
             above: Vec::new(),
+            starts_with_words: false,
             is_padded: false,
             has_quoted_header: false,
             has_only_data: false,
@@ -167,7 +189,13 @@ impl Table {
                 row.number
             )));
         }
-        let remark = if self.has_only_data { None } else { remark(row, text)? };
+        let remark = if self.has_only_data {
+            None
+        } else if self.above.iter().any(|title| begins_alike(title, row)) {
+            Some("begins like a title above the header")
+        } else {
+            remark(row, text)?
+        };
         Ok(remark.map(|what| format!("it {what}; if it is a like, add --ids exact")))
     }
 }
@@ -184,6 +212,12 @@ fn remark(row: &Row, text: &mut Text) -> Result<Option<&'static str>, Fault> {
     } else {
         None
     })
+}
+
+/// Whether a row begins with the label of a title, such as `Exported by:`. Each of several joined reports has its titles.
+fn begins_alike(title: &Row, row: &Row) -> bool {
+    let label = name(title.cell(0));
+    (label.ends_with(':') || label.contains(' ')) && label == name(row.cell(0))
 }
 
 /// The fields that are not empty.

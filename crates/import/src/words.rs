@@ -24,8 +24,18 @@ pub(crate) fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
+pub(crate) fn has_digit(text: &str) -> bool {
+    text.bytes().any(|byte| byte.is_ascii_digit())
+}
+
 pub(crate) fn is_integer(text: &str) -> bool {
     is_digits(text.strip_prefix('-').unwrap_or(text))
+}
+
+/// Whether a text is the number zero, with or without decimals.
+pub(crate) fn is_zero(text: &str) -> bool {
+    let (whole, decimals) = text.split_once(['.', ',']).unwrap_or((text, ""));
+    whole == "0" && decimals.bytes().all(|byte| byte == b'0')
 }
 
 /// Whether a text begins like a number below zero.
@@ -36,4 +46,17 @@ pub(crate) fn is_negative(text: &str) -> bool {
 /// A name in lower case, without spaces and punctuation: `Post ID`, `postId` and `post_id` are the same.
 pub(crate) fn simplified(name: &str) -> String {
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}
+
+/// The words of a name, in lower case: `Points Given`, `points_given` and `pointsGiven` have the same two.
+pub(crate) fn words_of(name: &str) -> Vec<String> {
+    let (mut spaced, mut previous) = (String::new(), ' ');
+    for letter in name.chars() {
+        if letter.is_uppercase() && previous.is_lowercase() {
+            spaced.push(' ');
+        }
+        spaced.push(letter);
+        previous = letter;
+    }
+    spaced.split(|c: char| !c.is_alphabetic()).map(str::to_lowercase).collect()
 }

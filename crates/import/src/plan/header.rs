@@ -5,53 +5,126 @@ use crate::names;
 use crate::plan::Planner;
 use crate::reading::Reading;
 use crate::row::Row;
+use crate::survey::Profile;
 use crate::table::Table;
-use crate::words::is_digits;
+use crate::words::{has_digit, is_digits};
+
+/// A table, and what its columns of the post and the user hold.
+struct Suspect<'a> {
+    table: &'a Table,
+    ids: Vec<(usize, &'a Profile)>,
+    rows: u64,
+}
 
 impl Planner<'_> {
     /// Adds the doubts about the header.
     pub(super) fn check_header(&mut self, table: &Table, reading: &Reading) {
-        let header = table.header_lines;
-        let ids = Vec::from_iter(self.plan.post.indexes().chain(self.plan.user.indexes()));
-        let has_ids = |row: &&Row| ids.iter().all(|&column| row.cell(column).value().is_some());
-        let like_above = table.above.iter().find(has_ids).map(|row| row.number);
-        if let Some(line) = like_above {
-            self.warn(format!(
-                "line {line} is left out, because it is above the header in line {header}; if such lines are likes, \
-                 move the header to the top"
-            ));
+        let ids = self.plan.post.indexes().chain(self.plan.user.indexes());
+        let ids = ids.map(|column| (column, &self.survey.columns[column])).collect();
+        let suspect = Suspect { table, ids, rows: self.survey.rows };
+        self.doubts.extend(suspect.types_as_header().or_else(|| suspect.like_above_header()));
+        self.doubts.extend(suspect.header_as_like());
+        if names::are_numbers(reading) {
+            let is_one_column = self.plan.post == self.plan.user && reading.post != reading.user;
+            self.doubts.extend(
+                suspect.numbers_as_names(is_one_column).or_else(|| suspect.unusual_header()),
+            );
         }
-        let with_name = |&column: &usize| self.survey.columns[column].row_with_name;
-        let rows_with_names = Vec::from_iter(ids.iter().map(with_name));
-        let has_number = header > 0 && table.names.iter().any(|name| is_digits(name));
-        match rows_with_names.iter().flatten().next() {
-            // In a table with columns of types, a row such as `1,Post,2,User,11` passes for the header.
-            Some(line) if (like_above.is_some() || has_number) && reading.post.is_none() => {
-                let problem = format!(
-                    "line {header} is taken for the header, but may be a like, because line {line} has such names too; \
-                     name the columns with --post and --user, or give their numbers if the file has no header"
-                );
-                self.doubts.add(Doubt::new(problem).with_strength(Strength::Medium));
-            }
-            Some(&line) if rows_with_names.iter().all(|&other| other == Some(line)) => {
-                self.warn(format!(
-                    "line {line} is imported as a like, but has names of columns as its ids; if it is another header, \
-                     import each part of the file by itself"
-                ));
-            }
-            _ => {}
-        }
-        let is_usual = |&column: &usize| {
-            names::is_known(&table.names[column]) || is_digits(&table.names[column])
+    }
+}
+
+impl Suspect<'_> {
+    /// In a table with columns of types, a row such as `1,Post,2,User,11` passes for the header.
+    fn types_as_header(&self) -> Option<Doubt> {
+        let Table { names, above, header_lines: header, .. } = self.table;
+        let has_types = self.ids.iter().any(|&(column, values)| {
+            names::is_name_of_id(&names[column]) && 2 * values.names > self.rows
+        });
+        let has_only_words = |row: &Row| {
+            let mut cells = row.cells();
+            row.len() == names.len()
+                && cells.all(|cell| cell.value().is_some_and(|text| !has_digit(text)))
         };
-        if header > 0 && names::are_numbers(reading) && !ids.iter().all(is_usual) {
-            self.warn(format!(
-                "line {header} is taken for the header; if it is a like, add a line with the names of the columns above it"
-            ));
-        }
+        let is_below_header = above.iter().any(has_only_words);
+        let strength = if (has_types
+            && (is_below_header || names.iter().any(|name| has_digit(name))))
+            || (is_below_header && names.iter().any(|name| is_digits(name)))
+        {
+            Strength::Medium
+        } else if has_types && self.rows > 1 {
+            // A user can be called `user`.
+            Strength::Weak
+        } else {
+            return None;
+        };
+        let problem = format!(
+            "line {header} is taken for the header, but may be a like with the types of its post and its user; name both \
+             columns with --post and --user, or give their numbers if the file has no header"
+        );
+        Some(Doubt::new(problem).with_strength(strength))
     }
 
-    fn warn(&mut self, problem: String) {
-        self.doubts.add(Doubt::new(problem).with_strength(Strength::Weak));
+    fn like_above_header(&self) -> Option<Doubt> {
+        let has_ids =
+            |row: &&Row| self.ids.iter().all(|&(column, _)| row.cell(column).value().is_some());
+        let (line, header) =
+            (self.table.above.iter().find(has_ids)?.number, self.table.header_lines);
+        Some(warning(format!(
+            "line {line} is left out, because it is above the header in line {header}; if such lines are likes, move the \
+             header to the top"
+        )))
     }
+
+    /// The header of a second export with other names, or that of a table which is taken to have none.
+    fn header_as_like(&self) -> Option<Doubt> {
+        let (_, first) = self.ids.iter().find(|(_, values)| values.names > 0)?;
+        let line = first.row_with_name?;
+        let has_all_names = self.ids.iter().all(|(_, values)| values.row_with_name == Some(line));
+        let is_top = self.table.header_lines == 0 && line == 1 && first.names == 1;
+        (has_all_names || (is_top && !self.table.starts_with_words)).then(|| {
+            warning(format!(
+                "line {line} is imported as a like, but has the name of a column as an id; if it is a header, remove it, \
+                 or import each part of the file by itself"
+            ))
+        })
+    }
+
+    /// pandas names its columns 0, 1, 2 and so on. A number in a flag then means a name, or else a position.
+    fn numbers_as_names(&self, is_one_column: bool) -> Option<Doubt> {
+        let Table { names, header_lines: header, .. } = self.table;
+        let is_shifted = |name: &str, column: usize| {
+            name.parse().is_ok_and(|number: usize| number != column + 1)
+        };
+        let &(column, _) =
+            self.ids.iter().find(|&&(column, _)| is_shifted(&names[column], column))?;
+        let problem = format!(
+            "line {header} names the columns by numbers, so {} in a flag means column {} from the left; use the numbers \
+             of that line in all flags",
+            names[column],
+            column + 1
+        );
+        let strength = if is_one_column { Strength::Strong } else { Strength::Weak };
+        Some(Doubt::new(problem).with_strength(strength))
+    }
+
+    /// With columns given by number, only its words can make the first row a header.
+    fn unusual_header(&self) -> Option<Doubt> {
+        let Table { names, header_lines: header, starts_with_words, .. } = self.table;
+        if *starts_with_words {
+            let problem = "the first row is imported as a like; if it is a header, name the columns in place of their numbers";
+            return Some(warning(problem.to_owned()));
+        }
+        let is_usual = |&(column, _): &(usize, _)| {
+            names::is_known(&names[column]) || is_digits(&names[column])
+        };
+        (!self.ids.iter().all(is_usual)).then(|| {
+            warning(format!(
+                "line {header} is taken for the header; if it is a like, add a line with the names of the columns above it"
+            ))
+        })
+    }
+}
+
+fn warning(problem: String) -> Doubt {
+    Doubt::new(problem).with_strength(Strength::Weak)
 }

@@ -11,15 +11,15 @@ use crate::doubt::{Doubt, Flag, Strength};
 use crate::like::is_removal;
 use crate::names::POST;
 use crate::plan::vocabulary::{
-    ACTION_PARTS, AGAINST, CLEARLY_AGAINST, COMMENT, COUNTER_PARTS, DISLIKE, ENDED, FOR,
-    HARMLESS_PARTS, HIDDEN, POINTS_PARTS, RATING, REACTION, REMOVAL_PARTS, REMOVAL_TIME_PARTS,
-    STATE, TABLE_ENDS, THINGS, TIME_ENDS, TIME_PARTS, TYPE_ENDS, VOTE,
+    ACTION_PARTS, AGAINST, CLEARLY_AGAINST, COMMENT, DISLIKE, ENDED, FOR, HARMLESS_PARTS, HIDDEN,
+    NO_POINTS, POINTS, RATING, REACTION, REMOVAL_PARTS, REMOVAL_TIME_PARTS, STATE, TABLE_ENDS,
+    THINGS, TIME_ENDS, TIME_PARTS, TYPE_ENDS, VOTE,
 };
 use crate::plan::{Plan, Planner};
 use crate::reading::Reading;
 use crate::survey::Profile;
 use crate::template::Template;
-use crate::words::{flag, is_any, is_digits, is_negative};
+use crate::words::{flag, is_any, is_digits, is_negative, words_of};
 
 /// A column that the plan has no use for.
 struct Suspect<'a> {
@@ -87,6 +87,10 @@ impl Planner<'_> {
         let is_counter = DISLIKE.has(name) && (name.contains("count") || name.ends_with('s'));
         let strength = if is_counter && !are_signs { Strength::Medium } else { Strength::Strong };
         let mut doubt = column.doubt("so it may hold votes against posts").with_strength(strength);
+        // With only 1 and 0, a column of points has likes and abstentions more often than votes for and against.
+        if RATING.has(name) && values.has_only(is_digits) {
+            doubt = doubt.without_favorite();
+        }
         let pair = |value: &String| Some(format!("{value}={}", column.choice(value)?));
         let map = values.values.iter().map(pair).collect::<Option<Vec<_>>>();
         // Only the user knows whether 2 is a vote for the post.
@@ -268,15 +272,20 @@ impl Suspect<'_> {
 
     /// A column such as `points` that has 0 among its numbers.
     fn zero_points(&self) -> Option<Doubt> {
-        let is_called = POINTS_PARTS.occur_in(self.name)
-            && !COUNTER_PARTS.occur_in(self.name)
-            && !self.name.ends_with("id");
-        let are_numbers = self.values.values.iter().all(|value| value.parse::<f64>().is_ok());
-        let has_zero = self.values.varies() && self.values.has(|value| value == "0");
-        (is_called && are_numbers && has_zero).then(|| {
-            let doubt = self.doubt("so the rows with 0 may be no likes");
-            let without_zero = [("--deleted", format!("{}=0", self.typed))];
-            doubt.with_strength(Strength::Weak).remedy("to leave those rows out", without_zero)
+        let words = words_of(&self.typed);
+        let is_called = words.iter().any(|word| POINTS.has(word))
+            && !words.iter().any(|word| NO_POINTS.has(word));
+        let is_number = |value: &String| value.replace(',', ".").parse::<f64>().is_ok();
+        let has_numbers = self.values.varies() && self.values.values.iter().all(is_number);
+        let zero = self.values.zero.as_ref().filter(|_| is_called && has_numbers)?;
+        let doubt = self.doubt("so the rows with 0 may be no likes").with_strength(Strength::Weak);
+        // A comma would divide the value of the flag.
+        Some(match zero.contains(',') {
+            true => doubt,
+            false => doubt.remedy(
+                "to leave those rows out",
+                [("--deleted", format!("{}={zero}", self.typed))],
+            ),
         })
     }
 

@@ -51,10 +51,12 @@ pub(super) const REMOVAL_TIME_PARTS: Words = Words(
 /// Parts of names of a time, and the ends of other names of a time.
 pub(super) const TIME_PARTS: Words = Words("date time stamp epoch modified");
 pub(super) const TIME_ENDS: Words = Words("at on ts ms us utc");
-/// Parts of names of a column in which 0 can mean that the user has given nothing.
-pub(super) const POINTS_PARTS: Words = Words("point score rating star vote weight clap");
-/// Parts of names of a counter of the post, which is 0 without any bearing on the row.
-pub(super) const COUNTER_PARTS: Words = Words("count total sum avg average");
+/// Words in the name of a column in which 0 can mean that the user has given nothing.
+pub(super) const POINTS: Words = Words(
+    "point points pts punkte karma value score rating star stars vote votes weight clap claps",
+);
+/// Words in the name of a key, or of a counter of the post. There, 0 says nothing about the row.
+pub(super) const NO_POINTS: Words = Words("id count total sum avg average");
 /// Parts of names of what the user has done.
 pub(super) const ACTION_PARTS: Words = Words("like vote action favor star");
 /// Ends of names of the type of a thing, and what stands before them.

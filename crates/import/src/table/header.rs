@@ -10,7 +10,7 @@ use crate::source::Source;
 use crate::table::Table;
 use crate::table::fields::Dialect;
 use crate::template::Template;
-use crate::words::is_digits;
+use crate::words::{has_digit, is_digits};
 
 /// The separators of fields.
 const SEPARATORS: [&str; 5] = ["\t", ";", ",", "|", "::"];
@@ -20,6 +20,8 @@ const HEADER_ROWS_MAX: usize = 20;
 
 const NO_SEPARATOR: &str =
     "its first lines have no separator; separate the fields by commas, tabs, semicolons, | or ::";
+const NO_SEPARATOR_AT_TOP: &str = "its first line has no separator; if it is a title, remove it, or name the columns in \
+    place of their numbers; otherwise separate the fields by commas, tabs, semicolons, | or ::";
 const QUOTED_ROWS: &str =
     "each row is one field in quotes; import the file as it was before a spreadsheet saved it";
 
@@ -31,6 +33,7 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
     let quote = Some(if has_single_quotes && first.ends_with(b"'") { "'" } else { "\"" });
     let by_number = names::are_numbers(reading);
     let (mut closest, mut faults) = ((0, String::new()), Vec::new());
+    let mut found = Vec::new();
     for separator in SEPARATORS {
         let dialect = Dialect { separator, quote, has_escapes: false };
         let (rows, fault) = first_rows(source, dialect)?;
@@ -43,7 +46,8 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
             match Names::new(&table.names).find_ids(reading, &|_| false) {
                 Ok(_) => {
                     let above = rows.into_iter().take(index).map(|(row, _)| row).collect();
-                    return Ok(Table { above, ..table });
+                    found.push(Table { above, ..table });
+                    break;
                 }
                 Err(problem) if table.names.len() > closest.0 => {
                     closest = (table.names.len(), problem);
@@ -52,9 +56,16 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
             }
         }
     }
+    // Joined exports can have different separators.
+    if let Some(table) =
+        found.into_iter().min_by_key(|table| if by_number { 0 } else { table.header_lines })
+    {
+        return Ok(table);
+    }
     let is_quoted_row = first.starts_with(b"\"") && first.iter().any(|b| b"\t;,|".contains(b));
     match (closest, faults.into_iter().next()) {
         ((0, _), Some(fault)) => Err(fault),
+        ((1, _), _) if by_number && !is_quoted_row => Err(NO_SEPARATOR_AT_TOP.into()),
         ((0 | 1, _), _) => Err(if is_quoted_row { QUOTED_ROWS } else { NO_SEPARATOR }.into()),
         ((_, problem), _) if by_number => Err(Fault(problem)),
         ((_, problem), _) => Err(Fault(format!(
@@ -94,7 +105,7 @@ fn numbered(dialect: Dialect, rows: &[Located], reading: &Reading) -> Option<Tab
     let is_header = is_counted || (!has_number_as_id && has_names(first, second));
     Some(match is_header {
         true => Table::with_header(dialect, first, *end),
-        false => without_header,
+        false => Table { starts_with_words: first.cells().all(is_word), ..without_header },
     })
 }
 
@@ -107,8 +118,10 @@ fn has_names(first: &Row, second: Option<&Row>) -> bool {
         })
     };
     let is_known = |column: usize| names::is_known(first.cell(column).text) && !is_value(column);
-    let has_digit = |cell: Cell<'_>| cell.text.bytes().any(|byte| byte.is_ascii_digit());
-    let is_word = |cell: Cell<'_>| cell.form != Form::Null && !has_digit(cell);
     let is_above_numbers = second.is_some_and(|row| row.cells().any(|cell| is_digits(cell.text)));
     (0..first.len()).any(is_known) || (first.cells().all(is_word) && is_above_numbers)
+}
+
+fn is_word(cell: Cell<'_>) -> bool {
+    cell.form != Form::Null && !has_digit(cell.text)
 }

@@ -132,6 +132,14 @@ fn a_row_with_the_types_of_post_and_user_is_no_header() {
     let with_header = format!("id,likeable_type,likeable_id,liker_type,liker_id\n{rows}");
     refused(&with_header, "", "line 2 is taken for the header, but may be a like");
     refused(rows, "", "line 1 is taken for the header, but may be a like");
+    for (file, flags) in [
+        ("Post,a1f,User,u1\nComment,b2e,User,u2\nPost,c3d,User,u3\n", ""),
+        (rows, "--post 3"),
+        (&with_header, "--post {2}/{3}"),
+        (&with_header.replace("3,User", "3,Admin"), ""),
+    ] {
+        refused(file, flags, "is taken for the header, but may be a like");
+    }
     let expected = ["Post/2<11", "Comment/3<12"];
     assert_eq!(likes(rows, "--post {2}/{3} --user 5"), expected);
     assert_eq!(likes(with_header, "--post {2}/{3} --user 5"), expected);
@@ -150,6 +158,15 @@ fn a_line_that_may_be_a_like_or_a_header_gets_a_warning() {
             "line 1 is left out, because it is above the header in line 2",
         ),
         ("post_id,user_id\np,7\npost,user\nq,8\n", "", "line 3 is imported as a like"),
+        (
+            "Beitrag,Benutzer\nhallo,ann\n",
+            "--post 1 --user 2",
+            "the first row is imported as a like",
+        ),
+        ("0,1,2\n5,7,8\n", "--post 1 --user 2", "1 in a flag means column 2 from the left"),
+        ("post,2024\np,7\n", "--post 1 --user 2", "line 1 is imported as a like"),
+        ("Exported,2024-03-01\npost,user\np,ann\np,user\n", "", "line 1 is left out"),
+        ("post,user\np,user\nq,user\n", "", "line 1 is taken for the header, but may be a like"),
         ("hello,ann\nworld,8\n", "--post 1 --user 2", "line 1 is taken for the header"),
     ] {
         let text = warnings(file, flags);
@@ -157,9 +174,29 @@ fn a_line_that_may_be_a_like_or_a_header_gets_a_warning() {
     }
     for (file, flags) in [
         ("Likes of March,\npost,user\np,7\n", ""),
-        ("post,user\np,user\npost,7\n", ""),
+        ("post,user,2024\np,user,\npost,7,\n", ""),
         ("post,user\np,7\n", "--post 1 --user 2"),
     ] {
         assert_eq!(warnings(file, flags), "", "{file}");
     }
+}
+
+#[test]
+fn what_joined_reports_add_to_their_rows_is_no_like() {
+    for (file, cause) in [
+        ("post,user\np,7\npost;user\n", "line 3: "),
+        (
+            "Exported by:,Ann\npost,user\np,7\nExported by:,Bob\npost,user\n",
+            "line 4: it begins like a title",
+        ),
+        ("post,user\np,7\nSumme,1\n", "line 3: it is a total"),
+    ] {
+        let found = likes(file, "");
+        assert!(found.len() == 2 && found[0] == "p<7" && found[1].starts_with(cause), "{found:?}");
+    }
+    for end in ["\u{1a}", "\r\n\u{1a}"] {
+        assert_eq!(likes(format!("post,user\r\np,7{end}"), ""), ["p<7"]);
+    }
+    refused("0,1\n5,7\n", "--user 1 --post 2", "use the numbers of that line in all flags");
+    refused("Likes\npost,user\np,7\n", "--post 1 --user 2", "if it is a title, remove it");
 }

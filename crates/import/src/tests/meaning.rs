@@ -161,7 +161,14 @@ fn a_column_of_points_with_a_zero_gets_a_warning() {
         let found = as_warned(&table(&column.replace(' ', "-"), "1 0 3 5"), "", "rows with 0");
         assert_eq!(found, ["p<1", "p<3", "p<4"], "{column}");
     }
-    for (column, values) in [("points", "1 2 5"), ("star_count", "0 2 7"), ("endpoint", "0 a b")] {
+    assert_eq!(as_warned(&table("points", "1.50 0.00"), "", "rows with 0"), ["p<1"]);
+    assert!(warnings("post;user;points\np;1;1,5\np;2;0,0\n", "").contains("rows with 0"));
+    let many = String::from_iter((1..100).map(|points| format!("{points} ")));
+    assert!(warnings(&table("points", &(many + "0")), "").contains("rows with 0"));
+    assert_eq!(as_chosen(&table("points", "1 0"), "--deleted points=0").len(), 2);
+    for (column, values) in
+        [("points", "1 2 5"), ("star_count", "0 2 7"), ("endpoint", "0 1"), ("start", "0 5")]
+    {
         assert_eq!(warnings(&table(column, values), ""), "", "{column}");
     }
 }
@@ -172,4 +179,6 @@ fn a_column_that_is_no_time_is_named_with_the_flag_that_ignores_it() {
     refused(&durations, "", "if column time is not the time of the like, use --ignore time");
     refused(&durations, "--at time", "use --ignore time in place of --at");
     assert_eq!(likes(&durations, "--ignore time"), ["p<1", "p<2"]);
+    let one_wrong = likes(table("time", "2024-03-01 2024-03-02 long"), "");
+    assert!(one_wrong[2].contains("not a time") && !one_wrong[2].contains("--ignore"));
 }
