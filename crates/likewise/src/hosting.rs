@@ -35,7 +35,7 @@ mod mounts {
 
 #[cfg(target_os = "linux")]
 mod mounts {
-    use std::path::Path;
+    use std::path::{Path, PathBuf};
 
     use procfs::process::{MountInfo, Process};
 
@@ -50,6 +50,9 @@ mod mounts {
     }
 
     fn why_lost(folder: &Path, mounts: &[MountInfo]) -> Option<&'static str> {
+        // The kernel writes a space in the path of a mount as an escape.
+        let folder =
+            PathBuf::from(folder.to_string_lossy().replace('\\', "\\134").replace(' ', "\\040"));
         // Of several mounts at one place, the last one hides the others.
         let above = mounts.iter().filter(|mount| folder.starts_with(&mount.mount_point));
         let mount = above.max_by_key(|mount| mount.mount_point.components().count())?;
@@ -85,6 +88,7 @@ mod mounts {
                 ("/", "/", "overlay"),
                 ("/", "/run", "tmpfs"),
                 ("/", "/run/disk", "ext4"),
+                ("/", "/my\\040data", "ext4"),
                 ("/", "/hidden", "ext4"),
                 ("/", "/hidden", "tmpfs"),
                 ("/var/lib/docker/volumes/likes/_data", "/named", "ext4"),
@@ -101,6 +105,7 @@ mod mounts {
                 ("/run/data", Some("tmpfs")),
                 ("/run/disk/data", None),
                 ("/hidden", Some("tmpfs")),
+                ("/my data", None),
                 ("/named", None),
                 ("/unnamed", Some("without a name")),
                 ("/empty", Some("emptyDir")),

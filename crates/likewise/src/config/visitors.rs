@@ -57,28 +57,25 @@ pub(super) fn check(settings: &Settings, access: &AccessSettings) -> Result<(), 
 
 /// The warning for several blogs with the recipe for one. The id of a page has its prefix and its path, but not its host.
 pub(super) fn shared_prefix(access: &AccessSettings, cors: Option<&CorsOrigins>) -> Option<String> {
-    let (Some(CorsOrigins::Listed(origins)), [prefix]) = (cors, &access.visitors.prefixes[..])
-    else {
-        return None;
-    };
-    let hosts =
-        BTreeSet::from_iter(origins.iter().filter_map(|origin| public_host(origin.to_str().ok()?)));
-    // A name such as www.blog.example belongs to the site blog.example.
-    let is_site = |host: &&str| !hosts.iter().any(|other| host.ends_with(&format!(".{other}")));
-    let sites = Vec::from_iter(hosts.iter().copied().filter(is_site));
-    (access.anonymous && sites.len() > 1).then(|| {
+    let Some(CorsOrigins::Listed(origins)) = cors else { return None };
+    let sites =
+        BTreeSet::from_iter(origins.iter().filter_map(|origin| site(origin.to_str().ok()?)));
+    let prefixes = BTreeSet::from_iter(&access.visitors.prefixes).len();
+    (access.anonymous && (1..sites.len()).contains(&prefixes)).then(|| {
         format!(
-            "{} share the prefix {prefix:?}, so their pages with the same path share their likes; if these are different \
-             sites, give each its own prefix, in visitor-prefixes and in the attribute `page`",
-            sites.join(" and ")
+            "visitor-prefixes has fewer prefixes than there are sites in cors-origins ({}), and pages with the same prefix \
+             and path share their likes; if the sites are different blogs, give each its own prefix, there and in the \
+             attribute `page`",
+            Vec::from_iter(sites).join(", ")
         )
     })
 }
 
-/// The host of an origin, unless the origin is that of a preview on the author's computer.
-fn public_host(origin: &str) -> Option<&str> {
+/// The host of an origin without `www.`, unless the origin is that of a preview on the author's computer.
+fn site(origin: &str) -> Option<&str> {
     let host = origin.split_once("://")?.1.split(':').next()?;
-    (host.contains('.') && host.parse::<IpAddr>().is_err()).then_some(host)
+    let is_public = host.contains('.') && host.parse::<IpAddr>().is_err();
+    is_public.then(|| host.strip_prefix("www.").unwrap_or(host))
 }
 
 fn list<T: Default>(

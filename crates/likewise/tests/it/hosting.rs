@@ -54,6 +54,10 @@ fn several_sites_with_one_prefix_get_a_warning() {
         Config::new(settings).unwrap().warnings().concat().contains("share their likes")
     };
     assert!(warns("https://one.example https://two.example", "blog/"));
+    assert!(warns(
+        "https://one.example https://two.one.example https://three.example",
+        "one/ two/"
+    ));
     assert!(!warns("https://one.example https://two.example", "one/ two/"));
     let one_site =
         "https://one.example https://www.one.example http://localhost:1313 http://127.0.0.1:4000";

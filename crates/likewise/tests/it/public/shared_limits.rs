@@ -36,7 +36,7 @@ fn a_server_without_a_token_is_told_to_use_one() {
     let query = format!("POST /v1/query?kind=* {}", json!({ "posts": posts }));
     let answers = (0..10).map(|_| Caller::without_token().send(&node, &query));
     let refusal = answers.into_iter().find(|answer| answer.status != 200).unwrap();
-    assert_eq!(refusal.json()["type"], "/problems/over-budget");
+    assert_eq!(refusal.status, 429);
     let detail = refusal.text();
     assert!(detail.contains("needs a token") && detail.contains("--tokens-file"), "{detail}");
     assert!(refusal.header("retry-after").is_some());

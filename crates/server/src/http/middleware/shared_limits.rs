@@ -7,25 +7,34 @@
 //! | a CDN whose header another proxy has replaced | none | the log |
 
 use std::net::IpAddr;
-use std::sync::Once;
+use std::time::{Duration, Instant};
 
 use axum::http::header::{AUTHORIZATION, ORIGIN};
 use axum::http::{HeaderMap, StatusCode};
+use parking_lot::Mutex;
 
 use crate::budgets::Exceeded;
 use crate::http::middleware::client_address::TrustedProxies;
 use crate::http::response::error::ApiError;
 
-/// Each warning is logged once, so that a flood of refusals can't flood the log.
+/// The least time between two warnings of one sort, so that a flood of refusals can't flood the log.
+const WARNING_INTERVAL: Duration = Duration::from_mins(10);
+
+/// When each warning was last logged.
+#[derive(Default)]
 pub(crate) struct SharedLimits {
-    about_untrusted_proxy: Once,
-    about_address: Once,
+    about_untrusted_proxy: Mutex<Option<Instant>>,
+    about_address: Mutex<Option<Instant>>,
 }
 
-impl Default for SharedLimits {
-    fn default() -> Self {
-        Self { about_untrusted_proxy: Once::new(), about_address: Once::new() }
+/// Whether to log a warning now. If so, notes the time.
+fn is_due(logged_at: &Mutex<Option<Instant>>) -> bool {
+    let mut logged_at = logged_at.lock();
+    let is_due = logged_at.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL);
+    if is_due {
+        *logged_at = Some(Instant::now());
     }
+    is_due
 }
 
 impl SharedLimits {
@@ -43,12 +52,13 @@ impl SharedLimits {
         };
         let address = proxies.client(peer, headers);
         if proxies.ends_at_untrusted_proxy(peer, headers) {
-            self.about_untrusted_proxy.call_once(|| {
+            if is_due(&self.about_untrusted_proxy) {
                 tracing::warn!(
-                    "a request from {address} with X-Forwarded-For has reached a limit; if that address is your proxy or \
-                     CDN, all your readers share the limits of one client, so add --trusted-proxies {address}"
+                    "a request from {address} with X-Forwarded-For has reached a limit. If that is your own proxy, all your \
+                     readers share the limits of one client, so add --trusted-proxies {address}; for your CDN, add the \
+                     ranges that it publishes. Any client can send that header, so add no address that you don't know"
                 );
-            });
+            }
             return ApiError::ThroughUntrustedProxy(Box::new(error));
         }
         let is_from_browser =
@@ -60,14 +70,12 @@ impl SharedLimits {
             _ if !is_from_browser => return ApiError::WithoutToken(Box::new(error)),
             _ => true,
         };
-        if limits_address {
-            self.about_address.call_once(|| {
-                tracing::warn!(
-                    "the address {address} has reached a limit: {error}. If it is the address of a proxy or a CDN, all \
-                     your readers share that limit; trust each proxy, and let each add to X-Forwarded-For instead of \
-                     replacing that header"
-                );
-            });
+        if limits_address && is_due(&self.about_address) {
+            tracing::warn!(
+                "the address {address} has reached a limit: {error}. If it is the address of your proxy or CDN, all your \
+                 readers share that limit; list each proxy in --trusted-proxies, and let each add to X-Forwarded-For \
+                 instead of replacing that header"
+            );
         }
         error
     }
