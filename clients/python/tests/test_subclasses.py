@@ -67,6 +67,12 @@ class Subclasses(Case):
         self.assertEqual(likes.query(["p"])[0]["likes"], 1)
         self.assertEqual(seen, [])
 
+    def test_a_request_that_is_something_else_is_left_alone(self) -> None:
+        likes = self.watched(lambda *_: None)
+        for request in (object(), lambda url: url):
+            with patch.object(likes, "request", request):
+                self.assertEqual(likes.count("p")["likes"], 0)
+
     def test_an_override_changes_each_page(self) -> None:
         likes = self.watched(lambda _, options: options.update(kind="star"))
         likes.like("p", "ann", kind="star")

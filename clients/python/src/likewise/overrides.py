@@ -1,5 +1,6 @@
 """Lets a subclass that overrides the public method `request` see the calls of the other methods."""
 
+import inspect
 from collections.abc import Callable, Mapping, Sequence
 from contextvars import ContextVar
 from functools import partial
@@ -27,10 +28,19 @@ def call_request(
     goes to `original` instead.
     """
     call, outer_calls = (id(client), arguments, options), _OPEN_CALLS.get()
-    if call in outer_calls:
+    if call in outer_calls or not _accepts(client.request, arguments, options):
         return (yield from original(*arguments, **options))
     _OPEN_CALLS.set((*outer_calls, call))
     try:
         return (yield Call(partial(client.request, *arguments, **options)))
     finally:
         _OPEN_CALLS.set(outer_calls)
+
+
+def _accepts(request: Callable[..., Any], arguments: Sequence[Id], options: Mapping[str, object]) -> bool:
+    """A subclass may use the name `request` for something else, such as the request of a web framework."""
+    try:
+        inspect.signature(request).bind(*arguments, **options)
+    except (TypeError, ValueError):
+        return False
+    return True
