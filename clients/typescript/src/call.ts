@@ -83,7 +83,7 @@ export class Call {
     } catch (error) {
       if (!deadline.signal.aborted || request.signal?.aborted) throw error;
       const reason = failure?.message ?? "its earlier requests have used up the time";
-      const hint = request.path === "v1/query" && !this.#connection.hasToken ? `; ${WITHOUT_TOKEN}` : "";
+      const hint = request.path === "v1/query" && !this.#connection.sendsToken ? `; ${WITHOUT_TOKEN}` : "";
       throw new LikewiseError(`the call has missed the deadline of ${milliseconds} ms: ${reason}${hint}`, { cause: failure });
     } finally {
       race.end();

@@ -52,26 +52,28 @@ async function holdRequests(page: Page): Promise<() => void> {
   return release;
 }
 
-test("bundled elements and their clicks wait for LikeButton.base, and ask nothing of the site", async (t) => {
-  const { node, likes } = await start(t);
+test("bundled elements wait for LikeButton.base, and ask nothing of the site", async (t) => {
+  const { node } = await start(t);
   const { page, asked } = await openBundled(t, `${BUTTON}<like-button post="p" base="${node.url}"></like-button>`);
-  await page.evaluate(() => document.querySelector("like-button")?.toggle());
   await page.clock.runFor(2900);
   await hasCounts(page, "", "1");
   await page.evaluate(`LikeButton.base = "${node.url}"`);
   await page.clock.resume();
-  await hasCounts(page, "2", "2");
-  equal((await likes.state("p", "ann")).liked, true);
+  await hasCounts(page, "1", "1");
   deepEqual(asked, []);
 });
 
-test("without LikeButton.base, the elements use the page's own origin after three seconds", async (t) => {
-  const { node } = await start(t);
+test("without LikeButton.base, the elements use the page's own origin after three seconds, or at a click", async (t) => {
+  const { node, likes } = await start(t);
   const { page } = await openBundled(t, BUTTON, node.url);
-  await page.evaluate(() => document.querySelector("like-button")?.toggle());
   await page.clock.runFor(3000);
   await page.clock.resume();
-  await hasCounts(page, "2");
+  await hasCounts(page, "1");
+
+  const { page: clicked } = await openBundled(t, BUTTON, node.url);
+  await clicked.evaluate(() => document.querySelector("like-button")?.toggle());
+  await clicked.clock.runFor(500);
+  await eventually(async () => equal((await likes.state("p", "ann")).liked, true));
 
   const { page: withoutNode } = await openBundled(t, BUTTON);
   await withoutNode.clock.runFor(3100);
@@ -110,11 +112,22 @@ test("a count stays while the user changes, but not when the post changes", asyn
     await setAll("user", user);
     await hasCounts(page, "1", "1");
   }
-  await page.locator("like-reactions").evaluate((element) => element.setAttribute("post", "other"));
-  await hasCounts(page, "1", "");
-  await likes.like("p", "carl");
+  await setAll("post", "other");
+  await hasCounts(page, "", "");
+  await likes.like("other", "carl");
   release();
-  await hasCounts(page, "2", "0");
+  await hasCounts(page, "1", "1");
+});
+
+test("the count that stays at a logout has no click that the node has not confirmed", async (t) => {
+  const { node } = await start(t);
+  const page = await open(t, await serveSite(t, node.url, BUTTON));
+  await hasCounts(page, "1");
+  await holdRequests(page);
+  await click(page, "like-button", "Like");
+  await hasCounts(page, "2");
+  await page.locator("like-button").evaluate((element) => element.removeAttribute("user"));
+  await hasCounts(page, "1");
 });
 
 test("no script tag of the manual holds up the page while the node hangs", async (t) => {

@@ -79,6 +79,14 @@ export class Choice {
     return this.#tally.likes(kind, this.chosen === kind);
   }
 
+  /**
+   * The count without a click that the node has not confirmed.
+   * @param {string} kind
+   */
+  reportedLikes(kind) {
+    return this.#tally.reportedLikes(kind);
+  }
+
   /** Forgets the versions if the session has another visitor by now. */
   followUser() {
     if (this.#user === this.session.user) return;

@@ -72,7 +72,7 @@ export class Connection {
     this.#urls = urls;
     this.#token = token;
     this.#budgets = urls.map(() => new Budget());
-    this.hasToken = Boolean(token);
+    this.sendsToken = Boolean(token);
     this.size = urls.length;
     this.rotation = new Rotation(urls.length);
     this.timeout = timeout;

@@ -36,7 +36,7 @@ button:disabled { opacity: .5; cursor: default }
   [aria-pressed=true] { border: 3px solid Highlight }
 }`;
 
-/** How long bundled elements wait for `LikeButton.base`. After that, they look for a node at the page's own origin. */
+/** How long bundled elements wait for `LikeButton.base`. After that, or at a click, they look for a node at the page's own origin. */
 const BASE_WAIT_MS = 3000;
 
 /** A server has no HTMLElement, and must still be able to import the classes. */
@@ -108,11 +108,8 @@ export class LikeElement extends BaseElement {
    * @type {Map<string, number | undefined>}
    */
   #keptCounts = new Map();
-  /**
-   * The clicks made while the element waits for `LikeButton.base`, and so for at most BASE_WAIT_MS.
-   * @type {{ post: string, user: string | null, kind: string, liked: boolean | undefined }[]}
-   */
-  #earlyClicks = [];
+  /** Whether the attribute `count` was set for an earlier post. */
+  #isCountOutdated = false;
   #status = make("span", { role: "status" });
   #message = make("span", { part: "message", role: "alert" });
   /**
@@ -168,6 +165,7 @@ export class LikeElement extends BaseElement {
       if (before !== after) UserToken.forget(before);
       retryTokens();
     }
+    if (name === "count") this.#isCountOutdated = false;
     if (connectedElements.has(this)) this.#attach();
   }
 
@@ -227,7 +225,8 @@ export class LikeElement extends BaseElement {
     const choice = this.choiceOf(kind);
     const likes = choice?.likes(kind);
     if (likes !== undefined) return likes;
-    const earlier = this.#keptCounts.get(kind) ?? renderedCount(this, this.listedKinds(), kind);
+    const rendered = this.#isCountOutdated ? undefined : renderedCount(this, this.listedKinds(), kind);
+    const earlier = this.#keptCounts.get(kind) ?? rendered;
     return earlier === undefined ? undefined : earlier + Number(choice?.chosen === kind);
   }
 
@@ -238,14 +237,15 @@ export class LikeElement extends BaseElement {
    * @param {boolean} [liked] by default, the opposite of the present state
    */
   choose(kind, liked) {
+    // A click that waited would be lost if the reader left the page.
+    if (this.#waitsForBase) LikeElement.#endWaitForBase();
     if (dependsOnPage(this)) checkPage();
     if (dependsOnPage(this) && !this.hasAttribute("href")) warnOfOtherLink();
     const choice = this.choiceOf(kind);
     this.#message.textContent = "";
     if (choice?.session.mayWrite) {
       this.onState("saving");
-      if (this.#waitsForBase) this.#earlyClicks.push({ post: choice.post, user: this.getAttribute("user"), kind, liked });
-      else void choice.set(kind, liked === undefined ? choice.chosen !== kind : liked);
+      void choice.set(kind, liked === undefined ? choice.chosen !== kind : liked);
     } else if (choice) {
       this.#askForLogin(choice, kind);
     }
@@ -310,16 +310,8 @@ export class LikeElement extends BaseElement {
       this.onState("idle");
     }
     if (this.#waitsForBase) baseTimer ??= setTimeout(LikeElement.#endWaitForBase, BASE_WAIT_MS);
-    else this.#start();
+    else this.#choices.forEach(joinFeed);
     this.#onVisitor();
-  }
-
-  /** Asks for the counts, and saves the early clicks that were meant for the present post and user. */
-  #start() {
-    this.#choices.forEach(joinFeed);
-    for (const { post, user, kind, liked } of this.#earlyClicks.splice(0)) {
-      if (this.choiceOf(kind)?.post === post && this.getAttribute("user") === user) this.choose(kind, liked);
-    }
   }
 
   /**
@@ -328,8 +320,9 @@ export class LikeElement extends BaseElement {
    * @param {string | null} post
    */
   #keepCounts(base, post) {
+    this.#isCountOutdated ||= this.#choices.some((choice) => choice.post !== post);
     const staying = this.#choices.filter((choice) => choice.session.base === base && choice.post === post);
-    const counts = staying.flatMap((choice) => choice.kinds.map((kind) => ({ kind, likes: choice.likes(kind) })));
+    const counts = staying.flatMap((choice) => choice.kinds.map((kind) => ({ kind, likes: choice.reportedLikes(kind) })));
     this.#keptCounts = new Map(counts.map(({ kind, likes }) => [kind, likes ?? this.#keptCounts.get(kind)]));
   }
 

@@ -217,7 +217,7 @@ export class LikeReactions extends LikeElement {
  * @param {Element} child
  */
 function isOnlyLabel(child) {
-  if (!child.matches("span:not([class], [style])") || child.childElementCount || child.textContent?.trim()) return false;
+  if (!child.matches("span[aria-label]:not([class], [style])") || child.childElementCount || child.textContent?.trim()) return false;
   const { display, backgroundImage } = getComputedStyle(child);
   const hasContent = ["::before", "::after"].some((part) => getComputedStyle(child, part).content !== "none");
   return display === "inline" && backgroundImage === "none" && !hasContent;

@@ -86,6 +86,14 @@ export class Tally {
   }
 
   /**
+   * The node's count as it came.
+   * @param {string} kind
+   */
+  reportedLikes(kind) {
+    return this.#entries.get(plainKind(kind))?.likes ?? (this.#isCounted ? 0 : undefined);
+  }
+
+  /**
    * The node's count, corrected by the user's change that it does not include yet.
    * @param {string} kind
    * @param {boolean} liked
