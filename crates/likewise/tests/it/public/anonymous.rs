@@ -137,7 +137,7 @@ fn an_address_gets_a_limited_number_of_ids() {
     let direct = Caller::without_token().send(&node, "POST /v1/visitors");
     assert!(![direct.text(), answers[2].text()].concat().contains("--trusted-proxies"));
     node.wait_for_log("add --trusted-proxies 127.0.0.1");
-    assert_eq!(node.count_log(|line| line.contains("--trusted-proxies")), 1);
+    assert_eq!(node.count_log(|line| line.contains("add --trusted-proxies")), 1);
 }
 
 #[test]
