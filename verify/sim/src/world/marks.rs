@@ -8,6 +8,8 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use likewise_state::slot::Slots;
+
 use super::{Event, World};
 use crate::model::{Key, Lengths};
 use crate::options::{SCENE_START, Scene, UNMARKED_LAG_MAX};
@@ -128,7 +130,12 @@ impl World {
         let Some(node) = node.filter(|node| is_harmless && node.leaving.is_none()) else { return };
         let report = node.replica.health_report();
         // While the cluster forms, a node may ask a node of another shard that is still starting.
-        node.observed.was_unmarked |= !report.is_stale && self.now >= SCENE_START;
+        if !node.observed.was_unmarked && !report.is_stale && self.now >= SCENE_START {
+            // A node without slots has answered nothing before it has asked another node.
+            let has_asked =
+                || Slots::ALL.iter().any(|slot| node.replica.asked_node(slot).is_some());
+            node.observed.was_unmarked = !node.replica.directory().here().is_empty() || has_asked();
+        }
         if report.is_stale && node.observed.was_unmarked {
             self.fail("a cluster without faults has no mark", format!("n{machine}: {report:?}"));
         }
