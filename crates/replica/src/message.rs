@@ -124,6 +124,8 @@ pub enum Message {
         standing: Standing,
         /// Whether the sender's outbox has dropped entries since the last heartbeat.
         has_gap: bool,
+        /// How many nodes of its shard the sender counts for its majority, itself included.
+        shard_size: u8,
     },
     /// Begins a repair: are the states equal?
     Compare {
@@ -293,9 +295,9 @@ impl Message {
             }
             Self::Ack { frame } => put_varint(&mut bytes, *frame),
             Self::Status { root } => bytes.extend_from_slice(&root.to_bytes()),
-            Self::Heartbeat { root, standing, has_gap } => {
+            Self::Heartbeat { root, standing, has_gap, shard_size } => {
                 bytes.extend_from_slice(&root.to_bytes());
-                bytes.extend([*standing as u8, u8::from(*has_gap)]);
+                bytes.extend([*standing as u8, u8::from(*has_gap), *shard_size]);
             }
             Self::CatchUp(pass) => bytes.extend([u8::from(pass.is_copying), pass.percent]),
             Self::Compare { salt, root, fingerprints } => {
@@ -483,7 +485,12 @@ fn heartbeat(reader: &mut Reader<'_>) -> Result<Message, DecodeError> {
     let root = Digest::from_bytes(reader.array()?);
     let standing = Standing::ALL.get(usize::from(reader.byte()?));
     let &standing = standing.ok_or_else(|| reader.error(DecodeCause::NumberTooLarge))?;
-    Ok(Message::Heartbeat { root, standing, has_gap: reader.byte()? != 0 })
+    Ok(Message::Heartbeat {
+        root,
+        standing,
+        has_gap: reader.byte()? != 0,
+        shard_size: reader.byte()?,
+    })
 }
 
 /// Reads entries up to the end of a message.

@@ -228,9 +228,11 @@ impl Peers {
             (Direction::Incoming, Message::Status { root }) => {
                 self.heartbeat_received(link, root, None, runtime);
             }
-            (Direction::Incoming, Message::Heartbeat { root, standing, has_gap }) => {
+            (Direction::Incoming, Message::Heartbeat { root, standing, has_gap, shard_size }) => {
+                let contact = self.contacts.of(known.peer.node);
+                contact.shard_size = shard_size;
                 if has_gap {
-                    self.contacts.of(known.peer.node).rounds = Rounds::beginning_at(runtime.now);
+                    contact.rounds = Rounds::beginning_at(runtime.now);
                 }
                 self.heartbeat_received(link, root, Some(standing), runtime);
             }

@@ -190,7 +190,13 @@ fn no_node_vouches_for_a_learner_during_a_split_that_is_still_unnoticed() {
         [Doubt::Minority, Doubt::NoCurrentPeer].map(Some)
     );
 
+    // Node 0 vouches now, but it is the only one of three members that knows the learner.
     cluster.connect(0, 1);
+    cluster.run_for(SILENCE);
+    assert!(cluster.nodes[3].replica.health_report().is_learner);
+
+    cluster.connect(3, 1);
+    cluster.count(3, [0, 1]);
     cluster.run_until("promoted", |it| !it.nodes[3].replica.health_report().is_learner);
     assert_eq!(health(&cluster, 3), Health::Current);
 }
@@ -207,5 +213,7 @@ fn a_learner_founds_no_shard_beside_a_learner_that_knows_of_older_members() {
 
     // An operator forgets the older member.
     cluster.count(0, []);
+    cluster.run_until("founded", |it| !it.nodes[0].replica.health_report().is_learner);
+    cluster.count(1, [0]);
     cluster.run_until("promoted", |it| !it.nodes[1].replica.health_report().is_learner);
 }

@@ -129,8 +129,12 @@ fn copy_messages() -> Vec<Message> {
 /// A heartbeat with each standing.
 fn heartbeats() -> Vec<Message> {
     let root = Digest::from_bytes(std::array::from_fn(|at| at as u8));
-    let heartbeat =
-        |standing| Message::Heartbeat { root, standing, has_gap: standing == Standing::Current };
+    let heartbeat = |standing| Message::Heartbeat {
+        root,
+        standing,
+        has_gap: standing == Standing::Current,
+        shard_size: 3,
+    };
     Standing::ALL.map(heartbeat).to_vec()
 }
 

@@ -41,6 +41,8 @@ pub(super) struct Contact {
     pub(super) last_heartbeat: Option<(Heartbeat, Standing)>,
     /// When that heartbeat arrived, or else when this incarnation last opened a link to this node.
     pub(super) heard_at: Duration,
+    /// How many nodes of its shard the peer counts, according to that heartbeat.
+    pub(super) shard_size: u8,
     /// When the peer has last become a [candidate](Standing::Candidate).
     pub(super) candidate_since: Duration,
     /// The highest incarnation that the peer has opened a link with.

@@ -3,7 +3,8 @@
 //! A node that begins empty is a [learner](Standing). It is current while it has a majority and is in touch with a current peer,
 //! but no node counts it. A learner is *promoted* in one of two ways:
 //!
-//! - A peer [vouches](Standing::Vouching) for it. That takes about two round trips after the learner has caught up.
+//! - A peer [vouches](Standing::Vouching) for it, and the learner is in touch with a majority of the shard as that peer
+//!   counts it. That takes about two round trips after the learner has caught up.
 //! - It founds its shard: neither it nor a peer knows of an older member there, not even of one that is gone.
 //!
 //! ```text
@@ -19,8 +20,8 @@ use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
 use super::Peers;
-use super::contacts::Contacts;
-use crate::cluster::health::{Health, Standing};
+use super::contacts::{Contact, Contacts};
+use crate::cluster::health::{Health, Standing, Tally};
 use crate::cluster::member::NodeId;
 use crate::cluster::shard::Shard;
 use crate::limits::CONTACT_TIMEOUT;
@@ -34,6 +35,8 @@ pub(super) struct Doubts {
     pub(super) expected_nodes: usize,
     /// When this node was last in touch with half of the expected nodes.
     pub(super) had_enough_nodes_at: Option<Duration>,
+    /// How many nodes of its shard this node counted at the last review.
+    pub(super) shard_size: u8,
     pub(super) serving: Serving,
 }
 
@@ -89,8 +92,7 @@ impl Doubts {
     /// Promotes this node, which is current, if it is a learner and may count now.
     pub(super) fn promote_if_due(&mut self, contacts: &Contacts, now: Duration) {
         if self.is_learner {
-            let is_vouched_for = best_standing(contacts, now) == Some(Standing::Vouching);
-            self.is_learner = !is_vouched_for && !founds_shard(contacts, now);
+            self.is_learner = !is_vouched_for(contacts, now) && !founds_shard(contacts, now);
         }
     }
 
@@ -111,6 +113,22 @@ impl Doubts {
 fn best_standing(contacts: &Contacts, now: Duration) -> Option<Standing> {
     let in_touch = contacts.of_own_shard().filter(|contact| contact.is_in_touch(now));
     in_touch.filter_map(|contact| contact.standing(now)).max()
+}
+
+/// Whether a peer vouches for this learner, and the learner has met a majority of the nodes that the peer counts.
+///
+/// The learner's own count is not enough. It leaves out members that the learner has never had a link with, as soon as gossip
+/// calls them down. Those members don't count the learner either, so each side could have a majority in a later split.
+fn is_vouched_for(contacts: &Contacts, now: Duration) -> bool {
+    let in_touch = contacts.tally_own_shard(Duration::ZERO, now).in_touch;
+    let has_met_majority = |peer: &Contact| {
+        mistake!("a learner counts before it has met a majority" => return true);
+        let out_of_touch = (usize::from(peer.shard_size) + 1).saturating_sub(in_touch);
+        Tally { in_touch, out_of_touch, excused: 0 }.has_majority()
+    };
+    let vouches =
+        |peer: &&Contact| peer.is_in_touch(now) && peer.standing(now) == Some(Standing::Vouching);
+    contacts.of_own_shard().filter(vouches).any(has_met_majority)
 }
 
 /// Whether this node and its peers know of no node in their shard but learners.

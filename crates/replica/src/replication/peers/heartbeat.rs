@@ -122,7 +122,8 @@ impl Peers {
         let has_gap = std::mem::take(&mut receiver.has_untold_gap);
         receiver.told_standing = Some(standing);
         if self.links[&link].peer.tells_standing {
-            runtime.send(link, &Message::Heartbeat { root, standing, has_gap });
+            let shard_size = self.readiness.doubts.shard_size;
+            runtime.send(link, &Message::Heartbeat { root, standing, has_gap, shard_size });
         } else {
             runtime.send(link, &Message::Status { root });
         }

@@ -302,6 +302,8 @@ impl Peers {
             reaches_sharing_shards: readiness.doubts.reaches_sharing_shards(contacts, now),
         };
         let health = Health::of(facts);
+        let shard_size = facts.own_shard.in_touch + facts.own_shard.out_of_touch;
+        readiness.doubts.shard_size = u8::try_from(shard_size).unwrap_or(u8::MAX);
         readiness.doubt = facts.doubt().filter(|_| health == Health::Unsure);
         if health == Health::Current {
             readiness.doubts.promote_if_due(contacts, now);
