@@ -144,6 +144,8 @@ fn check_copying_node(donor: &Node, folder: &Path) {
     let left = agent(TIMEOUT).post(format!("{url}/v1/cluster/leave")).send_empty().unwrap();
     assert!(left.status().is_success() && copying.wait().success());
     donor.resume();
+    // After a long pause, the donor counts as stuck until its next turn, and offers no image.
+    donor.wait_until_ready();
 }
 
 /// The cases share a donor, because it takes long to fill.
@@ -157,8 +159,10 @@ fn a_node_that_copies_is_visible_holds_up_no_erasure_and_needs_room() {
     let frozen = Process::start(&mut setup.command(), &log).unwrap();
     donor.wait_for_log("sending an image");
     frozen.signal(rustix::process::Signal::STOP);
-    let verdict = get(&format!("{}/v1/cluster", donor.url)).unwrap()["verdict"].to_string();
-    assert!(verdict.contains("frozen is joining"), "{verdict}");
+    wait_until("the donor lists the new node", TIMEOUT, || {
+        let verdict = get(&format!("{}/v1/cluster", donor.url))?["verdict"].to_string();
+        check(verdict.contains("frozen is joining"), || verdict.clone())
+    });
     erase(&donor);
     wait_until("the id has left the disk of the donor", 2 * TIMEOUT, || {
         let user = get(&format!("{}/v1/users/{ERASED}", donor.url))?;
