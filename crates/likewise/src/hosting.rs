@@ -50,9 +50,12 @@ mod mounts {
     }
 
     fn why_lost(folder: &Path, mounts: &[MountInfo]) -> Option<&'static str> {
-        // The kernel writes a space in the path of a mount as an escape.
-        let folder =
-            PathBuf::from(folder.to_string_lossy().replace('\\', "\\134").replace(' ', "\\040"));
+        // The kernel writes these characters in the path of a mount as octal escapes.
+        let escape = |letter: char| match letter {
+            '\\' | ' ' | '\t' | '\n' => format!("\\{:03o}", u32::from(letter)),
+            _ => letter.to_string(),
+        };
+        let folder = PathBuf::from(String::from_iter(folder.to_string_lossy().chars().map(escape)));
         // Of several mounts at one place, the last one hides the others.
         let above = mounts.iter().filter(|mount| folder.starts_with(&mount.mount_point));
         let mount = above.max_by_key(|mount| mount.mount_point.components().count())?;
