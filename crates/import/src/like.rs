@@ -178,8 +178,10 @@ impl Plan {
 }
 
 impl Test {
+    /// The value `0` stands for each way to write that number, because a list of values can't have `0,0`.
     fn has_value(values: &[String], cell: Cell<'_>) -> bool {
-        values.iter().any(|value| value == cell.value().unwrap_or_default())
+        let found = cell.value().unwrap_or_default();
+        values.iter().any(|value| value == found || (value == "0" && words::is_zero(found)))
     }
 
     fn marks_removal(&self, row: &Row) -> bool {

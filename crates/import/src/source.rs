@@ -115,6 +115,8 @@ impl Drop for Source {
     }
 }
 
+const CTRL_Z: u8 = 0x1a;
+
 impl Text {
     /// The next line, unless the text has ended.
     pub(crate) fn line(&mut self) -> Result<Option<Line<'_>>, Fault> {
@@ -124,8 +126,11 @@ impl Text {
             return Ok(None);
         }
         self.number += 1;
-        // On Windows, `copy` ends the files that it has joined with Ctrl-Z.
-        self.line.pop_if(|byte| *byte == 0x1a);
+        // On Windows, `copy` ends the files that it has joined with Ctrl-Z. It may have joined such files again.
+        while self.line.pop_if(|byte| *byte == CTRL_Z).is_some() {}
+        if self.line.first() == Some(&CTRL_Z) {
+            self.line.remove(0);
+        }
         if self.line.len() == ROW_BYTES_MAX && self.line.last() != Some(&b'\n') {
             self.input.skip_until(b'\n')?;
             return Ok(Some(Line::TooLong));

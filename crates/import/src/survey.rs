@@ -28,6 +28,8 @@ const NUMBER_ENDS: [&str; 3] = ["id", "phone", "number"];
 pub(crate) struct Survey {
     pub(crate) rows: u64,
     pub(crate) columns: Vec<Profile>,
+    /// The first row that begins with a word for a total.
+    pub(crate) row_with_total: Option<u64>,
 }
 
 /// What one column holds.
@@ -46,8 +48,11 @@ pub(crate) struct Profile {
     /// Whether one of those values is in several rows.
     pub(crate) has_repeats: bool,
     pub(crate) has_negative: bool,
-    /// The first value that is the number zero, such as `0` or `0.00`.
-    pub(crate) zero: Option<String>,
+    /// Whether some value is the number zero, such as `0` or `0.00`.
+    pub(crate) has_zero: bool,
+    /// How many values are not made of digits, and the first row with one.
+    pub(crate) texts: u64,
+    pub(crate) row_with_text: Option<u64>,
     pub(crate) has_list: bool,
     /// How many rows have a usual name of the post or the user as their value, and the first of those rows.
     pub(crate) names: u64,
@@ -65,6 +70,10 @@ pub(crate) struct Profile {
 impl Survey {
     pub(crate) fn add(&mut self, row: &Row) {
         self.rows += 1;
+        let first = row.cells().map(|cell| cell.text).find(|text| !text.is_empty());
+        if first.is_some_and(words::may_be_total) {
+            self.row_with_total.get_or_insert(row.number);
+        }
         if self.columns.len() < row.len() {
             self.columns.resize_with(row.len(), Profile::default);
         }
@@ -89,8 +98,10 @@ impl Profile {
         let Some(value) = cell.value() else { return };
         self.filled += 1;
         self.has_negative |= words::is_negative(value);
-        if value.starts_with('0') && self.zero.is_none() && words::is_zero(value) {
-            self.zero = Some(value.to_owned());
+        self.has_zero |= words::is_zero(value);
+        if !words::is_digits(value) {
+            self.texts += 1;
+            self.row_with_text.get_or_insert(row);
         }
         self.dates.add(row, value);
         if names::is_name_of_id(value) {

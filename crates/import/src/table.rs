@@ -6,33 +6,15 @@ use crate::reading::{Ids, Reading};
 use crate::row::{Cell, Form, Row};
 use crate::source::{Source, Text};
 use crate::table::fields::{Dialect, End};
-use crate::words::{is_any, is_digits};
+use crate::words::{TOTALS, is_any, is_digits};
 
 mod fields;
 mod header;
 mod quoting;
 
-/// What reports write in the first field of their last row, and in a row below the header.
-const TOTALS: &[&str] = &[
-    "total",
-    "totals",
-    "subtotal",
-    "grand total",
-    "sum",
-    "count",
-    "summe",
-    "ergebnis",
-    "gesamtergebnis",
-    "somme",
-    "totale",
-    "suma",
-    "totaal",
-    "Итог",
-    "Итого",
-    "合计",
-    "合計",
-    "集計",
-];
+pub(crate) use header::SEPARATORS;
+
+/// What some exports write in a row below the header.
 const TYPES: &[&str] =
     &["int", "integer", "bigint", "text", "varchar", "string", "uuid", "timestamp", "datetime"];
 
@@ -46,13 +28,13 @@ pub(crate) struct Table {
     pub(crate) header_lines: u64,
     /// The rows above the header, such as titles.
     pub(crate) above: Vec<Row>,
-    /// Whether the table is taken to have no header, although its first row has only words.
-    pub(crate) starts_with_words: bool,
+    /// Whether the table is taken to have no header, although its first row may have names of columns.
+    pub(crate) may_start_with_names: bool,
     /// Whether the header has spaces around its names, so that those around values mean nothing either.
     pub(crate) is_padded: bool,
     has_quoted_header: bool,
     /// Whether the user says that no row is a comment or a total.
-    has_only_data: bool,
+    pub(crate) has_only_data: bool,
     /// The columns that can be read in two ways. That only matters for those that are used.
     pub(crate) doubts: Vec<(usize, Doubt)>,
 }
@@ -72,7 +54,7 @@ impl Table {
             names: (1..=columns).map(|number| number.to_string()).collect(),
             header_lines: 0,
             above: Vec::new(),
-            starts_with_words: false,
+            may_start_with_names: false,
             is_padded: false,
             has_quoted_header: false,
             has_only_data: false,

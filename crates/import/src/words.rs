@@ -1,5 +1,25 @@
 //! The words that databases and programs use in values and in the names of columns.
 
+/// What reports write in the first field of a row that adds up the others.
+pub(crate) const TOTALS: &[&str] = &["total", "totals", "subtotal", "grand total", "sum", "count"];
+
+/// Whether a text is such a word, in any of the languages that we know. Some of these words are names of people too.
+pub(crate) fn may_be_total(text: &str) -> bool {
+    const EUROPEAN: &[&str] = &[
+        "summe",
+        "ergebnis",
+        "gesamtergebnis",
+        "somme",
+        "totale",
+        "suma",
+        "totaal",
+        "Итог",
+        "Итого",
+    ];
+    const ASIAN: &[&str] = &["合计", "合計", "集計"];
+    [TOTALS, EUROPEAN, ASIAN].iter().any(|words| is_any(text.trim_end_matches(':'), words))
+}
+
 /// Whether this is how some program writes a missing value.
 pub(crate) fn is_null(text: &str) -> bool {
     const WORDS: &str = "NULL null Null (null) <null> [NULL] \\N None nil NA N/A n/a #N/A <NA> NaN nan NaT undefined";
@@ -34,8 +54,11 @@ pub(crate) fn is_integer(text: &str) -> bool {
 
 /// Whether a text is the number zero, with or without decimals.
 pub(crate) fn is_zero(text: &str) -> bool {
-    let (whole, decimals) = text.split_once(['.', ',']).unwrap_or((text, ""));
-    whole == "0" && decimals.bytes().all(|byte| byte == b'0')
+    match text.as_bytes() {
+        [b'0'] => true,
+        [b'0', b'.' | b',', decimals @ ..] => decimals.iter().all(|&byte| byte == b'0'),
+        _ => false,
+    }
 }
 
 /// Whether a text begins like a number below zero.

@@ -1,4 +1,4 @@
-//! Says so if the header of a table may be a like, or if a like may be a header.
+//! Says so if the header of a table may be a like, or if a like may be a header, a title or a total.
 
 use crate::doubt::{Doubt, Strength};
 use crate::names;
@@ -6,8 +6,11 @@ use crate::plan::Planner;
 use crate::reading::Reading;
 use crate::row::Row;
 use crate::survey::Profile;
-use crate::table::Table;
+use crate::table::{SEPARATORS, Table};
 use crate::words::{has_digit, is_digits};
+
+/// More words than this among the numbers of a column are ids, and not remarks.
+const REMARKS_MAX: u64 = 10;
 
 /// A table, and what its columns of the post and the user hold.
 struct Suspect<'a> {
@@ -23,7 +26,8 @@ impl Planner<'_> {
         let ids = ids.map(|column| (column, &self.survey.columns[column])).collect();
         let suspect = Suspect { table, ids, rows: self.survey.rows };
         self.doubts.extend(suspect.types_as_header().or_else(|| suspect.like_above_header()));
-        self.doubts.extend(suspect.header_as_like());
+        let total = self.survey.row_with_total;
+        self.doubts.extend(suspect.header_as_like().or_else(|| suspect.remark_as_like(total)));
         if names::are_numbers(reading) {
             let is_one_column = self.plan.post == self.plan.user && reading.post != reading.user;
             self.doubts.extend(
@@ -51,7 +55,7 @@ impl Suspect<'_> {
             || (is_below_header && names.iter().any(|name| is_digits(name)))
         {
             Strength::Medium
-        } else if has_types && self.rows > 1 {
+        } else if has_types {
             // A user can be called `user`.
             Strength::Weak
         } else {
@@ -66,9 +70,11 @@ impl Suspect<'_> {
 
     fn like_above_header(&self) -> Option<Doubt> {
         let has_ids =
-            |row: &&Row| self.ids.iter().all(|&(column, _)| row.cell(column).value().is_some());
-        let (line, header) =
-            (self.table.above.iter().find(has_ids)?.number, self.table.header_lines);
+            |row: &Row| self.ids.iter().all(|&(column, _)| row.cell(column).value().is_some());
+        // Joined exports can have different separators.
+        let has_separator = |row: &Row| SEPARATORS.iter().any(|it| row.text().contains(it));
+        let like = self.table.above.iter().find(|row| has_ids(row) || has_separator(row))?;
+        let (line, header) = (like.number, self.table.header_lines);
         Some(warning(format!(
             "line {line} is left out, because it is above the header in line {header}; if such lines are likes, move the \
              header to the top"
@@ -81,10 +87,28 @@ impl Suspect<'_> {
         let line = first.row_with_name?;
         let has_all_names = self.ids.iter().all(|(_, values)| values.row_with_name == Some(line));
         let is_top = self.table.header_lines == 0 && line == 1 && first.names == 1;
-        (has_all_names || (is_top && !self.table.starts_with_words)).then(|| {
+        (has_all_names || (is_top && !self.table.may_start_with_names)).then(|| {
             warning(format!(
                 "line {line} is imported as a like, but has the name of a column as an id; if it is a header, remove it, \
                  or import each part of the file by itself"
+            ))
+        })
+    }
+
+    /// A row that begins like a total, or that is one of a few with a word in a column of numbers.
+    fn remark_as_like(&self, row_with_total: Option<u64>) -> Option<Doubt> {
+        let among_numbers = self.ids.iter().find_map(|(_, values)| {
+            let is_rare = values.texts <= REMARKS_MAX && 3 * values.texts <= values.filled;
+            values.row_with_text.filter(|_| is_rare)
+        });
+        let (line, sign) = match row_with_total {
+            Some(line) => (line, "begins like a total"),
+            None => (among_numbers?, "has a text where most rows have a number"),
+        };
+        let is_named_already = self.table.may_start_with_names && line == 1;
+        (!self.table.has_only_data && !is_named_already).then(|| {
+            warning(format!(
+                "line {line} is imported as a like, but {sign}; if it is a title or a total, remove it"
             ))
         })
     }
@@ -109,9 +133,9 @@ impl Suspect<'_> {
 
     /// With columns given by number, only its words can make the first row a header.
     fn unusual_header(&self) -> Option<Doubt> {
-        let Table { names, header_lines: header, starts_with_words, .. } = self.table;
-        if *starts_with_words {
-            let problem = "the first row is imported as a like; if it is a header, name the columns in place of their numbers";
+        let Table { names, header_lines: header, may_start_with_names, .. } = self.table;
+        if *may_start_with_names {
+            let problem = "the first row is imported as a like; if it is a header, remove it, or name the columns in place of their numbers";
             return Some(warning(problem.to_owned()));
         }
         let is_usual = |&(column, _): &(usize, _)| {

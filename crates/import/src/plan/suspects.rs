@@ -277,16 +277,10 @@ impl Suspect<'_> {
             && !words.iter().any(|word| NO_POINTS.has(word));
         let is_number = |value: &String| value.replace(',', ".").parse::<f64>().is_ok();
         let has_numbers = self.values.varies() && self.values.values.iter().all(is_number);
-        let zero = self.values.zero.as_ref().filter(|_| is_called && has_numbers)?;
         let doubt = self.doubt("so the rows with 0 may be no likes").with_strength(Strength::Weak);
-        // A comma would divide the value of the flag.
-        Some(match zero.contains(',') {
-            true => doubt,
-            false => doubt.remedy(
-                "to leave those rows out",
-                [("--deleted", format!("{}={zero}", self.typed))],
-            ),
-        })
+        let zeros = [("--deleted", format!("{}=0", self.typed))];
+        (is_called && has_numbers && self.values.has_zero)
+            .then(|| doubt.remedy("to leave those rows out", zeros))
     }
 
     /// How surely a column that looks like dates holds times. Long numbers and unreadable texts need a name that says so.

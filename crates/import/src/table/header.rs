@@ -13,7 +13,7 @@ use crate::template::Template;
 use crate::words::{has_digit, is_digits};
 
 /// The separators of fields.
-const SEPARATORS: [&str; 5] = ["\t", ";", ",", "|", "::"];
+pub(crate) const SEPARATORS: [&str; 5] = ["\t", ";", ",", "|", "::"];
 
 /// The rows in which a header is searched. Reports have a title or two above it.
 const HEADER_ROWS_MAX: usize = 20;
@@ -45,8 +45,11 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
         for (index, table) in candidates.into_iter().enumerate() {
             match Names::new(&table.names).find_ids(reading, &|_| false) {
                 Ok(_) => {
+                    // A title, such as a query, can name the columns with a separator that the rows below don't have.
+                    let is_title = rows.get(index + 1).is_some_and(|(next, _)| next.len() == 1);
+                    let rank = if by_number { (false, 0) } else { (is_title, table.header_lines) };
                     let above = rows.into_iter().take(index).map(|(row, _)| row).collect();
-                    found.push(Table { above, ..table });
+                    found.push((rank, Table { above, ..table }));
                     break;
                 }
                 Err(problem) if table.names.len() > closest.0 => {
@@ -57,9 +60,7 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
         }
     }
     // Joined exports can have different separators.
-    if let Some(table) =
-        found.into_iter().min_by_key(|table| if by_number { 0 } else { table.header_lines })
-    {
+    if let Some((_, table)) = found.into_iter().min_by_key(|(rank, _)| *rank) {
         return Ok(table);
     }
     let is_quoted_row = first.starts_with(b"\"") && first.iter().any(|b| b"\t;,|".contains(b));
@@ -103,9 +104,10 @@ fn numbered(dialect: Dialect, rows: &[Located], reading: &Reading) -> Option<Tab
     let is_counted = first.cells().zip(0..).all(|(cell, number)| cell.text.parse() == Ok(number));
     let has_number_as_id = id_cells.any(|cell| is_digits(cell.text));
     let is_header = is_counted || (!has_number_as_id && has_names(first, second));
+    let may_start_with_names = first.cells().all(is_word) || has_numbered_names(first);
     Some(match is_header {
         true => Table::with_header(dialect, first, *end),
-        false => Table { starts_with_words: first.cells().all(is_word), ..without_header },
+        false => Table { may_start_with_names, ..without_header },
     })
 }
 
@@ -120,6 +122,17 @@ fn has_names(first: &Row, second: Option<&Row>) -> bool {
     let is_known = |column: usize| names::is_known(first.cell(column).text) && !is_value(column);
     let is_above_numbers = second.is_some_and(|row| row.cells().any(|cell| is_digits(cell.text)));
     (0..first.len()).any(is_known) || (first.cells().all(is_word) && is_above_numbers)
+}
+
+/// Whether a row has the names that programs make up for columns, such as `Column1,Column2`. The column of the row numbers
+/// may come first, without a name.
+fn has_numbered_names(row: &Row) -> bool {
+    let has_index = row.cell(0).text.is_empty();
+    let names = || row.cells().skip(usize::from(has_index)).map(|cell| cell.text);
+    let stem = names().next().unwrap_or_default().trim_end_matches(['0', '1']);
+    let count_from =
+        |first: usize| names().zip(first..).all(|(name, number)| name == format!("{stem}{number}"));
+    (has_index || !stem.is_empty()) && (count_from(0) || count_from(1))
 }
 
 fn is_word(cell: Cell<'_>) -> bool {

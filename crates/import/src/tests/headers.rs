@@ -117,6 +117,7 @@ proptest! {
 fn the_header_is_the_first_row_with_a_post_and_a_user() {
     for (file, flags) in [
         ("Report,of,March\npost,user,ipv4\np,7,\n", ""),
+        ("SELECT id, post, user, at FROM likes\npost\tuser\np\t7\n", ""),
         ("Report,2024,3\npost,user,2024\np,7,\n", ""),
         ("post,user,note\np,7,\npost,user,note,,\n", ""),
         ("post,user\nitem,member\np,7\n", "--post item --user member"),
@@ -167,6 +168,17 @@ fn a_line_that_may_be_a_like_or_a_header_gets_a_warning() {
         ("post,2024\np,7\n", "--post 1 --user 2", "line 1 is imported as a like"),
         ("Exported,2024-03-01\npost,user\np,ann\np,user\n", "", "line 1 is left out"),
         ("post,user\np,user\nq,user\n", "", "line 1 is taken for the header, but may be a like"),
+        ("a;ann\nb;bob\npost,user\np,7\n", "", "line 1 is left out"),
+        ("Post,a,User,ann\nComment,b,User,bob\n", "", "line 1 is taken for the header, but may"),
+        ("Column1,Column2\np,7\n", "--post 1 --user 2", "the first row is imported as a like"),
+        (",0,1\n0,5,7\n", "--post 2 --user 3", "the first row is imported as a like"),
+        ("post,user\np,7\nSumme,1\n", "", "line 3 is imported as a like, but begins like a total"),
+        ("post,user\np,7\nTotal,1\nq,8\n", "", "line 3 is imported as a like, but begins like"),
+        (
+            "post,user\n1,a\nExported,today\n2,b\n",
+            "",
+            "line 3 is imported as a like, but has a text",
+        ),
         ("hello,ann\nworld,8\n", "--post 1 --user 2", "line 1 is taken for the header"),
     ] {
         let text = warnings(file, flags);
@@ -176,6 +188,8 @@ fn a_line_that_may_be_a_like_or_a_header_gets_a_warning() {
         ("Likes of March,\npost,user\np,7\n", ""),
         ("post,user,2024\np,user,\npost,7,\n", ""),
         ("post,user\np,7\n", "--post 1 --user 2"),
+        ("1,2\n3,4\n", "--post 1 --user 2"),
+        ("post,user\ntotal,7\n", "--ids exact"),
     ] {
         assert_eq!(warnings(file, flags), "", "{file}");
     }
@@ -189,12 +203,11 @@ fn what_joined_reports_add_to_their_rows_is_no_like() {
             "Exported by:,Ann\npost,user\np,7\nExported by:,Bob\npost,user\n",
             "line 4: it begins like a title",
         ),
-        ("post,user\np,7\nSumme,1\n", "line 3: it is a total"),
     ] {
         let found = likes(file, "");
         assert!(found.len() == 2 && found[0] == "p<7" && found[1].starts_with(cause), "{found:?}");
     }
-    for end in ["\u{1a}", "\r\n\u{1a}"] {
+    for end in ["\u{1a}", "\r\n\u{1a}\u{1a}", "\r\n\u{1a}post,user\r\n"] {
         assert_eq!(likes(format!("post,user\r\np,7{end}"), ""), ["p<7"]);
     }
     refused("0,1\n5,7\n", "--user 1 --post 2", "use the numbers of that line in all flags");

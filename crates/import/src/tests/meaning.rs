@@ -161,8 +161,8 @@ fn a_column_of_points_with_a_zero_gets_a_warning() {
         let found = as_warned(&table(&column.replace(' ', "-"), "1 0 3 5"), "", "rows with 0");
         assert_eq!(found, ["p<1", "p<3", "p<4"], "{column}");
     }
-    assert_eq!(as_warned(&table("points", "1.50 0.00"), "", "rows with 0"), ["p<1"]);
-    assert!(warnings("post;user;points\np;1;1,5\np;2;0,0\n", "").contains("rows with 0"));
+    assert_eq!(as_warned(&table("points", "1.50 0.00 0"), "", "rows with 0"), ["p<1"]);
+    assert_eq!(as_warned("post;user;points\np;1;1,5\np;2;0,0\n", "", "rows with 0"), ["p<1"]);
     let many = String::from_iter((1..100).map(|points| format!("{points} ")));
     assert!(warnings(&table("points", &(many + "0")), "").contains("rows with 0"));
     assert_eq!(as_chosen(&table("points", "1 0"), "--deleted points=0").len(), 2);
