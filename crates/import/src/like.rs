@@ -178,10 +178,8 @@ impl Plan {
 }
 
 impl Test {
-    /// The value `0` stands for each way to write that number, because a list of values can't have `0,0`.
     fn has_value(values: &[String], cell: Cell<'_>) -> bool {
-        let found = cell.value().unwrap_or_default();
-        values.iter().any(|value| value == found || (value == "0" && words::is_zero(found)))
+        values.iter().any(|value| words::is_same_value(value, cell.value().unwrap_or_default()))
     }
 
     fn marks_removal(&self, row: &Row) -> bool {

@@ -196,10 +196,13 @@ fn remark(row: &Row, text: &mut Text) -> Result<Option<&'static str>, Fault> {
     })
 }
 
-/// Whether a row begins with the label of a title, such as `Exported by:`. Each of several joined reports has its titles.
+/// Whether a row repeats a title, or its label such as `Exported by:`. Each of several joined reports has its titles.
+///
+/// Beginning with the same words is not enough, because a title can be the name of the post or the user.
 fn begins_alike(title: &Row, row: &Row) -> bool {
     let label = name(title.cell(0));
-    (label.ends_with(':') || label.contains(' ')) && label == name(row.cell(0))
+    let is_repeat = label.contains(' ') && texts(title).eq(texts(row));
+    is_repeat || (label.ends_with(':') && label == name(row.cell(0)))
 }
 
 /// The fields that are not empty.

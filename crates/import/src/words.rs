@@ -3,7 +3,7 @@
 /// What reports write in the first field of a row that adds up the others.
 pub(crate) const TOTALS: &[&str] = &["total", "totals", "subtotal", "grand total", "sum", "count"];
 
-/// Whether a text is such a word, in any of the languages that we know. Some of these words are names of people too.
+/// Whether a text has such a word, in any of the languages that we know. Some of these words are names of people too.
 pub(crate) fn may_be_total(text: &str) -> bool {
     const EUROPEAN: &[&str] = &[
         "summe",
@@ -14,10 +14,14 @@ pub(crate) fn may_be_total(text: &str) -> bool {
         "suma",
         "totaal",
         "Итог",
+        "итог",
+        "gesamt",
+        "eindtotaal",
         "Итого",
     ];
-    const ASIAN: &[&str] = &["合计", "合計", "集計"];
-    [TOTALS, EUROPEAN, ASIAN].iter().any(|words| is_any(text.trim_end_matches(':'), words))
+    const ASIAN: &[&str] = &["合计", "合計", "集計", "総計"];
+    let is_total = |word| [TOTALS, EUROPEAN, ASIAN].iter().any(|words| is_any(word, words));
+    text.trim_end_matches(':').split(' ').any(is_total)
 }
 
 /// Whether this is how some program writes a missing value.
@@ -54,11 +58,19 @@ pub(crate) fn is_integer(text: &str) -> bool {
 
 /// Whether a text is the number zero, with or without decimals.
 pub(crate) fn is_zero(text: &str) -> bool {
-    match text.as_bytes() {
-        [b'0'] => true,
-        [b'0', b'.' | b',', decimals @ ..] => decimals.iter().all(|&byte| byte == b'0'),
-        _ => false,
+    text.starts_with('0') && is_same_value(text, "0")
+}
+
+/// Whether two texts are equal, or are one number with other decimals, such as `4.5` and `4,50`.
+pub(crate) fn is_same_value(one: &str, other: &str) -> bool {
+    fn number(text: &str) -> Option<(&str, &str)> {
+        let (whole, decimals) = text.split_once(['.', ',']).unwrap_or((text, "0"));
+        // `1,000` and `1.000` can mean a thousand.
+        let is_clear = decimals.len() != 3 || whole == "0";
+        (is_integer(whole) && is_digits(decimals) && is_clear)
+            .then(|| (whole, decimals.trim_end_matches('0')))
     }
+    one == other || number(one).is_some_and(|one| Some(one) == number(other))
 }
 
 /// Whether a text begins like a number below zero.

@@ -9,9 +9,6 @@ use crate::survey::Profile;
 use crate::table::{SEPARATORS, Table};
 use crate::words::{has_digit, is_digits};
 
-/// More words than this among the numbers of a column are ids, and not remarks.
-const REMARKS_MAX: u64 = 10;
-
 /// A table, and what its columns of the post and the user hold.
 struct Suspect<'a> {
     table: &'a Table,
@@ -98,7 +95,7 @@ impl Suspect<'_> {
     /// A row that begins like a total, or that is one of a few with a word in a column of numbers.
     fn remark_as_like(&self, row_with_total: Option<u64>) -> Option<Doubt> {
         let among_numbers = self.ids.iter().find_map(|(_, values)| {
-            let is_rare = values.texts <= REMARKS_MAX && 3 * values.texts <= values.filled;
+            let is_rare = 3 * values.texts <= values.filled;
             values.row_with_text.filter(|_| is_rare)
         });
         let (line, sign) = match row_with_total {

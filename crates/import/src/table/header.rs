@@ -45,11 +45,9 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
         for (index, table) in candidates.into_iter().enumerate() {
             match Names::new(&table.names).find_ids(reading, &|_| false) {
                 Ok(_) => {
-                    // A title, such as a query, can name the columns with a separator that the rows below don't have.
-                    let is_title = rows.get(index + 1).is_some_and(|(next, _)| next.len() == 1);
-                    let rank = if by_number { (false, 0) } else { (is_title, table.header_lines) };
+                    let below = rows.get(index + 1).map(|(row, end)| (row.len(), *end));
                     let above = rows.into_iter().take(index).map(|(row, _)| row).collect();
-                    found.push((rank, Table { above, ..table }));
+                    found.push((Table { above, ..table }, below));
                     break;
                 }
                 Err(problem) if table.names.len() > closest.0 => {
@@ -59,8 +57,8 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
             }
         }
     }
-    // Joined exports can have different separators.
-    if let Some((_, table)) = found.into_iter().min_by_key(|(rank, _)| *rank) {
+    let table = if by_number { found.into_iter().next() } else { first_header(found) };
+    if let Some((table, _)) = table {
         return Ok(table);
     }
     let is_quoted_row = first.starts_with(b"\"") && first.iter().any(|b| b"\t;,|".contains(b));
@@ -73,6 +71,20 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
             "{problem}; without a header, give the numbers of the columns, as in --post 1 --user 2"
         ))),
     }
+}
+
+/// A table, with the number of fields and the last line of the row below its header.
+type Candidate = (Table, Option<(usize, u64)>);
+
+/// Chooses between separators that each give a header. Joined exports can have different ones, so the first header wins.
+///
+/// But a title, such as a query, can name the columns too. Below a title is a row without its separator, or the real header.
+fn first_header(candidates: Vec<Candidate>) -> Option<Candidate> {
+    let headers = Vec::from_iter(candidates.iter().map(|(table, _)| table.header_lines));
+    candidates.into_iter().min_by_key(|(table, below)| {
+        let is_title = below.is_some_and(|(fields, line)| fields == 1 || headers.contains(&line));
+        (is_title, table.header_lines)
+    })
 }
 
 /// A row with the number of its last line.

@@ -118,6 +118,7 @@ fn the_header_is_the_first_row_with_a_post_and_a_user() {
     for (file, flags) in [
         ("Report,of,March\npost,user,ipv4\np,7,\n", ""),
         ("SELECT id, post, user, at FROM likes\npost\tuser\np\t7\n", ""),
+        ("# post,user\npost;user;points, if any\np;7;0,5\n", ""),
         ("Report,2024,3\npost,user,2024\np,7,\n", ""),
         ("post,user,note\np,7,\npost,user,note,,\n", ""),
         ("post,user\nitem,member\np,7\n", "--post item --user member"),
@@ -125,6 +126,7 @@ fn the_header_is_the_first_row_with_a_post_and_a_user() {
         assert_eq!(likes(file, flags), ["p<7"], "{file}");
     }
     assert_eq!(likes("post,user,note\npost,user,hello\n", ""), ["post<user"]);
+    assert_eq!(likes("Summer Sale,\npost,user\nSummer Sale,7\n", ""), ["Summer Sale<7"]);
 }
 
 #[test]
@@ -173,7 +175,7 @@ fn a_line_that_may_be_a_like_or_a_header_gets_a_warning() {
         ("Column1,Column2\np,7\n", "--post 1 --user 2", "the first row is imported as a like"),
         (",0,1\n0,5,7\n", "--post 2 --user 3", "the first row is imported as a like"),
         ("post,user\np,7\nSumme,1\n", "", "line 3 is imported as a like, but begins like a total"),
-        ("post,user\np,7\nTotal,1\nq,8\n", "", "line 3 is imported as a like, but begins like"),
+        ("post,user\np,7\np Total,1\nq,8\n", "", "line 3 is imported as a like, but begins like"),
         (
             "post,user\n1,a\nExported,today\n2,b\n",
             "",

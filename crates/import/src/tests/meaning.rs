@@ -163,6 +163,8 @@ fn a_column_of_points_with_a_zero_gets_a_warning() {
     }
     assert_eq!(as_warned(&table("points", "1.50 0.00 0"), "", "rows with 0"), ["p<1"]);
     assert_eq!(as_warned("post;user;points\np;1;1,5\np;2;0,0\n", "", "rows with 0"), ["p<1"]);
+    let ratings = "post;user;rating\np;1;4,50\np;2;5.00\np;3;5.000\np;4;50\n";
+    assert_eq!(likes(ratings, "--deleted rating=4.5,5"), ["p<3", "p<4"]);
     let many = String::from_iter((1..100).map(|points| format!("{points} ")));
     assert!(warnings(&table("points", &(many + "0")), "").contains("rows with 0"));
     assert_eq!(as_chosen(&table("points", "1 0"), "--deleted points=0").len(), 2);
