@@ -12,7 +12,7 @@ use likewise_harness::node::Setup;
 use likewise_harness::random::Random;
 use likewise_harness::record::Record;
 use likewise_harness::record::post_of;
-use likewise_harness::wait::DETECTION_TIMEOUT;
+use likewise_harness::wait::{DETECTION_TIMEOUT, wait_until};
 
 use super::Drill;
 use super::keyed_cluster::{KeyedCluster, Outsider, refused};
@@ -132,7 +132,8 @@ fn malformed(tally: &mut Tally) -> Result<(), String> {
         record.merge(&tally.stop(load));
         wait_until_formed(&[a, b]);
         for node in [a, b] {
-            let now = cluster.members(node).unwrap();
+            // A probe that the flood has pushed out makes a node suspect its peer for a moment, up to a second later.
+            let now = wait_until("both are alive", DETECTION_TIMEOUT, || cluster.members(node));
             assert_eq!(now, members, "invalid traffic changed the members of {}", node.setup.name);
         }
         tally.audit_all(&[a, b], &record);
