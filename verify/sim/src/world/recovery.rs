@@ -149,6 +149,10 @@ impl World {
             if !node.replica.has_caught_up() {
                 return Err(format!("n{machine} has not caught up"));
             }
+            // A learner is current only as long as a peer is, so its health has not settled yet.
+            if node.replica.health_report().is_learner {
+                return Err(format!("n{machine} is still a learner"));
+            }
             self.check_current(machine, node)?;
             let members = || node.membership.members().filter(|member| member.state.is_active());
             // A member that was suspected in the fault phase may not have refuted it yet.
