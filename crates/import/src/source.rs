@@ -18,6 +18,9 @@ const HEAD_BYTES: usize = 64 << 10;
 /// The size of the buffer of a pass, in bytes.
 const BUFFER_BYTES: usize = 256 << 10;
 
+/// The byte that marks the end of a text file on Windows.
+const CTRL_Z: u8 = 0x1a;
+
 /// Where a text comes from.
 pub struct Source {
     /// The name of the file, for messages.
@@ -115,8 +118,6 @@ impl Drop for Source {
     }
 }
 
-const CTRL_Z: u8 = 0x1a;
-
 impl Text {
     /// The next line, unless the text has ended.
     pub(crate) fn line(&mut self) -> Result<Option<Line<'_>>, Fault> {
@@ -126,7 +127,7 @@ impl Text {
             return Ok(None);
         }
         self.number += 1;
-        // On Windows, `copy` ends the files that it has joined with Ctrl-Z. It may have joined such files again.
+        // On Windows, `copy` ends the files that it has joined with Ctrl-Z. The joined parts can have that byte too.
         while self.line.pop_if(|byte| *byte == CTRL_Z).is_some() {}
         if self.line.first() == Some(&CTRL_Z) {
             self.line.remove(0);

@@ -173,7 +173,7 @@ impl Table {
         }
         let remark = if self.has_only_data {
             None
-        } else if self.above.iter().any(|title| begins_alike(title, row)) {
+        } else if self.above.iter().any(|title| repeats_title(title, row)) {
             Some("begins like a title above the header")
         } else {
             remark(row, text)?
@@ -199,7 +199,7 @@ fn remark(row: &Row, text: &mut Text) -> Result<Option<&'static str>, Fault> {
 /// Whether a row repeats a title, or its label such as `Exported by:`. Each of several joined reports has its titles.
 ///
 /// Beginning with the same words is not enough, because a title can be the name of the post or the user.
-fn begins_alike(title: &Row, row: &Row) -> bool {
+fn repeats_title(title: &Row, row: &Row) -> bool {
     let label = name(title.cell(0));
     let is_repeat = label.contains(' ') && texts(title).eq(texts(row));
     is_repeat || (label.ends_with(':') && label == name(row.cell(0)))

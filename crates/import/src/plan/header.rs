@@ -5,7 +5,7 @@ use crate::names;
 use crate::plan::Planner;
 use crate::reading::Reading;
 use crate::row::Row;
-use crate::survey::Profile;
+use crate::survey::{Profile, Survey};
 use crate::table::{SEPARATORS, Table};
 use crate::words::{has_digit, is_digits};
 
@@ -13,7 +13,7 @@ use crate::words::{has_digit, is_digits};
 struct Suspect<'a> {
     table: &'a Table,
     ids: Vec<(usize, &'a Profile)>,
-    rows: u64,
+    survey: &'a Survey,
 }
 
 impl Planner<'_> {
@@ -21,10 +21,9 @@ impl Planner<'_> {
     pub(super) fn check_header(&mut self, table: &Table, reading: &Reading) {
         let ids = self.plan.post.indexes().chain(self.plan.user.indexes());
         let ids = ids.map(|column| (column, &self.survey.columns[column])).collect();
-        let suspect = Suspect { table, ids, rows: self.survey.rows };
+        let suspect = Suspect { table, ids, survey: self.survey };
         self.doubts.extend(suspect.types_as_header().or_else(|| suspect.like_above_header()));
-        let total = self.survey.row_with_total;
-        self.doubts.extend(suspect.header_as_like().or_else(|| suspect.remark_as_like(total)));
+        self.doubts.extend(suspect.header_as_like().or_else(|| suspect.remark_as_like()));
         if names::are_numbers(reading) {
             let is_one_column = self.plan.post == self.plan.user && reading.post != reading.user;
             self.doubts.extend(
@@ -39,7 +38,7 @@ impl Suspect<'_> {
     fn types_as_header(&self) -> Option<Doubt> {
         let Table { names, above, header_lines: header, .. } = self.table;
         let has_types = self.ids.iter().any(|&(column, values)| {
-            names::is_name_of_id(&names[column]) && 2 * values.names > self.rows
+            names::is_name_of_id(&names[column]) && 2 * values.names > self.survey.rows
         });
         let has_only_words = |row: &Row| {
             let mut cells = row.cells();
@@ -93,12 +92,12 @@ impl Suspect<'_> {
     }
 
     /// A row that begins like a total, or that is one of a few with a word in a column of numbers.
-    fn remark_as_like(&self, row_with_total: Option<u64>) -> Option<Doubt> {
+    fn remark_as_like(&self) -> Option<Doubt> {
         let among_numbers = self.ids.iter().find_map(|(_, values)| {
             let is_rare = 3 * values.texts <= values.filled;
             values.row_with_text.filter(|_| is_rare)
         });
-        let (line, sign) = match row_with_total {
+        let (line, sign) = match self.survey.row_with_total {
             Some(line) => (line, "begins like a total"),
             None => (among_numbers?, "has a text where most rows have a number"),
         };
