@@ -55,7 +55,7 @@ pub(super) fn check(settings: &Settings, access: &AccessSettings) -> Result<(), 
     }
 }
 
-/// The warning for several blogs with the recipe for one. The id of a page has its prefix and its path, but not its host.
+/// Warns if several sites may use one prefix. The id of a page contains no host name, so such sites would share their likes.
 pub(super) fn shared_prefix(access: &AccessSettings, cors: Option<&CorsOrigins>) -> Option<String> {
     let Some(CorsOrigins::Listed(origins)) = cors else { return None };
     let sites =
