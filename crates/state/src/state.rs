@@ -5,7 +5,8 @@
 //!
 //! | modules | subject |
 //! |---|---|
-//! | `merging` | raising likes, one by one or those of a post at once |
+//! | `merging` | raising likes one by one |
+//! | `bulk` | merging the likes of a post at once |
 //! | `choices` | exclusive kinds |
 //! | `deletion`, [`erasure`] | posts and users that are cleared or deleted |
 //! | [`sweep`] | the work that they leave, in steps |
@@ -39,6 +40,7 @@ use crate::storage::user_floors::UserFloors;
 use crate::store::Store;
 
 mod merging;
+mod bulk;
 mod choices;
 mod deletion;
 pub mod erasure;

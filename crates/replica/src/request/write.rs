@@ -55,14 +55,18 @@ impl<'a> Write<'a> {
     /// Whether the write changes, implies or overrules a floor.
     const fn concerns_floor(self) -> bool {
         match self {
-            Self::Floor(..)
-            | Self::Entry(Entry::Floor(_), _)
-            | Self::Like(_, Change::Anew { .. }) => true,
-            // A like of a later generation proves that its post or user was reopened.
-            Self::Entry(Entry::Like(_), value) => value.length().is_past_first_generation(),
+            Self::Floor(..) | Self::Like(_, Change::Anew { .. }) => true,
+            Self::Entry(entry, value) => concerns_floor(entry, value),
             Self::Like(..) => false,
         }
     }
+}
+
+/// Whether an entry changes or implies a floor. Only the replica's thread merges a list that has such an entry.
+#[must_use]
+pub const fn concerns_floor(entry: Entry<'_>, value: Value) -> bool {
+    // A like of a later generation proves that its post or user was reopened.
+    matches!(entry, Entry::Floor(_)) || value.length().is_past_first_generation()
 }
 
 /// How a user changes a like.
@@ -315,6 +319,14 @@ impl Writes {
         memory: Memory,
         mut on_change: impl OnChange,
     ) -> (Vec<Outcome>, Option<TraceContext>) {
+        if memory == Memory::Available
+            && let Some(entries) = self.only_entries()
+        {
+            let raised = state.merge_entries(&entries, on_change);
+            let trace = self.trace.filter(|_| raised.iter().any(|raised| raised.changed()));
+            let outcomes = raised.into_iter().map(|raised| Ok(Written::of(raised, None)));
+            return (outcomes.collect(), trace);
+        }
         let mut outcomes = Vec::with_capacity(self.len());
         let mut has_changed = false;
         let packed =
@@ -357,15 +369,21 @@ impl Writes {
                 }
             };
             has_changed |= raised.is_ok_and(Raised::changed);
-            outcomes.push(raised.map(|raised| Written {
-                value: raised.after,
-                changed: raised.changed(),
-                is_new: !raised.before.liked() && raised.after.liked(),
-                likes: raised.likes,
-                replaced,
-            }));
+            outcomes.push(raised.map(|raised| Written::of(raised, replaced)));
         }
         (outcomes, if has_changed { self.trace } else { None })
+    }
+
+    /// The entries, if the list has several and nothing else, as it has in a restore.
+    fn only_entries(&self) -> Option<Vec<(Entry<'_>, Value)>> {
+        if self.len() < 2 {
+            return None;
+        }
+        let entry_of = |write| match write {
+            Write::Entry(entry, value) => Some((entry, value)),
+            Write::Like(..) | Write::Floor(..) => None,
+        };
+        self.iter().map(entry_of).collect()
     }
 
     fn merge_like(
@@ -438,6 +456,16 @@ pub struct Written {
 }
 
 impl Written {
+    fn of(raised: Raised, replaced: Option<Box<str>>) -> Self {
+        Self {
+            value: raised.after,
+            changed: raised.changed(),
+            is_new: !raised.before.liked() && raised.after.liked(),
+            likes: raised.likes,
+            replaced,
+        }
+    }
+
     /// Whether the user does not like the post, and a clear or a deletion lies between `seen` and the present version.
     #[must_use]
     pub fn is_void(&self, seen: CausalLength) -> bool {

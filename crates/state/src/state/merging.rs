@@ -1,23 +1,19 @@
 //! Raising likes. Under one lock of the slot, each function reads the current value, decides, and writes the new one.
 //!
-//! Every like enters the state here, whether it comes from a client, from a peer or from the journal. Each like is
-//! compared with its [floors](crate::algebra::floor) first. That is why a like that arrives after a deletion changes
-//! nothing.
+//! Every like enters the state here or in [`bulk`](super::bulk), whether it comes from a client, from a peer or from the
+//! journal. Each like is compared with its [floors](crate::algebra::floor) first. That is why a like that arrives after
+//! a deletion changes nothing.
 
 use crate::algebra::entry::Entry;
 use crate::algebra::floor::{FloorTarget, Floors};
-use crate::algebra::id::{Kind, Like, PostId};
+use crate::algebra::id::Like;
 use crate::algebra::value::Value;
 use crate::encoding::delta::Delta;
-use crate::encoding::digest::Digests;
 use crate::mistake;
 use crate::state::entry_ref::EntryRef;
 use crate::state::{OnChange, Raised, State};
-use crate::storage::gaps::UserEntry;
-use crate::storage::names::{Named, NamesByNumber};
 use crate::storage::posts::Found;
-use crate::storage::prefetch::GROUP_LEN;
-use crate::store::writer::{self, EntryChange};
+use crate::store::writer::EntryChange;
 
 impl State {
     /// Raises a like to `target(current value)`. If that is `None` or not greater, nothing changes. O(1).
@@ -158,77 +154,4 @@ impl State {
         on_change(like.into(), after, entry_ref);
         Raised { before, after, likes, entry: Some(entry_ref), deleted }
     }
-
-    /// Merges entries of one post whose users have numbers, and calls `on_new` for each entry that has changed the state.
-    ///
-    /// A user who was erased since getting the number is left out. If that user is reopened, repair brings the new likes.
-    pub(crate) fn merge_post(
-        &self,
-        post: PostId<'_>,
-        kind: Kind<'_>,
-        entries: &mut Vec<UserEntry>,
-        mut on_new: impl FnMut(Entry<'_>, Value),
-    ) {
-        let (ids, mut buffer) = (&self.store.ids, Vec::new());
-        let is_floor = kind == Kind::USER_FLOOR || kind == Kind::LIKE_FLOOR;
-        // Three sorts of entries can change other records too: a floor, a kind that excludes others, and a like of a
-        // later generation. So these are merged one by one.
-        let is_special = is_floor || kind.group().is_some();
-        for (user, value) in entries
-            .extract_if(.., |entry| is_special || entry.1.length().is_past_first_generation())
-        {
-            if let Some(user) = ids.user(user, &mut buffer).filter(|_| !is_floor) {
-                let entry = Entry::decode(post, kind, user);
-                self.merge_entry(entry, value, |entry, value, _| on_new(entry, value));
-            }
-        }
-        let mut writer = self.store.write(self.slot(post));
-        // A post has one record for each kind. `default_record` is the number of the record of the default kind `like`,
-        // and `number` is the number of the record of `kind`.
-        let Found { post: default_record, number, likers, floors } = writer.find(post, kind);
-        // When a node joins, nearly all posts are new. `first` collects the entries of such a post and their digests, because
-        // writing them together is much faster.
-        let mut first = (likers.entries_len() == 0 && are_distinct(entries))
-            .then(|| (Vec::new(), Digests::default()));
-        let mut target: Option<writer::OpenPost<'_>> = None;
-        let prefetch = |group: &&[UserEntry]| ids.users.prefetch(group.iter().map(|entry| entry.0));
-        let groups = entries.chunks(GROUP_LEN).inspect(prefetch);
-        for &(user, after) in groups.flatten() {
-            let Some(id) = ids.user(user, &mut buffer) else { continue };
-            let user_floor = self.user_floor(id);
-            mistake!("a chunk brings an erased user back" => let user_floor = floors.user);
-            // An earlier entry of this loop may have created the post's record, and may even be of the same user.
-            let held =
-                target.as_ref().map(|open| open.at.number).or(number).filter(|_| first.is_none());
-            let before = held.and_then(|number| writer.posts().likers(number).get(user));
-            if Some(after) <= before
-                || !(Floors { user: user_floor, ..floors }).keeps(after.length())
-            {
-                self.note_if_void(Like { post, kind, user: id }, after);
-                continue;
-            }
-            let target =
-                target.get_or_insert_with(|| writer.target(post, kind, [default_record, number]));
-            let linked = before.map(|_| Named { number: user, has_many: true });
-            let Some(user) = linked.or_else(|| writer.link_number(target, user)) else { continue };
-            let (like, id) = (Like { post, kind, user: id }, id.as_str().as_bytes());
-            if let Some((entries, digests)) = &mut first {
-                entries.push((user, after));
-                *digests += target.hasher.digests(id, after);
-            } else {
-                writer.set(target, EntryChange { user, id, before, after: Some(after) });
-            }
-            self.note_closed(user.number, user_floor);
-            on_new(like.into(), after);
-        }
-        if let Some((target, (entries, digests))) = target.zip(first) {
-            writer.fill(&target, &entries, digests);
-        }
-    }
-}
-
-fn are_distinct(entries: &[UserEntry]) -> bool {
-    let mut users: Vec<u32> = entries.iter().map(|&(user, _)| user).collect();
-    users.sort_unstable();
-    users.is_sorted_by(|one, next| one < next)
 }

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
+mod bulk;
 mod by_time;
 mod dropping;
 mod erasure;
