@@ -51,7 +51,7 @@ pub const BLOCK_PLAIN_BYTES: usize = 256 << 10;
 pub const BLOCK_PLAIN_BYTES_MAX: usize = BLOCK_PLAIN_BYTES + (2 << 10);
 
 /// Maximum bytes of a payload in the file. A longer one is rejected before it is read.
-/// Incompressible data grows by five bytes per 32 KiB.
+/// Incompressible data grows by at most five bytes per 5,000.
 pub const STORED_BYTES_MAX: usize = BLOCK_PLAIN_BYTES_MAX + (1 << 10);
 
 /// Bytes of a name in the header. A longer one is rejected.
@@ -259,7 +259,7 @@ mod tests {
         })
         .take(BLOCK_PLAIN_BYTES_MAX)
         .collect();
-        let stored = miniz_oxide::deflate::compress_to_vec(&bytes, super::super::writer::LEVEL);
+        let stored = crate::deflate::compress(&bytes);
         assert!(stored.len() <= STORED_BYTES_MAX, "{} bytes", stored.len());
     }
 }

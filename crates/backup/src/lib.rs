@@ -10,6 +10,7 @@
 pub mod format;
 pub mod origin;
 pub mod error;
+mod deflate;
 mod sha256;
 pub mod writer;
 pub mod reader;

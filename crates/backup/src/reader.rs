@@ -2,8 +2,8 @@
 
 use likewise_state::codec;
 use likewise_state::delta::Delta;
-use miniz_oxide::inflate::decompress_to_vec_with_limit;
 
+use crate::deflate::decompress;
 use crate::error::{BackupError, Cause};
 use crate::format::{
     BLOCK_ENTRIES_MAX, BLOCK_PLAIN_BYTES_MAX, FRAME_HEAD_BYTES, Footer, FrameKind, Header, MAGIC,
@@ -221,9 +221,7 @@ impl Reader {
             }
             FrameKind::Block if self.skips_entries => Ok(Content::Block(Delta::default())),
             FrameKind::Block => {
-                let unpacked = decompress_to_vec_with_limit(payload, plain as usize)
-                    .ok()
-                    .filter(|bytes| bytes.len() == plain as usize)
+                let unpacked = decompress(payload, plain as usize)
                     .ok_or_else(|| self.error(Cause::Unpacked { plain }))?;
                 let mut likes = 0;
                 let delta =

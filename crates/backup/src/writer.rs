@@ -4,16 +4,13 @@ use likewise_state::codec::put_varint;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::value::Value;
-use miniz_oxide::deflate::compress_to_vec;
 
+use crate::deflate::compress;
 use crate::format::{
     BLOCK_ENTRIES_MAX, BLOCK_PLAIN_BYTES, Footer, FrameKind, Header, frame, preamble,
 };
 use crate::origin::Origin;
 use crate::sha256::Sha256;
-
-/// The compression level. Higher levels take ten times as long and save at most a fifth.
-pub(crate) const LEVEL: u8 = 1;
 
 /// Encodes a backup: call [`Self::begin`], [`Self::push`] for each entry, then [`Self::finish`],
 /// and write the bytes that each returns in this order. Holds one block in memory.
@@ -46,9 +43,18 @@ impl Writer {
         self.block.push(entry, value);
         self.footer.entries += 1;
         self.footer.likes += u64::from(value.liked());
-        let is_full = self.block.len() >= BLOCK_ENTRIES_MAX
-            || self.block.as_bytes().len() >= BLOCK_PLAIN_BYTES;
-        is_full.then(|| self.close())
+        self.close_if_full()
+    }
+
+    /// Adds all entries of a delta, while the iterator runs. It yields the bytes of each block that is full.
+    pub fn push_all(&mut self, entries: &Delta) -> impl Iterator<Item = Vec<u8>> {
+        let mut unread = entries.unread();
+        std::iter::from_fn(move || {
+            let before = self.block.len();
+            self.footer.likes += self.block.take_from(&mut unread, is_full);
+            self.footer.entries += (self.block.len() - before) as u64;
+            self.close_if_full()
+        })
     }
 
     /// Returns the bytes of a block that is not full yet, if there is one.
@@ -86,12 +92,21 @@ impl Writer {
         bytes
     }
 
+    fn close_if_full(&mut self) -> Option<Vec<u8>> {
+        is_full(self.block.len(), self.block.as_bytes().len()).then(|| self.close())
+    }
+
     fn close(&mut self) -> Vec<u8> {
         let block = std::mem::take(&mut self.block);
         let plain = block.as_bytes();
-        let bytes = frame(FrameKind::Block, plain.len(), &compress_to_vec(plain, LEVEL));
+        let bytes = frame(FrameKind::Block, plain.len(), &compress(plain));
         self.hash.update(&bytes);
         self.footer.blocks += 1;
         bytes
     }
+}
+
+/// Whether a block with so many entries and bytes takes no more.
+const fn is_full(entries: usize, bytes: usize) -> bool {
+    entries >= BLOCK_ENTRIES_MAX || bytes >= BLOCK_PLAIN_BYTES
 }

@@ -116,6 +116,30 @@ fn a_backup_can_be_read_in_pieces_of_any_size() {
 }
 
 #[test]
+fn whole_pages_give_the_same_blocks_as_single_entries() {
+    let state = likes(20_000);
+    // Long ids fill a block before it has all its entries.
+    for user in (0..1_000).map(|n| format!("{n:0>500}")) {
+        let like = Like::new("long", "heart", &user).unwrap();
+        let _ = state.raise(like, |_| Some(CausalLength::LIKED_ONCE));
+    }
+    let expected = pieces(&state);
+    for slots_of_page in [1, 100, SLOTS] {
+        let (mut writer, first) = Writer::begin(&header());
+        let mut pieces = vec![first];
+        for first_slot in (0..SLOTS).step_by(slots_of_page) {
+            let mut page = Delta::default();
+            for slot in first_slot..SLOTS.min(first_slot + slots_of_page) {
+                state.for_each_entry(slot, |entry, value| page.push(entry, value));
+            }
+            pieces.extend(writer.push_all(&page));
+        }
+        pieces.push(writer.finish(1_790_000_000_500));
+        assert!(pieces == expected, "pages of {slots_of_page} slots");
+    }
+}
+
+#[test]
 fn a_reader_without_entries_notices_a_missing_block() {
     let pieces = pieces(&likes(10_000));
     let pass_on = |pieces: &[Vec<u8>]| {

@@ -45,7 +45,6 @@ impl EntryPages {
         self.left -= slots.iter().filter(is_read).collect();
         self.asked = slots & self.left;
         (self.page.instance, self.page.position) = (page.instance, page.next.unwrap_or_default());
-        let invalid = |_| RequestError::ShardUnreachable(self.node.shard_name(slots));
-        Delta::decode(page.delta).map(Some).map_err(invalid)
+        Ok(Some(page.delta))
     }
 }

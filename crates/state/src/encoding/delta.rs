@@ -6,13 +6,15 @@
 //! Every delta in memory has the latest version. [`Delta::decode`] converts the older versions, which are in old journals
 //! and backups.
 
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
 use crate::algebra::entry::Entry;
 use crate::algebra::generation::LIKE_MAX;
 use crate::algebra::id::Like;
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
 use crate::encoding::codec::{DecodeError, Format};
-use crate::encoding::packed::Packed;
+use crate::encoding::packed::{Packed, Unread};
 
 /// A list of (entry, value). An entry can occur more than once.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,6 +42,26 @@ impl Delta {
         } else {
             self.0.append(&std::mem::take(other).0);
         }
+    }
+
+    /// All entries, for [`Self::take_from`].
+    #[must_use]
+    pub fn unread(&self) -> Unread<'_> {
+        self.0.unread()
+    }
+
+    /// Moves entries of another delta here, until none is left or this delta `is_full` at so many entries and bytes.
+    /// Returns how many of the moved entries are likes. O(bytes).
+    pub fn take_from(
+        &mut self,
+        unread: &mut Unread<'_>,
+        is_full: impl Fn(usize, usize) -> bool,
+    ) -> u64 {
+        let mut likes = 0;
+        let count =
+            |number| likes += u64::from(CausalLength::new(number).is_some_and(CausalLength::liked));
+        self.0.take_from(unread, is_full, count);
+        likes
     }
 
     /// The number of entries.
@@ -106,5 +128,18 @@ impl Delta {
     /// The same without floors.
     pub fn likes(&self) -> impl Iterator<Item = (Like<'_>, Value)> {
         self.entries().filter_map(|(entry, value)| Some((entry.like()?, value)))
+    }
+}
+
+impl Serialize for Delta {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_bytes(self.as_bytes())
+    }
+}
+
+impl<'de> Deserialize<'de> for Delta {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let bytes = <&[u8]>::deserialize(deserializer)?;
+        Self::decode(bytes.to_vec()).map_err(serde::de::Error::custom)
     }
 }

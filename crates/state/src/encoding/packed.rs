@@ -17,7 +17,9 @@ use crate::algebra::entry::Entry;
 use crate::algebra::floor::Floor;
 use crate::algebra::id::{Kind, Like, PostId, UserId};
 use crate::algebra::value::Time;
-use crate::encoding::codec::{DecodeCause, DecodeError, Format, Reader, put_kind, put_varint};
+use crate::encoding::codec::{
+    DecodeCause, DecodeError, Format, Reader, put_kind, put_varint, take_varint,
+};
 
 /// The most bytes that an entry takes besides its ids: three lengths, the number and the time.
 const ENTRY_BYTES_MORE: usize = 2 + 1 + 2 + 10 + 4;
@@ -99,6 +101,40 @@ impl Packed {
         self.last = None;
     }
 
+    /// Moves entries from `unread` to this list, until none is left or this list `is_full` at so many entries and bytes.
+    /// `on_number` gets the number of each entry. The ids are copied without being decoded, which is much faster.
+    pub(crate) fn take_from(
+        &mut self,
+        unread: &mut Unread<'_>,
+        is_full: impl Fn(usize, usize) -> bool,
+        mut on_number: impl FnMut(u64),
+    ) {
+        assert!(self.format == unread.format, "two lists of different versions");
+        if unread.bytes.is_empty() {
+            return;
+        }
+        // This list may end with another post, so the first entry must name its post.
+        unread.skip_post();
+        self.bytes.extend_from_slice(unread.post);
+        let start = unread.bytes;
+        let taken = loop {
+            on_number(unread.skip_user_and_number());
+            self.len += 1;
+            let taken = start.len() - unread.bytes.len();
+            if unread.bytes.is_empty() || is_full(self.len, self.bytes.len() + taken) {
+                break taken;
+            }
+            unread.skip_post();
+        };
+        self.bytes.extend_from_slice(&start[..taken]);
+        self.last = None;
+    }
+
+    /// All entries, for [`Self::take_from`].
+    pub(crate) fn unread(&self) -> Unread<'_> {
+        Unread { format: self.format, bytes: &self.bytes[1..], post: &[] }
+    }
+
     /// Changes the version to another one with the same layout.
     pub(crate) fn relabel(&mut self, format: Format) {
         self.format = format;
@@ -176,6 +212,38 @@ impl Packed {
                 item => item,
             })
         })
+    }
+}
+
+/// The entries of a list that have not been moved to another list yet. The list has checked their bytes.
+pub struct Unread<'a> {
+    format: Format,
+    bytes: &'a [u8],
+    /// The encoded post and kind of the last entry that was read.
+    post: &'a [u8],
+}
+
+impl Unread<'_> {
+    #[inline]
+    fn skip_post(&mut self) {
+        let start = self.bytes;
+        let post_len = take_varint(&mut self.bytes) as usize;
+        if post_len > 0 {
+            let kind_len = usize::from(self.bytes[post_len]);
+            self.bytes = &self.bytes[post_len + 1 + kind_len..];
+            self.post = &start[..start.len() - self.bytes.len()];
+        }
+    }
+
+    /// Skips the rest of an entry, and returns its number.
+    #[inline]
+    fn skip_user_and_number(&mut self) -> u64 {
+        let user_len = take_varint(&mut self.bytes) as usize;
+        self.bytes = &self.bytes[user_len..];
+        let number = take_varint(&mut self.bytes);
+        let time_len = if number & 1 == 1 { 4 } else { 0 };
+        self.bytes = &self.bytes[time_len..];
+        number >> 1
     }
 }
 

@@ -14,7 +14,7 @@ use crate::state::entry_ref::EntryRef;
 use crate::storage::kinds::Selected;
 use crate::storage::posts::Found;
 use crate::storage::slot::{PostRef, Slots};
-use crate::store::scan::{BLOCK_ENTRIES, Scan, with_prefetched_users};
+use crate::store::scan::{Scan, UsersOfBlock};
 use crate::store::{KIND_FLOOR, POST_FLOOR, floor_entries, floor_of};
 
 /// Where a page of entries begins. It is only valid in the process that returned it: see [`State::instance_id`].
@@ -119,19 +119,20 @@ impl State {
             return self.visit_posts(from, which, visit);
         }
         let (ids, slot) = (&self.store.ids, usize::from(from.slot));
-        let (posts, mut post_id, mut user_id) = (self.store.copy(slot), Vec::new(), Vec::new());
+        let (posts, mut post_id) = (self.store.copy(slot), Vec::new());
         let (mut scan, mut block) = (Scan { post: from.post, after: from.after }, Vec::new());
-        while scan.read(&posts, BLOCK_ENTRIES, &mut block) {
-            let mut entries = with_prefetched_users(&ids.users, &block);
+        while scan.read(&posts, UsersOfBlock::ENTRIES, &mut block) {
+            let users = UsersOfBlock::read(ids, &block);
+            let mut entries = block.iter().zip(users.iter());
             for of_post in block.chunk_by(|one, next| one.post == next.post) {
                 // A post or a user that was removed since the copy has no id any more.
                 let post_ids = posts.ids(ids, of_post[0].post, &mut post_id);
-                for numbered in entries.by_ref().take(of_post.len()) {
+                for (numbered, user) in entries.by_ref().take(of_post.len()) {
                     let Some((post, kind)) = post_ids else { continue };
                     let entry = if numbered.is_floor() {
                         floor_of(post, kind, numbered.user).into()
                     } else {
-                        let Some(user) = ids.user(numbered.user, &mut user_id) else { continue };
+                        let Some(user) = user else { continue };
                         Like { post, kind, user }.into()
                     };
                     let next = Position { post: numbered.post, after: Some(numbered.user), ..from };

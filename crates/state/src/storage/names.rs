@@ -290,6 +290,33 @@ impl Names {
             Group { table: Table::of(records, &self.key), bags, changes: None };
     }
 
+    /// Calls `read` with the index and the name of each of these numbers, in no order, unless the name was removed.
+    ///
+    /// For thousands of numbers, this is much faster than to read them one by one: each group is locked once, and all
+    /// its cache misses overlap. `read` must not use these names.
+    pub(crate) fn read_many(
+        &self,
+        numbers: impl Iterator<Item = (usize, u32)>,
+        mut read: impl FnMut(usize, &[u8]),
+    ) {
+        // Most groups get less than twice their share.
+        let capacity = 2 * numbers.size_hint().1.unwrap_or(0) / GROUPS;
+        let mut by_group: [Vec<(usize, u32)>; GROUPS] =
+            std::array::from_fn(|_| Vec::with_capacity(capacity));
+        for (index, number) in numbers {
+            let (group, position) = place_of(number);
+            by_group[group].push((index, position));
+        }
+        for (group, wanted) in self.groups.iter().zip(by_group).filter(|(_, it)| !it.is_empty()) {
+            let records = &group.read().table.records;
+            wanted.iter().for_each(|&(_, position)| records.prefetch_offset(position));
+            wanted.iter().for_each(|&(_, position)| records.prefetch_name(position));
+            for (index, position) in wanted {
+                records.get(position).inspect(|record| read(index, record.name));
+            }
+        }
+    }
+
     /// Prefetches the names with these hashes, of which there are at most [`GROUP_LEN`].
     pub(crate) fn prefetch_hashes(&self, hashes: impl Iterator<Item = u64> + Clone) {
         for hash in hashes.clone() {

@@ -251,10 +251,20 @@ impl Records {
         (&mut self.pages[(number / PAGE_RECORDS) as usize], (number % PAGE_RECORDS) as usize)
     }
 
+    #[inline]
+    pub(crate) fn prefetch_pages(&self) {
+        self.pages.first().map(prefetch);
+    }
+
     /// Prefetches what [`Self::prefetch_record`] reads.
     pub(crate) fn prefetch_offset(&self, number: u32) {
         let page = self.pages.get((number / PAGE_RECORDS) as usize);
         page.and_then(|page| page.offsets.get((number % PAGE_RECORDS) as usize)).map(prefetch);
+    }
+
+    /// Prefetches the first cache line of a record, which usually has all of its name.
+    pub(crate) fn prefetch_name(&self, number: u32) {
+        self.bytes(number).and_then(<[u8]>::first).map(prefetch);
     }
 
     /// Prefetches the first two cache lines of a record.

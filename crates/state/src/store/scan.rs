@@ -3,10 +3,12 @@
 //! Most posts have only a few likes, and the id of each user is somewhere else in memory. A reader that goes post by post
 //! therefore waits for one cache miss after the other. With a block, the reader can prefetch many users at once.
 
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 
+use crate::algebra::id::UserId;
 use crate::algebra::value::Value;
 use crate::encoding::digest::Digests;
+use crate::storage::ids::Ids;
 use crate::storage::names::NamesByNumber;
 use crate::storage::posts::Posts;
 use crate::storage::short_id::TextBuffer;
@@ -82,6 +84,35 @@ impl Scan {
             }
         }
         ControlFlow::Continue(())
+    }
+}
+
+/// The ids of the users in a block, as one text. It is much faster to check that text for UTF-8 than each short id.
+pub(crate) struct UsersOfBlock {
+    text: String,
+    /// Where the text has the id of each entry. The id of a floor is empty, and so is that of a user who was removed.
+    ranges: Vec<Range<usize>>,
+}
+
+impl UsersOfBlock {
+    /// The entries of a block for [`Self::read`]. The more users a group has in it, the fewer locks and waits there are.
+    pub(crate) const ENTRIES: usize = 4_096;
+
+    pub(crate) fn read(ids: &Ids, block: &[Numbered]) -> Self {
+        let (mut bytes, mut ranges) = (Vec::new(), vec![0..0; block.len()]);
+        let likes = block.iter().enumerate().filter(|(_, entry)| !entry.is_floor());
+        let mut buffer = TextBuffer::default();
+        ids.users.read_many(likes.map(|(index, entry)| (index, entry.user)), |index, name| {
+            let id = ids.prefixes.decode(name, &mut buffer).unwrap_or_default();
+            ranges[index] = bytes.len()..bytes.len() + id.len();
+            bytes.extend_from_slice(id);
+        });
+        Self { text: String::from_utf8(bytes).expect("ids are checked when they come in"), ranges }
+    }
+
+    /// The user of each entry.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = Option<UserId<'_>>> {
+        self.ranges.iter().map(|range| UserId::new(&self.text[range.clone()]).ok())
     }
 }
 

@@ -42,8 +42,8 @@ pub struct Entries {
 /// Some entries.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct EntriesPage {
-    /// An encoded [`Delta`].
-    pub delta: Vec<u8>,
+    /// The entries.
+    pub delta: Delta,
     /// Where the next page begins, if there is one.
     pub next: Option<Position>,
     /// The process that answers.
@@ -77,7 +77,7 @@ impl Query for Entries {
             }
             self.add_slot(state, slot, position, &mut delta)
         });
-        EntriesPage { delta: delta.as_bytes().to_vec(), next, instance }
+        EntriesPage { delta, next, instance }
     }
 }
 

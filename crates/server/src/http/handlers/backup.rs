@@ -8,7 +8,6 @@ use likewise_backup::writer::Writer;
 use likewise_changes::question;
 use likewise_node::node::{PAGE_WORK, RequestError};
 use likewise_replica::shards::query::entries::{CountAll, WantedEntries};
-use likewise_state::entry::Entry;
 use likewise_state::state::Totals;
 use tokio::runtime::Handle;
 use tokio::sync::OwnedSemaphorePermit;
@@ -148,15 +147,14 @@ fn produce(
     };
     let (mut writer, first) = Writer::begin(&header);
     send(first)?;
-    let mut push = |entry: Entry<'_>, value| writer.push(entry, value).map_or(Ok(()), send);
     // The floors are written a second time, at the end. A post or a user may have been deleted after the first pass has
     // written their likes, and without the floor a restore would bring these likes back.
     for wanted in [WantedEntries::Everything, WantedEntries::Floors] {
         let floors = api.node.state().some_user_floors(0, usize::MAX);
-        floors.entries().try_for_each(|(entry, value)| push(entry, value))?;
+        writer.push_all(&floors).try_for_each(send)?;
         let mut pages = api.node.entries(wanted);
         while let Some(page) = Handle::current().block_on(pages.next()).map_err(Stopped::Missing)? {
-            page.entries().try_for_each(|(entry, value)| push(entry, value))?;
+            writer.push_all(&page).try_for_each(send)?;
         }
     }
     send(writer.finish(now_millis()))

@@ -1,0 +1,19 @@
+//! The compression of blocks.
+
+use libdeflater::{CompressionLvl, Compressor, Decompressor};
+
+/// Compresses a block at the fastest level. Higher levels take several times as long, and save at most a fifth.
+pub(crate) fn compress(plain: &[u8]) -> Vec<u8> {
+    let mut compressor = Compressor::new(CompressionLvl::new(1).expect("the level exists"));
+    let mut payload = vec![0; compressor.deflate_compress_bound(plain.len())];
+    let len = compressor.deflate_compress(plain, &mut payload).expect("the bound is enough");
+    payload.truncate(len);
+    payload
+}
+
+/// Decompresses a block. `None` unless the payload is valid, and has exactly `plain_len` bytes.
+pub(crate) fn decompress(payload: &[u8], plain_len: usize) -> Option<Vec<u8>> {
+    let mut plain = vec![0; plain_len];
+    let len = Decompressor::new().deflate_decompress(payload, &mut plain).ok()?;
+    (len == plain_len).then_some(plain)
+}
