@@ -1,5 +1,6 @@
 //! What the HTTP handlers and the Redis commands share: the node, access control, limits and metrics.
 
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 
 use axum::http::HeaderValue;
@@ -56,6 +57,8 @@ pub struct Shared {
     pub(crate) bulk_requests: Semaphore,
     pub(crate) exports: Arc<Semaphore>,
     pub(crate) backups: Arc<Semaphore>,
+    /// Limits the threads that merge blocks of backups to one for each core. More would take turns while they hold locks.
+    pub(crate) restore_threads: Arc<Semaphore>,
     pub(crate) consumers: Semaphore,
     /// Limits the requests for the change feed that wait for a change. They hold no permit of `consumers` meanwhile.
     pub(crate) waiting_consumers: Semaphore,
@@ -89,11 +92,13 @@ impl Api {
         let ApiConfig { consistency, limits, access, kinds, tls, stale_files } = config;
         let node = cluster.node().clone();
         let metrics = Metrics::new(cluster.clone(), stale_files, commands);
+        let cores = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
         Self(Arc::new(Shared {
             node_header: node_header(node.name()),
             bulk_requests: Semaphore::new(limits.bulk_requests_max),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
             backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
+            restore_threads: Arc::new(Semaphore::new(cores)),
             consumers: Semaphore::new(CONSUMERS_MAX),
             waiting_consumers: Semaphore::new(WAITING_CONSUMERS_MAX),
             budgets: Budgets::new(&limits, metrics.budgets.clone()),

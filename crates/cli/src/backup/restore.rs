@@ -85,9 +85,12 @@ fn from_file(
     let (json, sentence) = (summary.json(), summary.sentence());
     let Some(client) = client else { return report_check(args, &json, &sentence) };
     file.rewind().map_err(ClientError::file(format!("read {name}")))?;
-    let (mut sender, blocks) = (Sender::new(client, progress(size)), summary.footer.blocks);
+    let (sender, blocks) = (Sender::new(client, progress(size)), summary.footer.blocks);
     sender.send_file(&name, file).map_err(|cause| {
-        cause.after(format!("{} of {blocks} blocks of {name} were restored", sender.answered))
+        cause.after(format!(
+            "{} of {blocks} blocks of {name} were restored",
+            sender.progress().blocks
+        ))
     })?;
     sender.report(args, json, &sentence)
 }
@@ -127,9 +130,9 @@ fn from_target(
     anonymous.remind();
     let (summary, sentence) = (selection.summary(), selection.sentence());
     let Some(client) = client else { return report_check(args, &summary, &sentence) };
-    let mut sender = Sender::new(client, ProgressBar::hidden());
+    let sender = Sender::new(client, ProgressBar::hidden());
     sender.send_selection(&selection).map_err(|cause| {
-        cause.after(format!("{} entries of {target} were restored", sender.entries))
+        cause.after(format!("{} entries of {target} were restored", sender.progress().entries))
     })?;
     sender.report(args, summary, &sentence)
 }

@@ -1,9 +1,12 @@
-//! Sends the blocks of a backup to a node, in as few requests as possible, and reports what the node has made of them.
+//! Sends the blocks of a backup to a node, in requests of up to 1 MiB, and reports what the node has made of them.
 //!
 //! The body of each request is a backup without a footer: the preamble, the header and some blocks. So a node checks each
 //! request by itself, and keeps nothing between two requests.
 
 use std::io::Read;
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+use std::thread;
 
 use indicatif::ProgressBar;
 use likewise_api::wording::counted;
@@ -12,6 +15,7 @@ use likewise_backup::format::{Header, MEDIA_TYPE};
 use likewise_backup::reader::{Content, Reader};
 use likewise_backup::writer::Writer;
 use likewise_import::batch::REQUEST_BYTES_MAX;
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 use crate::args::backup::RestoreArgs;
@@ -21,81 +25,152 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::output::{note, print};
 
-/// The progress of a restore.
+/// The requests that a single backup has open at once. A node merges each of them on another core, and allows eight.
+const CONNECTIONS: usize = 4;
+
+/// The requests that one connection sends in a row. So the connections are megabytes apart in the backup, and seldom have
+/// posts of the same slot, for whose lock they would wait.
+const REQUESTS_IN_A_ROW: usize = 4;
+
+/// Sends a backup.
 pub(super) struct Sender<'a> {
     client: &'a Client,
     bar: ProgressBar,
-    /// The preamble and the header, with which each request begins.
-    head: Vec<u8>,
-    /// The blocks of the next request.
-    request: Vec<u8>,
-    /// How many blocks were collected so far, and how many of them the node has answered.
-    blocks: u64,
-    pub(super) answered: u64,
-    /// The sums of the node's answers.
+    progress: Mutex<Progress>,
+    /// The first request that has failed. No request begins after it.
+    failure: Mutex<Option<ClientError>>,
+}
+
+/// The sums of the node's answers.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Progress {
+    pub(super) blocks: u64,
     pub(super) entries: u64,
     changed: u64,
     void: u64,
 }
 
+struct Request {
+    body: Vec<u8>,
+    blocks: u64,
+}
+
+/// Collects blocks into requests, and hands those to the connections.
+struct Requests<'a> {
+    /// The preamble and the header, with which each request begins.
+    head: Vec<u8>,
+    collected: Vec<Request>,
+    connections: SyncSender<Vec<Request>>,
+    failure: &'a Mutex<Option<ClientError>>,
+}
+
+impl Requests<'_> {
+    fn push_block(&mut self, bytes: &[u8]) -> Result<(), ClientError> {
+        let has_room = |request: &Request| request.body.len() + bytes.len() <= REQUEST_BYTES_MAX;
+        if !self.collected.last().is_some_and(has_room) {
+            if self.collected.len() == REQUESTS_IN_A_ROW {
+                self.flush()?;
+            }
+            self.collected.push(Request { body: self.head.clone(), blocks: 0 });
+        }
+        let request = self.collected.last_mut().expect("there is a request with room");
+        request.body.extend_from_slice(bytes);
+        request.blocks += 1;
+        Ok(())
+    }
+
+    /// Waits until a connection takes the collected requests.
+    fn flush(&mut self) -> Result<(), ClientError> {
+        let sent = self.connections.send(std::mem::take(&mut self.collected));
+        sent.map_err(|_| {
+            self.failure.lock().take().expect("connections end early only after a failure")
+        })
+    }
+}
+
 impl<'a> Sender<'a> {
     pub(super) fn new(client: &'a Client, bar: ProgressBar) -> Self {
-        let (head, request) = (Vec::new(), Vec::new());
-        Self { client, bar, head, request, blocks: 0, answered: 0, entries: 0, changed: 0, void: 0 }
+        Self { client, bar, progress: Mutex::default(), failure: Mutex::default() }
+    }
+
+    pub(super) fn progress(&self) -> Progress {
+        *self.progress.lock()
     }
 
     /// Sends the blocks of a single backup as they are. The caller has checked the backup, so no block is decompressed.
-    pub(super) fn send_file(&mut self, name: &str, file: impl Read) -> Result<(), ClientError> {
-        // The file is not locked, so its checksums are compared again on the way.
-        let read = for_each_part(Reader::without_entries(), name, file, |part| {
-            match part.content {
-                Content::Header(_) => self.head = part.bytes,
-                Content::Block(_) => self.push_block(&part.bytes)?,
-                Content::Footer(_) => {}
-            }
-            Ok(())
+    pub(super) fn send_file(&self, name: &str, file: impl Read) -> Result<(), ClientError> {
+        let sent = self.send(CONNECTIONS, |requests| {
+            // The file is not locked, so its checksums are compared again on the way.
+            for_each_part(Reader::without_entries(), name, file, |part| {
+                match part.content {
+                    Content::Header(_) => requests.head = part.bytes,
+                    Content::Block(_) => requests.push_block(&part.bytes)?,
+                    Content::Footer(_) => {}
+                }
+                Ok(())
+            })
         });
-        let sent = read.and_then(|()| self.flush());
         self.bar.finish_and_clear();
         sent
     }
 
     /// Sends the entries of many small pieces in full blocks.
-    pub(super) fn send_selection(&mut self, selection: &Selection<'_>) -> Result<(), ClientError> {
-        let (mut writer, head) = Writer::begin(&Header::default());
-        self.head = head;
-        selection.for_each_entry(|entry, value| {
-            writer.push(entry, value).map_or(Ok(()), |block| self.push_block(&block))
-        })?;
-        if let Some(block) = writer.flush() {
-            self.push_block(&block)?;
-        }
-        self.flush()
+    ///
+    /// The pieces have likes and their later deletions. One connection keeps that order. Otherwise the report would count
+    /// such likes as kept away.
+    pub(super) fn send_selection(&self, selection: &Selection<'_>) -> Result<(), ClientError> {
+        self.send(1, |requests| {
+            let (mut writer, head) = Writer::begin(&Header::default());
+            requests.head = head;
+            selection.for_each_entry(|entry, value| {
+                writer.push(entry, value).map_or(Ok(()), |block| requests.push_block(&block))
+            })?;
+            writer.flush().map_or(Ok(()), |block| requests.push_block(&block))
+        })
     }
 
-    fn push_block(&mut self, bytes: &[u8]) -> Result<(), ClientError> {
-        if self.head.len() + self.request.len() + bytes.len() > REQUEST_BYTES_MAX {
-            self.flush()?;
-        }
-        self.request.extend_from_slice(bytes);
-        self.blocks += 1;
-        Ok(())
+    /// Lets other threads send the blocks while `collect` finds them, and returns when all requests have ended.
+    fn send(
+        &self,
+        connections: usize,
+        collect: impl FnOnce(&mut Requests<'_>) -> Result<(), ClientError>,
+    ) -> Result<(), ClientError> {
+        let (queue, waiting) = sync_channel(0);
+        let waiting = Arc::new(Mutex::new(waiting));
+        let collected = thread::scope(|scope| {
+            // The queue closes when the last of these threads has ended.
+            for waiting in std::iter::repeat_n(waiting, connections) {
+                scope.spawn(move || self.run_connection(&waiting));
+            }
+            let (head, collected, failure) = (Vec::new(), Vec::new(), &self.failure);
+            let mut requests = Requests { head, collected, connections: queue, failure };
+            collect(&mut requests).and_then(|()| requests.flush())
+        });
+        self.failure.lock().take().map_or(collected, Err)
     }
 
-    /// Sends the collected blocks.
-    fn flush(&mut self) -> Result<(), ClientError> {
-        if self.request.is_empty() {
-            return Ok(());
+    /// Sends requests until there are no more, or until any request has failed.
+    fn run_connection(&self, waiting: &Mutex<Receiver<Vec<Request>>>) {
+        for request in std::iter::from_fn(|| waiting.lock().recv().ok()).flatten() {
+            if self.failure.lock().is_some() {
+                return;
+            }
+            if let Err(error) = self.post(&request) {
+                self.failure.lock().get_or_insert(error);
+                return;
+            }
         }
-        let body = [&self.head[..], &self.request].concat();
-        let answer = self.client.post("/v1/restore", MEDIA_TYPE, &body)?;
+    }
+
+    fn post(&self, request: &Request) -> Result<(), ClientError> {
+        let answer = self.client.post("/v1/restore", MEDIA_TYPE, &request.body)?;
         let RestoredAnswer { entries, changed, void } = answer.read()?;
-        self.void = self.void.saturating_add(void);
-        self.entries = self.entries.saturating_add(entries);
-        self.changed = self.changed.saturating_add(changed);
-        self.answered = self.blocks;
-        self.bar.inc(self.request.len() as u64);
-        self.request.clear();
+        let progress = &mut *self.progress.lock();
+        progress.blocks += request.blocks;
+        progress.entries = progress.entries.saturating_add(entries);
+        progress.changed = progress.changed.saturating_add(changed);
+        progress.void = progress.void.saturating_add(void);
+        self.bar.inc(request.body.len() as u64);
         Ok(())
     }
 
@@ -105,7 +180,7 @@ impl<'a> Sender<'a> {
         mut summary: Value,
         sentence: &str,
     ) -> Result<(), ClientError> {
-        let Self { entries, changed, void, .. } = *self;
+        let Progress { entries, changed, void, .. } = self.progress();
         if void > 0 {
             note(&format!(
                 "later clears, deletions or erasures keep {} away; to undo one, add --anew with --post or --user",

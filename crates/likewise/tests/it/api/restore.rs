@@ -1,13 +1,18 @@
 //! Backup and restore over HTTP: blocks in any order, invalid bodies and slow clients.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use likewise_backup::format::{Header, PREAMBLE_BYTES};
 use likewise_backup::reader::{Content, Part, Reader};
 use likewise_backup::writer::Writer;
+use likewise_harness::wait::{check, wait_until};
 use likewise_server::limits::ServeLimits;
+use likewise_state::delta::Delta;
+use likewise_state::digest::Digest;
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
+use likewise_state::state::{Keys, State};
 use serde_json::json;
 
 use super::client::{Answer, Client, Served, TIMEOUT};
@@ -51,6 +56,89 @@ fn blocks_are_accepted_in_any_order_after_the_header() {
         client.request("POST", "/v1/restore", &[], &backup.body).json(),
         restored(10_000, 0)
     );
+}
+
+/// A node with many blocks of likes and votes, and with every sort of deletion between them.
+fn with_history() -> Served {
+    let served = Served::start();
+    let mut client = served.client();
+    let like_all = |client: &mut Client, users: Range<usize>| {
+        let line = |n: usize| {
+            let kind = ["like", "like", "heart", "vote:up", "vote:down"][n % 5];
+            // A third of the likes are of one post, which takes several blocks.
+            let post = if n.is_multiple_of(3) { 0 } else { n % 499 };
+            let (post, user) = (format!("post-{post}"), format!("user-{}", n / 2));
+            format!("{}\n", json!({ "post": post, "kind": kind, "user": user, "liked": n % 7 > 0 }))
+        };
+        let lines: String = users.map(line).collect();
+        assert_eq!(client.request("POST", "/v1/likes", &[], lines.as_bytes()).status, 200);
+    };
+    like_all(&mut client, 0..30_000);
+    for (method, path) in [
+        ("DELETE", "/v1/posts/post-1/likes"),
+        ("DELETE", "/v1/posts/post-2/likes?kind=heart"),
+        ("DELETE", "/v1/users/user-3/likes"),
+        ("DELETE", "/v1/posts/post-4"),
+        ("PUT", "/v1/posts/post-4"),
+        ("DELETE", "/v1/users/user-5"),
+        ("PUT", "/v1/users/user-5"),
+    ] {
+        assert_eq!(client.request(method, path, &[], b"").status, 200, "{method} {path}");
+    }
+    like_all(&mut client, 0..3_000);
+    for path in ["/v1/posts/post-6", "/v1/users/user-7"] {
+        assert_eq!(client.request("DELETE", path, &[], b"").status, 200, "{path}");
+    }
+    served
+}
+
+/// The entries in the backup of a node.
+fn blocks_of(served: &Served) -> (Vec<u8>, Vec<Delta>) {
+    let bytes = served.client().get("/v1/backup").body;
+    let mut reader = Reader::default();
+    reader.push(&bytes);
+    let parts = std::iter::from_fn(|| reader.next_part().unwrap());
+    let block_of =
+        |part: Part| if let Content::Block(block) = part.content { Some(block) } else { None };
+    let blocks = parts.filter_map(block_of).collect();
+    (bytes, blocks)
+}
+
+/// The digest of a state that has merged the entries of these backups one by one.
+fn digest_of(backups: &[&[Delta]]) -> Digest {
+    let state = State::new(Keys::for_tests());
+    backups.concat().iter().for_each(|block| _ = state.merge_delta(block));
+    state.root_digest()
+}
+
+#[test]
+fn a_restored_node_equals_one_that_has_merged_entry_by_entry() {
+    let (backup, blocks) = blocks_of(&with_history());
+    assert!(blocks.len() > 6, "only {} blocks", blocks.len());
+    for has_own_changes in [false, true] {
+        let served = Served::start();
+        let mut client = served.client();
+        let own_changes = [
+            ("PUT", "/v1/posts/post-0/likes/ann"),
+            ("PUT", "/v1/posts/post-6/likes/ann"),
+            ("PUT", "/v1/posts/post-8/likes/user-7"),
+            ("PUT", "/v1/posts/post-8/likes/user-4?kind=vote:down"),
+            ("DELETE", "/v1/posts/post-10"),
+            ("DELETE", "/v1/users/user-11"),
+        ];
+        for (method, path) in own_changes.into_iter().filter(|_| has_own_changes) {
+            assert_eq!(client.request(method, path, &[], b"").status, 200, "{method} {path}");
+        }
+        let (_, own) = blocks_of(&served);
+        let answer = client.request("POST", "/v1/restore", &[], &backup).json();
+        assert_eq!(answer["entries"], blocks.iter().map(Delta::len).sum::<usize>());
+        assert_eq!(answer.get("void").is_some(), has_own_changes, "{answer}");
+        let expected = digest_of(&[&own, &blocks]);
+        // The node may still be dropping the likes of an erased user.
+        wait_until("the node has the expected entries", TIMEOUT, || {
+            check(digest_of(&[&blocks_of(&served).1]) == expected, || "it has others".to_owned())
+        });
+    }
 }
 
 #[test]

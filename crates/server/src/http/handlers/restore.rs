@@ -4,8 +4,12 @@
 //! no later write can undo that.
 //!
 //! A restore does not wait for voters. It is safe on a voter, because it only merges, and so the voter forgets nothing.
+//!
+//! A request merges its blocks one after the other, and `likewise restore` sends several requests at once. Neighboring blocks
+//! have posts of the same slot, so threads that shared one request would mostly wait for each other.
 
 use std::collections::VecDeque;
+use std::panic::resume_unwind;
 
 use axum::body::Body;
 use axum::response::Response;
@@ -13,9 +17,11 @@ use likewise_api::writes::RestoredAnswer;
 use likewise_backup::format::BLOCK_ENTRIES_MAX;
 use likewise_backup::reader::{Content, Reader};
 use likewise_replica::limits::WRITES_MAX;
-use likewise_replica::request::write::Writes;
+use likewise_replica::request::write::{Writes, concerns_floor};
 use likewise_state::delta::Delta;
 use likewise_state::length::CausalLength;
+use tokio::runtime::Handle;
+use tokio::task::spawn_blocking;
 
 use crate::api::Api;
 use crate::http::limits::CHUNKS_IN_FLIGHT_MAX;
@@ -58,9 +64,46 @@ pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
 /// The state of one request.
 struct Restore<'a> {
     api: &'a Api,
-    /// The blocks that the node is merging, with the lengths of their entries.
-    in_flight: VecDeque<(PendingOutcome, Vec<CausalLength>)>,
+    /// The blocks that are not durable yet, the oldest first.
+    in_flight: VecDeque<Vec<Submitted>>,
     answer: RestoredAnswer,
+}
+
+/// Some entries of a block, and the length of each.
+#[derive(Default)]
+struct Entries {
+    writes: Writes,
+    lengths: Vec<CausalLength>,
+}
+
+/// [`Entries`] that are not durable yet.
+struct Submitted {
+    outcome: PendingOutcome,
+    lengths: Vec<CausalLength>,
+}
+
+impl Entries {
+    /// Divides a block into its likes, and the entries that change or imply a floor. Only the replica's thread can merge
+    /// the second part, and a single deleted post must not make it merge the whole block.
+    fn of_block(block: &Delta) -> [Self; 2] {
+        const { assert!(BLOCK_ENTRIES_MAX <= WRITES_MAX) };
+        let (mut likes, mut floors) = (Self::default(), Self::default());
+        for (entry, value) in block.entries() {
+            let part = if concerns_floor(entry, value) { &mut floors } else { &mut likes };
+            part.writes.push_entry(entry, value);
+            part.lengths.push(value.length());
+        }
+        [likes, floors]
+    }
+
+    /// Gives the entries to the node, if there are any. Usually the calling thread merges them.
+    async fn submit(self, api: &Api) -> Option<Submitted> {
+        if self.writes.is_empty() {
+            return None;
+        }
+        let outcome = api.submit(self.writes, Presence::Assumed).await;
+        Some(Submitted { outcome, lengths: self.lengths })
+    }
 }
 
 impl Restore<'_> {
@@ -71,53 +114,54 @@ impl Restore<'_> {
         while let Some(data) = body.next().await? {
             reader.push(&data);
             while let Some(part) = reader.next_part().map_err(ApiError::Backup)? {
-                if let Content::Block(entries) = part.content {
-                    self.send(&entries).await?;
+                if let Content::Block(block) = part.content {
+                    self.send(block).await?;
                 }
             }
         }
         reader.pause().map_err(ApiError::Backup)
     }
 
-    /// Sends the entries of a block to the node. Waits while too many are in flight.
-    async fn send(&mut self, entries: &Delta) -> Result<(), ApiError> {
-        const { assert!(BLOCK_ENTRIES_MAX <= WRITES_MAX) };
-        let mut writes = Writes::default();
-        let mut lengths = Vec::with_capacity(entries.len());
-        for (entry, value) in entries.entries() {
-            writes.push_entry(entry, value);
-            lengths.push(value.length());
-        }
-        if !writes.is_empty() {
-            self.wait_until_in_flight(CHUNKS_IN_FLIGHT_MAX - 1).await?;
-            self.in_flight.push_back((self.api.submit(writes, Presence::Assumed).await, lengths));
-        }
+    /// Merges a block on another thread, which leaves the workers to the clients. Waits while too many blocks are in flight.
+    async fn send(&mut self, block: Delta) -> Result<(), ApiError> {
+        self.wait_until_in_flight(CHUNKS_IN_FLIGHT_MAX - 1).await?;
+        let api = self.api.clone();
+        let permit = api.restore_threads.clone().acquire_owned().await.expect("it is never closed");
+        let merged = spawn_blocking(move || {
+            let _permit = permit;
+            let submit = |part: Entries| Handle::current().block_on(part.submit(&api));
+            Vec::from_iter(Entries::of_block(&block).into_iter().filter_map(submit))
+        });
+        let submitted = merged.await.unwrap_or_else(|panic| resume_unwind(panic.into_panic()));
+        self.in_flight.push_back(submitted);
         Ok(())
     }
 
-    /// Waits until at most `left` writes are in flight, and returns the first error.
+    /// Waits until at most `left` blocks are in flight, and returns the first error.
     async fn wait_until_in_flight(&mut self, left: usize) -> Result<(), ApiError> {
         let mut result = Ok(());
         while self.in_flight.len() > left {
-            let Some((outcome, lengths)) = self.in_flight.pop_front() else { break };
-            match outcome.await {
-                Ok(outcomes) => {
-                    // The memory is full, or some members would not understand a deletion in the backup.
-                    if let Some(&refusal) =
-                        outcomes.iter().find_map(|outcome| outcome.as_ref().err())
-                    {
-                        result = result.and_then(|()| Err(ApiError::from(refusal)));
-                    }
-                    for (outcome, length) in outcomes.iter().zip(lengths) {
-                        let Ok(written) = outcome else { continue };
-                        self.answer.entries += 1;
-                        self.answer.changed += u64::from(written.changed);
-                        self.answer.void += u64::from(length.liked() && written.is_void(length));
-                    }
-                }
-                Err(error) => result = result.and(Err(error)),
+            for submitted in self.in_flight.pop_front().unwrap_or_default() {
+                result = result.and(self.count(submitted).await);
             }
         }
         result
+    }
+
+    /// Waits until some entries are durable, and adds them to the response.
+    async fn count(&mut self, Submitted { outcome, lengths }: Submitted) -> Result<(), ApiError> {
+        let mut first_refusal = None;
+        for (outcome, length) in outcome.await?.into_iter().zip(lengths) {
+            match outcome {
+                Ok(written) => {
+                    self.answer.entries += 1;
+                    self.answer.changed += u64::from(written.changed);
+                    self.answer.void += u64::from(length.liked() && written.is_void(length));
+                }
+                // The memory is full, or some members would not understand a deletion in the backup.
+                Err(refusal) => first_refusal = first_refusal.or(Some(refusal)),
+            }
+        }
+        first_refusal.map_or(Ok(()), |refusal| Err(refusal.into()))
     }
 }
