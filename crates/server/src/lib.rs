@@ -18,6 +18,7 @@ mod readers;
 mod client_key;
 mod permit;
 mod presence;
+mod seldom;
 mod audit;
 pub mod metrics;
 pub mod consistency;

@@ -25,6 +25,7 @@ use crate::presence::{Presence, SharedSocket};
 use crate::redis::connected::Connected;
 use crate::redis::limits::KEEPALIVE_TIME;
 use crate::redis::session::Session;
+use crate::seldom::Seldom;
 use crate::tls;
 
 pub(crate) use commands::COMMANDS;
@@ -129,7 +130,8 @@ pub(crate) async fn serve_stream(
     let own = client.client();
     let session = Session::new(api, client, presence);
     tokio::select! {
-        served = connection::serve(stream, session, gone(stopped)) => served,
-        () = own.killed() => Ok(()),
+        biased;
+        () = Seldom::new(own.killed()) => Ok(()),
+        served = connection::serve(stream, session, Seldom::new(gone(stopped))) => served,
     }
 }

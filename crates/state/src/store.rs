@@ -23,8 +23,8 @@ use crate::storage::ids::Ids;
 use crate::storage::kinds::{Selected, own_floors};
 use crate::storage::likers::Likers;
 use crate::storage::names::NamesByNumber;
-use crate::storage::posts::{Found, Posts};
-use crate::storage::prefetch::GROUP_LEN;
+use crate::storage::posts::{Found, Posts, SplitPost};
+use crate::storage::prefetch::{GROUP_LEN, prefetch};
 use crate::storage::slot::{PostRef, SLOTS, SharedSlots};
 use crate::storage::table_key::TableKey;
 
@@ -126,8 +126,13 @@ impl Store {
         kind: Kind<'_>,
         read: impl FnOnce(Found<'_>, &Posts) -> T,
     ) -> T {
-        let posts = &self.slots[self.slot_of(post)].read().posts;
-        read(posts.find(&self.ids, post, kind), posts)
+        // A lookup waits for up to twelve cache misses in a row. Those of the slot can overlap the work on the id.
+        let slot = &self.slots[self.slot_of(post)];
+        prefetch(slot);
+        let id = SplitPost::new(&self.ids, post);
+        let posts = &slot.read().posts;
+        posts.table.prefetch_pages();
+        read(posts.find_by_key(&self.ids, id.key(&self.ids).as_ref(), kind), posts)
     }
 
     /// A copy to read without holding the lock. It takes about 10 us for ten thousand likes.

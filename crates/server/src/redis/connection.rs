@@ -11,6 +11,7 @@ use std::pin::{Pin, pin};
 use std::task::{Context, Poll, ready};
 
 use bytes::{Buf, BytesMut};
+use futures_util::future::poll_immediate;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::task::coop::consume_budget;
 use tokio::time::timeout;
@@ -241,11 +242,16 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         let queued = self.session.replies.queued().len();
         let is_idle = queued == 0 && self.is_flushed;
         let stall_time = self.session.api.limits.stall_time;
-        let event = poll_fn(|cx| self.poll_event(cx, may_read));
+        let mut event = poll_fn(|cx| self.poll_event(cx, may_read));
         if is_idle {
             return event.await;
         }
-        if let Ok(event) = timeout(stall_time, event).await {
+        // The socket takes most replies at once, and those need no timer.
+        if let Some(event) = poll_immediate(&mut event).await {
+            return event;
+        }
+        // The box keeps the future of each connection small.
+        if let Ok(event) = Box::pin(timeout(stall_time, event)).await {
             return event;
         }
         self.session.api.metrics.redis.stalled.inc();

@@ -64,6 +64,11 @@ impl Index {
         self.pages.get(page_of(hash, self.pages.len()))?.find(hash, |_, number| check(number))
     }
 
+    #[inline]
+    pub(crate) fn prefetch_pages(&self) {
+        self.pages.first().map(prefetch);
+    }
+
     /// Prefetches the first cell that [`Self::find`] reads.
     pub(crate) fn prefetch_cell(&self, hash: u64) {
         if let Some(page) = self.pages.get(page_of(hash, self.pages.len())) {

@@ -77,6 +77,13 @@ impl Table {
         self.records.remove(number);
     }
 
+    /// Prefetches the beginning of both lists of pages, which a lookup reads whatever its hash is.
+    #[inline]
+    pub(crate) fn prefetch_pages(&self) {
+        self.index.prefetch_pages();
+        self.records.prefetch_pages();
+    }
+
     /// Prefetches what [`Self::guess`] reads.
     pub(crate) fn prefetch_cell(&self, hash: u64) {
         self.index.prefetch_cell(hash);

@@ -1,7 +1,6 @@
 //! HTTP/1. hyper serves the requests of a connection, until the response to one of them is an [event stream](EventStream).
 
 use std::convert::Infallible;
-use std::future::pending;
 use std::sync::Arc;
 
 use axum::body::{Body, HttpBody};
@@ -19,6 +18,7 @@ use crate::http::transport::http1::event_stream::EventStream;
 use crate::http::transport::http1::progress::Progress;
 use crate::http::transport::{Arrival, Port, serve_until_close, until_close, with_write_timeout};
 use crate::presence::Presence;
+use crate::seldom::Seldom;
 
 mod client_stream;
 mod event_stream;
@@ -55,13 +55,15 @@ async fn answer_requests(
     mut stopped: watch::Receiver<()>,
 ) -> Option<EventStream> {
     let router = &port.router;
-    let should_close = async {
+    let until_overdue = || progress.until_overdue(&router.api.limits);
+    let should_close = Seldom::new(async {
         tokio::select! {
             biased;
             () = until_close(arrival.age_max, &mut stopped) => {}
             () = progress.until_it_must_give_way() => {}
+            () = until_overdue() => tracing::debug!("the client sent no request in time"),
         }
-    };
+    });
     let service = service_fn(move |request: hyper::Request<Incoming>| {
         progress.begin_request();
         let version = request.version();
@@ -82,11 +84,7 @@ async fn answer_requests(
     let graceful_shutdown = http1::Connection::graceful_shutdown;
     tokio::select! {
         biased;
-        () = serve_until_close(connection, graceful_shutdown, should_close, pending()) => None,
+        () = serve_until_close(connection, graceful_shutdown, should_close, until_overdue()) => None,
         events = progress.event_stream() => Some(events),
-        () = progress.until_overdue(&router.api.limits) => {
-            tracing::debug!("the client sent no request in time");
-            None
-        }
     }
 }
