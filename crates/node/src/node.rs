@@ -36,6 +36,7 @@ use likewise_replica::cluster::directory::Directory;
 use likewise_replica::cluster::member::{CountedMembers, Direction, LinkId, NodeId, Peer};
 use likewise_replica::cluster::shard::{OwnShard, Shard};
 use likewise_replica::input::Input;
+use likewise_replica::message::Message;
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::quorum::status::QuorumStatus;
 use likewise_replica::replica::Replica;
@@ -84,6 +85,7 @@ pub use readiness::Status;
 use readiness::{Decided, Readiness};
 pub use reads::Reading;
 use reads::asking::WaitingPermits;
+use reads::bundling::Bundling;
 use reads::local::Lanes;
 use requests::Reply;
 pub use streams::ShardStream;
@@ -120,9 +122,10 @@ struct Shared {
     received: Arc<Semaphore>,
     long_reads: Lanes,
     waiting_permits: WaitingPermits,
+    bundling: Bundling,
     own_shard: OwnShard,
     directory: Arc<Directory>,
-    /// Runs long reads for other shards. `None` if the node was started outside of a runtime, and so without links.
+    /// Runs planned turns, bundles, and long reads for other shards. `None` if the node was started outside of a runtime, and so without links.
     runtime: Option<Handle>,
     cluster: Mutex<ClusterView>,
     traces: OnceLock<Traces>,
@@ -294,6 +297,7 @@ impl Node {
             received: Arc::new(Semaphore::new(RECEIVED_MAX)),
             long_reads: Lanes::default(),
             waiting_permits: WaitingPermits::default(),
+            bundling: Bundling::default(),
             directory: replica.directory(),
             own_shard,
             runtime: Handle::try_current().ok(),
@@ -396,7 +400,13 @@ impl Node {
     pub async fn link_received(&self, link: LinkId, message: Vec<u8>) {
         self.heard_peer();
         let permit = self.0.received.clone().acquire_owned().await.expect("it is never closed");
-        self.0.turns.events.send(Event::Received { link, message, _permit: permit });
+        let is_forwarding = Message::is_of_forwarding(&message);
+        let event = Event::Received { link, message, _permit: permit };
+        if is_forwarding {
+            self.send_for_planned_turn(event);
+        } else {
+            self.0.turns.events.send(event);
+        }
     }
 
     /// Reports that a link has ended.

@@ -87,6 +87,10 @@ pub const GROUPS: usize = 128;
 /// Slots in a group.
 pub const GROUP_SLOTS: usize = SLOTS / GROUPS;
 
+/// The first bytes of the two messages of forwarding.
+const FORWARD: u8 = 20;
+const FORWARDED: u8 = 21;
+
 /// A message from one replica to another.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
@@ -275,6 +279,12 @@ pub enum Message {
 }
 
 impl Message {
+    /// Whether these bytes are a [`Self::Forward`] or a [`Self::Forwarded`], as far as their first byte tells.
+    #[must_use]
+    pub const fn is_of_forwarding(bytes: &[u8]) -> bool {
+        matches!(bytes, [FORWARD | FORWARDED, ..])
+    }
+
     /// The message as bytes.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
@@ -370,8 +380,8 @@ impl Message {
             Self::CopyState { .. } => (17, "CopyState"),
             Self::StateCopied { .. } => (18, "StateCopied"),
             Self::Contexts { .. } => (19, "Contexts"),
-            Self::Forward { .. } => (20, "Forward"),
-            Self::Forwarded { .. } => (21, "Forwarded"),
+            Self::Forward { .. } => (FORWARD, "Forward"),
+            Self::Forwarded { .. } => (FORWARDED, "Forwarded"),
             Self::PushSlots { .. } => (22, "PushSlots"),
             Self::Moving(message) => (23, message.name()),
             Self::CatchUp(_) => (24, "CatchUp"),
@@ -455,8 +465,8 @@ impl Message {
             17 => copy_state(&mut reader)?,
             18 => state_copied(&mut reader)?,
             19 => Self::Contexts { frame: reader.varint()?, contexts: contexts(&mut reader)? },
-            20 => Self::Forward { questions: numbered(&mut reader)? },
-            21 => Self::Forwarded { replies: numbered(&mut reader)? },
+            FORWARD => Self::Forward { questions: numbered(&mut reader)? },
+            FORWARDED => Self::Forwarded { replies: numbered(&mut reader)? },
             23 if cfg!(feature = "shards") => {
                 Self::Moving(Box::new(MoveMessage::read(&mut reader)?))
             }

@@ -29,6 +29,7 @@ use likewise_journal::writer::{self, Writer};
 use likewise_replica::cluster::member::LinkId;
 use likewise_replica::input::Input;
 use likewise_replica::limits::DISK_HANG_TIME;
+use likewise_replica::message::Message;
 use likewise_replica::output::{BatchId, Output};
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::replica::Replica;
@@ -212,7 +213,12 @@ impl EventLoop {
     fn handle(&mut self, input: Input) {
         let now = self.uptime.now();
         self.last_input = now;
-        if now >= self.next_measurement {
+        // A question takes no memory for long. If it writes, its batch is the next input.
+        let is_question = match &input {
+            Input::Received { message, .. } => Message::is_of_forwarding(message),
+            input => matches!(input, Input::Ask { .. }),
+        };
+        if now >= self.next_measurement + if is_question { IDLE_TIME_MAX } else { Duration::ZERO } {
             self.measure_memory(now);
         }
         self.replica.handle(input, now);

@@ -9,6 +9,7 @@
 //!
 //! Each method first tries the common case: the query is short, and this node holds its posts. The calling thread then
 //! reads the state at once. Any other query is encoded, and [`asking`] takes it to another node or to a blocking thread.
+//! Small reads of many clients share a question: see [`bundling`].
 //! [`local`] has what all reads of this node's state need, and [`serving`] answers other nodes.
 
 use std::collections::BTreeMap;
@@ -17,7 +18,7 @@ use std::task::{Context, Poll};
 
 use likewise_replica::cluster::shard::Shard;
 use likewise_replica::shards::forwarding::Question;
-use likewise_replica::shards::query::Tagged;
+use likewise_replica::shards::query::{Tagged, bundle};
 use likewise_state::query::post_batch::{AMONG_POSTS_MAX, PostBatch};
 use likewise_state::query::{GlobalQuery, PostQuery, Query, SHORT_WORK_MAX};
 use likewise_state::slot::{SLOTS, Slots};
@@ -27,11 +28,12 @@ use super::{Node, RequestError};
 
 pub(super) mod local;
 pub(super) mod asking;
+pub(super) mod bundling;
 mod serving;
 
 /// A read that has begun. Await it for the answer.
 ///
-/// A question to another shard is already on its way. So a caller can begin several reads before it awaits the first one,
+/// A question to another shard leaves even if no one awaits it yet. So a caller can begin several reads before it awaits the first one,
 /// and then waits for one round trip.
 #[must_use]
 pub struct Reading<A>(Progress<A>);
@@ -68,6 +70,9 @@ impl Node {
         let slots = posts.map(|post| self.state().slot(post));
         match self.read_at_once(query, slots.clone()) {
             Some(answer) => Reading(Progress::Answered(Some(answer))),
+            None if bundle::TAGS.contains(&Q::TAG) => {
+                self.read_in_bundle(self.state().slot(query.post()), query)
+            }
             None => self.read_at(slots.collect(), query),
         }
     }

@@ -7,8 +7,8 @@ use likewise_replica::request::majority::{Agreed, Consistency, Operation};
 use likewise_replica::request::write::{Outcome, Writes};
 use tokio::sync::oneshot;
 
-use super::turns::{EventSender, Queued};
-use super::{Event, EventLoop, Node, RequestError};
+use super::turns::EventSender;
+use super::{Event, Node, RequestError};
 
 /// Requests of clients in the queue of the event loop. Further ones are rejected as overloaded.
 const REQUESTS_MAX: u64 = 16_384;
@@ -81,7 +81,8 @@ impl Node {
 
     /// Sends a request to the event loop, and awaits the result.
     async fn request<T>(&self, event: impl FnOnce(Reply<T>) -> Event) -> Result<T, RequestError> {
-        let (queued, pending) = self.enqueue(event)?;
+        let (reply, pending) = self.admit()?;
+        let queued = self.0.turns.send(event(reply)).ok_or(RequestError::ShuttingDown)?;
         if self.0.turns.expects_more_clients() {
             // Other clients add their requests to the same turn.
             tokio::task::yield_now().await;
@@ -94,18 +95,30 @@ impl Node {
         }
     }
 
-    /// Adds a request to the queue of the event loop. `event` is only called if the queue has room.
-    pub(super) fn enqueue<T>(
-        &self,
-        event: impl FnOnce(Reply<T>) -> Event,
-    ) -> Result<(Queued<'_, EventLoop>, Pending<T>), RequestError> {
+    /// Counts a request for the queue of the event loop, if the queue has room. The request must then be sent.
+    pub(super) fn admit<T>(&self) -> Result<(Reply<T>, Pending<T>), RequestError> {
         if self.0.queued.fetch_add(1, Ordering::Relaxed) >= REQUESTS_MAX {
             self.0.queued.fetch_sub(1, Ordering::Relaxed);
             return Err(self.shed());
         }
-        let (reply, pending) = oneshot::channel();
-        let queued = self.0.turns.send(event(reply)).ok_or(RequestError::ShuttingDown)?;
-        Ok((queued, pending))
+        Ok(oneshot::channel())
+    }
+
+    /// Sends an event that a worker handles in a [planned turn](super::turns). Returns false if the loop is over.
+    pub(super) fn send_for_planned_turn(&self, event: Event) -> bool {
+        let plan = || self.after_other_tasks(|node| node.0.turns.run_planned());
+        self.0.turns.send_for_planned_turn(event, plan)
+    }
+
+    /// Lets a worker do something after the tasks that are ready to run, which may add to that work. A node without a
+    /// runtime does it at once.
+    pub(super) fn after_other_tasks(&self, work: fn(&Self)) {
+        let Some(runtime) = &self.0.runtime else { return work(self) };
+        let node = self.clone();
+        runtime.spawn(async move {
+            tokio::task::yield_now().await;
+            work(&node);
+        });
     }
 
     fn shed(&self) -> RequestError {

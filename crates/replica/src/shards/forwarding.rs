@@ -35,6 +35,7 @@ use crate::message::Message;
 use crate::request::answer::Durable;
 use crate::request::error::RequestError;
 use crate::request::write::{Outcome, Writes, Written};
+use crate::shards::query::bundle::{self, Bundle};
 use crate::shards::query::node_request::NodeRequest;
 use crate::shards::query::{self, Tagged};
 
@@ -83,6 +84,8 @@ pub struct Question {
     names_slots: bool,
     /// Whether one node must answer for all these slots, because partial answers can't be combined.
     pub(crate) is_whole: bool,
+    /// How many requests of clients it stands for, in the limit and the metrics of its shard.
+    pub(crate) requests: u32,
 }
 
 impl Question {
@@ -109,10 +112,27 @@ impl Question {
         Self::of_encoded(&request.encode(), slots)
     }
 
-    fn of_encoded(read: &[u8], slots: Slots) -> Self {
+    /// Some encoded queries that a [`bundle`] can have, about the posts in these slots.
+    #[must_use]
+    pub fn bundle<'a>(queries: impl ExactSizeIterator<Item = &'a [u8]>, slots: Slots) -> Self {
+        let requests = queries.len() as u32;
+        Self { requests, ..Self::read(&Bundle(&bundle::join(queries)), slots) }
+    }
+
+    /// An encoded query or request.
+    #[must_use]
+    pub fn of_encoded(read: &[u8], slots: Slots) -> Self {
         let bytes = [&[READ], read].concat().into();
         let slots = Box::new(slots);
-        Self { bytes, is_repeatable: true, node: None, slots, names_slots: true, is_whole: false }
+        Self {
+            bytes,
+            is_repeatable: true,
+            node: None,
+            slots,
+            names_slots: true,
+            is_whole: false,
+            requests: 1,
+        }
     }
 
     /// The same question for one node that serves all its slots, even if some of them were last asked of another node.
@@ -164,7 +184,15 @@ impl Question {
         let names_slots =
             writes.concerns_floors() && writes.iter().any(|write| write.entry().post().is_none());
         let slots = Box::new(slots);
-        Self { bytes: bytes.into(), is_repeatable, node: None, slots, names_slots, is_whole: false }
+        Self {
+            bytes: bytes.into(),
+            is_repeatable,
+            node: None,
+            slots,
+            names_slots,
+            is_whole: false,
+            requests: 1,
+        }
     }
 }
 

@@ -6,7 +6,7 @@
 //! ```
 //!
 //! An encoded query is its tag, followed by its fields as `postcard` writes them. [`likewise_state::query`] defines what
-//! clients ask, and [`entries`] what backups and exports ask.
+//! clients ask, and [`entries`] what backups and exports ask. A [`bundle`] carries the small reads of many clients.
 //!
 //! A state alone can't answer a [`NodeRequest`], so these requests are not queries. They only share the tags and the
 //! way between nodes. [`streams`] and [`census`] have their fields and their answers.
@@ -24,6 +24,7 @@ use serde::{Deserialize, Serialize};
 
 use self::node_request::NodeRequest;
 
+pub mod bundle;
 pub mod entries;
 pub mod node_request;
 pub mod streams;
@@ -119,6 +120,7 @@ table! {
     39 => Ranking<'_>,
     42 => kinds::Reactions<'_>,
     45 => all::StepsOfScope<'_>,
+    46 => bundle::Bundle<'_>,
 }
 
 type Answered = Result<Option<Vec<u8>>, QueryError>;

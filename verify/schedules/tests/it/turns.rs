@@ -48,31 +48,29 @@ impl Loop for EventLoop {
     }
 }
 
-/// Two clients and a peer send up to two events each, and wait for their answers.
-fn run(is_shared: bool) {
+/// Who sends an event.
+#[derive(Clone, Copy)]
+enum Source {
+    Client,
+    Peer,
+    /// A client who asks another shard.
+    Asker,
+}
+
+/// Each source sends up to two events, and waits for their answers.
+fn run(is_shared: bool, sources: [Source; 3]) {
     let (queue, events) = channel();
     let (start, started) = channel::<Arc<Turns<EventLoop>>>();
     let node = thread::spawn(move || started.recv().unwrap().run(EventLoop::default(), events));
     let sender = EventSender::new(queue, Thread::new());
     let turns = Arc::new(Turns::new(sender, is_shared));
     start.send(turns.clone()).unwrap();
-    let senders = [true, true, false].map(|is_client| {
+    let senders = sources.map(|source| {
         let (turns, count) = (turns.clone(), thread_rng().gen_range(0..=2));
         thread::spawn(move || {
             for _ in 0..count {
                 let (reply, answer) = channel();
-                if is_client {
-                    let queued = turns.send(Event::Request { reply }).unwrap();
-                    if turns.expects_more_clients() {
-                        thread::yield_now();
-                    }
-                    // Some clients disconnect first.
-                    if thread_rng().gen_range(0..4) > 0 {
-                        queued.run_turns();
-                    }
-                } else {
-                    assert!(turns.events.send(Event::Request { reply }));
-                }
+                send(&turns, source, Event::Request { reply });
                 answer.recv().unwrap();
             }
             count
@@ -84,12 +82,39 @@ fn run(is_shared: bool) {
     assert!(!turns.events.send(Event::Stop), "the loop is over");
 }
 
+fn send(turns: &Arc<Turns<EventLoop>>, source: Source, event: Event) {
+    match source {
+        Source::Client => {
+            let queued = turns.send(event).unwrap();
+            if turns.expects_more_clients() {
+                thread::yield_now();
+            }
+            // Some clients disconnect first.
+            if thread_rng().gen_range(0..4) > 0 {
+                queued.run_turns();
+            }
+        }
+        Source::Peer => assert!(turns.events.send(event)),
+        Source::Asker => {
+            let worker = turns.clone();
+            let plan = || drop(thread::spawn(move || worker.run_planned()));
+            assert!(turns.send_for_planned_turn(event, plan));
+        }
+    }
+}
+
 #[test]
 fn clients_that_run_turns_leave_no_event_behind() {
-    explore(20_000, || run(true));
+    explore(20_000, || run(true, [Source::Client, Source::Client, Source::Peer]));
 }
 
 #[test]
 fn the_node_thread_leaves_no_event_behind() {
-    explore(20_000, || run(false));
+    explore(20_000, || run(false, [Source::Client, Source::Client, Source::Peer]));
+}
+
+#[test]
+fn planned_turns_leave_no_event_behind() {
+    explore(10_000, || run(false, [Source::Asker, Source::Asker, Source::Peer]));
+    explore(10_000, || run(true, [Source::Asker, Source::Asker, Source::Client]));
 }

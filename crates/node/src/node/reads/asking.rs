@@ -44,15 +44,29 @@ enum Holder {
     OtherNode(Forwarded),
 }
 
+/// A question that is on its way.
+pub(super) struct Sent {
+    question: Question,
+    holder: Holder,
+}
+
+impl Sent {
+    pub(super) fn typed<A>(self, node: Node, answer: AnswerHere<A>) -> Asked<A> {
+        Asked { node, question: self.question, holder: self.holder, answer }
+    }
+}
+
 /// A query whose answers are of type `A`.
 #[must_use]
 pub(in crate::node) struct Asked<A> {
     node: Node,
     question: Question,
     holder: Holder,
-    /// Answers the encoded query from the state of this node.
-    answer: fn(&[u8], &State, &Slots) -> A,
+    answer: AnswerHere<A>,
 }
+
+/// Answers an encoded query from the state of this node.
+pub(super) type AnswerHere<A> = fn(&[u8], &State, &Slots) -> A;
 
 impl<A: DeserializeOwned + Send + 'static> Asked<A> {
     /// Waits for the answer of the node that has the first slot, and returns it with the slots that it is about.
@@ -109,16 +123,19 @@ impl<A: DeserializeOwned + Send + 'static> Asked<A> {
 impl Node {
     /// Begins to ask a question that has a query of type `Q`. If another node has to answer, the question leaves at once.
     pub(in crate::node) fn ask<Q: Tagged>(&self, question: Question) -> Asked<Q::Answer> {
-        let holder = self.send_to_holder(&question);
-        Asked { node: self.clone(), question, holder, answer: Q::answer_encoded }
+        self.send_question(question).typed(self.clone(), Q::answer_encoded)
+    }
+
+    /// Like [`Self::ask`], for a caller who does not know the type of the query.
+    pub(super) fn send_question(&self, question: Question) -> Sent {
+        Sent { holder: self.send_to_holder(&question), question }
     }
 
     /// Hands a question to the replica.
     pub(in crate::node) fn forward(&self, question: Question) -> Forwarded {
-        let sent = self.enqueue(|reply| Event::Ask { question, reply });
-        Forwarded(sent.map(|(queued, pending)| {
-            queued.run_turns();
-            pending
+        Forwarded(self.admit().and_then(|(reply, pending)| {
+            let is_sent = self.send_for_planned_turn(Event::Ask { question, reply });
+            if is_sent { Ok(pending) } else { Err(RequestError::ShuttingDown) }
         }))
     }
 

@@ -173,7 +173,9 @@ impl Asking {
         let shard = first.map_or(&self.routes.own, |slot| layout.shards.owner(slot)).clone();
         let status = self.by_shard.entry(shard.clone()).or_default();
         let is_overloaded = question.is_counted() && status.waiting >= self.open_max;
-        status.waiting += usize::from(question.is_counted());
+        if question.is_counted() {
+            status.waiting += question.requests as usize;
+        }
         self.asked += 1;
         let open = Open {
             origin,
@@ -316,9 +318,10 @@ impl Asking {
         let open = self.open.remove(&number).expect("only open questions end");
         if open.question.is_counted() {
             let status = self.by_shard.entry(open.shard.clone()).or_default();
-            status.waiting -= 1;
-            status.answered += 1;
-            status.answer_time += now.saturating_sub(open.since);
+            let requests = open.question.requests;
+            status.waiting -= requests as usize;
+            status.answered += u64::from(requests);
+            status.answer_time += now.saturating_sub(open.since) * requests;
         }
         open.origin
     }
@@ -340,8 +343,9 @@ impl Asking {
             Failure::ReadOnly => (RequestError::ShardReadOnly(name), &mut status.read_only),
         };
         if open.question.is_counted() {
-            status.waiting -= 1;
-            *count += 1;
+            status.waiting -= open.question.requests as usize;
+            // The reads of a bundle are now asked one by one, and count if they fail again.
+            *count += u64::from(open.question.requests == 1);
         }
         let is_write = open.question.is_write();
         let answer = if is_write { Answer::Write(Err(error)) } else { Answer::Query(Err(error)) };

@@ -1,6 +1,7 @@
 //! Nodes of different releases ask each other, so the bytes between shards never change. `payloads.txt` has a line for
 //! each payload; lines are only added. Release 0.2.0 wrote those above the empty line.
 
+use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::footprint::{Footprint, SampledUser, SlotFootprint};
@@ -141,9 +142,20 @@ fn queries_about_many_posts_keep_their_bytes() {
     let position = postcard::from_bytes(&[4, 5, 1, 6]).unwrap();
     assert_eq!(format!("{position:?}"), "Position { slot: 4, post: 5, after: Some(6) }");
     for wanted in [WantedEntries::Everything, WantedEntries::Floors, WantedEntries::Exported] {
-        let page = entries::EntriesPage { delta: vec![2], next: Some(position), instance: 8 };
+        let page =
+            entries::EntriesPage { delta: Delta::default(), next: Some(position), instance: 8 };
         query(entries::Entries { wanted, position, instance: 7 }, page);
     }
+}
+
+#[test]
+fn a_bundle_keeps_its_bytes() {
+    let Like { post, kind, .. } = like();
+    let queries =
+        [query::encode(&posts::Count { post, kind }), query::encode(&posts::IsLiked(like()))];
+    let answers = [query::encode_answer(&300_u64), query::encode_answer(&true)];
+    let question = Question::bundle(queries.iter().map(Vec::as_slice), Slots::ALL);
+    read(&question, &query::bundle::join(answers.iter()));
 }
 
 /// The golden file keeps the queries of releases that can no longer be peers. Their tags must get no new meaning.
