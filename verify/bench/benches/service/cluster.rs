@@ -12,7 +12,7 @@ use crate::node::Node;
 use crate::service::Durability;
 
 /// The names of the nodes.
-const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
+const NAMES: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
 
 /// How long nodes may take to become equal after a load.
 const EQUAL_TIMEOUT: Duration = Duration::from_secs(600);
@@ -35,13 +35,19 @@ pub(crate) fn start_voting(folder: &Path, size: usize) -> Vec<Node> {
     nodes
 }
 
-/// Starts a cluster whose nodes belong to these shards in turn. A single shard means that there is no list of them.
+/// Starts a cluster whose nodes belong to these shards in turn.
 pub(crate) fn start_sharded(folder: &Path, size: usize, shards: usize) -> Vec<Node> {
-    let list = NAMES[..shards].join(",");
-    start_each(folder, size, Durability::Always, |number, setup| match shards {
+    start_each(folder, size, Durability::Always, |number, setup| in_shard(setup, number, shards))
+}
+
+/// Puts the node with this number into its shard. A single shard means that there is no list of them.
+pub(crate) fn in_shard(setup: Setup, number: usize, shards: usize) -> Setup {
+    match shards {
         1 => setup,
-        _ => setup.with(&["--shards", &list, "--shard", NAMES[number % shards]]),
-    })
+        _ => {
+            setup.with(&["--shards", &NAMES[..shards].join(","), "--shard", NAMES[number % shards]])
+        }
+    }
 }
 
 /// Starts a cluster, and waits until every node is ready and connected with all others. `adapt` receives the number of each

@@ -37,8 +37,7 @@ const RATIOS: [(&str, Protocol, Protocol); 3] = [
 const IDLE_WINDOW: Duration = Duration::from_millis(50);
 
 pub(crate) fn run(folder: &Path, scale: Scale) {
-    // Shorter runs, because the tables take some 250 of them.
-    let scale = Scale { time: scale.time * 3 / 5, ..scale };
+    let scale = scale.with_long_runs();
     let cores = Cores::divide();
     let competitors = Competitors::find(folder);
     let comparison = Comparison { folder, scale, cores: &cores, competitors: &competitors };
@@ -219,8 +218,9 @@ impl Servers {
             let seed = seeds.next();
             for ((server, pool), runs) in self.all.iter().zip(&pools).zip(&mut runs) {
                 let Some(pool) = pool else { continue };
-                let run = server.run(pool, workload, data, self.scale.time, seed);
-                // The first round fills the caches of the server and of its connections.
+                // The first round only fills the caches of the server and of its connections.
+                let time = if round == 0 { self.scale.time / 5 } else { self.scale.time };
+                let run = server.run(pool, workload, data, time, seed);
                 if round > 0 {
                     runs.push(run);
                 }

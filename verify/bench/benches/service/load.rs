@@ -50,6 +50,13 @@ impl Pool {
         Self { protocol: endpoint.protocol, streams: streams.collect(), allows_refusals: false }
     }
 
+    /// The connections of both pools, whose servers must have the same protocol.
+    pub(crate) fn join(mut self, other: Self) -> Self {
+        assert!(self.protocol == other.protocol, "a pool has one protocol");
+        self.streams.extend(other.streams);
+        self
+    }
+
     /// The same pool, but a 503 is counted and does not end the benchmark. Each request must have one response.
     pub(crate) fn allowing_refusals(self) -> Self {
         Self { allows_refusals: true, ..self }

@@ -3,6 +3,7 @@
 //! `cargo bench -p likewise-bench --bench service -- PART` runs one part:
 //!
 //! - `comparison`: throughput and memory next to Valkey and PostgreSQL. Missing servers are skipped with a message.
+//! - `more_nodes`: how many likes and counts more nodes and more shards serve.
 //! - `scaling`: what each request costs at ten times the data.
 //! - `kinds`: what a feed with several kinds costs.
 //! - `growth`: a node with a hundred times the data; see [`growth`].
@@ -27,6 +28,7 @@
 
 mod cores;
 mod cpu;
+mod share;
 mod figures;
 mod likes;
 mod ids;
@@ -45,6 +47,7 @@ mod valkey;
 mod postgres;
 mod competitors;
 mod comparison;
+mod more_nodes;
 mod scaling;
 mod kinds;
 mod growth;
@@ -94,6 +97,11 @@ impl Scale {
         overload: overload::Scale::QUICK,
     };
 
+    /// Fewer and longer runs, for rates: a long run includes its share of snapshots and other background work.
+    fn with_long_runs(self) -> Self {
+        Self { runs: self.runs.min(3), time: self.time * 5, ..self }
+    }
+
     fn full() -> Self {
         let likes = std::env::var("LIKEWISE_BENCH_LIKES")
             .map_or(1_000_000, |text| text.parse().expect("LIKEWISE_BENCH_LIKES is a number"));
@@ -113,8 +121,9 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Benchmark); 20] = [
+const PARTS: [(&str, Benchmark); 21] = [
     ("comparison", comparison::run),
+    ("more_nodes", more_nodes::run),
     ("scaling", scaling::run),
     ("kinds", kinds::run),
     ("growth", growth::run),

@@ -16,19 +16,22 @@ use crate::figures::{grouped, median_by, print_head, print_row};
 use crate::overload::clients::Kind;
 use crate::overload::peak::{Outcome, Peak};
 use crate::overload::scene::{Scene, Servers};
+use crate::share::Share;
 
 mod clients;
 pub(crate) mod connection;
 mod http2;
 mod peak;
 mod scene;
-mod share;
 
 /// The loads of the peaks, as multiples of the capacity.
 const LOADS: [f64; 3] = [2.0, 3.0, 10.0];
 
 /// The share of a core for a node. nginx and Valkey need less for a request, and get half as much.
 const SHARE: f64 = 0.02;
+
+/// The time for which a server gets its share: the default of Linux, and so that of most containers.
+const PERIOD: Duration = Duration::from_millis(100);
 
 /// The scale of this part and of `crowd`.
 #[derive(Clone, Copy)]
@@ -39,7 +42,7 @@ pub(crate) struct Scale {
     /// The readers in `crowd`.
     pub(crate) readers: usize,
     /// One row in this many is measured.
-    row_step: usize,
+    pub(crate) row_step: usize,
 }
 
 impl Scale {
@@ -62,7 +65,7 @@ struct Row {
 }
 
 pub(crate) fn run(folder: &Path, crate::Scale { overload: scale, .. }: crate::Scale) {
-    if let Err(error) = share::Share::new(SHARE) {
+    if let Err(error) = Share::new(SHARE, PERIOD) {
         return skip(&format!("overload: this account can't make a cgroup ({error})"));
     }
     connection::raise_limit_of_files();

@@ -10,10 +10,10 @@ use likewise_harness::process::{Process, free_address};
 use super::Row;
 use super::clients::{Kind, POOL};
 use super::connection::{Certificate, Target};
-use super::share::Share;
 use crate::cpu::CpuClock;
 use crate::node::address;
 use crate::service::{Durability, Service};
+use crate::share::Share;
 use crate::valkey::Valkey;
 
 /// Parts of the log lines for three events: a peer is marked down, this node is marked down, and writes lack peers.
@@ -81,7 +81,7 @@ impl Scene {
         let others = scene.nginx.iter().chain(scene.valkey.iter().map(Service::process));
         for process in scene.nodes.iter().map(Node::process).chain(others) {
             CpuClock::of(process).wait_until_idle();
-            scene.shares.push(Share::of(process, row.share));
+            scene.shares.push(Share::of(process, row.share, super::PERIOD));
         }
         if row.clients == Kind::Proxy {
             scene.add_proxy(folder);

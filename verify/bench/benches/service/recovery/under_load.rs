@@ -1,4 +1,6 @@
 //! A join and a return while clients send 1,000 likes a second, with some likes and with ten times as many.
+//!
+//! The donor has a core of its own, as on its own machine. The other node and the clients share a second core.
 
 use std::cell::{Cell, RefCell};
 use std::path::Path;
@@ -8,6 +10,7 @@ use std::time::{Duration, Instant};
 use super::cost::wait_until_quiet;
 use super::data::Data;
 use super::{Scale, nodes, seconds};
+use crate::cores::Cores;
 use crate::figures::{grouped, megabytes, milliseconds, print_head, print_row, quantile};
 use crate::node::Node;
 use crate::service::Service;
@@ -28,9 +31,10 @@ pub(crate) fn run(folder: &Path, scale: crate::Scale) {
 
 fn measure(folder: &Path, data: Data, scale: Scale) -> Column {
     let mut node = nodes::filled(folder, data);
+    let cores = Cores::divide();
     // The peak of the memory begins anew with the process.
     node.stop();
-    nodes::restart(&mut node);
+    cores.start_server(|| nodes::restart(&mut node));
     wait_until_quiet(scale.quiet_time);
     let (_, usual) = under_load(&node, data, 0, &|| sleep(scale.load_time / 2));
     let mut column = vec![
@@ -46,7 +50,7 @@ fn measure(folder: &Path, data: Data, scale: Scale) -> Column {
     let mut peer = joined.into_inner().expect("the peer has joined");
     column.extend(rows("join", figures, &node, &peer));
 
-    nodes::leave_behind(&mut peer, &mut node, data, 2);
+    cores.start_server(|| nodes::leave_behind(&mut peer, &mut node, data, 2));
     wait_until_quiet(scale.quiet_time);
     let returning = RefCell::new(&mut peer);
     let figures = under_load(&node, data, 3, &|| nodes::restart(&mut returning.borrow_mut()));

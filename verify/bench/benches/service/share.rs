@@ -2,35 +2,37 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
 use std::{fs, io};
 
 use likewise_harness::process::Process;
 
-/// The time for which Linux grants a quota, in microseconds.
-const PERIOD: u32 = 100_000;
-
 /// A cgroup of version 1 or 2. Dropping it lifts the limit.
-pub(super) struct Share(PathBuf);
+pub(crate) struct Share(PathBuf);
 
 impl Share {
-    pub(super) fn new(share: f64) -> io::Result<Self> {
+    /// A group whose processes may use a share of each `period`, and then wait for the next one.
+    pub(crate) fn new(share: f64, period: Duration) -> io::Result<Self> {
         static NUMBER: AtomicU32 = AtomicU32::new(0);
-        let quota = (share * f64::from(PERIOD)).round();
-        let (root, file, limit) = if Path::new("/sys/fs/cgroup/cpu/cpu.cfs_quota_us").exists() {
-            ("/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", quota.to_string())
+        let (quota, period) = (period.mul_f64(share).as_micros(), period.as_micros());
+        let (root, limits) = if Path::new("/sys/fs/cgroup/cpu/cpu.cfs_quota_us").exists() {
+            let limits = [("cpu.cfs_period_us", period), ("cpu.cfs_quota_us", quota)];
+            ("/sys/fs/cgroup/cpu", limits.map(|(file, time)| (file, time.to_string())).to_vec())
         } else {
-            ("/sys/fs/cgroup", "cpu.max", format!("{quota} {PERIOD}"))
+            ("/sys/fs/cgroup", vec![("cpu.max", format!("{quota} {period}"))])
         };
         let number = NUMBER.fetch_add(1, Ordering::Relaxed);
         let folder = Path::new(root).join(format!("likewise-{}-{number}", std::process::id()));
         fs::create_dir(&folder)?;
         let group = Self(folder);
-        fs::write(group.0.join(file), limit)?;
+        for (file, limit) in limits {
+            fs::write(group.0.join(file), limit)?;
+        }
         Ok(group)
     }
 
-    pub(super) fn of(process: &Process, share: f64) -> Self {
-        let group = Self::new(share).expect("this account can make a cgroup");
+    pub(crate) fn of(process: &Process, share: f64, period: Duration) -> Self {
+        let group = Self::new(share, period).expect("this account can make a cgroup");
         let moved = fs::write(group.0.join("cgroup.procs"), process.id().to_string());
         moved.expect("the process can be moved to the cgroup");
         group
