@@ -243,6 +243,32 @@ fn relay_and_break(listener: &TcpListener, to: SocketAddr, bytes: u64) {
 }
 
 #[test]
+fn a_large_backup_is_restored_over_several_connections_or_fails_as_a_whole() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("f");
+    let name = file.to_str().unwrap();
+    let node = Node::start(&folder.path().join("a"), &[]);
+    let hash = |n: u64| n.wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(31).wrapping_mul(n | 1);
+    let user =
+        |n: u64| String::from_iter((0..32).map(|word| format!("{:016x}", hash(n * 32 + word))));
+    let lines = (0..40_000).map(|n| line(&format!("post-{}", n % 900), &user(n), true, 0));
+    let all = import(&node, folder.path(), lines);
+    output(&node.url, &["backup", name]);
+    let size = file.metadata().unwrap().len();
+    assert!(size > 9_000_000, "{size} bytes need fewer than three connections");
+
+    let mut empty = Node::start(&folder.path().join("b"), &[]);
+    let report = json_of(&output(&empty.url, &["restore", name, "--json"]));
+    assert_eq!([&report["restored"], &report["changed"]], [40_000, 40_000]);
+    assert_eq!(empty.digest(), all);
+
+    empty.kill();
+    let (code, report) = failure(&empty.url, &["restore", name]);
+    assert_eq!(code, Some(3), "{report}");
+    assert!(report.contains("0 of "), "{report}");
+}
+
+#[test]
 fn an_interrupted_restore_can_be_repeated() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("f");

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use likewise_harness::client::metric;
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::node::Node;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
@@ -155,6 +156,33 @@ fn the_replies_to_a_pipeline_are_those_of_a_single_node() {
         });
         assert_eq!(replies[0], replies[1], "{round}");
     }
+}
+
+/// The reads of a pipeline share one question to the other shard.
+#[test]
+fn each_read_of_a_bundle_has_its_own_reply_and_counts_once_in_the_metrics() {
+    let (mut nodes, _folder) = cluster(&["a1", "b1"]);
+    let (mut client, url) = (Client::of(&nodes[0]), nodes[0].url.clone());
+    let pipeline: Vec<u8> =
+        POSTS.repeat(50).into_iter().flat_map(|post| command(&["SCARD", post])).collect();
+    let mut errors_of_pipeline = || {
+        client.send(&pipeline);
+        (0..200).filter(|_| client.reply().to_string().contains("TRYAGAIN")).count()
+    };
+    let wait_for_requests = |outcome: &str, expected: f64| {
+        let name = format!("likewise_shard_requests_total{{shard=\"b\",outcome=\"{outcome}\"}}");
+        wait_until(&format!("{name} is {expected}"), TIMEOUT, || {
+            let found = metric(&url, &name)?;
+            check(found == expected, || found.to_string())
+        });
+    };
+    assert_eq!(errors_of_pipeline(), 0);
+    wait_for_requests("answered", 100.0);
+
+    nodes[1].kill();
+    assert_eq!(errors_of_pipeline(), 100);
+    wait_for_requests("unreachable", 100.0);
+    assert_eq!(metric(&url, "likewise_shard_waiting_requests{shard=\"b\"}"), Ok(0.0));
 }
 
 #[test]

@@ -1,10 +1,15 @@
 //! Rolling updates from and back to the real binary of the previous release, which `LIKEWISE_PREVIOUS_BINARY` names.
 
+use std::io::{Read, Write};
+use std::net::TcpStream;
 use std::path::PathBuf;
+use std::process::Command;
 
 use likewise_harness::binary;
 use likewise_harness::client::metric;
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::command::output;
+use likewise_harness::node::{ANY_PORT, Node, Setup};
 use likewise_harness::wait::TIMEOUT;
 use serde_json::{Value, json};
 
@@ -253,5 +258,54 @@ fn a_node_of_either_release_joins_and_is_repaired_by_one_of_the_other_release() 
                 "the sketches have failed"
             );
         }
+    }
+}
+
+#[test]
+fn each_release_restores_the_backup_of_the_other_release() {
+    for [of_backup, of_restore] in [[previous(), binary::path()], [binary::path(), previous()]] {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("likes.backup");
+        let start = |name, binary| Setup { binary, ..Setup::new(name, folder.path()) }.start();
+        let run = |node: &Node, verb| {
+            let mut command = Command::new(&node.setup.binary);
+            let ended = command.arg(verb).arg(&file).args(["--url", &node.url]).output().unwrap();
+            assert!(ended.status.success(), "{ended:?}");
+        };
+        let source = start("source", of_backup);
+        crate::images::write(&source, 30_000, |number| {
+            (format!("post-{}", number % 900), format!("user-{number}"))
+        });
+        output(&source.url, &["delete", "post-1", "--yes"]);
+        output(&source.url, &["erase", "user-2", "--yes"]);
+        run(&source, "backup");
+        let restored = start("restored", of_restore);
+        run(&restored, "restore");
+        assert_eq!(restored.digest(), source.digest());
+    }
+}
+
+/// A node of this release bundles the reads of a pipeline, and the previous release knows no bundles.
+#[test]
+fn a_shard_of_the_previous_release_answers_a_pipeline_of_counts() {
+    let folder = tempfile::tempdir().unwrap();
+    let setup = |shard| {
+        let flags = ["--shards", "a,b", "--shard", shard, "--redis", ANY_PORT];
+        Setup::new(shard, folder.path()).with(&flags)
+    };
+    let new = setup("a").start();
+    let old = Setup { binary: previous(), ..setup("b") }.join(&new.address).start();
+    wait_until_formed(&[&new, &old]);
+    crate::images::write(&new, 100, |number| (format!("post-{number}"), "ann".to_owned()));
+    let address = new.redis.as_ref().unwrap().trim_start_matches("redis://");
+    let mut stream = TcpStream::connect(address).unwrap();
+    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+    // The second pipeline comes while the node sends no bundles.
+    for _ in 0..2 {
+        let pipeline: String = (0..100).map(|number| format!("SCARD post-{number}\r\n")).collect();
+        stream.write_all(pipeline.as_bytes()).unwrap();
+        let mut replies = [0; 400];
+        stream.read_exact(&mut replies).unwrap();
+        assert_eq!(String::from_utf8_lossy(&replies), ":1\r\n".repeat(100));
     }
 }
