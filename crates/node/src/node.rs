@@ -125,7 +125,7 @@ struct Shared {
     bundling: Bundling,
     own_shard: OwnShard,
     directory: Arc<Directory>,
-    /// Runs planned turns, bundles, and long reads for other shards. `None` if the node was started outside of a runtime, and so without links.
+    /// Runs bundles, and long reads for other shards. `None` if the node was started outside of a runtime, and so without links.
     runtime: Option<Handle>,
     cluster: Mutex<ClusterView>,
     traces: OnceLock<Traces>,
@@ -403,7 +403,7 @@ impl Node {
         let is_forwarding = Message::is_of_forwarding(&message);
         let event = Event::Received { link, message, _permit: permit };
         if is_forwarding {
-            self.send_for_planned_turn(event);
+            self.0.turns.send_and_run(event);
         } else {
             self.0.turns.events.send(event);
         }

@@ -299,9 +299,9 @@ impl State {
         let kinds = kind.map_or(Kinds::ALL, Kinds::from);
         let mut digests = Digests::default();
         match kinds.one() {
-            Some(kind) => digests += store.digests(&store.hasher(post, kind), found.likers),
+            Some(kind) => digests += store.digests_of_post(post, kind, found.likers),
             None => posts.select(&store.ids, found.post, kinds).for_each(|one| {
-                digests += store.digests(&store.hasher(post, one.kind), one.likers);
+                digests += store.digests_of_post(post, one.kind, one.likers);
             }),
         }
         if self.has_floors() && !mistake!("voters compare a post without its floors") {

@@ -162,9 +162,24 @@ impl Store {
         likers.digests().unwrap_or_else(|| self.digests_of_all(hasher, &likers.entries()))
     }
 
+    /// The same without a hasher. A post that stores its digests needs none, and neither does one without entries.
+    pub(crate) fn digests_of_post(
+        &self,
+        post: PostId<'_>,
+        kind: Kind<'_>,
+        likers: Likers<'_>,
+    ) -> Digests {
+        if likers.entries_len() == 0 {
+            return Digests::default();
+        }
+        likers.digests().unwrap_or_else(|| self.digests(&self.hasher(post, kind), likers))
+    }
+
     fn digests_of_all(&self, hasher: &PostHasher, entries: &[(u32, Value)]) -> Digests {
         // Without it, the digest of a post with ten likes would wait for twenty cache misses in a row.
-        self.ids.users.prefetch(entries.iter().take(GROUP_LEN).map(|&(user, _)| user));
+        if entries.len() > 1 {
+            self.ids.users.prefetch(entries.iter().take(GROUP_LEN).map(|&(user, _)| user));
+        }
         let mut digests = Digests::default();
         for &(user, value) in entries {
             digests += self.ids.with_user(user, |id| hasher.digests(id, value)).unwrap_or_default();

@@ -50,41 +50,55 @@ pub(super) struct Progress {
     void: u64,
 }
 
+#[derive(Default)]
 struct Request {
     body: Vec<u8>,
     blocks: u64,
 }
 
 /// Collects blocks into requests, and hands those to the connections.
+///
+/// A backup begins and ends with floors. So its first request ends before any other begins, and its last request begins after
+/// all others have ended. Otherwise chance would decide whether a like arrives before or after its deletion.
 struct Requests<'a> {
+    sender: &'a Sender<'a>,
     /// The preamble and the header, with which each request begins.
     head: Vec<u8>,
-    collected: Vec<Request>,
+    /// The request that takes the next block.
+    open: Request,
+    /// The full requests for the next connection. `None` until the first request has ended.
+    full: Option<Vec<Request>>,
     connections: SyncSender<Vec<Request>>,
-    failure: &'a Mutex<Option<ClientError>>,
 }
 
 impl Requests<'_> {
     fn push_block(&mut self, bytes: &[u8]) -> Result<(), ClientError> {
-        let has_room = |request: &Request| request.body.len() + bytes.len() <= REQUEST_BYTES_MAX;
-        if !self.collected.last().is_some_and(has_room) {
-            if self.collected.len() == REQUESTS_IN_A_ROW {
-                self.flush()?;
-            }
-            self.collected.push(Request { body: self.head.clone(), blocks: 0 });
+        if self.open.body.len() + bytes.len() > REQUEST_BYTES_MAX {
+            self.close_request()?;
         }
-        let request = self.collected.last_mut().expect("there is a request with room");
-        request.body.extend_from_slice(bytes);
-        request.blocks += 1;
+        if self.open.blocks == 0 {
+            self.open.body.extend_from_slice(&self.head);
+        }
+        self.open.body.extend_from_slice(bytes);
+        self.open.blocks += 1;
         Ok(())
     }
 
-    /// Waits until a connection takes the collected requests.
-    fn flush(&mut self) -> Result<(), ClientError> {
-        let sent = self.connections.send(std::mem::take(&mut self.collected));
-        sent.map_err(|_| {
-            self.failure.lock().take().expect("connections end early only after a failure")
-        })
+    fn close_request(&mut self) -> Result<(), ClientError> {
+        let request = std::mem::take(&mut self.open);
+        let Some(full) = &mut self.full else {
+            self.full = Some(Vec::new());
+            return self.sender.post(&request);
+        };
+        full.push(request);
+        if full.len() == REQUESTS_IN_A_ROW { self.hand_over() } else { Ok(()) }
+    }
+
+    /// Waits until a connection takes the full requests.
+    fn hand_over(&mut self) -> Result<(), ClientError> {
+        let full = self.full.as_mut().map(std::mem::take).unwrap_or_default();
+        let failure = || self.sender.failure.lock().take().expect("only a failure ends them early");
+        self.connections.send(full).map_err(|_| failure())
     }
 }
 
@@ -116,8 +130,8 @@ impl<'a> Sender<'a> {
 
     /// Sends the entries of many small pieces in full blocks.
     ///
-    /// The pieces have likes and their later deletions. One connection keeps that order. Otherwise the report would count
-    /// such likes as kept away.
+    /// The pieces have likes and their later deletions. One connection keeps that order. Otherwise a deletion
+    /// could come first, and the report would count its likes as `void`.
     pub(super) fn send_selection(&self, selection: &Selection<'_>) -> Result<(), ClientError> {
         self.send(1, |requests| {
             let (mut writer, head) = Writer::begin(&Header::default());
@@ -137,16 +151,20 @@ impl<'a> Sender<'a> {
     ) -> Result<(), ClientError> {
         let (queue, waiting) = sync_channel(0);
         let waiting = Arc::new(Mutex::new(waiting));
-        let collected = thread::scope(|scope| {
+        let last = thread::scope(|scope| {
             // The queue closes when the last of these threads has ended.
             for waiting in std::iter::repeat_n(waiting, connections) {
                 scope.spawn(move || self.run_connection(&waiting));
             }
-            let (head, collected, failure) = (Vec::new(), Vec::new(), &self.failure);
-            let mut requests = Requests { head, collected, connections: queue, failure };
-            collect(&mut requests).and_then(|()| requests.flush())
+            let (head, open) = Default::default();
+            let mut requests =
+                Requests { sender: self, head, open, full: None, connections: queue };
+            collect(&mut requests)?;
+            requests.hand_over()?;
+            Ok(requests.open)
         });
-        self.failure.lock().take().map_or(collected, Err)
+        let last = self.failure.lock().take().map_or(last, Err)?;
+        if last.blocks == 0 { Ok(()) } else { self.post(&last) }
     }
 
     /// Sends requests until there are no more, or until any request has failed.
@@ -163,7 +181,15 @@ impl<'a> Sender<'a> {
     }
 
     fn post(&self, request: &Request) -> Result<(), ClientError> {
-        let answer = self.client.post("/v1/restore", MEDIA_TYPE, &request.body)?;
+        let answer = loop {
+            let answered = self.progress().blocks;
+            match self.client.post("/v1/restore", MEDIA_TYPE, &request.body) {
+                // The node has had room only for the other connections. They will end, so this loop does too.
+                Err(ClientError::Refused { retry_after: Some(_), .. })
+                    if self.progress().blocks > answered => {}
+                answer => break answer?,
+            }
+        };
         let RestoredAnswer { entries, changed, void } = answer.read()?;
         let progress = &mut *self.progress.lock();
         progress.blocks += request.blocks;

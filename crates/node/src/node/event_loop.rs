@@ -213,15 +213,22 @@ impl EventLoop {
     fn handle(&mut self, input: Input) {
         let now = self.uptime.now();
         self.last_input = now;
-        // A question takes no memory for long. If it writes, its batch is the next input.
-        let is_question = match &input {
-            Input::Received { message, .. } => Message::is_of_forwarding(message),
-            input => matches!(input, Input::Ask { .. }),
-        };
-        if now >= self.next_measurement + if is_question { IDLE_TIME_MAX } else { Duration::ZERO } {
+        if now >= self.next_measurement && !self.can_skip_measurement(&input, now) {
             self.measure_memory(now);
         }
         self.replica.handle(input, now);
+    }
+
+    /// Whether only reads pass between shards, which take no memory for long. Measuring would be much of their cost. A
+    /// forwarded write puts a batch at the journal, and so ends the skipping.
+    fn can_skip_measurement(&self, input: &Input, now: Duration) -> bool {
+        let is_question = match input {
+            Input::Received { message, .. } => Message::is_of_forwarding(message),
+            input => matches!(input, Input::Ask { .. }),
+        };
+        is_question
+            && now < self.next_measurement + IDLE_TIME_MAX
+            && self.node.0.persisting.time(now).is_zero()
     }
 
     /// Tells the replica and the operator when the memory has reached another level.

@@ -14,7 +14,7 @@
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use likewise_replica::cluster::shard::Shard;
 use likewise_replica::shards::forwarding::Question;
@@ -24,6 +24,7 @@ use likewise_state::query::{GlobalQuery, PostQuery, Query, SHORT_WORK_MAX};
 use likewise_state::slot::{SLOTS, Slots};
 use serde::de::DeserializeOwned;
 
+use self::bundling::Bundled;
 use super::{Node, RequestError};
 
 pub(super) mod local;
@@ -41,6 +42,8 @@ pub struct Reading<A>(Progress<A>);
 enum Progress<A> {
     /// The answer is there. `None` once it was returned.
     Answered(Option<A>),
+    /// The read is part of a bundle.
+    Bundled(Bundled<A>),
     /// Another node or another thread has yet to answer.
     Waiting(Pin<Box<dyn Future<Output = Result<A, RequestError>> + Send + Sync>>),
 }
@@ -48,7 +51,7 @@ enum Progress<A> {
 /// The answer is only moved out, and never pinned.
 impl<A> Unpin for Reading<A> {}
 
-impl<A> Future for Reading<A> {
+impl<A: DeserializeOwned + Send + Sync + 'static> Future for Reading<A> {
     type Output = Result<A, RequestError>;
 
     #[inline]
@@ -56,6 +59,10 @@ impl<A> Future for Reading<A> {
         match &mut self.0 {
             Progress::Answered(answer) => {
                 Poll::Ready(Ok(answer.take().expect("it is awaited once")))
+            }
+            Progress::Bundled(bundled) => {
+                self.0 = ready!(bundled.poll(context))?;
+                self.poll(context)
             }
             Progress::Waiting(answer) => answer.as_mut().poll(context),
         }

@@ -104,23 +104,6 @@ impl Node {
         Ok(oneshot::channel())
     }
 
-    /// Sends an event that a worker handles in a [planned turn](super::turns). Returns false if the loop is over.
-    pub(super) fn send_for_planned_turn(&self, event: Event) -> bool {
-        let plan = || self.after_other_tasks(|node| node.0.turns.run_planned());
-        self.0.turns.send_for_planned_turn(event, plan)
-    }
-
-    /// Lets a worker do something after the tasks that are ready to run, which may add to that work. A node without a
-    /// runtime does it at once.
-    pub(super) fn after_other_tasks(&self, work: fn(&Self)) {
-        let Some(runtime) = &self.0.runtime else { return work(self) };
-        let node = self.clone();
-        runtime.spawn(async move {
-            tokio::task::yield_now().await;
-            work(&node);
-        });
-    }
-
     fn shed(&self) -> RequestError {
         self.0.shed.fetch_add(1, Ordering::Relaxed);
         RequestError::Overloaded

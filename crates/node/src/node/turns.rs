@@ -10,9 +10,8 @@
 //! client 3:                      send ────────────────────────────────┘ awaits
 //! ```
 //!
-//! A question to another shard passes an event loop three times: there, back, and at the other node. It needs no disk, so
-//! the node thread would only add hand-overs. Such events get a *planned* turn, which a worker runs as soon as it has
-//! nothing else to do. So all questions that the worker has read by then share one frame, and a lone one leaves at once.
+//! A question to another shard passes an event loop three times: when it leaves, at the other node, and when its reply
+//! arrives. Each time, the thread that has the event runs the turn, also on a node whose writes go to the node thread.
 
 use crate::sync::Mutex;
 use crate::sync::atomic::{AtomicBool, AtomicUsize, Ordering, fence};
@@ -84,8 +83,6 @@ pub(crate) struct Turns<L: Loop> {
     running: Mutex<Option<Running<L>>>,
     /// Whether there may be events of clients that no turn has taken.
     has_events: AtomicBool,
-    /// Whether a turn is planned that has not begun.
-    is_planned: AtomicBool,
     /// The events of the last turn.
     last_events: AtomicUsize,
     /// Counts clients for [`CLIENTS_PER_TRIAL`].
@@ -106,7 +103,6 @@ impl<L: Loop> Turns<L> {
             is_shared,
             running: Mutex::new(None),
             has_events: AtomicBool::new(false),
-            is_planned: AtomicBool::new(false),
             last_events: AtomicUsize::new(0),
             sent: AtomicUsize::new(0),
         }
@@ -150,24 +146,14 @@ impl<L: Loop> Turns<L> {
         Some(Queued(self))
     }
 
-    /// Adds an event for a planned turn. If none is planned yet, it calls `plan`, which must have some thread call
-    /// [`Self::run_planned`] soon. Returns false if the loop is over.
-    pub(crate) fn send_for_planned_turn(&self, event: L::Event, plan: impl FnOnce()) -> bool {
+    /// Handles an event on this thread, unless another thread is running turns. Returns false if the loop is over.
+    pub(crate) fn send_and_run(&self, event: L::Event) -> bool {
         if self.events.queue.send(event).is_err() {
             return false;
         }
         self.has_events.store(true, Ordering::Release);
-        if !self.is_planned.swap(true, Ordering::AcqRel) {
-            plan();
-        }
-        true
-    }
-
-    /// Runs the planned turn on this thread, unless another thread is running turns.
-    pub(crate) fn run_planned(&self) {
-        // Before the queue is read: events that come later plan another turn.
-        self.is_planned.swap(false, Ordering::AcqRel);
         self.run_for_clients();
+        true
     }
 
     /// Whether a client should let the other clients of its thread add events before it runs a turn.

@@ -95,6 +95,11 @@ impl Question {
         self.is_write() || !NodeRequest::may_wait(self.query()) && self.node.is_none()
     }
 
+    /// Whether it has the reads of several clients.
+    pub(crate) const fn is_bundle(&self) -> bool {
+        self.requests > 1
+    }
+
     /// Whether it writes.
     pub(crate) fn is_write(&self) -> bool {
         self.bytes[0] == WRITE

@@ -42,6 +42,9 @@ pub trait Tagged: Query {
     fn answer_encoded(query: &[u8], state: &State, slots: &Slots) -> Self::Answer;
 }
 
+/// Most encoded queries and answers have fewer bytes, and so need only one allocation.
+const USUAL_BYTES: usize = 128;
+
 /// For tests: a tag, its name in the manual, and a function that tells whether bytes are a valid answer.
 pub type Row = (u8, &'static str, fn(&[u8]) -> bool);
 
@@ -145,7 +148,7 @@ pub fn encode<Q: Tagged>(query: &Q) -> Vec<u8> {
 /// The bytes of an answer.
 #[must_use]
 pub fn encode_answer<A: Serialize>(answer: &A) -> Vec<u8> {
-    postcard::to_allocvec(answer).expect("an answer fits the memory")
+    postcard::to_extend(answer, Vec::with_capacity(USUAL_BYTES)).expect("an answer fits the memory")
 }
 
 /// Reads the answer that another node has sent.
@@ -161,7 +164,8 @@ fn is_answer<A: for<'a> Deserialize<'a>>(bytes: &[u8]) -> bool {
 }
 
 fn encode_with_tag(tag: u8, fields: &impl Serialize) -> Vec<u8> {
-    postcard::to_extend(fields, vec![tag]).expect("a query fits the memory")
+    postcard::to_extend(&(tag, fields), Vec::with_capacity(USUAL_BYTES))
+        .expect("a query fits the memory")
 }
 
 fn tag(query: &[u8]) -> u8 {

@@ -129,7 +129,7 @@ struct PostMerge<'a> {
 }
 
 impl<'a> PostMerge<'a> {
-    /// `users` has a number for each like that will be added. Likes of the same user must have the same number.
+    /// `users` shows whether a user will come twice. It has the hash or the number of the user of each like.
     #[inline]
     fn begin(
         state: &'a State,

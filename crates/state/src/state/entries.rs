@@ -121,7 +121,10 @@ impl State {
         let (ids, slot) = (&self.store.ids, usize::from(from.slot));
         let (posts, mut post_id) = (self.store.copy(slot), Vec::new());
         let (mut scan, mut block) = (Scan { post: from.post, after: from.after }, Vec::new());
-        while scan.read(&posts, UsersOfBlock::ENTRIES, &mut block) {
+        // The blocks grow, because a caller may want only a few entries.
+        let mut block_entries = UsersOfBlock::ENTRIES / 64;
+        while scan.read(&posts, block_entries, &mut block) {
+            block_entries = (4 * block_entries).min(UsersOfBlock::ENTRIES);
             let users = UsersOfBlock::read(ids, &block);
             let mut entries = block.iter().zip(users.iter());
             for of_post in block.chunk_by(|one, next| one.post == next.post) {

@@ -64,6 +64,7 @@ impl Index {
         self.pages.get(page_of(hash, self.pages.len()))?.find(hash, |_, number| check(number))
     }
 
+    /// Prefetches the beginning of the list of pages. A small table has only one page.
     #[inline]
     pub(crate) fn prefetch_pages(&self) {
         self.pages.first().map(prefetch);

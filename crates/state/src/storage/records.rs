@@ -251,6 +251,7 @@ impl Records {
         (&mut self.pages[(number / PAGE_RECORDS) as usize], (number % PAGE_RECORDS) as usize)
     }
 
+    /// Prefetches the beginning of the list of pages. A small table has only one page.
     #[inline]
     pub(crate) fn prefetch_pages(&self) {
         self.pages.first().map(prefetch);

@@ -48,29 +48,34 @@ impl Loop for EventLoop {
     }
 }
 
-/// Who sends an event.
-#[derive(Clone, Copy)]
-enum Source {
-    Client,
-    Peer,
-    /// A client who asks another shard.
-    Asker,
-}
-
-/// Each source sends up to two events, and waits for their answers.
-fn run(is_shared: bool, sources: [Source; 3]) {
+/// Two clients and a peer send up to two events each, and wait for their answers.
+fn run(is_shared: bool) {
     let (queue, events) = channel();
     let (start, started) = channel::<Arc<Turns<EventLoop>>>();
     let node = thread::spawn(move || started.recv().unwrap().run(EventLoop::default(), events));
     let sender = EventSender::new(queue, Thread::new());
     let turns = Arc::new(Turns::new(sender, is_shared));
     start.send(turns.clone()).unwrap();
-    let senders = sources.map(|source| {
+    let senders = [true, true, false].map(|is_client| {
         let (turns, count) = (turns.clone(), thread_rng().gen_range(0..=2));
         thread::spawn(move || {
             for _ in 0..count {
                 let (reply, answer) = channel();
-                send(&turns, source, Event::Request { reply });
+                if is_client && thread_rng().gen_range(0..3) == 0 {
+                    // A question to another shard.
+                    assert!(turns.send_and_run(Event::Request { reply }));
+                } else if is_client {
+                    let queued = turns.send(Event::Request { reply }).unwrap();
+                    if turns.expects_more_clients() {
+                        thread::yield_now();
+                    }
+                    // Some clients disconnect first.
+                    if thread_rng().gen_range(0..4) > 0 {
+                        queued.run_turns();
+                    }
+                } else {
+                    assert!(turns.events.send(Event::Request { reply }));
+                }
                 answer.recv().unwrap();
             }
             count
@@ -82,39 +87,12 @@ fn run(is_shared: bool, sources: [Source; 3]) {
     assert!(!turns.events.send(Event::Stop), "the loop is over");
 }
 
-fn send(turns: &Arc<Turns<EventLoop>>, source: Source, event: Event) {
-    match source {
-        Source::Client => {
-            let queued = turns.send(event).unwrap();
-            if turns.expects_more_clients() {
-                thread::yield_now();
-            }
-            // Some clients disconnect first.
-            if thread_rng().gen_range(0..4) > 0 {
-                queued.run_turns();
-            }
-        }
-        Source::Peer => assert!(turns.events.send(event)),
-        Source::Asker => {
-            let worker = turns.clone();
-            let plan = || drop(thread::spawn(move || worker.run_planned()));
-            assert!(turns.send_for_planned_turn(event, plan));
-        }
-    }
-}
-
 #[test]
 fn clients_that_run_turns_leave_no_event_behind() {
-    explore(20_000, || run(true, [Source::Client, Source::Client, Source::Peer]));
+    explore(20_000, || run(true));
 }
 
 #[test]
 fn the_node_thread_leaves_no_event_behind() {
-    explore(20_000, || run(false, [Source::Client, Source::Client, Source::Peer]));
-}
-
-#[test]
-fn planned_turns_leave_no_event_behind() {
-    explore(10_000, || run(false, [Source::Asker, Source::Asker, Source::Peer]));
-    explore(10_000, || run(true, [Source::Asker, Source::Asker, Source::Client]));
+    explore(20_000, || run(false));
 }

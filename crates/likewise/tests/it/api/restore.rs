@@ -141,6 +141,23 @@ fn a_restored_node_equals_one_that_has_merged_entry_by_entry() {
     }
 }
 
+/// A continuous backup that is restored to an earlier time sends the later erasures first.
+#[test]
+fn no_like_of_an_erased_user_gets_ahead_of_the_erasure() {
+    let erased = Served::start();
+    assert_eq!(erased.client().delete("/v1/users/ann").status, 200);
+    let (mut writer, mut body) = Writer::begin(&Header::default());
+    blocks_of(&erased).1.iter().for_each(|block| body.extend(writer.push_all(block).flatten()));
+    for post in (0..10_000).map(|n| format!("post-{n}")) {
+        let like = Like::new(&post, "like", "ann").unwrap();
+        body.extend(writer.push(like, CausalLength::LIKED_ONCE).unwrap_or_default());
+    }
+    body.extend(writer.finish(0));
+    let served = Served::start();
+    let answer = served.client().request("POST", "/v1/restore", &[], &body).json();
+    assert_eq!(answer["void"], 10_000, "{answer}");
+}
+
 #[test]
 fn an_invalid_backup_reports_its_position_and_what_was_merged() {
     let served = Served::start();

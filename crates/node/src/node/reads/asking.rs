@@ -134,7 +134,7 @@ impl Node {
     /// Hands a question to the replica.
     pub(in crate::node) fn forward(&self, question: Question) -> Forwarded {
         Forwarded(self.admit().and_then(|(reply, pending)| {
-            let is_sent = self.send_for_planned_turn(Event::Ask { question, reply });
+            let is_sent = self.0.turns.send_and_run(Event::Ask { question, reply });
             if is_sent { Ok(pending) } else { Err(RequestError::ShuttingDown) }
         }))
     }

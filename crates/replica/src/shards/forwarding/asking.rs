@@ -204,7 +204,12 @@ impl Asking {
         let (way, slots) = routes.way_of(question, now);
         // A question for one node does not wait for other nodes to take over.
         let is_for_missing_node = way == Way::Nowhere && question.node.is_some();
-        if routes.must_wait(way, &slots) && !is_for_missing_node {
+        let must_wait = routes.must_wait(way, &slots) && !is_for_missing_node;
+        // The reads of a bundle are then asked one by one, so that none of them waits for the slot of another.
+        if question.is_bundle() && (must_wait || slots != *question.slots) {
+            return self.fail(number, Failure::Unreachable);
+        }
+        if must_wait {
             return self.parked.push(number);
         }
         // A read can be answered for some of its slots. Writes must go to one node as a whole.
@@ -345,7 +350,7 @@ impl Asking {
         if open.question.is_counted() {
             status.waiting -= open.question.requests as usize;
             // The reads of a bundle are now asked one by one, and count if they fail again.
-            *count += u64::from(open.question.requests == 1);
+            *count += u64::from(!open.question.is_bundle());
         }
         let is_write = open.question.is_write();
         let answer = if is_write { Answer::Write(Err(error)) } else { Answer::Query(Err(error)) };

@@ -16,10 +16,13 @@ use axum::response::Response;
 use likewise_api::writes::RestoredAnswer;
 use likewise_backup::format::BLOCK_ENTRIES_MAX;
 use likewise_backup::reader::{Content, Reader};
+use likewise_node::node::RequestError;
 use likewise_replica::limits::WRITES_MAX;
 use likewise_replica::request::write::{Writes, concerns_floor};
 use likewise_state::delta::Delta;
+use likewise_state::entry::Entry;
 use likewise_state::length::CausalLength;
+use likewise_state::value::Value;
 use tokio::runtime::Handle;
 use tokio::task::spawn_blocking;
 
@@ -74,6 +77,7 @@ struct Restore<'a> {
 struct Entries {
     writes: Writes,
     lengths: Vec<CausalLength>,
+    has_user_floor: bool,
 }
 
 /// [`Entries`] that are not durable yet.
@@ -83,17 +87,28 @@ struct Submitted {
 }
 
 impl Entries {
-    /// Divides a block into its likes, and the entries that change or imply a floor. Only the replica's thread can merge
-    /// the second part, and a single deleted post must not make it merge the whole block.
+    /// Divides a block into its likes, and the entries that change or imply a floor, which then come second. Only the
+    /// replica's thread can merge those, and a single deleted post must not make that thread merge the whole block.
+    ///
+    /// A block with the floor of a user stays whole, so that no like of an erased user gets ahead of the erasure.
     fn of_block(block: &Delta) -> [Self; 2] {
         const { assert!(BLOCK_ENTRIES_MAX <= WRITES_MAX) };
         let (mut likes, mut floors) = (Self::default(), Self::default());
         for (entry, value) in block.entries() {
             let part = if concerns_floor(entry, value) { &mut floors } else { &mut likes };
-            part.writes.push_entry(entry, value);
-            part.lengths.push(value.length());
+            part.push(entry, value);
+        }
+        if floors.has_user_floor {
+            (likes, floors) = Default::default();
+            block.entries().for_each(|(entry, value)| floors.push(entry, value));
         }
         [likes, floors]
+    }
+
+    fn push(&mut self, entry: Entry<'_>, value: Value) {
+        self.writes.push_entry(entry, value);
+        self.lengths.push(value.length());
+        self.has_user_floor |= entry.post().is_none();
     }
 
     /// Gives the entries to the node, if there are any. Usually the calling thread merges them.
@@ -129,11 +144,21 @@ impl Restore<'_> {
         let permit = api.restore_threads.clone().acquire_owned().await.expect("it is never closed");
         let merged = spawn_blocking(move || {
             let _permit = permit;
+            let parts = Entries::of_block(&block);
+            let has_user_floor = parts.iter().any(|part| part.has_user_floor);
             let submit = |part: Entries| Handle::current().block_on(part.submit(&api));
-            Vec::from_iter(Entries::of_block(&block).into_iter().filter_map(submit))
+            (Vec::from_iter(parts.into_iter().filter_map(submit)), has_user_floor)
         });
-        let submitted = merged.await.unwrap_or_else(|panic| resume_unwind(panic.into_panic()));
+        let (submitted, has_user_floor) =
+            merged.await.map_err(|error| match error.try_into_panic() {
+                Ok(panic) => resume_unwind(panic),
+                Err(_) => RequestError::ShuttingDown,
+            })?;
         self.in_flight.push_back(submitted);
+        if has_user_floor {
+            // The next block may have likes of that user too.
+            self.wait_until_in_flight(0).await?;
+        }
         Ok(())
     }
 

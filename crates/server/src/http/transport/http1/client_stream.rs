@@ -1,4 +1,4 @@
-//! The connection of a client as hyper sees it. It tells the [`Progress`] when bytes arrive, and when a response is sent.
+//! The connection of a client as hyper sees it. It tells the [`Progress`] when a head is incomplete, and when a response is sent.
 
 use std::io;
 use std::pin::Pin;
@@ -16,11 +16,13 @@ const JOINED_BYTES_MAX: usize = 1 << 10;
 pub(super) struct ClientStream<S> {
     stream: S,
     progress: Arc<Progress>,
+    /// Whether bytes have arrived that `progress` has not heard of.
+    has_news: bool,
 }
 
 impl<S> ClientStream<S> {
     pub(super) const fn new(stream: S, progress: Arc<Progress>) -> Self {
-        Self { stream, progress }
+        Self { stream, progress, has_news: false }
     }
 }
 
@@ -31,11 +33,14 @@ impl<S: AsyncRead + Unpin> AsyncRead for ClientStream<S> {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
-        ready!(Pin::new(&mut self.stream).poll_read(context, buffer))?;
-        if buffer.filled().len() > before {
+        let read = Pin::new(&mut self.stream).poll_read(context, buffer);
+        self.has_news |= buffer.filled().len() > before;
+        // Nearly every head arrives at once, and hyper then does not read again before it answers. So the time of the first
+        // byte is needed only if hyper has to wait for more.
+        if read.is_pending() && std::mem::take(&mut self.has_news) {
             self.progress.received();
         }
-        Poll::Ready(Ok(()))
+        read
     }
 }
 
@@ -50,7 +55,9 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for ClientStream<S> {
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         ready!(Pin::new(&mut self.stream).poll_flush(context))?;
-        self.progress.flushed();
+        if self.progress.flushed() {
+            self.has_news = false;
+        }
         Poll::Ready(Ok(()))
     }
 

@@ -95,7 +95,7 @@ impl Progress {
         .await
     }
 
-    /// Notes that the client has sent something.
+    /// Notes that the client has sent something, and that hyper waits for more.
     pub(super) fn received(&self) {
         self.state.lock().first_byte.get_or_insert_with(Instant::now);
     }
@@ -137,14 +137,15 @@ impl Progress {
         response
     }
 
-    /// Notes that all that hyper has written is sent.
-    pub(super) fn flushed(&self) {
+    /// Notes that all that hyper has written is sent. Returns whether that has ended a response.
+    pub(super) fn flushed(&self) -> bool {
         let mut state = self.state.lock();
         match (state.phase, &state.events) {
             (Phase::Flushing, None) => *state = State::idle(true),
             (Phase::Flushing, Some(_)) => state.phase = Phase::Streaming,
-            _ => {}
+            _ => return false,
         }
+        true
     }
 }
 
