@@ -400,9 +400,10 @@ impl Node {
     pub async fn link_received(&self, link: LinkId, message: Vec<u8>) {
         self.heard_peer();
         let permit = self.0.received.clone().acquire_owned().await.expect("it is never closed");
-        let is_forwarding = Message::is_of_forwarding(&message);
+        // Writes go to the node thread, which collects many of them for one sync.
+        let is_quick = Message::is_read_or_reply(&message);
         let event = Event::Received { link, message, _permit: permit };
-        if is_forwarding {
+        if is_quick {
             self.0.turns.send_and_run(event);
         } else {
             self.0.turns.events.send(event);

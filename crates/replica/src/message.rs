@@ -66,6 +66,7 @@ use crate::limits::{CONTEXTS_MAX, QUORUM_MESSAGE_ITEMS_MAX};
 use crate::message::moving::MoveMessage;
 use crate::message::voter::{VoterReply, VoterRequest};
 use crate::request::trace::{TraceContext, put_contexts};
+use crate::shards::forwarding::is_write;
 
 pub mod voter;
 pub mod moving;
@@ -77,7 +78,7 @@ mod write_set;
 pub use forwarded::Numbered;
 pub use write_set::WriteSet;
 
-use forwarded::{numbered, put_numbered};
+use forwarded::{first_item, numbered, put_numbered};
 use quorum::{copy_state, identities, put_quorum_message, state_copied, voters_hash};
 use repair::{compare, put_ascending, put_slots, sketch, sketch_slots, slots, want};
 
@@ -279,10 +280,16 @@ pub enum Message {
 }
 
 impl Message {
-    /// Whether these bytes are a [`Self::Forward`] or a [`Self::Forwarded`], as far as their first byte tells.
+    /// Whether these bytes are a [`Self::Forwarded`], or a [`Self::Forward`] that begins with a read. Such a message needs
+    /// no disk, and is handled quickly.
     #[must_use]
-    pub const fn is_of_forwarding(bytes: &[u8]) -> bool {
-        matches!(bytes, [FORWARD | FORWARDED, ..])
+    pub fn is_read_or_reply(bytes: &[u8]) -> bool {
+        match bytes {
+            [FORWARD, questions @ ..] => {
+                first_item(questions).is_some_and(|first| !is_write(first))
+            }
+            other => other.first() == Some(&FORWARDED),
+        }
     }
 
     /// The message as bytes.

@@ -223,7 +223,7 @@ impl EventLoop {
     /// forwarded write puts a batch at the journal, and so ends the skipping.
     fn can_skip_measurement(&self, input: &Input, now: Duration) -> bool {
         let is_question = match input {
-            Input::Received { message, .. } => Message::is_of_forwarding(message),
+            Input::Received { message, .. } => Message::is_read_or_reply(message),
             input => matches!(input, Input::Ask { .. }),
         };
         is_question

@@ -10,7 +10,7 @@
 //! client 3:                      send ────────────────────────────────┘ awaits
 //! ```
 //!
-//! A question to another shard passes an event loop three times: when it leaves, at the other node, and when its reply
+//! A read of another shard passes an event loop three times: when it leaves, at the other node, and when its reply
 //! arrives. Each time, the thread that has the event runs the turn, also on a node whose writes go to the node thread.
 
 use crate::sync::Mutex;

@@ -24,3 +24,10 @@ pub(super) fn numbered(reader: &mut Reader<'_>) -> Result<Numbered, DecodeError>
         Ok((number, reader.bytes(len)?.into()))
     })
 }
+
+/// The bytes of the first item, without reading the others.
+pub(super) fn first_item(bytes: &[u8]) -> Option<&[u8]> {
+    let mut reader = Reader::new(bytes);
+    let (_number, len) = (reader.varint().ok()?, reader.varint().ok()?);
+    reader.bytes(len).ok()
+}

@@ -19,9 +19,9 @@ use crate::shards::forwarding::Question;
 /// The divided requests that have no answer yet.
 #[derive(Default)]
 pub(super) struct Divisions {
-    requests: BTreeMap<RequestId, Division>,
-    /// The parts without an answer, each with its request.
-    parts: BTreeMap<PartId, (RequestId, ShardWrites)>,
+    requests: BTreeMap<RequestId, Box<Division>>,
+    /// The parts without an answer, each with its request. A part is large, and the map moves its values at each removal.
+    parts: BTreeMap<PartId, (RequestId, Box<ShardWrites>)>,
     /// How many parts there ever were.
     parts_begun: u64,
 }
@@ -40,11 +40,11 @@ impl Divisions {
         self.of(request).open += 1;
         self.parts_begun += 1;
         let id = PartId(self.parts_begun);
-        self.parts.insert(id, (request, part));
+        self.parts.insert(id, (request, Box::new(part)));
         Origin::Part(id)
     }
 
-    fn end_part(&mut self, id: PartId) -> (RequestId, ShardWrites) {
+    fn end_part(&mut self, id: PartId) -> (RequestId, Box<ShardWrites>) {
         let (request, part) = self.parts.remove(&id).expect("each part ends once");
         self.of(request).open -= 1;
         (request, part)
@@ -55,8 +55,8 @@ impl Replica {
     /// Begins writes to these slots, of which other nodes have some.
     pub(super) fn begin_division(&mut self, request: RequestId, writes: Writes, slots: Slots) {
         let (division, all) = Division::new(writes, slots);
-        self.divisions.requests.insert(request, division);
-        self.divide(request, &all);
+        self.divisions.requests.insert(request, Box::new(division));
+        self.divide(request, all);
     }
 
     /// Goes on with a request for several shards. The request thread has merged the part for this node.
@@ -66,12 +66,10 @@ impl Replica {
         divided: Divided,
         merged: Merged,
     ) {
-        self.divisions.requests.insert(request, divided.division);
-        self.divide(request, &divided.rest);
-        if let Some(part) = divided.merged {
-            let origin = self.divisions.begin_part(request, part);
-            self.replication.accept_merged(origin, merged);
-        }
+        self.divisions.requests.insert(request, Box::new(divided.division));
+        self.divide(request, divided.rest);
+        let origin = self.divisions.begin_part(request, divided.merged);
+        self.replication.accept_merged(origin, merged);
     }
 
     /// Divides slots by the nodes that answer for them now. The first group is that of this node, and may be empty.
@@ -85,7 +83,7 @@ impl Replica {
     }
 
     /// Sends each write to the node that answers for its post now.
-    fn divide(&mut self, request: RequestId, writes: &ShardWrites) {
+    fn divide(&mut self, request: RequestId, writes: ShardWrites) {
         let groups = self.groups_by_node(writes.slots);
         for (group, part) in writes.split(&groups, FORWARDED_WRITES_BYTES, &self.replication.state)
         {
@@ -105,7 +103,7 @@ impl Replica {
     /// Nothing of a part was written, because its slots have moved: to this node, or to several nodes.
     pub(super) fn divide_again(&mut self, id: PartId) {
         let (request, part) = self.divisions.end_part(id);
-        self.divide(request, &part);
+        self.divide(request, *part);
     }
 
     /// A part is durable, or has failed. The last part of a request ends the request, or begins its second round.
@@ -113,7 +111,7 @@ impl Replica {
         let (request, part) = self.divisions.end_part(id);
         match self.divisions.of(request).answered(&part, result) {
             Joined::Waiting => {}
-            Joined::SecondRound(floors) => self.divide(request, &floors),
+            Joined::SecondRound(floors) => self.divide(request, *floors),
             Joined::Done(mut result) => {
                 self.divisions.requests.remove(&request);
                 self.end_erasure(request, &mut result);

@@ -114,6 +114,7 @@ impl SharedBatch {
     /// [`Input::Write`](crate::input::Input::Write). That is the case if:
     ///
     /// - the request changes a floor, or needs the voters;
+    /// - other shards hold all its posts;
     /// - the replica has locked the floors of users at this moment;
     /// - the memory is full, the journal can't write, or too much waits for the journal.
     #[must_use]
@@ -131,18 +132,20 @@ impl SharedBatch {
     }
 
     /// Merges the writes to the slots that this node answers for. The replica forwards the other writes to their
-    /// shards. If all writes are for other shards, nothing is merged here.
+    /// shards. If all writes are for other shards, the replica handles the request.
     fn merge_part(&self, writes: &Writes) -> Option<Merged> {
         let (here, slots) = (self.directory.here(), writes.slots(&self.state, &Slots::ALL));
         if here.includes(&slots) {
             return self.merge_here(writes);
         }
+        if !here.intersects(&slots) {
+            return None;
+        }
         let (division, all) = Division::new(writes.clone(), slots);
         let mut parts = all.split(&[here, Slots::ALL - here], usize::MAX, &self.state);
         parts.sort_by_key(|&(group, _)| group);
-        let (rest, part) = (parts.pop()?.1, parts.pop().map(|(_, part)| part));
-        let nothing = Writes::default();
-        let merged = self.merge_here(part.as_ref().map_or(&nothing, |part| &part.writes))?;
+        let (rest, part) = (parts.pop()?.1, parts.pop()?.1);
+        let merged = self.merge_here(&part.writes)?;
         Some(Merged {
             division: Some(Box::new(Divided { division, merged: part, rest })),
             ..merged

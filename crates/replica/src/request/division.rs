@@ -35,12 +35,12 @@ pub(crate) struct ShardWrites {
     pub(crate) slots: Slots,
 }
 
-/// A request that the thread of its client has divided, because other nodes answer for some or all of its posts.
+/// A request that the thread of its client has divided, because other nodes answer for some of its posts.
 #[derive(Debug)]
 pub(crate) struct Divided {
     pub(crate) division: Division,
-    /// The writes that the thread has merged. `None` if this node answers for none of the posts.
-    pub(crate) merged: Option<ShardWrites>,
+    /// The writes that the thread has merged.
+    pub(crate) merged: ShardWrites,
     /// The writes for other nodes, which the replica forwards.
     pub(crate) rest: ShardWrites,
 }
@@ -63,11 +63,18 @@ impl ShardWrites {
     /// Divides this part by groups of slots, which together have all slots of the part. Each new part comes with the
     /// number of its group. A group gets another part when its last part has `bytes_max`.
     pub(crate) fn split(
-        &self,
+        self,
         groups: &[Slots],
         bytes_max: usize,
         state: &State,
     ) -> Vec<(usize, Self)> {
+        // A single like needs no copy.
+        if self.writes.len() == 1
+            && self.slots.len() == 1
+            && let Some(group) = groups.iter().position(|group| group.includes(&self.slots))
+        {
+            return vec![(group, self)];
+        }
         let mut parts: Vec<(usize, Self)> = Vec::new();
         // For each group, the index of the part that takes its next write.
         let mut filling: Vec<Option<usize>> = vec![None; groups.len()];

@@ -52,6 +52,11 @@ const WRITE: u8 = 1;
 /// A set of slots follows, and then the question about them.
 const WITHIN: u8 = 2;
 
+/// Whether an encoded question begins as writes do.
+pub(crate) fn is_write(question: &[u8]) -> bool {
+    question.first() == Some(&WRITE)
+}
+
 /// Both sides of forwarding at one node.
 pub(crate) struct Forwarding {
     pub(crate) asking: Asking,
@@ -102,7 +107,7 @@ impl Question {
 
     /// Whether it writes.
     pub(crate) fn is_write(&self) -> bool {
-        self.bytes[0] == WRITE
+        is_write(&self.bytes)
     }
 
     /// A query about the posts in some slots.
@@ -181,7 +186,9 @@ impl Question {
 
     /// Writes for a node that holds all their posts.
     pub(crate) fn write(writes: &Writes, slots: Slots) -> Self {
-        let mut bytes = vec![WRITE];
+        // The time and the trace context come before the writes.
+        let mut bytes = Vec::with_capacity(writes.bytes() + 64);
+        bytes.push(WRITE);
         writes.put(&mut bytes);
         let is_repeatable =
             writes.are_repeatable() || mistake!("a write without a version is sent again");
@@ -296,17 +303,16 @@ impl From<Result<Durable, RequestError>> for Reply {
 
 impl Reply {
     fn encode(&self) -> Vec<u8> {
-        let (tag, rest) = match self {
-            Self::Read(answer) => (0, answer.clone()),
-            Self::Written(outcomes) => (1, encode_outcomes(outcomes)),
-            Self::NotReady => (2, Vec::new()),
-            Self::Overloaded => (3, Vec::new()),
-            Self::Unavailable => (4, Vec::new()),
-            Self::Unanswerable => (5, Vec::new()),
-            Self::Moved => (6, Vec::new()),
-            Self::TooFewCopies => (7, Vec::new()),
-        };
-        [&[tag], &*rest].concat()
+        match self {
+            Self::Read(answer) => [&[0], &**answer].concat(),
+            Self::Written(outcomes) => [&[1], &*encode_outcomes(outcomes)].concat(),
+            Self::NotReady => vec![2],
+            Self::Overloaded => vec![3],
+            Self::Unavailable => vec![4],
+            Self::Unanswerable => vec![5],
+            Self::Moved => vec![6],
+            Self::TooFewCopies => vec![7],
+        }
     }
 
     fn decode(bytes: &[u8]) -> Option<Self> {
@@ -327,11 +333,10 @@ impl Reply {
 
 /// The outcomes, and then the choice that a single write has replaced.
 fn encode_outcomes(outcomes: &[Outcome]) -> Vec<u8> {
-    let bytes = match outcomes {
-        [Ok(Written { replaced: Some(kind), .. })] => postcard::to_allocvec(&(outcomes, kind)),
-        _ => postcard::to_allocvec(outcomes),
-    };
-    bytes.expect("outcomes fit the memory")
+    match outcomes {
+        [Ok(Written { replaced: Some(kind), .. })] => query::encode_answer(&(outcomes, kind)),
+        _ => query::encode_answer(&outcomes),
+    }
 }
 
 fn decode_outcomes(bytes: &[u8]) -> Option<Vec<Outcome>> {

@@ -1,15 +1,18 @@
 //! Collects the small reads of other shards' posts, and asks each shard for them in one [bundle].
 //!
-//! A bundle leaves as soon as the worker has nothing else to do, so no read waits for a timer. It is only a shortcut. A read
-//! that its bundle does not answer, for whatever reason, is asked again by itself, and gets its own answer or error.
+//! A bundle leaves as soon as the worker has nothing else to do, so no read waits for a timer. Only if a shard has not
+//! answered two bundles yet, the next one waits for an answer, and grows meanwhile.
+//!
+//! A bundle is only a shortcut. A read that its bundle does not answer, for whatever reason, is asked again by itself, and
+//! gets its own answer or error.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::ops::Range;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
+use likewise_replica::cluster::shard::Shard;
 use likewise_replica::shards::forwarding::Question;
 use likewise_replica::shards::query::bundle::{self, Bundle};
 use likewise_replica::shards::query::{self, Tagged};
@@ -25,25 +28,61 @@ use crate::node::{Node, RequestError};
 /// How long reads go alone after a node of release 0.5.0, which knows no bundles, has got one.
 const PAUSE: Duration = Duration::from_secs(10);
 
+/// The unanswered bundles of a shard from which on further reads are held back. More bundles would only wait in the queue of
+/// a busy node, and each of them costs as much as dozens of reads.
+const IN_FLIGHT_MAX: usize = 2;
+
+/// After this time without a new bundle, the next read takes the held ones along. The unanswered bundles may be at a node
+/// that has failed, while another node would answer.
+const HOLD_TIME: Duration = Duration::from_millis(250);
+
 /// The reads that wait for the next bundles.
 #[derive(Default)]
 pub(in crate::node) struct Bundling {
     collected: Mutex<Collected>,
     /// Stays locked while reads leave, so that those of a pipeline keep their order even with several workers.
-    paused_until: tokio::sync::Mutex<Option<Instant>>,
+    by_shard: tokio::sync::Mutex<BTreeMap<Shard, ShardQueue>>,
 }
 
 #[derive(Default)]
 struct Collected {
-    /// The encoded queries of all reads.
-    queries: Vec<u8>,
     reads: Vec<WaitingRead>,
+    /// The memory from which the encoded queries are cut, so that a read needs no allocation for its query.
+    buffer: BytesMut,
+}
+
+impl Collected {
+    const BUFFER_BYTES: usize = 4 << 10;
+
+    fn push(&mut self, slot: usize, query: &[u8], reply: oneshot::Sender<Outcome>) {
+        if self.buffer.capacity() < query.len() {
+            self.buffer = BytesMut::with_capacity(Self::BUFFER_BYTES);
+        }
+        self.buffer.extend_from_slice(query);
+        self.reads.push(WaitingRead { slot, query: self.buffer.split().freeze(), reply });
+    }
+}
+
+#[derive(Default)]
+struct ShardQueue {
+    held: VecDeque<WaitingRead>,
+    /// The bundles without an answer.
+    in_flight: usize,
+    last_sent: Option<Instant>,
+    paused_until: Option<Instant>,
+}
+
+impl ShardQueue {
+    fn must_hold(&self, now: Instant) -> bool {
+        self.in_flight >= IN_FLIGHT_MAX
+            && self.held.len() < bundle::READS_MAX
+            && self.last_sent.is_some_and(|sent| now < sent + HOLD_TIME)
+    }
 }
 
 struct WaitingRead {
     slot: usize,
-    /// Its part of the encoded queries.
-    query: Range<usize>,
+    query: Bytes,
     reply: oneshot::Sender<Outcome>,
 }
 
@@ -84,13 +123,11 @@ impl Node {
     /// Begins a read about a post in this slot. The query must be one that a bundle can have.
     pub(super) fn read_in_bundle<Q: Tagged>(&self, slot: usize, query: &Q) -> Reading<Q::Answer> {
         let Some(runtime) = &self.0.runtime else { return self.read_at(Slots::one(slot), query) };
-        let (encoded, (reply, outcome)) = (query::encode(query), oneshot::channel());
+        let (query, (reply, outcome)) = (query::encode(query), oneshot::channel());
         let is_first = {
-            let Collected { queries, reads } = &mut *self.0.bundling.collected.lock();
-            let query = queries.len()..queries.len() + encoded.len();
-            queries.extend_from_slice(&encoded);
-            reads.push(WaitingRead { slot, query, reply });
-            reads.len() == 1
+            let mut collected = self.0.bundling.collected.lock();
+            collected.push(slot, &query, reply);
+            collected.reads.len() == 1
         };
         if is_first {
             let node = self.clone();
@@ -104,35 +141,40 @@ impl Node {
         Reading(Progress::Bundled(Bundled { node, slot, outcome, answer_here }))
     }
 
-    /// Divides the collected reads by shard, and asks for them in their order. Each bundle gets its own task, so that a
-    /// slow shard delays no other.
+    /// Divides the collected reads by shard, and sends them.
     async fn send_bundles(&self) {
-        let paused_until = self.0.bundling.paused_until.lock().await;
-        let is_paused = paused_until.is_some_and(|until| Instant::now() < until);
-        let Collected { queries, reads } = std::mem::take(&mut *self.0.bundling.collected.lock());
-        let (queries, layout) = (Bytes::from(queries), self.layout());
-        let mut by_shard: BTreeMap<_, VecDeque<WaitingRead>> = BTreeMap::new();
+        let mut by_shard = self.0.bundling.by_shard.lock().await;
+        let (reads, layout) =
+            (std::mem::take(&mut self.0.bundling.collected.lock().reads), self.layout());
         for read in reads {
-            by_shard.entry(layout.shards.owner(read.slot)).or_default().push_back(read);
+            let shard = layout.shards.owner(read.slot).clone();
+            by_shard.entry(shard).or_default().held.push_back(read);
         }
-        for mut reads in by_shard.into_values() {
-            while reads.len() > 1 && !is_paused {
-                let bundled = Vec::from_iter(reads.drain(..reads.len().min(bundle::READS_MAX)));
-                let slots = bundled.iter().map(|read| read.slot).collect();
-                let encoded = bundled.iter().map(|read| &queries[read.query.clone()]);
-                let asked = self.ask::<Bundle<'_>>(Question::bundle(encoded, slots));
-                tokio::spawn(self.clone().share_out(asked, bundled, queries.clone()));
-            }
-            reads.into_iter().for_each(|read| self.ask_alone(read, &queries));
-        }
+        by_shard.iter_mut().for_each(|(shard, queue)| self.send_held(shard, queue));
     }
 
-    /// Waits for the answer to a bundle, and gives each read its part.
-    async fn share_out(self, mut asked: Asked<Vec<u8>>, reads: Vec<WaitingRead>, queries: Bytes) {
-        let result = asked.first_answer().await;
-        if matches!(result, Err(RequestError::Unanswerable(_))) {
-            *self.0.bundling.paused_until.lock().await = Some(Instant::now() + PAUSE);
+    /// Asks for the reads of one shard in their order, unless they must wait. Each bundle gets its own task.
+    fn send_held(&self, shard: &Shard, queue: &mut ShardQueue) {
+        let now = Instant::now();
+        if queue.must_hold(now) {
+            return;
         }
+        while queue.held.len() > 1 && queue.paused_until.is_none_or(|until| until <= now) {
+            let reads = Vec::from_iter(queue.held.drain(..queue.held.len().min(bundle::READS_MAX)));
+            let slots = reads.iter().map(|read| read.slot).collect();
+            let queries = reads.iter().map(|read| &*read.query);
+            let asked = self.ask::<Bundle<'_>>(Question::bundle(queries, slots));
+            queue.in_flight += 1;
+            queue.last_sent = Some(now);
+            tokio::spawn(self.clone().finish_bundle(shard.clone(), asked, reads));
+        }
+        queue.held.drain(..).for_each(|read| self.ask_alone(read));
+    }
+
+    /// Waits for the answer to a bundle, gives each read its part, and sends the reads that were held back.
+    async fn finish_bundle(self, shard: Shard, mut asked: Asked<Vec<u8>>, reads: Vec<WaitingRead>) {
+        let result = asked.first_answer().await;
+        let is_unknown = matches!(result, Err(RequestError::Unanswerable(_)));
         let (answered, answers) = result.unwrap_or_default();
         let answers = Bytes::from(answers);
         let mut each = bundle::split(&answers);
@@ -141,14 +183,21 @@ impl Node {
             match each.next().filter(|_| answered.contains(read.slot)) {
                 // An error means that the client has disconnected.
                 Some(answer) => _ = read.reply.send(Outcome::Answered(answers.slice_ref(answer))),
-                None => self.ask_alone(read, &queries),
+                None => self.ask_alone(read),
             }
         }
+        let mut by_shard = self.0.bundling.by_shard.lock().await;
+        let queue = by_shard.get_mut(&shard).expect("a queue is never removed");
+        queue.in_flight -= 1;
+        if is_unknown {
+            queue.paused_until = Some(Instant::now() + PAUSE);
+        }
+        self.send_held(&shard, queue);
     }
 
-    fn ask_alone(&self, WaitingRead { slot, query, reply }: WaitingRead, queries: &[u8]) {
+    fn ask_alone(&self, WaitingRead { slot, query, reply }: WaitingRead) {
         if !reply.is_closed() {
-            let question = Question::of_encoded(&queries[query], Slots::one(slot)).whole();
+            let question = Question::of_encoded(&query, Slots::one(slot)).whole();
             _ = reply.send(Outcome::AskedAlone(self.send_question(question)));
         }
     }

@@ -25,7 +25,8 @@ pub(crate) struct Asking {
     pub(crate) routes: Routes,
     /// The most open questions to one shard.
     open_max: usize,
-    open: BTreeMap<u64, Open>,
+    /// The boxes keep the map from moving its large values at each removal.
+    open: BTreeMap<u64, Box<Open>>,
     /// The numbers of the open questions that wait for a handover to end.
     parked: Vec<u64>,
     /// The writes by the time at which they were given to a link. Some have been answered since, or have another link.
@@ -187,7 +188,7 @@ impl Asking {
             may_be_done: false,
             since: now,
         };
-        self.open.insert(self.asked, open);
+        self.open.insert(self.asked, Box::new(open));
         if is_overloaded {
             return self.fail(self.asked, Failure::Overloaded);
         }
