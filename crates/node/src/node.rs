@@ -396,15 +396,16 @@ impl Node {
     }
 
     /// Delivers a message from a peer. Waits while the node is busy; the link then reads no further, which slows
-    /// the peer down.
-    pub async fn link_received(&self, link: LinkId, message: Vec<u8>) {
+    /// the peer down. A message `is_alone` if nothing more has arrived behind it.
+    pub async fn link_received(&self, link: LinkId, message: Vec<u8>, is_alone: bool) {
         self.heard_peer();
         let permit = self.0.received.clone().acquire_owned().await.expect("it is never closed");
-        // Writes go to the node thread, which collects many of them for one sync.
-        let is_quick = Message::is_read_or_reply(&message);
+        // The node thread collects many writes for one sync, and answers a backlog of questions in few frames.
+        let is_quick = is_alone && Message::is_read_or_reply(&message);
         let event = Event::Received { link, message, _permit: permit };
         if is_quick {
-            self.0.turns.send_and_run(event);
+            self.0.turns.queue(event);
+            self.0.turns.run_here();
         } else {
             self.0.turns.events.send(event);
         }

@@ -59,7 +59,8 @@ struct Request {
 /// Collects blocks into requests, and hands those to the connections.
 ///
 /// A backup begins and ends with floors. So its first request ends before any other begins, and its last request begins after
-/// all others have ended. Otherwise chance would decide whether a like arrives before or after its deletion.
+/// all others have ended. Otherwise chance would decide whether a like arrives before or after its deletion. That still
+/// happens if the floors need more than one request, and then only changes the counts in the report.
 struct Requests<'a> {
     sender: &'a Sender<'a>,
     /// The preamble and the header, with which each request begins.
@@ -97,7 +98,8 @@ impl Requests<'_> {
     /// Waits until a connection takes the full requests.
     fn hand_over(&mut self) -> Result<(), ClientError> {
         let full = self.full.as_mut().map(std::mem::take).unwrap_or_default();
-        let failure = || self.sender.failure.lock().take().expect("only a failure ends them early");
+        let failure =
+            || self.sender.failure.lock().take().expect("connections end only after a failure");
         self.connections.send(full).map_err(|_| failure())
     }
 }
@@ -184,7 +186,8 @@ impl<'a> Sender<'a> {
         let answer = loop {
             let answered = self.progress().blocks;
             match self.client.post("/v1/restore", MEDIA_TYPE, &request.body) {
-                // The node has had room only for the other connections. They will end, so this loop does too.
+                // If another request has finished meanwhile, the node has had room only for the other connections. Their
+                // requests are finite, and so are these attempts.
                 Err(ClientError::Refused { retry_after: Some(_), .. })
                     if self.progress().blocks > answered => {}
                 answer => break answer?,

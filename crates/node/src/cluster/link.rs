@@ -108,7 +108,7 @@ async fn receive(
             None => {}
             Some(&NOTICE) => _ = commands.send(Command::Notice(frame[1..].to_vec())).await,
             // Waits while the node is busy. Nothing is read from the socket meanwhile, so the peer waits too.
-            Some(_) => guard.node.link_received(guard.link, frame).await,
+            Some(_) => guard.node.link_received(guard.link, frame, !reader.has_buffered()).await,
         }
     }
 }

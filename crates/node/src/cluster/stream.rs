@@ -128,8 +128,12 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
 
     /// Waits until the peer sends more, or closes the connection. [`Self::next`] still returns what was sent.
     pub(crate) async fn has_more(&mut self) -> Result<bool, LinkError> {
-        let is_buffered = !self.sealed.is_empty() || !self.plain.is_empty();
-        Ok(is_buffered || self.io.read_buf(&mut self.sealed).await? > 0)
+        Ok(self.has_buffered() || self.io.read_buf(&mut self.sealed).await? > 0)
+    }
+
+    /// Whether bytes have been read that [`Self::next`] has not returned yet.
+    pub(crate) fn has_buffered(&self) -> bool {
+        !self.sealed.is_empty() || !self.plain.is_empty()
     }
 
     /// Takes the next complete frame from the decrypted bytes, if there is one.

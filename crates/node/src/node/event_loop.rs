@@ -219,8 +219,8 @@ impl EventLoop {
         self.replica.handle(input, now);
     }
 
-    /// Whether only reads pass between shards, which take no memory for long. Measuring would be much of their cost. A
-    /// forwarded write puts a batch at the journal, and so ends the skipping.
+    /// Whether this input may skip measuring the memory. Reads between shards keep no memory, and measuring would be much of
+    /// their cost. A write among them puts a batch at the journal, and so ends the skipping.
     fn can_skip_measurement(&self, input: &Input, now: Duration) -> bool {
         let is_question = match input {
             Input::Received { message, .. } => Message::is_read_or_reply(message),

@@ -10,8 +10,8 @@
 //! client 3:                      send ────────────────────────────────┘ awaits
 //! ```
 //!
-//! A read of another shard passes an event loop three times: when it leaves, at the other node, and when its reply
-//! arrives. Each time, the thread that has the event runs the turn, also on a node whose writes go to the node thread.
+//! A small read of another shard passes an event loop three times: when it leaves, at the other node, and when its reply
+//! arrives. For these events, the thread that has them tries to run the turn, also on a node that syncs its writes.
 
 use crate::sync::Mutex;
 use crate::sync::atomic::{AtomicBool, AtomicUsize, Ordering, fence};
@@ -121,7 +121,7 @@ impl<L: Loop> Turns<L> {
                 }
                 turn.wakes_at
             };
-            // A client that found the lock taken relies on this check. The fence pairs with the one in `run_for_clients`: without
+            // A client that found the lock taken relies on this check. The fence pairs with the one in `run_here`: without
             // them, both threads could miss each other's write, and the event would wait for the next timer.
             fence(Ordering::SeqCst);
             if self.has_events.load(Ordering::Relaxed) {
@@ -141,19 +141,15 @@ impl<L: Loop> Turns<L> {
         if !self.is_shared {
             return self.events.send(event).then_some(Queued(self));
         }
-        self.events.queue.send(event).ok()?;
-        self.has_events.store(true, Ordering::Release);
-        Some(Queued(self))
+        self.queue(event).then(|| Queued(self))
     }
 
-    /// Handles an event on this thread, unless another thread is running turns. Returns false if the loop is over.
-    pub(crate) fn send_and_run(&self, event: L::Event) -> bool {
-        if self.events.queue.send(event).is_err() {
-            return false;
-        }
+    /// Adds an event to the queue, and wakes no thread. Call [`Self::run_here`] after the last one. Returns false if the
+    /// loop is over.
+    pub(crate) fn queue(&self, event: L::Event) -> bool {
+        let is_queued = self.events.queue.send(event).is_ok();
         self.has_events.store(true, Ordering::Release);
-        self.run_for_clients();
-        true
+        is_queued
     }
 
     /// Whether a client should let the other clients of its thread add events before it runs a turn.
@@ -165,7 +161,7 @@ impl<L: Loop> Turns<L> {
 
     /// Runs turns as long as there are events of clients, unless another thread is running one. That thread looks for
     /// events after its turn, so either it sees the one of this thread, or this thread gets the lock.
-    fn run_for_clients(&self) {
+    pub(crate) fn run_here(&self) {
         for _ in 0..CLIENT_TURNS_MAX {
             fence(Ordering::SeqCst);
             if !self.has_events.load(Ordering::Relaxed) {
@@ -206,7 +202,7 @@ impl<L: Loop> Queued<'_, L> {
     /// Handles the event on this thread, unless another thread is running turns or only the node thread may.
     pub(crate) fn run_turns(self) {
         if self.0.is_shared {
-            self.0.run_for_clients();
+            self.0.run_here();
         }
         // The event is taken care of, so `Drop` need not wake the node thread.
         std::mem::forget(self);

@@ -63,7 +63,8 @@ fn run(is_shared: bool) {
                 let (reply, answer) = channel();
                 if is_client && thread_rng().gen_range(0..3) == 0 {
                     // A question to another shard.
-                    assert!(turns.send_and_run(Event::Request { reply }));
+                    assert!(turns.queue(Event::Request { reply }));
+                    turns.run_here();
                 } else if is_client {
                     let queued = turns.send(Event::Request { reply }).unwrap();
                     if turns.expects_more_clients() {

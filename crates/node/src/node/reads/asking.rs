@@ -123,19 +123,29 @@ impl<A: DeserializeOwned + Send + 'static> Asked<A> {
 impl Node {
     /// Begins to ask a question that has a query of type `Q`. If another node has to answer, the question leaves at once.
     pub(in crate::node) fn ask<Q: Tagged>(&self, question: Question) -> Asked<Q::Answer> {
-        self.send_question(question).typed(self.clone(), Q::answer_encoded)
+        let holder = self.send_to_holder(&question);
+        Sent { question, holder }.typed(self.clone(), Q::answer_encoded)
     }
 
-    /// Like [`Self::ask`], for a caller who does not know the type of the query.
-    pub(super) fn send_question(&self, question: Question) -> Sent {
-        Sent { holder: self.send_to_holder(&question), question }
+    /// Puts a question into the queue of the event loop. The caller must then run a turn, and so decides which questions
+    /// share a frame. A turn for each of a thousand questions would overflow the queue of the link.
+    pub(super) fn queue_question(&self, question: Question) -> Sent {
+        if self.part_here(question.slots()).is_some() {
+            return Sent { question, holder: Holder::ThisNode };
+        }
+        let queued = self.admit().and_then(|(reply, pending)| {
+            let is_queued = self.0.turns.queue(Event::Ask { question: question.clone(), reply });
+            if is_queued { Ok(pending) } else { Err(RequestError::ShuttingDown) }
+        });
+        Sent { question, holder: Holder::OtherNode(Forwarded(queued)) }
     }
 
     /// Hands a question to the replica.
     pub(in crate::node) fn forward(&self, question: Question) -> Forwarded {
         Forwarded(self.admit().and_then(|(reply, pending)| {
-            let is_sent = self.0.turns.send_and_run(Event::Ask { question, reply });
-            if is_sent { Ok(pending) } else { Err(RequestError::ShuttingDown) }
+            let queued = self.0.turns.send(Event::Ask { question, reply });
+            queued.ok_or(RequestError::ShuttingDown)?.run_turns();
+            Ok(pending)
         }))
     }
 

@@ -28,8 +28,8 @@ use crate::node::{Node, RequestError};
 /// How long reads go alone after a node of release 0.5.0, which knows no bundles, has got one.
 const PAUSE: Duration = Duration::from_secs(10);
 
-/// The unanswered bundles of a shard from which on further reads are held back. More bundles would only wait in the queue of
-/// a busy node, and each of them costs as much as dozens of reads.
+/// While a shard has this many unanswered bundles, further reads are held back, unless they fill a bundle. More bundles would
+/// only wait in the queue of a busy node, and each of them costs as much as dozens of reads.
 const IN_FLIGHT_MAX: usize = 2;
 
 /// After this time without a new bundle, the next read takes the held ones along. The unanswered bundles may be at a node
@@ -40,7 +40,8 @@ const HOLD_TIME: Duration = Duration::from_millis(250);
 #[derive(Default)]
 pub(in crate::node) struct Bundling {
     collected: Mutex<Collected>,
-    /// Stays locked while reads leave, so that those of a pipeline keep their order even with several workers.
+    /// Stays locked while reads are queued, so that those of a pipeline keep their order even with several workers. Only
+    /// the reads of a bundle that fails can be overtaken.
     by_shard: tokio::sync::Mutex<BTreeMap<Shard, ShardQueue>>,
 }
 
@@ -151,6 +152,8 @@ impl Node {
             by_shard.entry(shard).or_default().held.push_back(read);
         }
         by_shard.iter_mut().for_each(|(shard, queue)| self.send_held(shard, queue));
+        drop(by_shard);
+        self.0.turns.run_here();
     }
 
     /// Asks for the reads of one shard in their order, unless they must wait. Each bundle gets its own task.
@@ -163,7 +166,8 @@ impl Node {
             let reads = Vec::from_iter(queue.held.drain(..queue.held.len().min(bundle::READS_MAX)));
             let slots = reads.iter().map(|read| read.slot).collect();
             let queries = reads.iter().map(|read| &*read.query);
-            let asked = self.ask::<Bundle<'_>>(Question::bundle(queries, slots));
+            let sent = self.queue_question(Question::bundle(queries, slots));
+            let asked = sent.typed(self.clone(), Bundle::answer_encoded);
             queue.in_flight += 1;
             queue.last_sent = Some(now);
             tokio::spawn(self.clone().finish_bundle(shard.clone(), asked, reads));
@@ -178,27 +182,29 @@ impl Node {
         let (answered, answers) = result.unwrap_or_default();
         let answers = Bytes::from(answers);
         let mut each = bundle::split(&answers);
+        let mut by_shard = self.0.bundling.by_shard.lock().await;
         for read in reads {
-            // If some of the slots have just moved here, this node has answered for only those.
+            // After an error no read has an answer. If some slots have just moved here, only their reads have one.
             match each.next().filter(|_| answered.contains(read.slot)) {
                 // An error means that the client has disconnected.
                 Some(answer) => _ = read.reply.send(Outcome::Answered(answers.slice_ref(answer))),
                 None => self.ask_alone(read),
             }
         }
-        let mut by_shard = self.0.bundling.by_shard.lock().await;
         let queue = by_shard.get_mut(&shard).expect("a queue is never removed");
         queue.in_flight -= 1;
         if is_unknown {
             queue.paused_until = Some(Instant::now() + PAUSE);
         }
         self.send_held(&shard, queue);
+        drop(by_shard);
+        self.0.turns.run_here();
     }
 
     fn ask_alone(&self, WaitingRead { slot, query, reply }: WaitingRead) {
         if !reply.is_closed() {
             let question = Question::of_encoded(&query, Slots::one(slot)).whole();
-            _ = reply.send(Outcome::AskedAlone(self.send_question(question)));
+            _ = reply.send(Outcome::AskedAlone(self.queue_question(question)));
         }
     }
 }

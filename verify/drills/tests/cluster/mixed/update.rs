@@ -276,8 +276,8 @@ fn each_release_restores_the_backup_of_the_other_release() {
         crate::images::write(&source, 30_000, |number| {
             (format!("post-{}", number % 900), format!("user-{number}"))
         });
-        output(&source.url, &["delete", "post-1", "--yes"]);
-        output(&source.url, &["erase", "user-2", "--yes"]);
+        output(&source.url, &["delete", "post-1"]);
+        output(&source.url, &["erase", "user-2"]);
         run(&source, "backup");
         let restored = start("restored", of_restore);
         run(&restored, "restore");
@@ -298,14 +298,16 @@ fn a_shard_of_the_previous_release_answers_a_pipeline_of_counts() {
     wait_until_formed(&[&new, &old]);
     crate::images::write(&new, 100, |number| (format!("post-{number}"), "ann".to_owned()));
     let address = new.redis.as_ref().unwrap().trim_start_matches("redis://");
-    let mut stream = TcpStream::connect(address).unwrap();
-    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
-    // The second pipeline comes while the node sends no bundles.
+    let streams = Vec::from_iter((0..16).map(|_| TcpStream::connect(address).unwrap()));
+    let pipeline: String = (0..250).map(|n| format!("SCARD post-{}\r\n", n % 100)).collect();
+    // The second round comes while the node sends no bundles. Its reads are more than a link can queue one by one.
     for _ in 0..2 {
-        let pipeline: String = (0..100).map(|number| format!("SCARD post-{number}\r\n")).collect();
-        stream.write_all(pipeline.as_bytes()).unwrap();
-        let mut replies = [0; 400];
-        stream.read_exact(&mut replies).unwrap();
-        assert_eq!(String::from_utf8_lossy(&replies), ":1\r\n".repeat(100));
+        streams.iter().for_each(|mut stream| stream.write_all(pipeline.as_bytes()).unwrap());
+        for mut stream in &streams {
+            let mut replies = [0; 1_000];
+            stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+            stream.read_exact(&mut replies).unwrap();
+            assert_eq!(String::from_utf8_lossy(&replies), ":1\r\n".repeat(250));
+        }
     }
 }

@@ -17,12 +17,12 @@ pub(super) struct ClientStream<S> {
     stream: S,
     progress: Arc<Progress>,
     /// Whether bytes have arrived that `progress` has not heard of.
-    has_news: bool,
+    has_unreported_bytes: bool,
 }
 
 impl<S> ClientStream<S> {
     pub(super) const fn new(stream: S, progress: Arc<Progress>) -> Self {
-        Self { stream, progress, has_news: false }
+        Self { stream, progress, has_unreported_bytes: false }
     }
 }
 
@@ -34,10 +34,10 @@ impl<S: AsyncRead + Unpin> AsyncRead for ClientStream<S> {
     ) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
         let read = Pin::new(&mut self.stream).poll_read(context, buffer);
-        self.has_news |= buffer.filled().len() > before;
+        self.has_unreported_bytes |= buffer.filled().len() > before;
         // Nearly every head arrives at once, and hyper then does not read again before it answers. So the time of the first
         // byte is needed only if hyper has to wait for more.
-        if read.is_pending() && std::mem::take(&mut self.has_news) {
+        if read.is_pending() && std::mem::take(&mut self.has_unreported_bytes) {
             self.progress.received();
         }
         read
@@ -56,7 +56,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for ClientStream<S> {
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         ready!(Pin::new(&mut self.stream).poll_flush(context))?;
         if self.progress.flushed() {
-            self.has_news = false;
+            self.has_unreported_bytes = false;
         }
         Poll::Ready(Ok(()))
     }
