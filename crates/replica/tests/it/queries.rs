@@ -4,7 +4,6 @@ use likewise_replica::shards::query::entries::{Entries, WantedEntries};
 use likewise_replica::shards::query::node_request::NodeRequest;
 use likewise_replica::shards::query::streams::{self, Cursor, NextRound};
 use likewise_replica::shards::query::{QueryError, Tagged, answer, decode_answer, encode};
-use likewise_state::delta::Delta;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::page::{Listed, Order, PageRequest};
@@ -191,7 +190,7 @@ fn pages_of_entries_leave_nothing_out() {
         let mut query = Entries { wanted, position: Position::default(), instance: 0 };
         loop {
             let page = query.answer(&state);
-            let delta = Delta::decode(page.delta).unwrap();
+            let delta = page.delta;
             floors += delta.len() - delta.likes().count();
             merged.merge_delta(&delta);
             pages += 1;
@@ -206,7 +205,7 @@ fn pages_of_entries_leave_nothing_out() {
     let floors =
         Entries { wanted: WantedEntries::Floors, position: Position::default(), instance: 0 };
     let page = floors.answer(&state);
-    assert_eq!((Delta::decode(page.delta).unwrap().len(), page.next), (1, None));
+    assert_eq!((page.delta.len(), page.next), (1, None));
 }
 
 /// The replica answers short queries itself, and would stop the protocol for as long as it reads.
