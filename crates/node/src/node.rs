@@ -36,7 +36,6 @@ use likewise_replica::cluster::directory::Directory;
 use likewise_replica::cluster::member::{CountedMembers, Direction, LinkId, NodeId, Peer};
 use likewise_replica::cluster::shard::{OwnShard, Shard};
 use likewise_replica::input::Input;
-use likewise_replica::message::Message;
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::quorum::status::QuorumStatus;
 use likewise_replica::replica::Replica;
@@ -48,7 +47,7 @@ use likewise_replica::request::answer::Lookup;
 use likewise_replica::request::majority::{Agreed, Operation};
 use likewise_replica::request::memory::Memory;
 use likewise_replica::request::write::Writes;
-use likewise_replica::shards::forwarding::{Question, ShardStatus};
+use likewise_replica::shards::forwarding::{Question, ShardStatus, is_read_or_reply};
 use likewise_replica::shards::moving::placement::Saved;
 use likewise_replica::shards::moving::status::MoveStatus;
 use likewise_state::id::UserId;
@@ -401,7 +400,7 @@ impl Node {
         self.heard_peer();
         let permit = self.0.received.clone().acquire_owned().await.expect("it is never closed");
         // The node thread collects many writes for one sync, and answers a backlog of questions in few frames.
-        let is_quick = is_alone && Message::is_read_or_reply(&message);
+        let is_quick = is_alone && is_read_or_reply(&message);
         let event = Event::Received { link, message, _permit: permit };
         if is_quick {
             self.0.turns.queue(event);

@@ -66,7 +66,6 @@ use crate::limits::{CONTEXTS_MAX, QUORUM_MESSAGE_ITEMS_MAX};
 use crate::message::moving::MoveMessage;
 use crate::message::voter::{VoterReply, VoterRequest};
 use crate::request::trace::{TraceContext, put_contexts};
-use crate::shards::forwarding::is_write;
 
 pub mod voter;
 pub mod moving;
@@ -78,7 +77,8 @@ mod write_set;
 pub use forwarded::Numbered;
 pub use write_set::WriteSet;
 
-use forwarded::{first_item, numbered, put_numbered};
+pub(crate) use forwarded::first_item;
+use forwarded::{numbered, put_numbered};
 use quorum::{copy_state, identities, put_quorum_message, state_copied, voters_hash};
 use repair::{compare, put_ascending, put_slots, sketch, sketch_slots, slots, want};
 
@@ -89,8 +89,8 @@ pub const GROUPS: usize = 128;
 pub const GROUP_SLOTS: usize = SLOTS / GROUPS;
 
 /// The first bytes of the two messages of forwarding.
-const FORWARD: u8 = 20;
-const FORWARDED: u8 = 21;
+pub(crate) const FORWARD: u8 = 20;
+pub(crate) const FORWARDED: u8 = 21;
 
 /// A message from one replica to another.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -280,18 +280,6 @@ pub enum Message {
 }
 
 impl Message {
-    /// Whether these bytes are a [`Self::Forwarded`], or a [`Self::Forward`] that begins with a read. Such a message needs
-    /// no disk, and is handled quickly.
-    #[must_use]
-    pub fn is_read_or_reply(bytes: &[u8]) -> bool {
-        match bytes {
-            [FORWARD, questions @ ..] => {
-                first_item(questions).is_some_and(|first| !is_write(first))
-            }
-            other => other.first() == Some(&FORWARDED),
-        }
-    }
-
     /// The message as bytes.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {

@@ -162,7 +162,7 @@ impl Store {
         likers.digests().unwrap_or_else(|| self.digests_of_all(hasher, &likers.entries()))
     }
 
-    /// The same without a hasher. A post that stores its digests needs none, and neither does one without entries.
+    /// Like [`Self::digests`], but it makes the hasher only if the post has entries and does not store their digests.
     pub(crate) fn digests_of_post(
         &self,
         post: PostId<'_>,

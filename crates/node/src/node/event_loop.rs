@@ -29,7 +29,6 @@ use likewise_journal::writer::{self, Writer};
 use likewise_replica::cluster::member::LinkId;
 use likewise_replica::input::Input;
 use likewise_replica::limits::DISK_HANG_TIME;
-use likewise_replica::message::Message;
 use likewise_replica::output::{BatchId, Output};
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::replica::Replica;
@@ -39,6 +38,7 @@ use likewise_replica::request::id::RequestId;
 use likewise_replica::request::majority::Agreed;
 use likewise_replica::request::memory::Memory;
 use likewise_replica::request::write::Writes;
+use likewise_replica::shards::forwarding::is_read_or_reply;
 use likewise_state::delta::Delta;
 use likewise_state::removals::Removals;
 use likewise_state::state::Totals;
@@ -223,7 +223,7 @@ impl EventLoop {
     /// their cost. A write among them puts a batch at the journal, and so ends the skipping.
     fn can_skip_measurement(&self, input: &Input, now: Duration) -> bool {
         let is_question = match input {
-            Input::Received { message, .. } => Message::is_read_or_reply(message),
+            Input::Received { message, .. } => is_read_or_reply(message),
             input => matches!(input, Input::Ask { .. }),
         };
         is_question

@@ -26,7 +26,7 @@ pub(super) fn numbered(reader: &mut Reader<'_>) -> Result<Numbered, DecodeError>
 }
 
 /// The bytes of the first item, without reading the others.
-pub(super) fn first_item(bytes: &[u8]) -> Option<&[u8]> {
+pub(crate) fn first_item(bytes: &[u8]) -> Option<&[u8]> {
     let mut reader = Reader::new(bytes);
     let (_number, len) = (reader.varint().ok()?, reader.varint().ok()?);
     reader.bytes(len).ok()

@@ -31,7 +31,7 @@ use likewise_state::slot::Slots;
 
 use crate::cluster::directory::Directory;
 use crate::cluster::member::{LinkId, NodeId};
-use crate::message::Message;
+use crate::message::{FORWARD, FORWARDED, Message, first_item};
 use crate::request::answer::Durable;
 use crate::request::error::RequestError;
 use crate::request::write::{Outcome, Writes, Written};
@@ -52,9 +52,14 @@ const WRITE: u8 = 1;
 /// A set of slots follows, and then the question about them.
 const WITHIN: u8 = 2;
 
-/// Whether an encoded question begins as writes do.
-pub(crate) fn is_write(question: &[u8]) -> bool {
-    question.first() == Some(&WRITE)
+/// Whether an encoded message has replies, or questions that do not begin with writes to posts. That is a quick guess at
+/// how much work the message is: writes can still follow.
+#[must_use]
+pub fn is_read_or_reply(message: &[u8]) -> bool {
+    match message {
+        [FORWARD, questions @ ..] => !matches!(first_item(questions), None | Some([WRITE, ..])),
+        other => other.first() == Some(&FORWARDED),
+    }
 }
 
 /// Both sides of forwarding at one node.
@@ -107,7 +112,7 @@ impl Question {
 
     /// Whether it writes.
     pub(crate) fn is_write(&self) -> bool {
-        is_write(&self.bytes)
+        self.bytes[0] == WRITE
     }
 
     /// A query about the posts in some slots.
