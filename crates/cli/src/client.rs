@@ -143,6 +143,19 @@ impl Client {
         self.json(|url| self.agent.post(format!("{url}{path}")).content_type(media_type).send(body))
     }
 
+    /// Like [`Self::post`], without waiting for a busy node.
+    pub(crate) fn post_once(
+        &self,
+        path: &str,
+        media_type: &str,
+        body: &[u8],
+    ) -> Result<Answer, ClientError> {
+        self.ask_in_turn(|url| {
+            let sent = self.agent.post(format!("{url}{path}")).content_type(media_type).send(body);
+            Answer::parse(url, text(url, &mut accepted(url, sent)?)?)
+        })
+    }
+
     /// POST of many likes, one JSON object a line. The answer counts the rejected ones, also if that is all of them.
     ///
     /// # Errors

@@ -5,6 +5,7 @@
 
 use std::io::Read;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread;
 
@@ -22,8 +23,11 @@ use crate::args::backup::RestoreArgs;
 use crate::backup::reading::for_each_part;
 use crate::backup::selection::Selection;
 use crate::client::Client;
+use crate::client::answer::Answer;
 use crate::error::ClientError;
 use crate::output::{note, print};
+
+const PATH: &str = "/v1/restore";
 
 /// The requests that a single backup has open at once. A node merges each of them on another core, and allows eight.
 const CONNECTIONS: usize = 4;
@@ -39,6 +43,9 @@ pub(super) struct Sender<'a> {
     progress: Mutex<Progress>,
     /// The first request that has failed. No request begins after it.
     failure: Mutex<Option<ClientError>>,
+    /// Whether the node has said that it is busy or full. From then on, a connection sends only while it has the `turn`.
+    is_crowded: AtomicBool,
+    turn: Mutex<()>,
 }
 
 /// The sums of the node's answers.
@@ -106,7 +113,8 @@ impl Requests<'_> {
 
 impl<'a> Sender<'a> {
     pub(super) fn new(client: &'a Client, bar: ProgressBar) -> Self {
-        Self { client, bar, progress: Mutex::default(), failure: Mutex::default() }
+        let (progress, failure, is_crowded, turn) = Default::default();
+        Self { client, bar, progress, failure, is_crowded, turn }
     }
 
     pub(super) fn progress(&self) -> Progress {
@@ -172,27 +180,43 @@ impl<'a> Sender<'a> {
     /// Sends requests until there are no more, or until any request has failed.
     fn run_connection(&self, waiting: &Mutex<Receiver<Vec<Request>>>) {
         for request in std::iter::from_fn(|| waiting.lock().recv().ok()).flatten() {
-            if self.failure.lock().is_some() {
-                return;
-            }
-            if let Err(error) = self.post(&request) {
-                self.failure.lock().get_or_insert(error);
+            if !self.post_beside_others(&request) {
                 return;
             }
         }
     }
 
-    fn post(&self, request: &Request) -> Result<(), ClientError> {
-        let answer = loop {
-            let answered = self.progress().blocks;
-            match self.client.post("/v1/restore", MEDIA_TYPE, &request.body) {
-                // If another request has finished meanwhile, the node has had room only for the other connections. Their
-                // requests are finite, and so are these attempts.
-                Err(ClientError::Refused { retry_after: Some(_), .. })
-                    if self.progress().blocks > answered => {}
-                answer => break answer?,
+    /// Sends a request while other connections send theirs. Returns whether the restore goes on.
+    ///
+    /// Each open request takes some of the node's memory, and one of its permits. So after the first refusal, the
+    /// connections take turns, and the node needs no more room than for one of them.
+    fn post_beside_others(&self, request: &Request) -> bool {
+        let has_failed = || self.failure.lock().is_some();
+        if !self.is_crowded.load(Ordering::Relaxed) && !has_failed() {
+            match self.client.post_once(PATH, MEDIA_TYPE, &request.body) {
+                Err(ClientError::Refused { retry_after: Some(_), .. }) => {
+                    self.is_crowded.store(true, Ordering::Relaxed);
+                }
+                answer => {
+                    return self.goes_on(answer.and_then(|answer| self.count(request, &answer)));
+                }
             }
-        };
+        }
+        let _turn = self.turn.lock();
+        !has_failed() && self.goes_on(self.post(request))
+    }
+
+    /// Keeps the first failure, and returns whether this request has succeeded.
+    fn goes_on(&self, result: Result<(), ClientError>) -> bool {
+        result.map_err(|error| _ = self.failure.lock().get_or_insert(error)).is_ok()
+    }
+
+    /// Sends a request, and repeats it for a while if the node is busy.
+    fn post(&self, request: &Request) -> Result<(), ClientError> {
+        self.count(request, &self.client.post(PATH, MEDIA_TYPE, &request.body)?)
+    }
+
+    fn count(&self, request: &Request, answer: &Answer) -> Result<(), ClientError> {
         let RestoredAnswer { entries, changed, void } = answer.read()?;
         let progress = &mut *self.progress.lock();
         progress.blocks += request.blocks;

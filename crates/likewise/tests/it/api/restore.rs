@@ -68,7 +68,10 @@ fn with_history() -> Served {
             // A third of the likes are of one post, which takes several blocks.
             let post = if n.is_multiple_of(3) { 0 } else { n % 499 };
             let (post, user) = (format!("post-{post}"), format!("user-{}", n / 2));
-            format!("{}\n", json!({ "post": post, "kind": kind, "user": user, "liked": n % 7 > 0 }))
+            format!(
+                "{}\n",
+                json!({ "post": post, "kind": kind, "user": user, "liked": !n.is_multiple_of(7) })
+            )
         };
         let lines: String = users.map(line).collect();
         assert_eq!(client.request("POST", "/v1/likes", &[], lines.as_bytes()).status, 200);
