@@ -86,7 +86,7 @@ fn from_file(
     let Some(client) = client else { return report_check(args, &json, &sentence) };
     file.rewind().map_err(ClientError::file(format!("read {name}")))?;
     let (sender, blocks) = (Sender::new(client, progress(size)), summary.footer.blocks);
-    sender.send_file(&name, file).map_err(|cause| {
+    sender.send_file(&name, file, size).map_err(|cause| {
         cause.after(format!(
             "{} of {blocks} blocks of {name} were restored",
             sender.progress().blocks

@@ -29,8 +29,12 @@ use crate::output::{note, print};
 
 const PATH: &str = "/v1/restore";
 
-/// The requests that a single backup has open at once. A node merges each of them on another core, and allows eight.
+/// The requests that a large backup has open at once. A node merges each of them on another core, and allows eight.
 const CONNECTIONS: usize = 4;
+
+/// A smaller backup gets one connection. More would save only seconds, and their buffers could fill a small node that has
+/// just enough memory for the likes.
+const LARGE_BACKUP_BYTES: u64 = 32 << 20;
 
 /// The requests that one connection sends in a row. So the connections are megabytes apart in the backup, and seldom have
 /// posts of the same slot, for whose lock they would wait.
@@ -122,8 +126,14 @@ impl<'a> Sender<'a> {
     }
 
     /// Sends the blocks of a single backup as they are. The caller has checked the backup, so no block is decompressed.
-    pub(super) fn send_file(&self, name: &str, file: impl Read) -> Result<(), ClientError> {
-        let sent = self.send(CONNECTIONS, |requests| {
+    pub(super) fn send_file(
+        &self,
+        name: &str,
+        file: impl Read,
+        size: Option<u64>,
+    ) -> Result<(), ClientError> {
+        let connections = if size >= Some(LARGE_BACKUP_BYTES) { CONNECTIONS } else { 1 };
+        let sent = self.send(connections, |requests| {
             // The file is not locked, so its checksums are compared again on the way.
             for_each_part(Reader::without_entries(), name, file, |part| {
                 match part.content {

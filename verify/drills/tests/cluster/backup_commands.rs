@@ -7,12 +7,17 @@ use std::process::{Output, Stdio};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use likewise_backup::format::Header;
 use likewise_backup::reader::{Content, Reader};
+use likewise_backup::writer::Writer;
 use likewise_harness::binary;
+use likewise_harness::client::metric;
 use likewise_harness::client::{agent, get, send};
 use likewise_harness::command::output;
 use likewise_harness::node::Node;
 use likewise_harness::wait::{SetOnDrop, TIMEOUT};
+use likewise_state::id::Like;
+use likewise_state::length::CausalLength;
 use likewise_state::state::{Keys, State};
 use serde_json::{Value, json};
 
@@ -93,6 +98,179 @@ fn a_restored_node_has_the_same_likes_and_versions() {
     // A second restore changes nothing, and the first one is durable.
     let said = output(&empty.url, &["restore", file]);
     assert!(said.contains("; 0 of 20052 entries changed"), "{said}");
+    empty.kill();
+    let empty = Node::start(&path("b"), &[]);
+    assert_eq!(empty.digest(), before);
+
+    // Another cluster has another digest key, and distributes posts over slots differently.
+    let key = path("key");
+    output("http://127.0.0.1:1", &["keygen", key.to_str().unwrap()]);
+    let other_cluster = ["--cluster", "127.0.0.1:0", "--cluster-key-file", key.to_str().unwrap()];
+    let other = Node::start(&path("c"), &other_cluster);
+    output(&other.url, &["restore", file]);
+    assert_ne!(other.digest(), before);
+    assert_eq!(exported(&other), exported(&node));
+}
+
+#[test]
+fn a_restore_does_not_undo_newer_changes() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("f");
+    let file = file.to_str().unwrap();
+    let node = Node::start(&folder.path().join("a"), &[]);
+    for user in ["stays", "undone", "redone"] {
+        output(&node.url, &["like", "p", user]);
+    }
+    output(&node.url, &["like", "p", "back"]);
+    output(&node.url, &["unlike", "p", "back"]);
+    output(&node.url, &["backup", file]);
+    output(&node.url, &["unlike", "p", "undone"]);
+    output(&node.url, &["unlike", "p", "redone"]);
+    output(&node.url, &["like", "p", "redone"]);
+    output(&node.url, &["like", "p", "back"]);
+    output(&node.url, &["like", "p", "new"]);
+    let before = node.digest();
+    let said = output(&node.url, &["restore", file]);
+    assert!(said.contains("; 0 of 4 entries changed"), "{said}");
+    assert_eq!(node.digest(), before);
+    assert_eq!(output(&node.url, &["users", "p"]), "back\nnew\nredone\nstays\n");
+    // A node that has lost some likes gets them back, and keeps its own.
+    let other = Node::start(&folder.path().join("b"), &[]);
+    output(&other.url, &["like", "p", "own"]);
+    output(&other.url, &["restore", file]);
+    assert_eq!(output(&other.url, &["users", "p"]), "own\nredone\nstays\nundone\n");
+}
+
+#[test]
+fn a_damaged_backup_restores_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("f");
+    let name = file.to_str().unwrap();
+    let node = Node::start(&folder.path().join("a"), &[]);
+    import(&node, folder.path(), many_lines());
+    output(&node.url, &["backup", name]);
+    let whole = std::fs::read(&file).unwrap();
+    let empty = Node::start(&folder.path().join("b"), &[]);
+    let mut flipped = whole.clone();
+    // Damage the last block, so that all others are valid.
+    let at = flipped.len() - 200;
+    flipped[at] ^= 1;
+    for (damaged, expected) in [
+        (&whole[..whole.len() - 1], "the backup ends within its footer"),
+        (&whole[..whole.len() - 400], "the backup ends within its block"),
+        (&flipped, "checksum mismatch in the block"),
+        (b"", "the backup ends within its header"),
+        (b"{\"post\":\"p\"}\n", "not a Likewise backup: bad magic bytes"),
+    ] {
+        std::fs::write(&file, damaged).unwrap();
+        for arguments in [&["restore", name][..], &["restore", "--check", name]] {
+            let (code, report) = failure(&empty.url, arguments);
+            assert_eq!(code, Some(1), "{report}");
+            let invalid = format!("invalid backup {name}: at byte ");
+            assert!(report.contains(expected) && report.contains(&invalid), "{report}");
+            assert!(report.contains("use another copy of it"), "{report}");
+        }
+    }
+    assert_eq!(exported(&empty).len(), 0);
+    let (code, report) = failure(&empty.url, &["restore", "-"]);
+    assert!(code == Some(2) && report.contains("use a file"), "{report}");
+}
+
+#[test]
+fn a_backup_replaces_a_file_only_on_request_and_leaves_no_partial_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("f");
+    let name = file.to_str().unwrap();
+    let node = Node::start(&folder.path().join("data"), &[]);
+    output(&node.url, &["like", "p", "ann"]);
+    std::fs::write(&file, "precious").unwrap();
+    let (code, report) = failure(&node.url, &["backup", name]);
+    assert!(code == Some(1) && report.contains("overwrite it with --force"), "{report}");
+    assert_eq!(std::fs::read(&file).unwrap(), b"precious");
+    let report = json_of(&output(&node.url, &["backup", name, "--force", "--json"]));
+    assert_eq!((&report["entries"], &report["node"]), (&json!(1), &json!("tested")));
+    // Standard output gets the same bytes, except for the times.
+    let piped = run(&node.url, &["backup", "-"]).stdout;
+    let kept = entries_of(&std::fs::read(&file).unwrap());
+    assert_eq!(entries_of(&piped).root_digest(), kept.root_digest());
+
+    // A server that sends an incomplete backup in a complete response.
+    let half = piped[..piped.len() - 20].to_vec();
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    let server = std::thread::spawn(move || {
+        for _ in 0..2 {
+            let (mut stream, _) = listener.accept().unwrap();
+            let _ = stream.read(&mut [0; 4096]).unwrap();
+            let head = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n", half.len());
+            stream.write_all(&[head.as_bytes(), &half].concat()).unwrap();
+        }
+    });
+    let (code, report) = failure(&url, &["backup", folder.path().join("g").to_str().unwrap()]);
+    let invalid = format!("invalid backup from {url}: at byte ");
+    assert!(code == Some(1) && report.contains(&invalid), "{report}");
+    let piped = run(&url, &["backup", "-"]);
+    assert_eq!(piped.status.code(), Some(1), "{piped:?}");
+    server.join().unwrap();
+    let names = std::fs::read_dir(folder.path()).unwrap();
+    let mut names: Vec<_> = names.map(|entry| entry.unwrap().file_name()).collect();
+    names.sort();
+    assert_eq!(names, ["data", "f"]);
+}
+
+/// The likes and lengths in a complete backup.
+fn entries_of(bytes: &[u8]) -> State {
+    let state = State::new(Keys::for_tests());
+    let mut reader = Reader::default();
+    reader.push(bytes);
+    while let Some(part) = reader.next_part().unwrap() {
+        if let Content::Block(delta) = part.content {
+            state.merge_delta(&delta);
+        }
+    }
+    reader.finish().unwrap();
+    state
+}
+
+/// Forwards one connection to `to`, and closes it after the client has sent this many bytes.
+fn relay_and_break(listener: &TcpListener, to: SocketAddr, bytes: u64) {
+    let (client, _) = listener.accept().unwrap();
+    let server = TcpStream::connect(to).unwrap();
+    let back = (server.try_clone().unwrap(), client.try_clone().unwrap());
+    let answers = std::thread::spawn(move || {
+        let (mut from, mut to) = back;
+        let _ = std::io::copy(&mut from, &mut to);
+    });
+    let _ = std::io::copy(&mut (&client).take(bytes), &mut &server);
+    let _ = server.shutdown(Shutdown::Both);
+    let _ = client.shutdown(Shutdown::Both);
+    answers.join().unwrap();
+}
+
+#[test]
+fn a_large_backup_is_restored_over_several_connections_or_fails_as_a_whole() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("f");
+    let name = file.to_str().unwrap();
+    let hash = |n: u64| n.wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(31).wrapping_mul(n | 1);
+    let (mut writer, mut bytes) = Writer::begin(&Header::default());
+    for n in 0..80_000 {
+        // Ids of 512 random characters, which compress badly.
+        let user = (0..64)
+            .flat_map(|word| (hash(hash(n * 64 + word)) & 0x7f7f_7f7f_7f7f_7f7f).to_be_bytes());
+        let (post, user) = (format!("post-{}", n / 90), String::from_utf8(user.collect()).unwrap());
+        let like = Like::new(&post, "like", &user).unwrap();
+        bytes.extend(writer.push(like, CausalLength::LIKED_ONCE).unwrap_or_default());
+    }
+    bytes.extend(writer.finish(0));
+    assert!(bytes.len() > 32 << 20, "{} bytes get only one connection", bytes.len());
+    std::fs::write(&file, bytes).unwrap();
+
+    let mut empty = Node::start(&folder.path().join("b"), &[]);
+    let report = json_of(&output(&empty.url, &["restore", name, "--json"]));
+    assert_eq!([&report["restored"], &report["changed"]], [80_000, 80_000]);
+    assert_eq!(metric(&empty.url, "likewise_likes"), Ok(80_000.0));
+
     empty.kill();
     let empty = Node::start(&path("b"), &[]);
     assert_eq!(empty.digest(), before);
