@@ -34,8 +34,8 @@ mod serving;
 
 /// A read that has begun. Await it for the answer.
 ///
-/// A question to another shard leaves even if no one awaits it yet. So a caller can begin several reads before it awaits the first one,
-/// and then waits for one round trip.
+/// A question to another shard leaves before anyone awaits the answer. So a caller can begin several reads, and then
+/// waits for one round trip.
 #[must_use]
 pub struct Reading<A>(Progress<A>);
 

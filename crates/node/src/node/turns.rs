@@ -10,8 +10,8 @@
 //! client 3:                      send ────────────────────────────────┘ awaits
 //! ```
 //!
-//! A small read of another shard passes an event loop three times: when it leaves, at the other node, and when its reply
-//! arrives. For these events, the thread that has them tries to run the turn, also on a node that syncs its writes.
+//! A small read of another shard passes an event loop three times: when the question leaves, at the other node, and when
+//! the reply arrives. The thread that has such an event tries to run the turn, even with `--durability always`.
 
 use crate::sync::Mutex;
 use crate::sync::atomic::{AtomicBool, AtomicUsize, Ordering, fence};

@@ -35,7 +35,7 @@ pub(crate) struct ShardWrites {
     pub(crate) slots: Slots,
 }
 
-/// A request that the thread of its client has divided, because other nodes answer for some of its posts.
+/// A request that the request thread has divided, because other nodes answer for some of the posts.
 #[derive(Debug)]
 pub(crate) struct Divided {
     pub(crate) division: Division,

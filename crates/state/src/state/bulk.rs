@@ -96,7 +96,7 @@ impl State {
     }
 }
 
-/// Whether a like changes only its own record. A kind that excludes others can change their records too, and a like of a
+/// Whether a like changes only its own record. A vote can also change the record of another choice, and a like of a
 /// later generation can raise floors. So such likes are merged one by one, and so are floors.
 fn is_plain(kind: Kind<'_>, value: Value) -> bool {
     kind.group().is_none() && !value.length().is_past_first_generation()

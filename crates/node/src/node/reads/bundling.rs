@@ -156,7 +156,7 @@ impl Node {
         self.0.turns.run_here();
     }
 
-    /// Asks for the reads of one shard in their order, unless they must wait. Each bundle gets its own task.
+    /// Sends the held reads of one shard in order, unless the shard has too many unanswered bundles. Each bundle gets a task.
     fn send_held(&self, shard: &Shard, queue: &mut ShardQueue) {
         let now = Instant::now();
         if queue.must_hold(now) {

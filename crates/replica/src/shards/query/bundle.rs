@@ -1,6 +1,6 @@
 //! Many small reads as one query.
 //!
-//! It costs a node far more to route a question, to track it and to answer it than to look up a count. So the reads of
+//! Routing and tracking a question costs a node far more than looking up a count. So the reads of
 //! many clients share one question.
 //!
 //! ```text

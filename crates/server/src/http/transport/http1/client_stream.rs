@@ -1,4 +1,4 @@
-//! The connection of a client as hyper sees it. It tells the [`Progress`] when a head is incomplete, and when a response is sent.
+//! The byte stream between a client and hyper. The stream tells the [`Progress`] when a head is incomplete, and when a response is sent.
 
 use std::io;
 use std::pin::Pin;
