@@ -2,7 +2,7 @@
 
 use libdeflater::{CompressionLvl, Compressor, Decompressor};
 
-/// Compresses a block at the fastest level. Higher levels take several times as long, and save at most a fifth.
+/// Compresses a block at the fastest level, because the node that makes a backup also serves clients.
 pub(crate) fn compress(plain: &[u8]) -> Vec<u8> {
     let mut compressor = Compressor::new(CompressionLvl::new(1).expect("the level exists"));
     let mut payload = vec![0; compressor.deflate_compress_bound(plain.len())];

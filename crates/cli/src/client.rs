@@ -140,7 +140,7 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the request.
     pub fn post(&self, path: &str, media_type: &str, body: &[u8]) -> Result<Answer, ClientError> {
-        self.json(|url| self.agent.post(format!("{url}{path}")).content_type(media_type).send(body))
+        self.json(|url| self.send_post(url, path, media_type, body))
     }
 
     /// Like [`Self::post`], without waiting for a busy node.
@@ -150,10 +150,11 @@ impl Client {
         media_type: &str,
         body: &[u8],
     ) -> Result<Answer, ClientError> {
-        self.ask_in_turn(|url| {
-            let sent = self.agent.post(format!("{url}{path}")).content_type(media_type).send(body);
-            Answer::parse(url, text(url, &mut accepted(url, sent)?)?)
-        })
+        self.ask_in_turn(|url| answer_of(url, self.send_post(url, path, media_type, body)))
+    }
+
+    fn send_post(&self, url: &str, path: &str, media_type: &str, body: &[u8]) -> Sent {
+        self.agent.post(format!("{url}{path}")).content_type(media_type).send(body)
     }
 
     /// POST of many likes, one JSON object a line. The answer counts the rejected ones, also if that is all of them.
@@ -162,8 +163,7 @@ impl Client {
     /// If the node can't be reached or refuses the whole request.
     pub(crate) fn write_lines(&self, path: &str, lines: &[u8]) -> Result<BulkAnswer, ClientError> {
         self.ask_patiently(NO_MAJORITY, |url| {
-            let request = self.agent.post(format!("{url}{path}"));
-            let sent = request.content_type("application/x-ndjson").send(lines);
+            let sent = self.send_post(url, path, "application/x-ndjson", lines);
             let mut response = sent.map_err(unreachable(url))?;
             let text = text(url, &mut response)?;
             let status = response.status();
@@ -217,9 +217,7 @@ impl Client {
     }
 
     fn json(&self, send: impl Fn(&str) -> Sent) -> Result<Answer, ClientError> {
-        self.ask_patiently(NO_MAJORITY, |url| {
-            Answer::parse(url, text(url, &mut accepted(url, send(url))?)?)
-        })
+        self.ask_patiently(NO_MAJORITY, |url| answer_of(url, send(url)))
     }
 
     /// The error for an answer that ends too early.
@@ -230,6 +228,11 @@ impl Client {
 
 /// What has become of a request.
 type Sent = Result<Response<Body>, ureq::Error>;
+
+/// Reads the JSON of a successful response.
+fn answer_of(url: &str, sent: Sent) -> Result<Answer, ClientError> {
+    Answer::parse(url, text(url, &mut accepted(url, sent)?)?)
+}
 
 /// Passes on a successful response of the node at `url`, and turns anything else into an error.
 fn accepted(url: &str, sent: Sent) -> Result<Response<Body>, ClientError> {

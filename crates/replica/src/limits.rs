@@ -329,6 +329,10 @@ pub const MAP_NAME_BYTES_MAX: usize = 255;
 /// [`Overloaded`](crate::request::error::RequestError::Overloaded).
 pub const FORWARDED_MAX: usize = 16_384;
 
+/// Clicks of several clients that are forwarded as one question. Further ones begin another question. With the longest ids,
+/// so many clicks stay below [`FORWARDED_WRITES_BYTES`].
+pub const BUNDLED_WRITES_MAX: usize = 128;
+
 /// Bytes of the writes that are forwarded as one question. More are divided. The last write may exceed it.
 pub const FORWARDED_WRITES_BYTES: usize = 256 << 10;
 

@@ -15,7 +15,7 @@
 //! |---|---|
 //! | `role` | which of the state machines a node has |
 //! | `writes` | the first step of every write, and the loop that turns each answer into the next step |
-//! | `dividing`, `erasing`, `majority` | the writes that take several steps |
+//! | `bundling`, `dividing`, `erasing`, `majority` | the writes that take several steps |
 //! | `forwarding`, `long_reads` | how this node answers the questions of other nodes |
 //! | `moving` | how requests follow the slots that move |
 //! | `status` | what the node can ask about the replica |
@@ -52,6 +52,7 @@ use crate::shards::moving::placement::Saved;
 
 mod role;
 mod writes;
+mod bundling;
 mod dividing;
 mod erasing;
 mod majority;
@@ -60,6 +61,7 @@ mod long_reads;
 mod moving;
 mod status;
 
+use bundling::Bundles;
 use dividing::Divisions;
 use erasing::Erasure;
 use long_reads::LongReads;
@@ -73,6 +75,7 @@ pub struct Replica {
     role: Role,
     directory: Arc<Directory>,
     // Requests that take several steps. Each step waits in one of the state machines, whose limits bound these too.
+    bundles: Bundles,
     divisions: Divisions,
     erasures: BTreeMap<RequestId, Erasure>,
     by_majority: BTreeMap<RequestId, MajorityWrite>,
@@ -95,6 +98,7 @@ impl Replica {
             replication: Replication::new(me, state, bounds, directory.clone()),
             role: Role::Plain,
             directory,
+            bundles: Bundles::default(),
             divisions: Divisions::default(),
             erasures: BTreeMap::new(),
             by_majority: BTreeMap::new(),
@@ -172,6 +176,10 @@ impl Replica {
         if let Some(forwarding) = self.role.forwarding_mut() {
             forwarding.asking.expire(now);
         }
+        // Any other input may move a slot, and a handover waits only for the questions that were sent.
+        if !matches!(input, Input::Write { .. } | Input::Merged { .. }) {
+            self.send_bundles();
+        }
         match input {
             Input::Write { request, writes } => self.write(request, writes),
             Input::Merged { request, merged } => self.accept_merged(request, merged),
@@ -226,8 +234,9 @@ impl Replica {
             self.replication.fill_outboxes();
         }
         // 3. The parts of a divided request leave before replication does. If the floor of a user reached another shard
-        //    by replication first, that shard would report that its part has changed nothing.
-        if !self.divisions.is_empty()
+        //    by replication first, that shard would report that its part has changed nothing. Bundles leave here too, so
+        //    that the other shard's disk need not wait for this node's.
+        if (!self.divisions.is_empty() || self.bundles.are_sent())
             && let Some(output) = self.poll_forwarding()
         {
             return Some(output);

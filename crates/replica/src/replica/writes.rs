@@ -3,7 +3,8 @@
 //! | request | steps | module |
 //! |---|---|---|
 //! | posts of this node | merge, and wait for the disk | [`crate::replication`] |
-//! | posts of several shards | the same in each shard at once | `dividing` |
+//! | one post of another shard | forward the write, together with those of other clients | `bundling` |
+//! | posts of several shards | merge or forward a part for each shard, all at once | `dividing` |
 //! | a user is cleared or erased in several shards | count the likes; divide; raise the floors that differ | `erasing` |
 //! | a like by majority | ask the voters | `majority` |
 //! | the unlike of a group by majority | read the choice from the voters; ask them to unlike it | `majority` |
@@ -34,6 +35,8 @@ impl Replica {
         let slots = writes.slots(&self.replication.state, &Slots::ALL);
         if self.directory.here().includes(&slots) {
             self.replication.write_or_wait(Origin::Client(request), writes);
+        } else if writes.len() == 1 && slots.len() == 1 {
+            self.forward_single(request, writes, slots);
         } else if erased_user(&writes).is_some() {
             self.begin_erasure(request, writes);
         } else {
@@ -59,6 +62,11 @@ impl Replica {
         loop {
             let finished = match self.replication.answers.pop_front() {
                 Some((origin, answer)) => Finished::Answered(origin, answer),
+                None if self.bundles.are_growing() => {
+                    // The turn has no more inputs. A bundle may fail at once, which gives further answers.
+                    self.send_bundles();
+                    continue;
+                }
                 None => self.role.forwarding_mut()?.asking.poll_finished()?,
             };
             match finished {
@@ -83,10 +91,14 @@ impl Replica {
             Finished::Answered(Origin::Part(id), Answer::Write(result)) => {
                 self.part_answered(id, result)
             }
+            Finished::Answered(Origin::Bundle(first), Answer::Write(result)) => {
+                self.bundle_answered(first, result)
+            }
             Finished::Answered(Origin::Count(request), Answer::Query(result)) => {
                 self.counted(request, result)
             }
             Finished::DivideAgain(Origin::Part(id)) => self.divide_again(id),
+            Finished::DivideAgain(Origin::Bundle(first)) => self.unbundle(first),
             other => unreachable!("this is not the answer that its origin waits for: {other:?}"),
         }
     }

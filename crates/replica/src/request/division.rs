@@ -59,6 +59,16 @@ impl Writes {
     }
 }
 
+impl Durable {
+    /// Checks the reply of another node to so many writes. With another number of outcomes, each outcome is unknown.
+    pub(crate) fn of_writes(mut self, writes: usize) -> Self {
+        if self.outcomes.len() != writes {
+            self.outcomes = vec![Err(Refusal::OutcomeUnknown); writes];
+        }
+        self
+    }
+}
+
 impl ShardWrites {
     /// Divides this part by groups of slots, which together have all slots of the part. Each new part comes with the
     /// number of its group. A group gets another part when its last part has `bytes_max`.
@@ -68,13 +78,6 @@ impl ShardWrites {
         bytes_max: usize,
         state: &State,
     ) -> Vec<(usize, Self)> {
-        // A single like needs no copy.
-        if self.writes.len() == 1
-            && self.slots.len() == 1
-            && let Some(group) = groups.iter().position(|group| group.includes(&self.slots))
-        {
-            return vec![(group, self)];
-        }
         let mut parts: Vec<(usize, Self)> = Vec::new();
         // For each group, the index of the part that takes its next write.
         let mut filling: Vec<Option<usize>> = vec![None; groups.len()];
@@ -137,8 +140,7 @@ impl Division {
         let is_only_part =
             self.open == 0 && self.outcomes.iter().all(Vec::is_empty) && self.first_round.is_none();
         let outcomes = match result {
-            Ok(Durable { outcomes, .. }) if outcomes.len() == writes => outcomes,
-            Ok(_) => vec![Err(Refusal::OutcomeUnknown); writes],
+            Ok(durable) => durable.of_writes(writes).outcomes,
             // The client gets the error itself, which names the shard.
             Err(error) if is_only_part => return Joined::Done(Err(error)),
             // A shard that fails takes only the writes for its own posts with it.

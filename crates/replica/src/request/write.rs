@@ -304,6 +304,26 @@ impl Writes {
         })
     }
 
+    /// Whether this is a single click whose outcome is the same in a list with the clicks of other clients. That is not so for
+    /// a vote, because only a list of one write names the choice that it has replaced.
+    pub(crate) fn is_shareable_click(&self) -> bool {
+        let is_click = |write| match write {
+            Write::Like(like, Change::Action { .. }) => like.kind.group().is_none(),
+            _ => false,
+        };
+        self.len() == 1 && self.trace.is_none() && self.iter().all(is_click)
+    }
+
+    /// One list with the writes of several lists that have the same time.
+    pub(crate) fn joined<'a>(lists: impl Iterator<Item = &'a Self>) -> Self {
+        let mut joined = Self::default();
+        for list in lists {
+            joined.now = list.now;
+            list.iter().for_each(|write| joined.add(write));
+        }
+        joined
+    }
+
     /// Whether any write changes, implies or overrules a floor.
     pub(crate) const fn concerns_floors(&self) -> bool {
         self.concerns_floors

@@ -106,8 +106,13 @@ impl Question {
     }
 
     /// Whether it has the reads of several clients.
-    pub(crate) const fn is_bundle(&self) -> bool {
-        self.requests > 1
+    pub(crate) fn is_bundle_of_reads(&self) -> bool {
+        self.requests > 1 && !self.is_write()
+    }
+
+    /// The same question, which stands for so many requests of clients.
+    pub(crate) fn of_requests(self, requests: usize) -> Self {
+        Self { requests: requests as u32, ..self }
     }
 
     /// Whether it writes.
@@ -130,8 +135,8 @@ impl Question {
     /// Some encoded queries that a [`bundle`] can have, about the posts in these slots.
     #[must_use]
     pub fn bundle<'a>(queries: impl ExactSizeIterator<Item = &'a [u8]>, slots: Slots) -> Self {
-        let requests = queries.len() as u32;
-        Self { requests, ..Self::read(&Bundle(&bundle::join(queries)), slots) }
+        let requests = queries.len();
+        Self::read(&Bundle(&bundle::join(queries)), slots).of_requests(requests)
     }
 
     /// An encoded query or request.

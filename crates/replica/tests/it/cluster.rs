@@ -418,6 +418,24 @@ impl Cluster {
         self.request(node, |request| Input::Write { request, writes })
     }
 
+    /// Passes in several requests before the replica is polled, and returns their numbers.
+    pub(crate) fn write_in_one_turn(
+        &mut self,
+        node: usize,
+        all: impl IntoIterator<Item = Writes>,
+    ) -> Vec<u64> {
+        let (writer, mut requests) = (&mut self.nodes[node], Vec::new());
+        for writes in all {
+            writer.requests += 1;
+            requests.push(writer.requests);
+            writer
+                .replica
+                .handle(Input::Write { request: RequestId(writer.requests), writes }, self.now);
+        }
+        self.poll(node);
+        requests
+    }
+
     /// Passes in a request with its number, and returns the number.
     pub(crate) fn request(&mut self, node: usize, input: impl FnOnce(RequestId) -> Input) -> u64 {
         self.nodes[node].requests += 1;

@@ -104,6 +104,36 @@ fn opening_divides_the_likes_and_closing_brings_them_back() {
     assert!(cluster.closed.is_empty(), "{:?}", cluster.closed);
 }
 
+/// The slots of a bundle get different owners, so the bundle must fall apart.
+#[test]
+fn bundled_clicks_count_once_while_their_slots_move() {
+    let mut cluster = cluster(Bounds::default());
+    let mut requests = Vec::new();
+    for map in [grown(), grown().closed(&b())] {
+        cluster.handle(3, Input::Map(map.clone()));
+        while (0..4).map(|node| status(&cluster, node)).any(|at| at.map != map || at.is_moving()) {
+            for node in [0, 2] {
+                let user = format!("clicker-{}", requests.len());
+                let likes = (0..POSTS).step_by(10).map(|post| {
+                    let post = format!("post-{post}");
+                    Writes::one(Like::new(&post, "like", &user).unwrap(), Action::Like, None)
+                });
+                let numbers = cluster.write_in_one_turn(node, likes);
+                requests.extend(numbers.into_iter().map(|number| (node, number)));
+            }
+            cluster.run_for(Duration::from_millis(3));
+        }
+        settle(&mut cluster, &map);
+    }
+    for &(node, request) in &requests {
+        let answer = cluster.answer(node, request);
+        let is_new = |outcomes: &[Outcome]| matches!(outcomes, [Ok(written)] if written.is_new);
+        assert!(matches!(&answer, Answer::Write(Ok(done)) if is_new(&done.outcomes)), "{answer:?}");
+    }
+    let all = (POSTS + requests.len()) as u64;
+    assert_eq!(likes(&cluster), [all, all, 0, 0]);
+}
+
 #[test]
 fn other_copies_never_undo_a_closing() {
     let mut map = grown().closed(&b());

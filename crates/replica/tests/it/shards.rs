@@ -31,22 +31,22 @@ use crate::deletions::change_at;
 const NODES: usize = 2;
 
 /// The name of the shard that most tests ask.
-const OTHER: &str = "shard-1";
+pub(crate) const OTHER: &str = "shard-1";
 
 type Result<T> = std::result::Result<T, RequestError>;
 
-fn shard(number: usize) -> Shard {
+pub(crate) fn shard(number: usize) -> Shard {
     format!("shard-{number}").into()
 }
 
-struct Sharded {
-    cluster: Cluster,
+pub(crate) struct Sharded {
+    pub(crate) cluster: Cluster,
     shards: Shards,
 }
 
 impl Sharded {
     /// Connected nodes: the first two are of shard 0, the next two of shard 1, and so on.
-    fn new(count: usize, bounds: Bounds) -> Self {
+    pub(crate) fn new(count: usize, bounds: Bounds) -> Self {
         let names = (0..count).map(|number| format!("shard-{number}"));
         let shards = Shards::new(names).unwrap();
         let mut cluster = Cluster::with_bounds(count * NODES, bounds);
@@ -77,7 +77,7 @@ impl Sharded {
     }
 
     /// A post of a shard.
-    fn post_of(&self, number: usize) -> String {
+    pub(crate) fn post_of(&self, number: usize) -> String {
         let state = &self.cluster.nodes[0].state;
         let holder = |post: &String| self.shards.owner(state.slot(PostId::new(post).unwrap()));
         (0..)
@@ -91,7 +91,7 @@ impl Sharded {
         self.cluster.request(node, |request| Input::Ask { request, question })
     }
 
-    fn like(&mut self, node: usize, post: &str, user: &str) -> Result<Written> {
+    pub(crate) fn like(&mut self, node: usize, post: &str, user: &str) -> Result<Written> {
         let like = Like::new(post, "like", user).unwrap();
         Ok(self.cluster.commit(node, Writes::one(like, Action::Like, None))?.remove(0)?)
     }
@@ -128,7 +128,7 @@ impl Sharded {
     }
 
     /// The node that `node` asks for a shard, and the other one there.
-    fn asked(&self, node: usize, number: usize) -> [usize; 2] {
+    pub(crate) fn asked(&self, node: usize, number: usize) -> [usize; 2] {
         let slot = self.shards.slots(&shard(number)).iter().next().unwrap();
         let asked = self.cluster.nodes[node].replica.asked_node(slot).unwrap().0 as usize;
         [asked, asked ^ 1]

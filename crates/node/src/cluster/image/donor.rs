@@ -145,8 +145,6 @@ fn write_image(node: &Node, frames: &mpsc::Sender<(u8, Vec<u8>)>) -> Result<(), 
         let Some(part) = image.next_part() else { return check() };
         for piece in Message::pieces(part, PIECE_BYTES, percent) {
             frames.blocking_send((percent, piece.encode())).map_err(|_| Stopped::Unfit)?;
-            // A like passes three threads, each of which would otherwise wait for the end of this thread's time slice.
-            std::thread::yield_now();
         }
     }
 }

@@ -18,6 +18,7 @@ use serde::de::DeserializeOwned;
 use tokio::sync::Semaphore;
 
 use crate::node::requests::Pending;
+use crate::node::turns::Queued;
 use crate::node::{Event, Node, RequestError};
 
 /// Requests of streams and of the change feed that one shard gets at the same time. Further ones wait. Their answers can take
@@ -133,19 +134,22 @@ impl Node {
         if self.part_here(question.slots()).is_some() {
             return Sent { question, holder: Holder::ThisNode };
         }
-        let queued = self.admit().and_then(|(reply, pending)| {
-            let is_queued = self.0.turns.queue(Event::Ask { question: question.clone(), reply });
-            if is_queued { Ok(pending) } else { Err(RequestError::ShuttingDown) }
-        });
-        Sent { question, holder: Holder::OtherNode(Forwarded(queued)) }
+        let forwarded = self.hand_to_replica(question.clone(), |event| self.0.turns.queue(event));
+        Sent { question, holder: Holder::OtherNode(forwarded) }
     }
 
-    /// Hands a question to the replica.
+    /// Hands a question to the replica, which forwards it at once.
     pub(in crate::node) fn forward(&self, question: Question) -> Forwarded {
+        self.hand_to_replica(question, |event| {
+            self.0.turns.send(event).map(Queued::run_turns).is_some()
+        })
+    }
+
+    /// `send` gives an event to the event loop, and returns false if the loop is over.
+    fn hand_to_replica(&self, question: Question, send: impl FnOnce(Event) -> bool) -> Forwarded {
         Forwarded(self.admit().and_then(|(reply, pending)| {
-            let queued = self.0.turns.send(Event::Ask { question, reply });
-            queued.ok_or(RequestError::ShuttingDown)?.run_turns();
-            Ok(pending)
+            let is_sent = send(Event::Ask { question, reply });
+            if is_sent { Ok(pending) } else { Err(RequestError::ShuttingDown) }
         }))
     }
 

@@ -207,7 +207,7 @@ impl Asking {
         let is_for_missing_node = way == Way::Nowhere && question.node.is_some();
         let must_wait = routes.must_wait(way, &slots) && !is_for_missing_node;
         // The reads of a bundle are then asked one by one, so that none of them waits for the slot of another.
-        if question.is_bundle() && (must_wait || slots != *question.slots) {
+        if question.is_bundle_of_reads() && (must_wait || slots != *question.slots) {
             return self.fail(number, Failure::Unreachable);
         }
         if must_wait {
@@ -351,7 +351,9 @@ impl Asking {
         if open.question.is_counted() {
             status.waiting -= open.question.requests as usize;
             // The reads of a bundle are now asked one by one, and count if they fail again.
-            *count += u64::from(!open.question.is_bundle());
+            if !open.question.is_bundle_of_reads() {
+                *count += u64::from(open.question.requests);
+            }
         }
         let is_write = open.question.is_write();
         let answer = if is_write { Answer::Write(Err(error)) } else { Answer::Query(Err(error)) };

@@ -334,6 +334,12 @@ impl Routes {
         plan.parts
     }
 
+    /// The link that was chosen for a slot, unless the slot is changing hands.
+    pub(crate) fn settled_link(&self, slot: &Slots) -> Option<LinkId> {
+        let (&link, _) = self.links.iter().find(|(_, route)| route.chosen.includes(slot))?;
+        Some(link).filter(|&link| !self.must_wait(Way::Link(link), slot))
+    }
+
     /// Where a question goes now, and which of its slots are answered there. These include its first slot.
     pub(super) fn way_of(&self, question: &Question, now: Duration) -> (Way, Slots) {
         let all = *question.slots;
