@@ -234,9 +234,10 @@ impl Replica {
             self.replication.fill_outboxes();
         }
         // 3. The parts of a divided request leave before replication does. If the floor of a user reached another shard
-        //    by replication first, that shard would report that its part has changed nothing. Bundles leave here too, so
+        //    by replication first, that shard would report that its part has changed nothing. Single writes leave here too, so
         //    that the other shard's disk need not wait for this node's.
-        if (!self.divisions.is_empty() || self.bundles.are_sent())
+        let has_singles = self.role.forwarding().is_some_and(|both| both.asking.has_singles());
+        if (!self.divisions.is_empty() || has_singles)
             && let Some(output) = self.poll_forwarding()
         {
             return Some(output);

@@ -21,10 +21,6 @@ impl Replica {
     /// Sends a request of a client, or a part of one, to another node. The writes that wait in bundles go first.
     pub(super) fn ask(&mut self, origin: Origin, question: Question) {
         self.send_bundles();
-        self.ask_now(origin, question);
-    }
-
-    pub(super) fn ask_now(&mut self, origin: Origin, question: Question) {
         if let Some(forwarding) = self.role.forwarding_mut() {
             forwarding.asking.ask(origin, question, self.replication.now());
         }

@@ -35,8 +35,8 @@ impl Replica {
         let slots = writes.slots(&self.replication.state, &Slots::ALL);
         if self.directory.here().includes(&slots) {
             self.replication.write_or_wait(Origin::Client(request), writes);
-        } else if writes.len() == 1 && slots.len() == 1 {
-            self.forward_single(request, writes, slots);
+        } else if let (1, 1, Some(slot)) = (writes.len(), slots.len(), slots.iter().next()) {
+            self.forward_single(request, writes, slot);
         } else if erased_user(&writes).is_some() {
             self.begin_erasure(request, writes);
         } else {
@@ -62,7 +62,7 @@ impl Replica {
         loop {
             let finished = match self.replication.answers.pop_front() {
                 Some((origin, answer)) => Finished::Answered(origin, answer),
-                None if self.bundles.are_growing() => {
+                None if !self.bundles.is_empty() => {
                     // The turn has no more inputs. A bundle may fail at once, which gives further answers.
                     self.send_bundles();
                     continue;
@@ -91,14 +91,11 @@ impl Replica {
             Finished::Answered(Origin::Part(id), Answer::Write(result)) => {
                 self.part_answered(id, result)
             }
-            Finished::Answered(Origin::Bundle(first), Answer::Write(result)) => {
-                self.bundle_answered(first, result)
-            }
             Finished::Answered(Origin::Count(request), Answer::Query(result)) => {
                 self.counted(request, result)
             }
             Finished::DivideAgain(Origin::Part(id)) => self.divide_again(id),
-            Finished::DivideAgain(Origin::Bundle(first)) => self.unbundle(first),
+            Finished::WriteAgain(single) => self.write(single.request, single.write),
             other => unreachable!("this is not the answer that its origin waits for: {other:?}"),
         }
     }

@@ -14,8 +14,6 @@ pub(crate) enum Origin {
     Forwarded(ForwardedId),
     /// The replica itself, which has divided the writes of a client between shards.
     Part(PartId),
-    /// The replica itself, which has forwarded the single writes of this client and of some later ones.
-    Bundle(RequestId),
     /// The replica itself, which counts the likes of a user before it erases them for this client.
     Count(RequestId),
 }

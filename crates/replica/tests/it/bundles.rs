@@ -1,4 +1,4 @@
-//! The single writes of one turn travel to another shard together, and each client gets the answer that it would get alone.
+//! The single writes of one turn travel to another shard together, and each client gets the outcome of its own write.
 
 use likewise_replica::limits::{BUNDLED_WRITES_MAX, Bounds};
 use likewise_replica::request::error::RequestError::OutcomeUnknown;

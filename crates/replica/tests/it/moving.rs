@@ -104,34 +104,42 @@ fn opening_divides_the_likes_and_closing_brings_them_back() {
     assert!(cluster.closed.is_empty(), "{:?}", cluster.closed);
 }
 
-/// The slots of a bundle get different owners, so the bundle must fall apart.
+/// The slots of a bundle get different owners, so the bundle must fall apart. Each unlike follows its like without waiting for
+/// the answer. An unlike that overtook its like would change nothing.
 #[test]
-fn bundled_clicks_count_once_while_their_slots_move() {
+fn bundled_clicks_count_once_and_keep_their_order_while_their_slots_move() {
     let mut cluster = cluster(Bounds::default());
     let mut requests = Vec::new();
     for map in [grown(), grown().closed(&b())] {
         cluster.handle(3, Input::Map(map.clone()));
         while (0..4).map(|node| status(&cluster, node)).any(|at| at.map != map || at.is_moving()) {
-            for node in [0, 2] {
-                let user = format!("clicker-{}", requests.len());
-                let likes = (0..POSTS).step_by(10).map(|post| {
+            let user = requests.len();
+            for (action, node) in [Action::Like, Action::Unlike]
+                .into_iter()
+                .flat_map(|action| [(action, 0), (action, 2)])
+            {
+                let user = format!("clicker-{user}-{node}");
+                let clicks = (0..POSTS).step_by(10).map(|post| {
                     let post = format!("post-{post}");
-                    Writes::one(Like::new(&post, "like", &user).unwrap(), Action::Like, None)
+                    Writes::one(Like::new(&post, "like", &user).unwrap(), action, None)
                 });
-                let numbers = cluster.write_in_one_turn(node, likes);
+                let numbers = cluster.write_in_one_turn(node, clicks);
                 requests.extend(numbers.into_iter().map(|number| (node, number)));
+                cluster.run_for(Duration::from_millis(1));
             }
-            cluster.run_for(Duration::from_millis(3));
         }
         settle(&mut cluster, &map);
     }
-    for &(node, request) in &requests {
+    for (node, request) in requests {
         let answer = cluster.answer(node, request);
-        let is_new = |outcomes: &[Outcome]| matches!(outcomes, [Ok(written)] if written.is_new);
-        assert!(matches!(&answer, Answer::Write(Ok(done)) if is_new(&done.outcomes)), "{answer:?}");
+        let has_changed =
+            |outcomes: &[Outcome]| matches!(outcomes, [Ok(written)] if written.changed);
+        assert!(
+            matches!(&answer, Answer::Write(Ok(done)) if has_changed(&done.outcomes)),
+            "{answer:?}"
+        );
     }
-    let all = (POSTS + requests.len()) as u64;
-    assert_eq!(likes(&cluster), [all, all, 0, 0]);
+    assert_eq!(likes(&cluster), [POSTS as u64, POSTS as u64, 0, 0]);
 }
 
 #[test]

@@ -17,7 +17,8 @@ use crate::limits::{
 use crate::message::{Message, Numbered};
 use crate::request::answer::{Answer, Lookup, Read};
 use crate::request::error::RequestError;
-use crate::request::id::Origin;
+use crate::request::id::{Origin, RequestId};
+use crate::request::write::Writes;
 use crate::shards::moving::Moving;
 
 /// The asking side.
@@ -34,8 +35,10 @@ pub(crate) struct Asking {
     /// How many open questions each shard has, and what became of the earlier ones. The questions of streams and of the
     /// change feed are not counted: the node limits them, and their answers wait until something changes.
     by_shard: BTreeMap<Shard, ShardStatus>,
-    /// How many questions there ever were.
+    /// The highest number that a question has or may get.
     asked: u64,
+    /// How many single writes the open questions have.
+    singles: usize,
     finished: VecDeque<Finished>,
 }
 
@@ -45,11 +48,23 @@ pub(crate) enum Finished {
     Answered(Origin, Answer),
     /// The question has writes, and none of them was done. Their slots have moved: to this node, or to several nodes.
     DivideAgain(Origin),
+    /// The write was not done, because its slot has moved to this node.
+    WriteAgain(SingleWrite),
+}
+
+/// A request of a client that has one write to one post.
+#[derive(Debug)]
+pub(crate) struct SingleWrite {
+    pub(crate) request: RequestId,
+    pub(crate) write: Writes,
+    pub(crate) slot: usize,
 }
 
 /// A question without an answer.
 struct Open {
     origin: Origin,
+    /// The requests that it stands for, if it has single writes. `origin` is then the client of the first one.
+    singles: Vec<SingleWrite>,
     /// The shard that answered for its first slot when it was asked.
     shard: Shard,
     question: Question,
@@ -83,6 +98,7 @@ impl Asking {
             writes: VecDeque::new(),
             by_shard: BTreeMap::new(),
             asked: 0,
+            singles: 0,
             finished: VecDeque::new(),
         }
     }
@@ -169,6 +185,27 @@ impl Asking {
 
     /// A client asks another node.
     pub(crate) fn ask(&mut self, origin: Origin, question: Question, now: Duration) {
+        self.begin(origin, question, Vec::new(), now);
+    }
+
+    /// Asks for the single writes of one or several clients, in one question.
+    pub(crate) fn ask_for_singles(&mut self, singles: Vec<SingleWrite>, now: Duration) {
+        self.singles += singles.len();
+        self.begin(Origin::Client(singles[0].request), question_of(&singles), singles, now);
+    }
+
+    /// Whether an open question has single writes.
+    pub(crate) const fn has_singles(&self) -> bool {
+        self.singles > 0
+    }
+
+    fn begin(
+        &mut self,
+        origin: Origin,
+        question: Question,
+        singles: Vec<SingleWrite>,
+        now: Duration,
+    ) {
         let layout = self.routes.directory.layout();
         let first = question.slots.iter().next();
         let shard = first.map_or(&self.routes.own, |slot| layout.shards.owner(slot)).clone();
@@ -177,9 +214,12 @@ impl Asking {
         if question.is_counted() {
             status.waiting += question.requests as usize;
         }
-        self.asked += 1;
+        let number = self.asked + 1;
+        // A bundle reserves the next numbers for its clicks, so that they keep their place if the bundle falls apart.
+        self.asked = if singles.len() > 1 { number + singles.len() as u64 } else { number };
         let open = Open {
             origin,
+            singles,
             shard,
             slots: *question.slots,
             question,
@@ -188,11 +228,25 @@ impl Asking {
             may_be_done: false,
             since: now,
         };
-        self.open.insert(self.asked, Box::new(open));
+        self.open.insert(number, Box::new(open));
         if is_overloaded {
-            return self.fail(self.asked, Failure::Overloaded);
+            return self.fail(number, Failure::Overloaded);
         }
-        self.route(self.asked, now);
+        self.route(number, now);
+    }
+
+    /// Gives each click of a bundle a question of its own, at once. So no click waits for the slot of another, and no later
+    /// write overtakes a click.
+    fn take_apart(&mut self, number: u64, now: Duration) {
+        let bundle = *self.open.remove(&number).expect("only open questions are taken apart");
+        for (number, single) in (number + 1..).zip(bundle.singles) {
+            let (origin, singles) = (Origin::Client(single.request), vec![single]);
+            let question = question_of(&singles);
+            let (shard, slots) = (bundle.shard.clone(), question.slots());
+            let open = Open { origin, singles, shard, question, slots, ..bundle };
+            self.open.insert(number, Box::new(open));
+            self.route(number, now);
+        }
     }
 
     /// Gives a question to the node that answers for its first slot, parks the question, or ends it.
@@ -206,6 +260,10 @@ impl Asking {
         // A question for one node does not wait for other nodes to take over.
         let is_for_missing_node = way == Way::Nowhere && question.node.is_some();
         let must_wait = routes.must_wait(way, &slots) && !is_for_missing_node;
+        let fits_no_bundle = must_wait || slots != *question.slots || way == Way::Here;
+        if fits_no_bundle && open.singles.len() > 1 {
+            return self.take_apart(number, now);
+        }
         // The reads of a bundle are then asked one by one, so that none of them waits for the slot of another.
         if question.is_bundle_of_reads() && (must_wait || slots != *question.slots) {
             return self.fail(number, Failure::Unreachable);
@@ -228,8 +286,10 @@ impl Asking {
                 self.answer(number, Answer::Query(Ok(Lookup::ReadHere)), now)
             }
             _ if way == Way::Here || is_scattered => {
-                let origin = self.finish(number, now);
-                self.finished.push_back(Finished::DivideAgain(origin));
+                let Open { origin, mut singles, .. } = self.finish(number, now);
+                let again =
+                    singles.pop().map_or(Finished::DivideAgain(origin), Finished::WriteAgain);
+                self.finished.push_back(again);
             }
             _ => self.fail(number, Failure::Unreachable),
         }
@@ -315,13 +375,36 @@ impl Asking {
     }
 
     fn answer(&mut self, number: u64, answer: Answer, now: Duration) {
-        let origin = self.finish(number, now);
-        self.finished.push_back(Finished::Answered(origin, answer));
+        let open = self.finish(number, now);
+        self.hand_out(open, answer);
     }
 
-    /// Ends a question that has not failed, and returns who waits for it.
-    fn finish(&mut self, number: u64, now: Duration) -> Origin {
-        let open = self.open.remove(&number).expect("only open questions end");
+    /// Gives an answer to those who wait for it. Each single write gets its own outcome, or the error of the question.
+    fn hand_out(&mut self, Open { origin, singles, .. }: Open, answer: Answer) {
+        let mut outcomes = match answer {
+            Answer::Write(result) if !singles.is_empty() => {
+                result.map(|durable| durable.of_writes(singles.len()).outcomes.into_iter())
+            }
+            answer => return self.finished.push_back(Finished::Answered(origin, answer)),
+        };
+        for SingleWrite { request, .. } in singles {
+            let answer = match &mut outcomes {
+                Ok(outcomes) => Answer::written(outcomes.take(1).collect()),
+                Err(error) => Answer::Write(Err(error.clone())),
+            };
+            self.finished.push_back(Finished::Answered(Origin::Client(request), answer));
+        }
+    }
+
+    fn remove(&mut self, number: u64) -> Open {
+        let open = *self.open.remove(&number).expect("only open questions end");
+        self.singles -= open.singles.len();
+        open
+    }
+
+    /// Ends a question that has not failed, and returns it.
+    fn finish(&mut self, number: u64, now: Duration) -> Open {
+        let open = self.remove(number);
         if open.question.is_counted() {
             let status = self.by_shard.entry(open.shard.clone()).or_default();
             let requests = open.question.requests;
@@ -329,11 +412,11 @@ impl Asking {
             status.answered += u64::from(requests);
             status.answer_time += now.saturating_sub(open.since) * requests;
         }
-        open.origin
+        open
     }
 
     fn fail(&mut self, number: u64, failure: Failure) {
-        let open = self.open.remove(&number).expect("only open questions end");
+        let open = self.remove(number);
         let status = self.by_shard.entry(open.shard.clone()).or_default();
         let name = open.shard.name().to_owned();
         let (error, count) = match failure {
@@ -357,7 +440,7 @@ impl Asking {
         }
         let is_write = open.question.is_write();
         let answer = if is_write { Answer::Write(Err(error)) } else { Answer::Query(Err(error)) };
-        self.finished.push_back(Finished::Answered(open.origin, answer));
+        self.hand_out(open, answer);
     }
 
     /// The next question that has ended.
@@ -404,4 +487,14 @@ impl Asking {
     pub(crate) fn len(&self) -> usize {
         self.open.len()
     }
+}
+
+/// The question that has these writes.
+fn question_of(singles: &[SingleWrite]) -> Question {
+    let slots = singles.iter().map(|single| single.slot).collect();
+    let question = match singles {
+        [single] => Question::write(&single.write, slots),
+        all => Question::write(&Writes::joined(all.iter().map(|single| &single.write)), slots),
+    };
+    question.of_requests(singles.len())
 }
