@@ -14,20 +14,17 @@ KEY := deploy/kubernetes/base/cluster.key
 help: ## List what can be made
 	@sed -n 's/^\([a-z]*\):.*## \(.*\)/  \1 \2/p' Makefile | awk '{ name = $$1; $$1 = ""; printf "  %-13s%s\n", name, $$0 }'
 
-run: minikube-image $(KEY) ## Bring a cluster of three up on minikube
-	$(KUBECTL) apply -k deploy/kubernetes/minikube
-	$(KUBECTL) rollout status statefulset/likewise --timeout=5m
-	@echo "Likewise is at http://$$($(MINIKUBE) ip):31001; where that can't be reached: $(MINIKUBE) service likewise"
-
-reload: minikube-image ## Build the image anew, and restart the nodes on minikube one after the other
-	$(KUBECTL) rollout restart statefulset/likewise
-	$(KUBECTL) rollout status statefulset/likewise --timeout=5m
-
-down: ## Take the cluster on minikube down; its volumes and its key stay, and `make run` brings the likes back
-	$(KUBECTL) delete statefulset,service,configmap,poddisruptionbudget,networkpolicy,serviceaccount -l app.kubernetes.io/name=likewise
-
 local: ## Run a cluster of three on this machine, with nothing kept
 	cargo run --release -- demo
+
+test: ## Run the tests
+	cargo test
+
+verify: ## Run all tests, also the long ones: simulator, model checker, browser, failure drills
+	cargo test --workspace
+
+lint: ## Check format and lints
+	.ci/run lint
 
 compose: ## Run three nodes, Prometheus and Grafana by Docker Compose
 	$(DOCKER) compose -f deploy/compose/compose.yaml up --build
@@ -46,16 +43,7 @@ wheels: ## Make only the Python wheels, one with the client and, on Linux, one w
 	deploy/package/wheels
 
 manifests: ## Render the Kubernetes files and the chart into target/rendered, and validate them
-	.ci/manifests
-
-test: ## Run the tests
-	cargo test
-
-verify: ## Run all tests, also the long ones: simulator, model checker, browser, failure drills
-	cargo test --workspace
-
-lint: ## Check format and lints
-	.ci/run lint
+	.ci/run manifests
 
 screenshots: lab ## Take the pictures of the documentation anew, in Chromium; needs img2webp
 	rm -f target/screenshots/split-*.png
@@ -67,6 +55,18 @@ screenshots: lab ## Take the pictures of the documentation anew, in Chromium; ne
 
 hooks: ## Let git check each commit
 	git config core.hooksPath .githooks
+
+run: minikube-image $(KEY) ## Bring a cluster of three up on minikube
+	$(KUBECTL) apply -k deploy/kubernetes/minikube
+	$(KUBECTL) rollout status statefulset/likewise --timeout=5m
+	@echo "Likewise is at http://$$($(MINIKUBE) ip):31001; where that can't be reached: $(MINIKUBE) service likewise"
+
+reload: minikube-image ## Build the image anew, and restart the nodes on minikube one after the other
+	$(KUBECTL) rollout restart statefulset/likewise
+	$(KUBECTL) rollout status statefulset/likewise --timeout=5m
+
+down: ## Take the cluster on minikube down; its volumes and its key stay, and `make run` brings the likes back
+	$(KUBECTL) delete statefulset,service,configmap,poddisruptionbudget,networkpolicy,serviceaccount -l app.kubernetes.io/name=likewise
 
 .PHONY: minikube-image
 minikube-image:

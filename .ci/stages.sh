@@ -5,21 +5,21 @@
 # are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
 
 # In the order in which they run.
-change=(hooks dependencies lint build test examples clients clusters drills simulator)
-# The stages in the first line rarely break. The others need the binary of a release, or check outside tools.
+change=(dependencies lint build test examples clients clusters drills simulator)
+# These stages rarely break, need the binary of a release, or check outside tools.
 release=(
-    smoke long-clusters long-drills wheels npm nextjs mirror imports s3 pages verify counts macos searches
-    manifests proxies generated-clients redis-clients http2-clients benchmarks update package image kubernetes sweep
+    smoke long-clusters long-drills wheels npm nextjs mirror imports s3 browser history fuzz harness counts macos model schedules
+    manifests proxies generated-clients redis-clients http2-clients bench update package image kubernetes long-simulator
 )
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
-computing=(lint counts simulator macos searches sweep)
+computing=(lint counts simulator macos model schedules long-simulator)
 
 # Compiles for a stage while earlier ones run.
 build_ahead() {
     case $1 in
         smoke | wheels | npm | nextjs | long-clusters | mirror | imports | long-drills | s3) use_optimized_binary ;;
-        pages) use_optimized_binary && .ci/lab ;;
-        proxies | generated-clients | redis-clients | http2-clients | benchmarks | package | image) use_release_binary ;;
+        browser) use_optimized_binary && .ci/lab ;;
+        proxies | generated-clients | redis-clients | http2-clients | bench | package | image) use_release_binary ;;
         update) use_release_binary && .ci/previous-release && .ci/previous-release 0.2.0 ;;
         kubernetes) use_release_binary && .ci/previous-release ;;
     esac
@@ -58,28 +58,16 @@ install_for_nodes() {
 
 test_workspace() { cargo test --workspace --no-fail-fast "$@"; }
 
-stage_hooks() { .ci/hooks; }
-
 stage_dependencies() {
     from_conda cargo-deny:cargo-deny=0.19
     # Advisories change without a commit: .ci/nightly looks them up.
     cargo deny check --hide-inclusion-graph bans licenses sources
 }
 
-stage_lint() {
-    local status=0
-    cargo fmt --all --check || status=1
-    .ci/scripts || status=1
-    .ci/pages || status=1
-    # The excluded packages repeat the sources of shipped crates. They are linted as dependencies, but without their tests.
-    # Cargo runs one build at a time in a folder. With a folder of its own, clippy holds up no other stage.
-    cargo clippy --target-dir target/clippy --workspace --exclude 'likewise-*-mistakes' --exclude 'likewise-*-schedules' \
-        --all-targets --features likewise-drills/update --keep-going -- -D warnings || status=1
-    return "$status"
-}
+stage_lint() { .ci/lint; }
 
 # The server and the simulator are each a chain of crates that wait for each other. In one build, the two chains run side by side.
-stage_build() { test_workspace --no-run --test corpus --test it --test processes --test drills --test simulator; }
+stage_build() { test_workspace --no-run --test corpus --test it --test clusters --test drills --test simulator; }
 
 stage_test() {
     install_for_nodes
@@ -88,17 +76,17 @@ stage_test() {
     env -u LIKEWISE_BINARY cargo test --no-fail-fast
 }
 
-stage_smoke() { .ci/smoke; }
+stage_smoke() { verify/applications/smoke/run; }
 
-stage_examples() { use_unoptimized_binary; .ci/examples; }
+stage_examples() { use_unoptimized_binary; verify/applications/examples/run; }
 
-stage_clients() { use_unoptimized_binary; .ci/clients; }
+stage_clients() { use_unoptimized_binary; verify/applications/clients/run; }
 
-stage_wheels() { use_optimized_binary; .ci/wheels; }
+stage_wheels() { use_optimized_binary; verify/deploy/wheels/run; }
 
-stage_npm() { use_optimized_binary; .ci/npm; }
+stage_npm() { use_optimized_binary; verify/deploy/npm/run; }
 
-stage_nextjs() { use_optimized_binary; .ci/nextjs; }
+stage_nextjs() { use_optimized_binary; verify/applications/nextjs/run; }
 
 # The tests of clusters that keep nodes under load for a long time, or that have so much data that they need an optimized binary.
 long_tests=(gray:: histories:: partition:: choices:: memory:: large_imports:: interrupted_joins:: clicks::balancer::)
@@ -106,14 +94,14 @@ long_tests=(gray:: histories:: partition:: choices:: memory:: large_imports:: in
 stage_clusters() {
     install_for_nodes
     use_unoptimized_binary
-    test_workspace --test processes -- "${long_tests[@]/#/--skip=}"
+    test_workspace --test clusters -- "${long_tests[@]/#/--skip=}"
 }
 
 stage_long_clusters() {
     install_for_nodes
     from_debian nginx:nginx-light :libnginx-mod-stream
     use_optimized_binary
-    test_workspace --test processes -- "${long_tests[@]}"
+    test_workspace --test clusters -- "${long_tests[@]}"
 }
 
 stage_mirror() {
@@ -153,29 +141,32 @@ stage_update() {
     LIKEWISE_PREVIOUS_BINARY=$(.ci/previous-release)
     LIKEWISE_0_2_BINARY=$(.ci/previous-release 0.2.0)
     export LIKEWISE_PREVIOUS_BINARY LIKEWISE_0_2_BINARY
-    test_workspace --features likewise-drills/update --test processes mixed::update -- --test-threads 3
+    test_workspace --features likewise-processes/update --test clusters mixed::update -- --test-threads 3
 }
 
-stage_pages() {
+stage_browser() {
     install_for_nodes
     from_debian chromium chromedriver:chromium-driver :fonts-dejavu-core :fonts-noto-color-emoji
     use_optimized_binary
     .ci/lab
-    test_workspace --test pages
+    test_workspace --test browser
 }
 
-stage_verify() {
+stage_history() { test_workspace --test history; }
+
+stage_fuzz() { test_workspace --test fuzz; }
+
+# The unit tests of all packages in verify/ and bench/. `--lib` would also repeat those of the shipped crates.
+stage_harness() {
     local status=0 programs program
     from_debian jq
-    test_workspace --test verify || status=1
-    # The unit tests in verify/. `--lib` would also repeat those of the shipped crates.
-    programs=$(cargo test --workspace --no-run --message-format json-render-diagnostics | jq -r --arg folder "$(pwd -P)/verify/" \
-        'select(.profile.test and .target.kind != ["test"] and (.manifest_path | startswith($folder))).executable')
+    programs=$(cargo test --workspace --no-run --message-format json-render-diagnostics | jq -r --arg root "$(pwd -P)/" \
+        'select(.profile.test and .target.kind != ["test"] and (.manifest_path | ltrimstr($root) | test("^(verify|bench)/"))).executable')
     while read -r program; do "$program" --quiet || status=1; done <<<"$programs"
     return "$status"
 }
 
-stage_benchmarks() {
+stage_bench() {
     install_for_nodes
     from_debian :postgresql nginx:nginx-light openssl
     from_conda valkey-server
@@ -183,6 +174,7 @@ stage_benchmarks() {
     # PostgreSQL runs under an account of its own, which may have no access to the checkout.
     export LIKEWISE_BENCH_FOLDER=${LIKEWISE_BENCH_FOLDER:-/var/tmp}
     # Compiled like the tests, which have the same dependencies.
+    test_workspace --test bench
     test_workspace --bench service --bench repair --bench convergence -- --quick
 }
 
@@ -197,25 +189,23 @@ simulator_tools=(scaling:: output_does_not_depend_on_threads)
 
 stage_simulator() { test_workspace --test simulator -- --nocapture "${simulator_tools[@]/#/--skip=}"; }
 
-stage_searches() { test_workspace --test searches; }
+stage_model() { test_workspace --test model; }
 
-stage_sweep() {
+stage_schedules() { test_workspace --test schedules; }
+
+stage_long_simulator() {
     test_workspace --test simulator -- "${simulator_tools[@]}"
     # The tests' simulator is optimized too.
     target/debug/likewise-sim --runs 4000
-    target/debug/likewise-sim --runs 1000 --scenario moving
-    target/debug/likewise-sim --runs 1000 --scenario copies
-    target/debug/likewise-sim --runs 1000 --scenario health
-    target/debug/likewise-sim --runs 1000 --scenario clicks
-    target/debug/likewise-sim --runs 1000 --scenario marks
+    for scenario in moving copies health clicks marks; do target/debug/likewise-sim --runs 1000 --scenario "$scenario"; done
 }
 
 stage_macos() { .ci/macos; }
-stage_manifests() { .ci/manifests; }
-stage_proxies() { use_release_binary; .ci/proxies; }
-stage_generated_clients() { use_release_binary; .ci/generated-clients; }
-stage_redis_clients() { use_release_binary; .ci/redis-clients; }
-stage_http2_clients() { use_release_binary; .ci/http2-clients; }
-stage_package() { .ci/package; }
-stage_image() { .ci/image; }
-stage_kubernetes() { use_release_binary; .ci/kubernetes; }
+stage_manifests() { test_workspace --test manifests; verify/deploy/manifests/run; }
+stage_proxies() { use_release_binary; verify/interop/proxies/run; }
+stage_generated_clients() { use_release_binary; verify/interop/generated-clients/run; }
+stage_redis_clients() { use_release_binary; verify/interop/redis-clients/run; }
+stage_http2_clients() { use_release_binary; verify/interop/http2-clients/run; }
+stage_package() { verify/deploy/package/run; }
+stage_image() { verify/deploy/image/run; }
+stage_kubernetes() { use_release_binary; verify/deploy/kubernetes/run; }

@@ -68,6 +68,8 @@ conda_environment() {
     micromamba create --yes --quiet --override-channels --channel conda-forge --prefix "$@"
 }
 
+npm_environment() { npm install --ignore-scripts --no-audit --no-fund --loglevel=error --prefix "$@"; }
+
 python_environment() {
     python3 -c 'import ensurepip' 2>/dev/null || from_debian :python3-venv
     python3 -m venv "$1" && "$1/bin/pip" install --quiet --disable-pip-version-check "${@:2}"

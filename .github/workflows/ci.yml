@@ -30,11 +30,11 @@ jobs:
       matrix:
         # The stages of a job share most of what they compile.
         include:
-          - stages: hooks dependencies lint manifests macos
+          - stages: dependencies lint manifests macos
           - stages: build test examples clients clusters drills simulator
-          - stages: smoke wheels npm nextjs verify searches sweep counts
-          - stages: long-clusters long-drills mirror imports s3 pages
-          - stages: proxies generated-clients redis-clients http2-clients benchmarks package image
+          - stages: smoke wheels npm nextjs history fuzz harness model schedules long-simulator counts
+          - stages: long-clusters long-drills mirror imports s3 browser
+          - stages: proxies generated-clients redis-clients http2-clients bench package image
           - stages: update
     steps:
       - uses: actions/checkout@v6

@@ -24,7 +24,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # A copy of the list in .ci/nightly. `.ci/nightly --check` compares the two.
+        # The parts of .ci/nightly.
         part: [simulator-default, simulator-moving, simulator-copies, simulator-health, simulator-clicks, simulator-marks, fuzzer, schedules, drills, mixed, advisories]
     steps:
       - uses: actions/checkout@v6

@@ -32,7 +32,7 @@ jobs:
       - if: github.event_name == 'push'
         run: deploy/package/check-tag "$GITHUB_REF_NAME"
       - uses: ./.github/actions/prepare
-      - run: .ci/package "target/builds/files/$ARCHITECTURE"
+      - run: verify/deploy/package/run "target/builds/files/$ARCHITECTURE"
       - run: deploy/package/image-files "target/builds/image/$ARCHITECTURE"
       # An artifact would lose the modes of the files and the empty folder `data`.
       - run: tar --create --file "target/$ARCHITECTURE.tar" --directory target builds

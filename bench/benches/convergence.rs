@@ -27,8 +27,8 @@ const SHARDED_SIZES: [usize; 4] = [3, 30, 99, 249];
 const SHARDED_LIKES_PER_SECOND: f64 = 500.0;
 
 /// The plots, relative to the folder of this crate.
-const PLOT: &str = "../../bench/convergence.svg";
-const SHARDED_PLOT: &str = "../../bench/shards.svg";
+const PLOT: &str = "convergence.svg";
+const SHARDED_PLOT: &str = "shards.svg";
 
 type Measured = (usize, Measurement);
 

@@ -1,4 +1,4 @@
-"""The types of both clients, for pydantic, for mocks and for mypy. .ci/scripts runs mypy on this file."""
+"""The types of both clients, for pydantic, for mocks and for mypy. .ci/lint runs mypy on this file."""
 
 import inspect
 from collections.abc import Iterator

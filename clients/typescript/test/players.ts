@@ -23,7 +23,7 @@ export const PLAYERS: { name: string; isPackage: boolean; prepare: Prepare }[] =
 
 export function setting(name: "CLIENTS" | "PYTHON"): string {
   const value = process.env[name];
-  if (!value) throw new Error(`${name} is not set; .ci/clients sets it`);
+  if (!value) throw new Error(`${name} is not set; verify/applications/clients/run sets it`);
   return value;
 }
 

@@ -1,5 +1,5 @@
 // The recipe of docs/building/blog.md as it is written, behind the proxy that the argument names: Caddy or nginx.
-// It changes the machine, so .ci/clients runs it within .ci/fresh-server.
+// It changes the machine, so verify/applications/clients/run runs it within verify/applications/clients/fresh-server.
 
 import { equal, match, ok } from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -19,7 +19,7 @@ const NEWEST_BACKUP = "*.backup";
 const SETTINGS_FILE = "/etc/likewise/likewise.toml";
 const NGINX_FILE = "/etc/nginx/conf.d/likewise.conf";
 
-ok(existsSync("/run/programs/fresh-server"), "this test would change the machine; run it with .ci/fresh-server");
+ok(existsSync("/run/programs/fresh-server"), "this test would change the machine; run it with verify/applications/clients/fresh-server");
 
 function shell(commands: string): string {
   return execFileSync("bash", ["-euc", commands], { encoding: "utf8", stdio: "pipe", timeout: 60_000 });

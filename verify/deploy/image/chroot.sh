@@ -1,4 +1,4 @@
-# Sourced by .ci/image: the image by Buildah, and what is in it run in a chroot.
+# Sourced by verify/deploy/image/run: the image by Buildah, and what is in it run in a chroot.
 # shellcheck shell=bash disable=SC2154
 
 buildah_here() { buildah --root "$work/buildah/root" --runroot "$work/buildah/run" --storage-driver vfs "$@"; }

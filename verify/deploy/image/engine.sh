@@ -1,4 +1,4 @@
-# Sourced by .ci/image: the image in a Docker daemon that this script starts and ends.
+# Sourced by verify/deploy/image/run: the image in a Docker daemon that this script starts and ends.
 # shellcheck shell=bash disable=SC2154
 
 # In its own namespaces of processes, mounts and network: they end with the first process in them, and containers,

@@ -11,7 +11,7 @@ BLOCKS: set[str] = {
     for commands in re.findall(r"^```sh\n(.*?)^```", (ROOT / document).read_text(), re.DOTALL | re.MULTILINE)
 }
 
-# minikube is a cluster of its own. .ci/manifests checks what `make run` would do.
+# minikube is a cluster of its own. verify/deploy/manifests/run checks what `make run` would do.
 unused = {commands for commands in BLOCKS if not commands.startswith("minikube start")}
 
 

@@ -123,7 +123,7 @@ def grow(namespace: Namespace) -> None:
 
 def grow_shards(namespace: Namespace) -> None:
     """The release has the chart of 0.2.0 and the previous binary, and ends without one of its first shards."""
-    chart = ROOT / "verify/deploy/released/likewise-0.1.0.tgz"
+    chart = ROOT / "verify/deploy/kubernetes/released/likewise-0.1.0.tgz"
     namespace.run(f"helm install likes '{chart}' {SMALL} --set 'shards={{a,b}}' --wait")
     namespace.run(f"{UPGRADE} --wait; kubectl rollout status statefulset")
     namespace.refuses(f"{UPGRADE} --set 'shards={{a,b,c}},firstShards={{a,b,c}}'", "began with [a,b]")

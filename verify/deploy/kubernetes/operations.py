@@ -164,7 +164,7 @@ def shards(namespace: Namespace) -> None:
 
 
 def released(namespace: Namespace) -> None:
-    chart = ROOT / "verify/deploy/released/likewise-0.1.0.tgz"
+    chart = ROOT / "verify/deploy/kubernetes/released/likewise-0.1.0.tgz"
     namespace.run(f"helm install guarded '{chart}' --set replicas=1,auth.tokensSecret=tokens,nameOverride=other")
     namespace.refuses("helm upgrade guarded deploy/helm/likewise --set nameOverride=other", "turn off authentication")
     namespace.run(f"helm uninstall guarded; helm install likes '{chart}' --wait")

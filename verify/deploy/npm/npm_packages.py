@@ -1,4 +1,4 @@
-"""`npm_packages.py FOLDER [TEST...]` uses the packed npm packages as an application does. .ci/npm prepares FOLDER."""
+"""`npm_packages.py FOLDER [TEST...]` uses the packed npm packages as an application does. verify/deploy/npm/run prepares FOLDER."""
 
 import contextlib
 import hashlib
@@ -24,7 +24,7 @@ from typing import ClassVar
 from urllib.parse import urlsplit
 
 WORK = Path(sys.argv[1])
-MANUAL = Path(__file__).resolve().parents[1] / "docs/operating/installing.md"
+MANUAL = Path(__file__).resolve().parents[3] / "docs/operating/installing.md"
 BINARY = Path(os.environ["LIKEWISE_BINARY"])
 (PLATFORM_FILE,) = (WORK / "packages").glob("likewise-server-linux-*.tgz")
 VERSION = PLATFORM_FILE.stem.rpartition("-")[2]

@@ -1,6 +1,6 @@
 """Takes a copy of examples/django through docs/building/application.md, while users keep clicking.
 
-.ci/wheels runs this in a virtual environment that has the two wheels and Django. The commands come from the guide.
+verify/deploy/wheels/run runs this in a virtual environment that has the two wheels and Django. The commands come from the guide.
 """
 
 import os
@@ -20,7 +20,7 @@ from pathlib import Path
 
 import urllib3
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[3]
 EXAMPLE = ROOT / "examples/django"
 BLOCKS: list[tuple[str, str]] = re.findall(
     r"^```(\w+)\n(.*?)^```", (ROOT / "docs/building/application.md").read_text(), re.MULTILINE | re.DOTALL

@@ -1,9 +1,9 @@
-"""Sends a crowd of readers through the manual's recipes for nginx and Caddy. `.ci/proxies` runs this file.
+"""Sends a crowd of readers through the manual's recipes for nginx and Caddy. `verify/interop/proxies/run` runs this file.
 
 Each reader keeps an event stream open, and the crowd is larger than nginx could hold. Clicks and another site on the
 same proxy must still work. The recipes are taken from the pages, with loopback ports and without TLS.
 
-    python3 .ci/proxy_crowd.py BINARY [blog|cluster|caddy]...
+    python3 verify/interop/proxies/proxy_crowd.py BINARY [blog|cluster|caddy]...
 """
 
 import http.client
@@ -20,7 +20,7 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
-DOCS = Path(__file__).resolve().parent.parent / "docs"
+DOCS = Path(__file__).resolve().parents[3] / "docs"
 READERS = 9_000
 CLICKS = 50
 # The same on every machine. Behind Caddy, which has no limit of its own, the node refuses the last readers.

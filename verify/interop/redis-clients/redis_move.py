@@ -16,10 +16,10 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-# Only .ci/redis-clients installs redis-py, so mypy may not find the package.
+# Only verify/interop/redis-clients/run installs redis-py, so mypy may not find the package.
 import redis  # type: ignore[import-not-found, unused-ignore]
 
-MANUAL = (Path(__file__).resolve().parents[1] / "docs/building/migration.md").read_text()
+MANUAL = (Path(__file__).resolve().parents[3] / "docs/building/migration.md").read_text()
 BINARY = Path(os.environ["LIKEWISE_BINARY"]).resolve()
 SECONDS_MAX = 300
 

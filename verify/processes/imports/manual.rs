@@ -4,7 +4,7 @@ use likewise_harness::node::Node;
 
 use crate::site::{Site, likes};
 
-const MANUAL: &str = include_str!("../../../../docs/building/migration.md");
+const MANUAL: &str = include_str!("../../../docs/building/migration.md");
 
 /// The first block of commands that has this text.
 fn commands(with: &str) -> &'static str {

@@ -150,7 +150,7 @@ fn likes_come_back_equal_or_are_refused_with_the_cause() {
     }
     site.run(
         None,
-        &format!("python3 {}/tests/imports/write_tables.py *.json", env!("CARGO_MANIFEST_DIR")),
+        &format!("python3 {}/imports/write_tables.py *.json", env!("CARGO_MANIFEST_DIR")),
     );
     let (mut equal, mut with_flag, mut refused, mut failures) = (0, 0, 0, Vec::new());
     for seed in 0..seeds {

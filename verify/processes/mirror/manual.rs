@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::site::Site;
 
-const MANUAL: &str = include_str!("../../../../docs/building/mirror.md");
+const MANUAL: &str = include_str!("../../../docs/building/mirror.md");
 
 /// The blocks of SQL, in the order of the page.
 pub(crate) fn statements() -> [&'static str; 7] {

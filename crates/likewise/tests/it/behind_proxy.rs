@@ -1,4 +1,4 @@
-//! The commands behind a proxy that behaves like nginx with its default settings. `.ci/proxies` runs the real one.
+//! The commands behind a proxy that behaves like nginx with its default settings. `verify/interop/proxies/run` runs the real one.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};

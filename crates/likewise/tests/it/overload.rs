@@ -1,4 +1,4 @@
-//! What an operator sees of a node whose workers are behind. `verify/bench` measures how much such a node still serves.
+//! What an operator sees of a node whose workers are behind. `bench` measures how much such a node still serves.
 
 use std::sync::mpsc;
 use std::time::Duration;

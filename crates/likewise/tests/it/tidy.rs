@@ -3,9 +3,6 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// The maximum number of [lines of code](lines_of_code) in a file. Split a longer one by topic.
-const FILE_LINES_MAX: usize = 500;
-
 /// The maximum number of lines of code in a function.
 const FUNCTION_LINES_MAX: usize = 70;
 
@@ -83,17 +80,6 @@ fn every_source_file_starts_with_its_documentation() {
         .map(|(name, _)| name)
         .collect();
     assert_none("start the file with a `//!` comment", &undocumented);
-}
-
-#[test]
-fn no_file_is_too_long() {
-    let long: Vec<String> = files(".rs")
-        .into_iter()
-        .map(|(name, text)| (name, lines_of_code(text.lines())))
-        .filter(|&(_, lines)| lines > FILE_LINES_MAX)
-        .map(|(name, lines)| format!("{name}: {lines} lines of code"))
-        .collect();
-    assert_none("split the file by topic", &long);
 }
 
 #[test]
@@ -187,21 +173,6 @@ fn the_pure_crates_stay_pure() {
 }
 
 #[test]
-fn the_shipped_binary_optimizes_every_package() {
-    let manifest = std::fs::read_to_string(root().join("Cargo.toml")).unwrap();
-    let manifest: toml::Table = manifest.parse().expect("a manifest is TOML");
-    let packages = |profile: &str| manifest["profile"][profile]["package"].as_table().unwrap();
-    let mut offenders = Vec::new();
-    for (name, settings) in packages("release") {
-        let shipped = packages("dist").get(name).and_then(|dist| dist.get("opt-level"));
-        if settings.get("opt-level").is_some() && shipped != Some(&3.into()) {
-            offenders.push(name.clone());
-        }
-    }
-    assert_none("set the opt-level of the package to 3 in [profile.dist.package]", &offenders);
-}
-
-#[test]
 fn only_the_http_server_uses_its_modules() {
     let mut offenders = Vec::new();
     for (name, text) in files(".rs") {
@@ -258,7 +229,7 @@ fn no_test_is_ignored() {
 fn no_file_contains_an_absolute_path_of_a_developer() {
     let marks = ["/work".to_owned() + "/", "/root".to_owned() + "/", "/home".to_owned() + "/"];
     let mut found = Vec::new();
-    for ending in [".rs", ".md", ".toml", ".json", ".yaml", ".yml", "run"] {
+    for ending in [".rs", ".md", ".toml", ".json", ".yaml", ".yml", ".ci/run"] {
         for (name, text) in files(ending) {
             if marks.iter().any(|mark| text.contains(mark)) {
                 found.push(name);

@@ -10,7 +10,6 @@ mod console;
 mod browser;
 mod page;
 mod screenshots;
-mod self_test;
 mod site;
 mod accessibility;
 mod dashboard;

@@ -27,7 +27,7 @@ fn the_points_in_the_sources_are_the_listed_mistakes() {
     let listed: BTreeSet<String> = mistakes::all().map(|mistake| mistake.name.into()).collect();
     assert_eq!(listed.len(), mistakes::all().count(), "a mistake is listed twice");
     let unlisted = &points - &listed;
-    assert!(unlisted.is_empty(), "add {unlisted:?} to verify/sim/src/mistakes.rs");
+    assert!(unlisted.is_empty(), "add {unlisted:?} to verify/simulator/src/mistakes.rs");
     let unplanted = &listed - &points;
     assert!(unplanted.is_empty(), "{unplanted:?} must have a `mistake!` point in the sources");
 }

@@ -188,7 +188,7 @@ fn keys_are_mounted_at_the_configured_paths() {
 
 #[test]
 fn rendered_secrets_contain_no_key() {
-    // A comment in base64: see `.ci/manifests`.
+    // A comment in base64: see `verify/deploy/manifests/run`.
     let comment = "IyBOb3QgYSBrZXk6IG1ha2Ugb25lIHdpdGggYGxpa2V3aXNlIGtleWdlbmAuCg==";
     let renderings = renderings();
     let secrets: Vec<&Value> = renderings.iter().flat_map(|chart| chart.all("Secret")).collect();

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 /// The folder of the renderings, which each run of the tests makes anew.
 static RENDERED: LazyLock<&str> = LazyLock::new(|| {
-    assert!(Command::new(root().join(".ci/render")).status().unwrap().success());
+    assert!(Command::new(root().join("verify/deploy/manifests/render")).status().unwrap().success());
     "target/rendered"
 });
 
@@ -74,7 +74,7 @@ impl Rendering {
 
 /// The root of the project.
 pub(crate) fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")
 }
 
 /// Reads a file of the project.
