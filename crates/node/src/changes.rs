@@ -24,6 +24,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use likewise_changes::log::{Bookmark, Excerpt, Position, Size, TailError};
 pub use likewise_replica::shards::query::streams::Cursor;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
@@ -34,8 +35,6 @@ use likewise_state::state::State;
 use likewise_state::value::Value;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
-
-pub mod feed;
 
 /// Bytes of changes in the log. At 50 bytes for each change, this holds 16 seconds of 10,000 likes per second.
 const LOG_BYTES_MAX: usize = 8 << 20;
@@ -371,6 +370,36 @@ fn slots_of(delta: &Delta, removals: &Removals, state: &State) -> Slots {
         }
     }
     slots
+}
+
+/// A node without a journal gives this log to the change feed. A position counts changes, and the number of the log stands for the run.
+impl likewise_changes::log::Log for Changes {
+    /// Also starts the recording, which goes on as if a subscriber had just left.
+    fn end(&self) -> Bookmark {
+        let mut log = self.log();
+        self.recording.store(true, Ordering::Release);
+        log.idle_since = Instant::now();
+        let position = Position { record: log.changes, ..Position::default() };
+        Bookmark { run: log.number.into(), seen: log.changes, position }
+    }
+
+    fn read(&self, from: Bookmark, size: Size) -> Result<Excerpt, TailError> {
+        let mut excerpt = Excerpt { next: from.position, ..Excerpt::default() };
+        while !excerpt.is_full(size) {
+            let (log, offset) = (self.log(), excerpt.next.record);
+            if from.run != u64::from(log.number) || offset > log.changes {
+                return Err(TailError::Diverged);
+            }
+            if offset < log.oldest().max(log.exact_from) {
+                return Err(TailError::Expired);
+            }
+            let Some(batch) = log.batches.get(log.index_of(offset)).cloned() else { break };
+            drop(log);
+            let skipped = (offset - batch.offset) as usize;
+            excerpt.next.record += excerpt.add(&batch.delta, &batch.removals, skipped, size) as u64;
+        }
+        Ok(excerpt)
+    }
 }
 
 #[cfg(test)]

@@ -22,7 +22,7 @@
 //! | [`secret`], [`key_file`] | the keys of the cluster, and the file that they come from |
 //! | [`packet`] | encrypts gossip packets |
 //! | [`handshake`], [`stream`] | open an encrypted link, and frame the messages on it |
-//! | [`shards`], [`moves`] | the shards as this node sees them; opening and closing one |
+//! | [`moves`] | opening and closing a shard |
 //! | [`verdict`] | whether the cluster is in sync |
 //! | [`copies`] | whether enough zones can store writes, and what an operator should know about that |
 //!
@@ -53,12 +53,14 @@ use std::time::{Duration, Instant, SystemTime};
 use likewise_replica::cluster::copies::CopySettings;
 use likewise_replica::cluster::health::{CatchUp, Health, HealthReport};
 use likewise_replica::cluster::member::{CountedMembers, NodeId, Peer};
+use likewise_replica::cluster::shard::Shard;
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::PEERS_MAX;
 use likewise_replica::membership::{
     EventKind, ForgetError, Identity, LinkTargets, Member, MemberState, Membership,
 };
 use likewise_replica::replication::peers::PeerStatus;
+use likewise_replica::shards::forwarding::ShardStatus;
 use parking_lot::Mutex;
 use tokio::net::{TcpListener, UdpSocket};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
@@ -95,7 +97,6 @@ pub(crate) mod metadata;
 mod links;
 mod link;
 pub mod metrics;
-pub mod shards;
 pub mod moves;
 pub mod verdict;
 pub mod copies;
@@ -508,5 +509,51 @@ impl Shared {
     fn me(&self) -> Peer {
         let incarnation = self.incarnation.load(Ordering::Relaxed);
         Peer { incarnation, is_learner: self.node.health_report().is_learner, ..self.me.clone() }
+    }
+}
+
+/// A shard as this node sees it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ShardView {
+    /// Its name.
+    pub name: String,
+    /// Whether this node is of it, or can reach a node there that has not just said that it is not ready. If not, this
+    /// node can't read or write its posts.
+    pub is_reachable: bool,
+    /// How many slots it owns.
+    pub slots: usize,
+    /// What became of the requests that this node forwarded to it. `None` for the shard of this node.
+    pub forwarded: Option<ShardStatus>,
+}
+
+/// The shards of the cluster, as this node sees them.
+impl Cluster {
+    /// Whether the cluster has shards or has had any, or a linked node is of one that is to come.
+    fn has_shards(&self) -> bool {
+        self.0.node.has_shards() || !self.0.node.other_shards().is_empty()
+    }
+
+    /// The shards that own slots or still answer for any, and that of this node, sorted by name. Empty if every node holds
+    /// everything.
+    #[must_use]
+    pub fn shards(&self) -> Vec<ShardView> {
+        let node = &self.0.node;
+        let Some(status) = node.move_status().filter(|_| self.has_shards()) else {
+            return Vec::new();
+        };
+        let (owners, layout, others) = (status.owners, node.layout(), node.other_shards());
+        let own = &node.own_shard().shard;
+        let shards = owners.iter().chain(layout.shards.iter()).map(|(shard, _)| shard).chain([own]);
+        let view = |shard: &Shard| {
+            let forwarded = (shard != own).then(|| others.get(shard).copied().unwrap_or_default());
+            let is_reachable = forwarded.is_none_or(|status| status.is_reachable);
+            ShardView {
+                name: shard.to_string(),
+                is_reachable,
+                slots: owners.slots(shard).len(),
+                forwarded,
+            }
+        };
+        BTreeSet::from_iter(shards).into_iter().map(view).collect()
     }
 }

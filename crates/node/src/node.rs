@@ -32,7 +32,7 @@ use likewise_journal::error::JournalError;
 use likewise_journal::journal::{Durability, Journal};
 use likewise_journal::stats::{SharedStats, Stats};
 use likewise_journal::writer::{self, Writer};
-use likewise_replica::cluster::directory::Directory;
+use likewise_replica::cluster::directory::{Directory, Layout};
 use likewise_replica::cluster::member::{CountedMembers, Direction, LinkId, NodeId, Peer};
 use likewise_replica::cluster::shard::{OwnShard, Shard};
 use likewise_replica::input::Input;
@@ -51,6 +51,7 @@ use likewise_replica::shards::forwarding::{Question, ShardStatus, is_read_or_rep
 use likewise_replica::shards::moving::placement::Saved;
 use likewise_replica::shards::moving::status::MoveStatus;
 use likewise_state::id::UserId;
+use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
@@ -70,7 +71,6 @@ mod readiness;
 mod reads;
 mod requests;
 mod scheduling;
-mod shards;
 mod streams;
 mod turns;
 
@@ -470,6 +470,45 @@ impl NodeThread {
         // An error means that the thread has ended already; then `join` returns the reason.
         self.node.0.turns.events.send(Event::Stop);
         self.thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    }
+}
+
+/// Which shards answer for the slots, as far as this node knows.
+impl Node {
+    /// What the settings of this node say about shards.
+    #[must_use]
+    pub fn own_shard(&self) -> &OwnShard {
+        &self.0.own_shard
+    }
+
+    /// The shards that answer for the slots at present.
+    #[must_use]
+    pub fn layout(&self) -> Arc<Layout> {
+        self.0.directory.layout()
+    }
+
+    /// Whether the shards still answer for the slots as in this layout.
+    #[must_use]
+    pub fn has_layout(&self, layout: &Arc<Layout>) -> bool {
+        Arc::ptr_eq(layout, &self.layout())
+    }
+
+    /// Returns when this node has another layout, or is shutting down.
+    pub async fn interrupted(&self, layout: &Arc<Layout>) {
+        let mut interruptions = self.changes().watch_interruptions();
+        while self.has_layout(layout) && !self.is_draining() {
+            interruptions.changed().await.expect("the node keeps the sender");
+        }
+    }
+
+    /// Whether this node answers for all slots at present.
+    fn has_all_slots(&self) -> bool {
+        self.0.directory.here() == Slots::ALL
+    }
+
+    /// The name of the shard that answers for the first of these slots.
+    fn shard_name(&self, slots: Slots) -> String {
+        self.layout().shards.owner(slots.iter().next().unwrap_or(0)).to_string()
     }
 }
 

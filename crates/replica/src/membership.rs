@@ -40,8 +40,9 @@ use rand::{RngExt, SeedableRng};
 use crate::cluster::member::{NodeId, Peer};
 use crate::cluster::voters::Voters;
 use crate::limits::{
-    DUPLICATE_NAME_TIMEOUT, LOST_ANNOUNCED_MAX, LOST_MAX, NOTICE_INTERVAL, RENEWAL_REST,
-    RENEWAL_STEP_MAX, RENEWAL_WINDOW, RENEWALS_MAX, SEEDS_INTERVAL, SEEK_ALONE, SEEK_INTERVAL,
+    DUPLICATE_NAME_TIMEOUT, LEAVE_INTERVAL, LEAVE_NOTICES, LOST_ANNOUNCED_MAX, LOST_MAX,
+    NOTICE_INTERVAL, RENEWAL_REST, RENEWAL_STEP_MAX, RENEWAL_WINDOW, RENEWALS_MAX, SEEDS_INTERVAL,
+    SEEK_ALONE, SEEK_INTERVAL,
 };
 
 pub mod backoff;
@@ -51,11 +52,8 @@ mod roster;
 mod notice;
 mod timing;
 mod target;
-mod leaving;
-mod shard_peers;
 mod remembered;
 mod member_names;
-mod counting;
 
 pub use identity::{GossipError, Identity, SameNode};
 pub use output::{Event, EventKind, ForgetError, Output};
@@ -64,7 +62,6 @@ pub use roster::{Member, MemberState};
 pub use target::{JoinTimeout, LinkTarget, LinkTargets};
 
 use identity::Bytes;
-use leaving::Leaving;
 use notice::Notice;
 use roster::{Roster, compare_one};
 use timing::config;
@@ -544,5 +541,49 @@ impl Membership {
             None => self.next_seek.min(self.next_notice),
         };
         timer.map_or(own, |timer| timer.min(own))
+    }
+}
+
+/// The steps of a leave. Links come first: they say that the node leaves on purpose.
+struct Leaving {
+    steps: u32,
+    next: Duration,
+}
+
+/// Leaving the cluster: the node tells the others in steps, and ignores everything that comes in meanwhile.
+impl Membership {
+    /// Leaves the cluster. Call [`Self::tick`] until [`Self::has_left`].
+    pub fn leave(&mut self, now: Duration) {
+        self.now = now;
+        if self.leaving.is_none() {
+            self.leaving = Some(Leaving { steps: 0, next: now });
+            self.leave_stepwise();
+        }
+    }
+
+    /// Whether all members have been told that this node leaves.
+    #[must_use]
+    pub fn has_left(&self) -> bool {
+        self.leaving.as_ref().is_some_and(|leaving| leaving.steps >= LEAVE_NOTICES)
+    }
+
+    fn leave_stepwise(&mut self) {
+        let me = *self.me();
+        let Some(leaving) = self.leaving.as_mut().filter(|leaving| leaving.next <= self.now) else {
+            return;
+        };
+        let step = leaving.steps;
+        leaving.steps += 1;
+        leaving.next = self.now + LEAVE_INTERVAL;
+        // Packets get lost, so gossip says it more than once. An error would change nothing any more.
+        let _ = match step {
+            0 => {
+                self.outputs.push_back(Output::Broadcast { notice: Notice::Leaving(me).encode() });
+                Ok(())
+            }
+            1 => self.foca.leave_cluster(&mut self.runtime),
+            _ => self.foca.gossip(&mut self.runtime),
+        };
+        self.settle();
     }
 }

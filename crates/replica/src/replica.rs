@@ -17,7 +17,6 @@
 //! | `writes` | the first step of every write, and the loop that turns each answer into the next step |
 //! | `bundling`, `dividing`, `erasing`, `majority` | the writes that take several steps |
 //! | `forwarding`, `long_reads` | how this node answers the questions of other nodes |
-//! | `moving` | how requests follow the slots that move |
 //! | `status` | what the node can ask about the replica |
 
 use std::collections::BTreeMap;
@@ -58,7 +57,6 @@ mod erasing;
 mod majority;
 mod forwarding;
 mod long_reads;
-mod moving;
 mod status;
 
 use bundling::Bundles;
@@ -447,5 +445,41 @@ impl Replica {
         self.with_quorum(|quorum, replication| quorum.persisted(batch, replication));
         self.replication.journal_resumed();
         self.with_moving(|moving, replication| moving.persisted(batch, replication));
+    }
+}
+
+/// How the replica takes part in [moving](crate::shards::moving): requests follow the slots.
+impl Replica {
+    /// Calls the state machine for moving. A cluster with voters has none, because its slots never move.
+    #[inline]
+    fn with_moving(&mut self, call: impl FnOnce(&mut Moving, &mut Replication)) {
+        if let Some(moving) = self.role.moving_mut() {
+            call(moving, &mut self.replication);
+        }
+    }
+
+    /// How often this node has stopped answering for slots.
+    fn departures(&self) -> u64 {
+        self.role.moving().map_or(0, |moving| moving.placement.departures)
+    }
+
+    /// Does the steps of a move that are due. Whenever slots have come or gone, requests follow before the next step.
+    #[inline]
+    fn advance_moving(&mut self) {
+        let Some((moving, forwarding)) = self.role.shard_mut() else { return };
+        while moving.advance(&mut self.replication) {
+            let before = self.directory.here();
+            forwarding.asking.follow(moving, self.replication.now());
+            let here = self.directory.here();
+            assert!(
+                moving.placement.answered().includes(&here),
+                "clients use a slot that this node does not answer for"
+            );
+            if !here.includes(&before) {
+                // A request thread may have seen the old directory, and may still be writing to a slot that has
+                // left. The handover must include that write, so the replica waits until the write is in the batch.
+                self.replication.state.wait_for_writers();
+            }
+        }
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use likewise_replica::cluster::copies::{CopySettings, CopyStatus, Storage, count_zones};
 
-use super::shards::ShardView;
+use super::ShardView;
 use super::verdict::{SyncState, names};
 use super::{Cluster, MemberView};
 

@@ -8,7 +8,7 @@ use likewise_replica::membership::MemberState;
 use likewise_replica::replication::peers::PeerStatus;
 
 use super::MemberView;
-use super::shards::ShardView;
+use super::ShardView;
 
 mod sharded;
 

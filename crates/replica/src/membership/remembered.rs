@@ -4,7 +4,7 @@
 //! that a member which is down has likes, or still has the id of an erased user on its disk.
 //!
 //! A remembered member counts as down until gossip finds it. The node never waits for it, and never names it as a
-//! [shard peer](super::shard_peers): the member may have been destroyed while this node was down.
+//! [shard peer](super::Membership::absent_shard_peers): the member may have been destroyed while this node was down.
 
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -7,19 +7,18 @@
 //! | module | subject |
 //! |---|---|
 //! | `view` | the slots that both ends of a link serve, and so compare |
-//! | `resuming` | a new link begins with the changes that the last link did not deliver |
 //! | [`receivers`] | the outboxes, and when repair runs |
-//! | `transfer` | the receiving end of a bulk transfer |
 //! | `write_sets` | which peers confirm writes before clients are answered |
 //! | `heartbeat`, `contacts` | what nodes tell each other about themselves once a second, and the record that this node keeps of each peer |
 //! | `catching_up` | how this node finds out that it has all entries of one peer |
 //! | `readiness` | when this node is ready, with a table of the terms for that |
 //! | `doubts` | whether this node is in touch with enough nodes to be current, and when a learner begins to count |
-//! | `status`, `passes` | what operators see |
+//! | `status` | what operators see |
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use likewise_state::chunk::ChunkLoader;
 use likewise_state::digest::Digest;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
@@ -28,7 +27,7 @@ use crate::cluster::copies::{CopySettings, CopyStatus};
 use crate::cluster::health::CatchUp;
 use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
 use crate::cluster::shard::Shard;
-use crate::limits::PEERS_MAX;
+use crate::limits::{PEERS_MAX, TRANSFER_OVER_AFTER};
 use crate::message::Message;
 use crate::output::Output;
 use crate::replication::runtime::Runtime;
@@ -40,21 +39,17 @@ pub(crate) mod catching_up;
 mod contacts;
 mod write_sets;
 mod heartbeat;
-mod passes;
 mod readiness;
 pub(crate) mod doubts;
-mod resuming;
 mod status;
-mod transfer;
 
+use catching_up::Pass;
 use catching_up::Rounds;
 use contacts::Contacts;
-use passes::Pass;
 use readiness::Readiness;
 use receivers::Receivers;
 use receivers::spreading::WantedSlots;
 pub use status::{OwnChanges, PeerStatus, RepairMetrics};
-use transfer::Transfer;
 use view::View;
 
 /// Everything that a replica knows of its peers. Other modules read some of the fields, and only methods change them.
@@ -349,5 +344,38 @@ impl Peers {
     pub(crate) fn round_done(&mut self, node: NodeId, runtime: &mut Runtime) {
         self.receivers.count_round(node);
         self.follow_delivery(node, runtime);
+    }
+}
+
+struct Transfer {
+    loader: ChunkLoader,
+    last_chunk: Duration,
+}
+
+/// The receiving end of a bulk transfer. Its chunks refer to users of earlier ones, who can't be removed from memory meanwhile.
+/// No chunk says that it is the last, so a transfer ends when none has come for a while.
+impl Peers {
+    /// A part of a bulk transfer has come in on a link. Returns the loader of that transfer, unless it is over.
+    pub(crate) fn chunk_received(
+        &mut self,
+        link: LinkId,
+        first: bool,
+        now: Duration,
+    ) -> Option<&mut ChunkLoader> {
+        self.receivers.schedule.transfer_from(self.links.get(&link)?.peer.node, now);
+        let transfer = &mut self.links.get_mut(&link)?.chunks;
+        if first {
+            *transfer = Some(Transfer { loader: ChunkLoader::default(), last_chunk: now });
+        }
+        let transfer = transfer.as_mut()?;
+        transfer.last_chunk = now;
+        Some(&mut transfer.loader)
+    }
+
+    /// Ends the transfers of links on which no frame waits, and no chunk has come for [`TRANSFER_OVER_AFTER`].
+    fn end_transfers(&mut self, now: Duration) {
+        for link in self.links.values_mut().filter(|link| link.frames == 0) {
+            link.chunks.take_if(|transfer| now >= transfer.last_chunk + TRANSFER_OVER_AFTER);
+        }
     }
 }

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use likewise_node::cluster::shards::ShardView;
+use likewise_node::cluster::ShardView;
 use likewise_replica::shards::moving::status::{MoveStatus, Obstacle};
 use prometheus_client::registry::Unit;
 

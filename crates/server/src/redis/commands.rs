@@ -6,7 +6,6 @@ pub(crate) mod writes;
 pub(crate) mod wait;
 pub(crate) mod short_reads;
 pub(crate) mod sets;
-pub(crate) mod combined_sets;
 pub(crate) mod sorted_sets;
 pub(crate) mod scans;
 pub(crate) mod transaction;

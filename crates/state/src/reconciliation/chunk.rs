@@ -33,8 +33,6 @@ use crate::storage::posts::Posts;
 use crate::storage::slot::SLOTS;
 use crate::store::{POST_FLOOR, floor_entries, floor_of};
 
-mod salvage;
-
 /// A chunk ends when it has at least this many bytes.
 const CHUNK_BYTES: usize = 64 << 10;
 
@@ -349,4 +347,50 @@ fn read_group(
             .map_err(|cause| reader.error(cause))?;
     }
     Ok(len as usize)
+}
+
+/// A chunk whose entries have the numbers of their users in place of ids.
+#[derive(Default)]
+struct Unresolved<'a> {
+    new_users: Vec<UserId<'a>>,
+    entries: Vec<(PostId<'a>, Kind<'a>, u64, Value)>,
+}
+
+/// Reads a stream of which some chunks are lost.
+///
+/// A lost chunk takes the ids of its new users with it, and their count. Later users get their numbers all the same: a
+/// chunk refers to each of its new users, so the highest number in a chunk is that of its last new user.
+impl State {
+    /// Merges every entry that these chunks of one stream hold completely. Call [`Self::settle`] afterwards.
+    pub fn salvage_chunks(&self, chunks: &[&[u8]]) {
+        let mut users = BTreeMap::new();
+        for chunk in chunks.iter().filter_map(|chunk| decode(chunk).ok()) {
+            let highest = chunk.entries.iter().map(|&(_, _, number, _)| number).max();
+            let Some(highest) = highest else { continue };
+            users.extend((0..=highest).rev().zip(chunk.new_users.into_iter().rev()));
+            for (post, kind, number, value) in chunk.entries {
+                if let Some(&user) = users.get(&number) {
+                    self.merge_entry(Entry::decode(post, kind, user), value, |_, _, _| {});
+                }
+            }
+        }
+    }
+}
+
+fn decode(bytes: &[u8]) -> Result<Unresolved<'_>, DecodeError> {
+    let (format, mut reader) = Format::read(bytes)?;
+    let mut chunk = Unresolved::default();
+    for _ in 0..reader.varint()? {
+        chunk.new_users.push(reader.user()?);
+    }
+    while !reader.is_at_end() {
+        let len = reader.varint()?;
+        let post = reader.post(len)?;
+        let kind = reader.kind()?;
+        read_group(format, &mut reader, |number, value| {
+            chunk.entries.push((post, kind, number, value));
+            Ok(())
+        })?;
+    }
+    Ok(chunk)
 }

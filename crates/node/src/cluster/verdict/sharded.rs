@@ -4,7 +4,7 @@
 use likewise_replica::cluster::health::Health;
 
 use super::{Groups, MemberView, SyncState, Verdict, listed, name, sick};
-use crate::cluster::shards::ShardView;
+use crate::cluster::ShardView;
 
 /// The verdict on these members, of which the first one is this node, and on all shards.
 pub(super) fn verdict(members: &[MemberView], shards: &[ShardView]) -> Verdict {

@@ -71,7 +71,7 @@ pub(crate) struct Receiver {
     /// Until when this node holds back its first heartbeat on this link. `None` once the peer has acknowledged the
     /// backlog.
     ///
-    /// The first heartbeat tells a restarted peer that it has the whole backlog: see [`resuming`](super::resuming).
+    /// The first heartbeat tells a restarted peer that it has the whole backlog: see [`heartbeat`](super::heartbeat).
     pub(super) first_heartbeat_due: Option<Duration>,
     pub(crate) overflows: u64,
     /// How many more rounds of repair are needed. At 0, this node is sure that the peer lacks only what is in the

@@ -6,8 +6,8 @@ use likewise_api::cluster::{
     ClusterAnswer, CopiesAnswer, LeaveAnswer, MemberAnswer, ShardAnswer, VoterAnswer,
 };
 use likewise_node::cluster::MemberView;
+use likewise_node::cluster::ShardView;
 use likewise_node::cluster::copies::CopiesView;
-use likewise_node::cluster::shards::ShardView;
 use likewise_node::cluster::verdict::{SyncState, Verdict};
 use likewise_node::cluster::visitor_settings;
 use likewise_replica::cluster::health::Health;

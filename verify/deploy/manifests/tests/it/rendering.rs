@@ -9,7 +9,9 @@ use serde_json::Value;
 
 /// The folder of the renderings, which each run of the tests makes anew.
 static RENDERED: LazyLock<&str> = LazyLock::new(|| {
-    assert!(Command::new(root().join("verify/deploy/manifests/render")).status().unwrap().success());
+    assert!(
+        Command::new(root().join("verify/deploy/manifests/render")).status().unwrap().success()
+    );
     "target/rendered"
 });
 
