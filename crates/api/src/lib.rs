@@ -11,7 +11,7 @@ pub mod export;
 pub mod posts;
 pub mod writes;
 pub mod scopes;
-pub mod feed;
+pub mod query;
 pub mod users;
 pub mod events;
 pub mod changes;

@@ -7,20 +7,22 @@ use crate::posts::LikeOfPost;
 
 mod by_name;
 
+// The names of the schemas are public, and so stay as they were released.
 /// The likes of several posts.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Feed)]
-pub struct FeedAnswer<'a> {
+pub struct QueryAnswer<'a> {
     /// The kind of the likes. Absent if it is `like`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind: Option<&'a str>,
     /// The posts in the order of the request.
-    pub posts: Vec<FeedPost<'a>>,
+    pub posts: Vec<QueriedPost<'a>>,
 }
 
 /// The likes of one post.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct FeedPost<'a> {
+#[schema(as = FeedPost)]
+pub struct QueriedPost<'a> {
     /// The post.
     pub post: &'a str,
     /// How many users like it. Several kinds are added up.
@@ -43,13 +45,14 @@ pub struct FeedPost<'a> {
     /// kinds that `user` has liked or unliked. With `*` and a `user`, it also has each cleared kind and each cleared group.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(with = "by_name")]
-    #[schema(value_type = Option<BTreeMap<String, FeedKind>>)]
-    pub kinds: Option<Vec<(String, FeedKind)>>,
+    #[schema(value_type = Option<BTreeMap<String, QueriedKind>>)]
+    pub kinds: Option<Vec<(String, QueriedKind)>>,
 }
 
 /// One kind of a post.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct FeedKind {
+#[schema(as = FeedKind)]
+pub struct QueriedKind {
     /// How many users like the post with this kind.
     pub likes: u64,
     /// Whether the `user` of the request likes the post with this kind. Absent if the request names no user.

@@ -7,7 +7,7 @@
 
 pub mod node;
 pub mod cluster;
-pub mod changes;
+pub mod stream_log;
 pub mod memory;
 pub mod traces;
 

@@ -57,8 +57,8 @@ use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
-use crate::changes::Changes;
 use crate::memory::MemoryLimit;
+use crate::stream_log::StreamLog;
 use crate::traces::Traces;
 
 pub(crate) mod clock;
@@ -128,7 +128,7 @@ struct Shared {
     runtime: Option<Handle>,
     cluster: Mutex<ClusterView>,
     traces: OnceLock<Traces>,
-    changes: Arc<Changes>,
+    stream_log: Arc<StreamLog>,
     watchlist: Arc<Watchlist>,
     /// What consumers of the change feed follow: the journal, or else `changes`.
     log: Arc<dyn Log>,
@@ -267,10 +267,10 @@ impl Node {
         let waits_for_syncs =
             journal.as_ref().is_some_and(|journal| journal.durability() == Durability::Always);
         // Random in each process, so that a cursor from another node or an earlier start is recognised.
-        let changes = Changes::new(state.instance_id() as u32);
+        let stream_log = StreamLog::new(state.instance_id() as u32);
         let log: Arc<dyn Log> = match &journal {
             Some(journal) => Arc::new(journal.tail()),
-            None => changes.clone(),
+            None => stream_log.clone(),
         };
         let writer = journal.map(|journal| start_writer(journal, state.clone(), &events));
         let replica = Replica::new(me, state.clone())
@@ -281,7 +281,7 @@ impl Node {
             me: Followed::new(me.0, &name),
             name,
             shared_batch: replica.shared_batch(),
-            watchlist: Watchlist::new(state.clone(), changes.clone()),
+            watchlist: Watchlist::new(state.clone(), stream_log.clone()),
             state,
             turns: Turns::new(events, !waits_for_syncs),
             queued: AtomicU64::new(0),
@@ -305,7 +305,7 @@ impl Node {
                 ..ClusterView::default()
             }),
             traces: OnceLock::new(),
-            changes,
+            stream_log,
             log,
             clock: Clock::start(),
         }));
@@ -321,8 +321,8 @@ impl Node {
 
     /// Recent likes and unlikes that are durable on this node, for event streams.
     #[must_use]
-    pub fn changes(&self) -> &Arc<Changes> {
-        &self.0.changes
+    pub fn stream_log(&self) -> &Arc<StreamLog> {
+        &self.0.stream_log
     }
 
     /// Enables tracing. A second call has no effect.
@@ -495,7 +495,7 @@ impl Node {
 
     /// Returns when this node has another layout, or is shutting down.
     pub async fn interrupted(&self, layout: &Arc<Layout>) {
-        let mut interruptions = self.changes().watch_interruptions();
+        let mut interruptions = self.stream_log().watch_interruptions();
         while self.has_layout(layout) && !self.is_draining() {
             interruptions.changed().await.expect("the node keeps the sender");
         }

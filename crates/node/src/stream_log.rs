@@ -17,14 +17,14 @@
 //! Without subscribers nothing is recorded, and a batch costs the node thread the check of one flag. Recording goes
 //! on for a minute after the last one has left, so that clients can reconnect.
 //!
-//! The log must not undo an erasure: subscribers [`redact`] what they read, and [`Changes::purge`] redacts the log.
+//! The log must not undo an erasure: subscribers [`redact`] what they read, and [`StreamLog::purge`] redacts the log.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use likewise_changes::log::{Bookmark, Excerpt, Position, Size, TailError};
+use likewise_changes::log::{Bookmark, Excerpt, Log as FeedLog, Position, Size, TailError};
 pub use likewise_replica::shards::query::streams::Cursor;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
@@ -49,7 +49,7 @@ const IDLE_RETENTION: Duration = Duration::from_secs(60);
 pub const PURGE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The recent changes of a node.
-pub struct Changes {
+pub struct StreamLog {
     /// Whether changes are added to the log.
     recording: AtomicBool,
     log: Mutex<Log>,
@@ -101,7 +101,7 @@ struct Log {
     idle_since: Instant,
 }
 
-impl Changes {
+impl StreamLog {
     /// A log that records nothing yet. `number` identifies it, and should differ between processes.
     #[must_use]
     pub fn new(number: u32) -> Arc<Self> {
@@ -199,7 +199,7 @@ impl Changes {
         self.recording.store(true, Ordering::Release);
         let (cursor, gap) = log.cursor(after);
         drop(log);
-        Subscription { watcher, changes: self.clone(), cursor, gap }
+        Subscription { watcher, stream_log: self.clone(), cursor, gap }
     }
 
     /// Watches for changes without receiving them.
@@ -301,7 +301,7 @@ pub enum Gap {
 pub struct Subscription {
     /// Waits for changes.
     pub watcher: watch::Receiver<()>,
-    changes: Arc<Changes>,
+    stream_log: Arc<StreamLog>,
     cursor: Cursor,
     gap: Option<Gap>,
 }
@@ -315,7 +315,7 @@ impl Subscription {
 
     /// Reads the changes since the last call. Also returns the gap before them, if there is one.
     pub fn read(&mut self) -> (Option<Gap>, Vec<Unread>) {
-        let log = self.changes.log();
+        let log = self.stream_log.log();
         let mut gap = self.gap.take();
         let oldest = log.oldest();
         if self.cursor.offset < oldest {
@@ -337,7 +337,7 @@ impl Subscription {
 
 impl Drop for Subscription {
     fn drop(&mut self) {
-        let mut log = self.changes.log();
+        let mut log = self.stream_log.log();
         log.subscriptions -= 1;
         log.idle_since = Instant::now();
     }
@@ -373,7 +373,7 @@ fn slots_of(delta: &Delta, removals: &Removals, state: &State) -> Slots {
 }
 
 /// A node without a journal gives this log to the change feed. A position counts changes, and the number of the log stands for the run.
-impl likewise_changes::log::Log for Changes {
+impl FeedLog for StreamLog {
     /// Also starts the recording, which goes on as if a subscriber had just left.
     fn end(&self) -> Bookmark {
         let mut log = self.log();

@@ -3,7 +3,7 @@
 import { base, get, text } from "./api.js";
 import { connection, labelSample } from "./connection.js";
 import { byId, copy, find, h, list, mark, say } from "./dom.js";
-import { feed } from "./feed.js";
+import { latestLikes } from "./latest.js";
 import { age, count, counted, dayAndTime, time } from "./format.js";
 import { KINDS, isSick, lag, nameOf, standing } from "./member.js";
 import { overview } from "./overview.js";
@@ -221,7 +221,7 @@ function begin({ members }) {
       polling.now();
     },
   });
-  overview(feed());
+  overview(latestLikes());
 }
 
 /* Polling. */

@@ -9,17 +9,17 @@ import { poll, sparing } from "./poll.js";
 import { open } from "./stream.js";
 import { pageOf, query } from "./subject.js";
 
-/** Likes in the feed. The rows stay where they are, and only their texts move. */
+/** Likes in the list. The rows stay where they are, and only their texts move. */
 const ROWS = 8;
 
-/** Milliseconds between two updates, so that a busy feed can be read. */
+/** Milliseconds between two updates, so that a busy list can be read. */
 const INTERVAL = 500;
 
 /** Milliseconds between two requests for the list. The stream leaves out bursts, clears, erasures and its own breaks. */
 const REFRESH_INTERVAL = 5_000;
 
-/** Starts the feed. Returns `narrow({prefix, kind})`, which selects its likes. The prefix is empty or ends in "/". */
-export function feed() {
+/** Starts the list. Returns `narrow({prefix, kind})`, which selects its likes. The prefix is empty or ends in "/". */
+export function latestLikes() {
   let scope = { prefix: "", kind: new URLSearchParams(location.search).get("kind") || "*" };
   /** @type {any[]} */
   let likes = [];
@@ -74,7 +74,7 @@ export function feed() {
   return (/** @type {typeof scope} */ next) => {
     if (next.prefix === scope.prefix && next.kind === scope.kind) return;
     [scope, likes] = [{ prefix: next.prefix, kind: next.kind }, []];
-    byId("feed-title").replaceChildren(...(next.prefix ? ["Likes received by ", h("bdi", { text: next.prefix })] : ["Latest likes"]));
+    byId("latest-title").replaceChildren(...(next.prefix ? ["Likes received by ", h("bdi", { text: next.prefix })] : ["Latest likes"]));
     polling.now();
   };
 }
@@ -83,7 +83,7 @@ export function feed() {
 function show(likes) {
   byId("quiet").hidden = likes.length > 0;
   const link = () => h("a", { class: "id" }, h("bdi"));
-  list(byId("feed"), likes.slice(0, ROWS).map((like, row) => ({ ...like, row })), {
+  list(byId("latest"), likes.slice(0, ROWS).map((like, row) => ({ ...like, row })), {
     key: ({ row }) => String(row),
     make: () => h("li", {}, h("span", {}, link(), " ", h("span"), " ", link()), h("time")),
     fill(row, { user, post, kind, at }) {

@@ -8,7 +8,7 @@ import { query } from "./subject.js";
 const clicks = new Clicks();
 
 /**
- * Returns the post as a feed has it, with the user's like of each kind.
+ * Returns the post as a query returns it, with the user's like of each kind.
  * @type {(post: string, user: string) => Promise<{ version: number, kinds?: Record<string, any> }>}
  */
 export const likesOf = async (post, user) =>

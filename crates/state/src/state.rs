@@ -245,7 +245,7 @@ impl State {
         let mut number = None;
         self.store.read_each(posts, kind, |post, found, posts| {
             let length = user.map(|user| {
-                // A user who is unknown at first may like a later post of the feed meanwhile.
+                // A user who is unknown at first may like a later post of the query meanwhile.
                 number = number.or_else(|| Some(self.store.ids.find_user(user)?.number));
                 let like = Like { post, kind, user };
                 self.like_in(like, found, posts, number, |likers, user| likers.length(user))

@@ -8,7 +8,7 @@ import { isWorthRetrying, logError, logMistake } from "./errors.js";
 import { groupOf } from "./kind.js";
 import { checkPage, followPage, unfollowPage, warnOfOtherLink } from "./page.js";
 import { dependsOnPage, flawOf, postOf } from "./post.js";
-import { joinFeed, leaveFeed, onVisitorChange, retryTokens, scheduleFeeds } from "./schedule.js";
+import { joinSubscription, leaveSubscription, onVisitorChange, retryTokens, scheduleSubscriptions } from "./schedule.js";
 import { Session } from "./session.js";
 import { TokenError, UserToken } from "./token.js";
 import { onStorage, visitorEvents } from "./visitor.js";
@@ -152,7 +152,7 @@ export class LikeElement extends BaseElement {
     connectedElements.delete(this);
     visitorEvents.removeEventListener("change", this.#onVisitor);
     unfollowPage(this.#onPage);
-    this.#choices.forEach(leaveFeed);
+    this.#choices.forEach(leaveSubscription);
   }
 
   /**
@@ -301,7 +301,7 @@ export class LikeElement extends BaseElement {
     const key = JSON.stringify([session.key, post, kinds]);
     if (key !== this.#key) {
       this.#key = key;
-      this.#choices.forEach(leaveFeed);
+      this.#choices.forEach(leaveSubscription);
       const flaw = post === null ? null : flawOf(post);
       if (flaw) logError(flaw);
       this.#keepCounts(base, post);
@@ -310,7 +310,7 @@ export class LikeElement extends BaseElement {
       this.onState("idle");
     }
     if (this.#waitsForBase) baseTimer ??= setTimeout(LikeElement.#endWaitForBase, BASE_WAIT_MS);
-    else this.#choices.forEach(joinFeed);
+    else this.#choices.forEach(joinSubscription);
     this.#onVisitor();
   }
 
@@ -396,7 +396,7 @@ export class LikeElement extends BaseElement {
  */
 export function defineElements(classes) {
   if (typeof customElements === "undefined") return;
-  document.addEventListener("visibilitychange", scheduleFeeds);
+  document.addEventListener("visibilitychange", scheduleSubscriptions);
   addEventListener("storage", onStorage);
   visitorEvents.addEventListener("change", onVisitorChange);
   for (const [name, element] of Object.entries(classes)) {

@@ -1,81 +1,81 @@
-// Puts the choices of a window into feeds, and decides which feeds have an open stream.
+// Puts the choices of a window into subscriptions, and decides which subscriptions have an open stream.
 /** @import { Choice } from "./choice.js" */
-import { SharedFeed } from "./feed.js";
+import { Subscription } from "./subscription.js";
 
 /** Pages add, move and remove many elements at once. This delay turns them into one query. */
 const SCHEDULE_MS = 50;
 const TURN_MS = 3000;
 
 /**
- * All feeds. The first ones are open.
- * @type {Set<SharedFeed>}
+ * All subscriptions. The first ones are open.
+ * @type {Set<Subscription>}
  */
-const feeds = new Set();
+const subscriptions = new Set();
 let isScheduled = false;
 let isRotating = false;
 
 /** @param {Choice} choice */
-export function joinFeed(choice) {
-  const all = [...feeds];
-  if (all.some((feed) => feed.choices.has(choice))) return;
-  const feed = all.find((candidate) => candidate.hasRoomFor(choice)) ?? new SharedFeed();
-  feed.choices.add(choice);
-  feeds.add(feed);
-  scheduleFeeds();
+export function joinSubscription(choice) {
+  const all = [...subscriptions];
+  if (all.some((subscription) => subscription.choices.has(choice))) return;
+  const subscription = all.find((candidate) => candidate.hasRoomFor(choice)) ?? new Subscription();
+  subscription.choices.add(choice);
+  subscriptions.add(subscription);
+  scheduleSubscriptions();
 }
 
 /** @param {Choice} choice */
-export function leaveFeed(choice) {
-  for (const feed of feeds) feed.choices.delete(choice);
-  scheduleFeeds();
+export function leaveSubscription(choice) {
+  for (const subscription of subscriptions) subscription.choices.delete(choice);
+  scheduleSubscriptions();
 }
 
 /** Closes the streams of anonymous visitors at once: their counts would not say whether they include a new visitor. */
 export function onVisitorChange() {
-  for (const feed of feeds) {
-    if (feed.isOutdated) feed.close();
+  for (const subscription of subscriptions) {
+    if (subscription.isOutdated) subscription.close();
   }
-  scheduleFeeds();
+  scheduleSubscriptions();
 }
 
-/** Lets the feeds that had no usable token try again. */
+/** Lets the subscriptions that had no usable token try again. */
 export function retryTokens() {
-  for (const feed of feeds) feed.lacksToken = false;
-  if (feeds.size) scheduleFeeds();
+  for (const subscription of subscriptions) subscription.lacksToken = false;
+  if (subscriptions.size) scheduleSubscriptions();
 }
 
-export function scheduleFeeds() {
+export function scheduleSubscriptions() {
   if (isScheduled) return;
   isScheduled = true;
-  setTimeout(updateFeeds, SCHEDULE_MS);
+  setTimeout(updateSubscriptions, SCHEDULE_MS);
 }
 
-function updateFeeds() {
+function updateSubscriptions() {
   isScheduled = false;
   // Over HTTP/1.1 a browser opens only six connections to a node, so further streams take turns. Insecure pages have no
   // locks, and can't limit the streams of all windows.
   const openMax = "locks" in navigator ? 3 : 1;
   let place = 0;
-  for (const feed of feeds) {
-    if (!feed.choices.size) feeds.delete(feed);
-    if (!feed.choices.size || document.hidden) {
-      feed.close();
+  for (const subscription of subscriptions) {
+    if (!subscription.choices.size) subscriptions.delete(subscription);
+    if (!subscription.choices.size || document.hidden) {
+      subscription.close();
     } else if (place++ >= openMax) {
-      feed.close();
-      feed.queryNew();
-    } else if (feed.isOutdated) {
-      feed.open();
+      subscription.close();
+      subscription.queryNew();
+    } else if (subscription.isOutdated) {
+      subscription.open();
     }
   }
   if (place > openMax && !isRotating) {
     isRotating = true;
-    setTimeout(rotateFeeds, TURN_MS);
+    setTimeout(rotateSubscriptions, TURN_MS);
   }
 }
 
-function rotateFeeds() {
+function rotateSubscriptions() {
   isRotating = false;
-  const [first] = feeds;
-  if (first && feeds.delete(first)) feeds.add(first);
-  scheduleFeeds();
+  const [first] = subscriptions;
+  if (first && subscriptions.delete(first)) subscriptions.add(first);
+  scheduleSubscriptions();
 }

@@ -20,10 +20,10 @@ const SHARED_STREAMS_MAX = 4;
 const POLL_MS = 30_000;
 /** Time in which the first counts of a connection have arrived. */
 const FIRST_COUNTS_MS = 500;
-/** Time for which the counts wait for a token. It is also the first wait before the feed asks again for a token. */
+/** Time for which the counts wait for a token. It is also the first wait before the subscription asks again for a token. */
 const TOKEN_WAIT_MS = 1000;
 
-export class SharedFeed {
+export class Subscription {
   /** @type {Set<Choice>} */
   choices = new Set();
   /**
@@ -48,12 +48,12 @@ export class SharedFeed {
    * @type {string | null}
    */
   #streamedUser = null;
-  /** Whether the page's token has failed. The feed then reads the public counts, without a token. */
+  /** Whether the page's token has failed. The subscription then reads the public counts, without a token. */
   lacksToken = false;
   /** Whether the open stream was opened without the page's token. */
   #isStreamPublic = false;
   #tokenRetryMs = TOKEN_WAIT_MS;
-  /** The end of the wait that the node has asked for. The wait also holds if the feed is closed and opened again. */
+  /** The end of the wait that the node has asked for. The wait also holds if the subscription is closed and opened again. */
   #nextStreamAt = 0;
 
   /** @param {Choice} choice */
@@ -279,12 +279,12 @@ async function queryChoices(connection, choices, user, signal) {
   const reader = choices[0]?.session.user;
   const request = queryRequest(choices, user, signal);
   /** @type {Feed} */
-  const feed = await connection.request(request);
+  const answer = await connection.request(request);
   if (choices[0]?.session.user !== reader) return;
-  const byPost = new Map(feed.posts.map((post) => [post.post, post]));
+  const byPost = new Map(answer.posts.map((post) => [post.post, post]));
   for (const choice of choices) {
     const post = byPost.get(choice.post);
-    if (post) choice.onQuery(post, feed.kind ?? request.body.kind);
+    if (post) choice.onQuery(post, answer.kind ?? request.body.kind);
   }
 }
 

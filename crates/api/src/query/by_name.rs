@@ -1,12 +1,12 @@
-//! The kinds of a post as a JSON object. They are a list in memory, because building a map for each post makes a feed slow.
+//! The kinds of a post as a JSON object. They are a list in memory, because building a map for each post makes a query slow.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Deserializer, Serializer};
 
-use super::FeedKind;
+use super::QueriedKind;
 
-type Kinds = Option<Vec<(String, FeedKind)>>;
+type Kinds = Option<Vec<(String, QueriedKind)>>;
 
 pub(super) fn serialize<S: Serializer>(kinds: &Kinds, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_map(kinds.iter().flatten().map(|(name, kind)| (name, kind)))

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use likewise_api::feed::{FeedAnswer, FeedPost};
 use likewise_api::posts::{HistoryAnswer, LikersAnswer};
+use likewise_api::query::{QueriedPost, QueryAnswer};
 use likewise_api::scopes::{ReceivedAnswer, TopAnswer, TotalAnswer};
 use likewise_api::time::At;
 use likewise_api::users::LikedPostsAnswer;
@@ -52,10 +52,10 @@ pub(super) fn count(args: &CountArgs) -> Result<(), ClientError> {
     Ok(())
 }
 
-/// The posts of a feed or a ranking with their counts, one per line.
+/// The posts of a query or a ranking with their counts, one per line.
 pub(crate) fn counts(answer: &Answer, as_json: bool) -> Result<String, ClientError> {
-    let FeedAnswer { posts, .. } = answer.read()?;
-    Ok(lines(&posts, as_json, |FeedPost { likes, post, kinds, .. }| {
+    let QueryAnswer { posts, .. } = answer.read()?;
+    Ok(lines(&posts, as_json, |QueriedPost { likes, post, kinds, .. }| {
         let kinds = kinds.iter().flatten().map(|(kind, count)| (kind, count.likes));
         format!("{likes:>10}  {post}{}", by_kind(kinds))
     }))
@@ -70,7 +70,7 @@ fn expect(
 ) -> Result<Answer, ClientError> {
     let started = Instant::now();
     loop {
-        let FeedAnswer { posts, .. } = answer.read()?;
+        let QueryAnswer { posts, .. } = answer.read()?;
         let Some(other) = posts.iter().find(|entry| entry.likes != expected) else {
             return Ok(answer);
         };

@@ -20,8 +20,8 @@ use crate::output::print;
 /// The number of posts that one run writes to.
 const POSTS: u64 = 1_000;
 
-/// Posts in one feed query.
-const FEED_POSTS: u64 = 50;
+/// Posts in one query.
+const QUERY_POSTS: u64 = 50;
 
 /// Likes in one bulk request.
 const BULK_LIKES: u64 = 10_000;
@@ -34,7 +34,7 @@ const BULK_CONNECTIONS: u32 = 4;
 enum Work {
     Like,
     Count,
-    Feed,
+    Query,
     Bulk,
 }
 
@@ -63,7 +63,7 @@ pub fn run(args: &BenchArgs) -> Result<(), ClientError> {
     for (name, work, each) in [
         ("single likes", Work::Like, 1),
         ("counts", Work::Count, 1),
-        ("feed queries of 50 posts", Work::Feed, 1),
+        ("feed queries of 50 posts", Work::Query, 1),
         ("bulk likes, 10,000 per request", Work::Bulk, BULK_LIKES),
     ] {
         let connections = match work {
@@ -153,9 +153,9 @@ impl Work {
                 let path = format!("/v1/posts/{post}-{}", number % POSTS);
                 request_with(lines, to, "GET", &path, b"");
             }
-            Self::Feed => {
+            Self::Query => {
                 let quoted = |number: u64| format!("\"{post}-{}\"", number % POSTS);
-                let posts = Vec::from_iter((number..number + FEED_POSTS).map(quoted)).join(",");
+                let posts = Vec::from_iter((number..number + QUERY_POSTS).map(quoted)).join(",");
                 let body = format!("{{\"posts\":[{posts}],\"user\":\"user-{number}\"}}");
                 request_with(lines, to, "POST", "/v1/query", body.as_bytes());
             }

@@ -275,7 +275,7 @@ impl EventLoop {
         if self.layouts != shared.directory.layouts() {
             // Open event streams check for this when they wake up.
             self.layouts = shared.directory.layouts();
-            shared.changes.interrupt();
+            shared.stream_log.interrupt();
         }
         if !self.flushes.is_empty() && self.replica.is_flushed() {
             for done in self.flushes.drain(..) {
@@ -411,18 +411,19 @@ impl EventLoop {
 
     /// A batch is durable: publishes its changes and answers the requests that waited for it.
     fn persisted(&mut self, batch: BatchId) {
-        let changes = self.node.changes();
+        let stream_log = self.node.stream_log();
         if let Some((delta, removals)) = self.unpublished.take() {
-            changes.publish(delta, removals, self.node.state(), Instant::now());
+            stream_log.publish(delta, removals, self.node.state(), Instant::now());
         }
-        changes.wake();
+        stream_log.wake();
         self.handle(Input::Persisted { batch });
     }
 
     fn handle_output(&mut self, output: Output) {
         match output {
             Output::Persist { batch, delta, removals, identities, placement } => {
-                if self.node.changes().is_recording() && !(delta.is_empty() && removals.is_empty())
+                if self.node.stream_log().is_recording()
+                    && !(delta.is_empty() && removals.is_empty())
                 {
                     self.unpublished = Some((delta.clone(), removals.clone()));
                 }

@@ -169,7 +169,7 @@ impl Node {
     }
 
     async fn wait_here(&self, progress: FeedProgress, time: Duration) {
-        let mut watcher = self.changes().watch();
+        let mut watcher = self.stream_log().watch();
         let changed = async {
             while progress.has_reached(self.0.log.end()) && !self.is_draining() {
                 watcher.changed().await.expect("the node keeps the sender");

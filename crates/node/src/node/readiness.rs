@@ -362,7 +362,7 @@ impl Node {
     pub fn drain(&self) {
         self.0.readiness.draining.store(true, Ordering::Relaxed);
         // Open event streams check for this when they wake up, and end.
-        self.0.changes.interrupt();
+        self.0.stream_log.interrupt();
     }
 
     /// Whether the node is shutting down.

@@ -38,7 +38,7 @@ fn subscribers_get_every_change_once_or_learn_how_many_they_missed() {
     let state = state();
     for seed in 0..300 {
         let mut dice = SmallRng::seed_from_u64(seed);
-        let changes = Changes::with_bound(7, 400 + 12 * BATCH_BYTES);
+        let changes = StreamLog::with_bound(7, 400 + 12 * BATCH_BYTES);
         // Keeps the recording going, and never reads.
         let _other = changes.subscribe(None);
         let (mut told, mut listening): (u64, VecDeque<(Subscription, u64)>) = (0, VecDeque::new());
@@ -82,7 +82,7 @@ fn subscribers_get_every_change_once_or_learn_how_many_they_missed() {
 
 #[test]
 fn a_cursor_may_be_within_a_batch() {
-    let (state, changes) = (state(), Changes::new(7));
+    let (state, changes) = (state(), StreamLog::new(7));
     let mut first = changes.subscribe(None);
     changes.publish(delta(0, 10), Removals::default(), &state, Instant::now());
     let mut second = changes.subscribe(Some(Cursor { log: 7, offset: 4 }));
@@ -93,7 +93,7 @@ fn a_cursor_may_be_within_a_batch() {
 
 #[test]
 fn a_gap_counts_the_dropped_changes_exactly() {
-    let (state, changes) = (state(), Changes::with_bound(7, 100 + 2 * BATCH_BYTES));
+    let (state, changes) = (state(), StreamLog::with_bound(7, 100 + 2 * BATCH_BYTES));
     let mut slow = changes.subscribe(None);
     for round in 0..50 {
         changes.publish(delta(round * 4, 4), Removals::default(), &state, Instant::now());
@@ -108,7 +108,7 @@ fn a_gap_counts_the_dropped_changes_exactly() {
 
 #[test]
 fn a_cursor_of_another_log_is_followed_by_an_unknown_gap() {
-    let changes = Changes::new(7);
+    let changes = StreamLog::new(7);
     for cursor in [Cursor { log: 8, offset: 0 }, Cursor { log: 7, offset: 1 }] {
         let (gap, unread) = changes.subscribe(Some(cursor)).read();
         assert_eq!(gap, Some(Gap::Unknown));
@@ -119,7 +119,7 @@ fn a_cursor_of_another_log_is_followed_by_an_unknown_gap() {
 
 #[test]
 fn recording_stops_a_while_after_the_last_subscription_ends() {
-    let (state, changes) = (state(), Changes::new(7));
+    let (state, changes) = (state(), StreamLog::new(7));
     assert!(!changes.is_recording());
     let listener = changes.subscribe(None);
     assert!(changes.is_recording());
@@ -136,7 +136,7 @@ fn recording_stops_a_while_after_the_last_subscription_ends() {
 
 #[test]
 fn an_unused_log_is_dropped_without_further_changes() {
-    let (state, changes) = (state(), Changes::new(7));
+    let (state, changes) = (state(), StreamLog::new(7));
     let subscription = changes.subscribe(None);
     changes.publish(delta(0, 3), Removals::default(), &state, Instant::now());
     changes.purge(&state, Instant::now() + IDLE_RETENTION);
@@ -148,7 +148,7 @@ fn an_unused_log_is_dropped_without_further_changes() {
 
 #[test]
 fn a_watcher_wakes_once_for_all_changes_since_it_last_did() {
-    let changes = Changes::new(7);
+    let changes = StreamLog::new(7);
     changes.wake();
     let mut watcher = changes.watch();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();

@@ -16,7 +16,7 @@ pub(crate) mod likers;
 pub(crate) mod history;
 pub(crate) mod top;
 pub(crate) mod scopes;
-pub(crate) mod feed;
+pub(crate) mod query;
 pub(crate) mod users;
 mod visitors;
 pub(crate) mod deletion;
@@ -61,7 +61,7 @@ routes! {
     "/v1/visitors", Sheds: POST Public => visitors::create;
     "/v1/events", Sheds, EventStream: GET ReadPosts => events::of_posts;
     "/v1/changes", Sheds, ChangeFeed: GET Export => changes::read;
-    "/v1/query", Sheds, OnlyReads: POST ReadPosts => feed::query;
+    "/v1/query", Sheds, OnlyReads: POST ReadPosts => query::query;
     "/v1/likes", Sheds:
         POST WriteAsUser => bulk::write,
         GET Read => scopes::likes;

@@ -15,7 +15,7 @@ pub(super) const LOOKUPS: u64 = 30;
 /// Posts in a query with `among`. Those of one shard are divided at it, so that the answer fits a frame.
 pub const AMONG_POSTS_MAX: usize = 500;
 
-/// The likes of many posts, as a feed needs them.
+/// The likes of many posts, for `POST /v1/query`.
 ///
 /// A batch of one [`Kind`] prefetches its posts and allocates nothing for a post, unlike a batch of
 /// [`PostBatchKinds`](super::kinds::PostBatchKinds).

@@ -101,7 +101,7 @@ fn the_dashboard_shows_the_most_liked_posts_of_today() {
         assert!(!browser.is_visible("#nothing-new").unwrap(), "there is a like");
         choose_period(browser, "all");
         wait_for_top(browser, &["classic", "hello"]);
-        browser.wait_for_text(&at("feed"), "ann likes hello");
+        browser.wait_for_text(&at("latest"), "ann likes hello");
         browser.fill(&at("find"), "cl");
         wait_for_top(browser, &["classic"]);
         browser.fill(&at("find"), "hello");

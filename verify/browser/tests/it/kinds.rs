@@ -69,8 +69,8 @@ pub(crate) fn wait_for_top(browser: &Browser, wanted: &[&str]) {
     wait_for_all(browser, "[data-test=top] li", describe, wanted);
 }
 
-pub(crate) fn wait_for_feed(browser: &Browser, wanted: &[&str]) {
-    wait_for_all(browser, "#feed li > span", "one.textContent", wanted);
+pub(crate) fn wait_for_latest(browser: &Browser, wanted: &[&str]) {
+    wait_for_all(browser, "#latest li > span", "one.textContent", wanted);
 }
 
 pub(crate) fn select(browser: &Browser, selector: &str) {
@@ -243,7 +243,7 @@ fn the_dashboard_of_a_single_node_begins_with_likes_of_all_kinds() {
             let url = &site.nodes[0].url;
             browser.open(&site.page(""));
             browser.wait_for_text("#history-words", "no likes since");
-            browser.wait_for_text("#feed li", "carl +1 eve/1");
+            browser.wait_for_text("#latest li", "carl +1 eve/1");
             accessibility::check_shift(browser);
             choose_period(browser, "all");
             wait_for_top(browser, &["ann/1 3", "ann/2 2", "eve/1 2"]);
@@ -254,18 +254,18 @@ fn the_dashboard_of_a_single_node_begins_with_likes_of_all_kinds() {
 
             browser.fill(&at("find"), "ann/");
             browser.wait_for_text(&at("total"), "5 likes and 1 downvote on 2 posts");
-            browser.wait_for_text("#feed-title", "likes received by ann/");
+            browser.wait_for_text("#latest-title", "likes received by ann/");
             select(browser, "🎉");
             wait_for_top(browser, &["ann/2 2", "ann/1 1"]);
             select(browser, "vote:");
             browser.wait_for_text(&at("total"), "2 likes and 1 downvote on 1 post");
             let [dora, carl] = ["dora vote:down ann/1", "carl vote:up ann/1"];
-            wait_for_feed(browser, &[dora, carl, "bob vote:up ann/1"]);
+            wait_for_latest(browser, &[dora, carl, "bob vote:up ann/1"]);
             like(url, "eve%2F1", "bob?kind=vote:down");
             like(url, "ann%2F1", "bob?kind=vote:down");
-            wait_for_feed(browser, &["bob vote:down ann/1", dora, carl]);
+            wait_for_latest(browser, &["bob vote:down ann/1", dora, carl]);
             reset(url, "users/bob/likes");
-            wait_for_feed(browser, &[dora, carl]);
+            wait_for_latest(browser, &[dora, carl]);
             browser.click("[data-test=top] a");
             browser.wait_for_text("h1", "ann/1");
             browser.wait_for_number(&at("count"), 1);

@@ -6,7 +6,7 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::json;
 
 use crate::browser::{Browser, ENTER, browse};
-use crate::kinds::{select, wait_for_all, wait_for_feed, wait_for_top};
+use crate::kinds::{select, wait_for_all, wait_for_latest, wait_for_top};
 use crate::page::at;
 use crate::screenshots::PHONE;
 use crate::site::{Site, like, like_earlier, write};
@@ -170,16 +170,16 @@ fn imported_likes_keep_their_times_among_the_latest_likes() {
         let url = &site.nodes[0].url;
         browser.open(&site.page(""));
         like(url, "hello", "ann");
-        wait_for_feed(browser, &["ann likes hello"]);
+        wait_for_latest(browser, &["ann likes hello"]);
         // Without its list, the page has only the stream to learn of the import.
         browser.console.expect("ERR_BLOCKED_BY_CLIENT");
         browser.command("Network.enable", &json!({}));
         browser.command("Network.setBlockedURLs", &json!({ "urls": ["*/v1/likes?*"] }));
         like_earlier(url, [("hello", "bob", 3 * 24 + 1), ("hello", "carl", 40 * 24)]);
         let times = ["just now", "3 days ago", "1 month ago"];
-        wait_for_all(browser, "#feed time", "one.textContent", &times);
+        wait_for_all(browser, "#latest time", "one.textContent", &times);
         browser.command("Network.setBlockedURLs", &json!({ "urls": [] }));
         browser.open(&site.page(""));
-        wait_for_all(browser, "#feed time", "one.textContent", &times);
+        wait_for_all(browser, "#latest time", "one.textContent", &times);
     });
 }

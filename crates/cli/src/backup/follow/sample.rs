@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use likewise_api::feed::FeedAnswer;
+use likewise_api::query::QueryAnswer;
 use likewise_state::id::Like;
 use serde_json::json;
 
@@ -68,7 +68,7 @@ fn version(client: &Client, like: Like<'_>) -> Result<Option<u64>, ClientError> 
     let query = json!({ "posts": [post.as_str()], "kind": kind.as_str(), "user": user.as_str() });
     let path = "/v1/query?consistency=local";
     let answer = client.post(path, "application/json", query.to_string().as_bytes())?;
-    let FeedAnswer { kind: answered, posts } = answer.read()?;
+    let QueryAnswer { kind: answered, posts } = answer.read()?;
     let version = posts.first().and_then(|post| post.version).unwrap_or_default();
     Ok(answered.is_none_or(|answered| answered == kind.as_str()).then_some(version))
 }

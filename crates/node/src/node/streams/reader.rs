@@ -12,8 +12,8 @@ use super::round::RoundBuilder;
 use super::selection::Selection;
 use super::watchlist::Watch;
 use super::{ROUND, ROUND_WAIT};
-use crate::changes::Subscription;
 use crate::node::Node;
+use crate::stream_log::Subscription;
 
 /// Reads the rounds of one stream from this node. It does not check that the node holds the posts.
 pub(super) struct Reader {
@@ -37,13 +37,13 @@ enum Source {
 impl Reader {
     /// Begins to read at this position.
     pub(super) fn new(node: &Node, selection: &Selection, position: &Position) -> Self {
-        let changes = node.changes();
+        let stream_log = node.stream_log();
         let source = match *position {
-            Position::Now => Source::Log(changes.subscribe(None)),
-            Position::Log(cursor) => Source::Log(changes.subscribe(Some(cursor))),
+            Position::Now => Source::Log(stream_log.subscribe(None)),
+            Position::Log(cursor) => Source::Log(stream_log.subscribe(Some(cursor))),
             Position::Counts(_) => Source::State {
                 watch: node.0.watchlist.watch(selection.named()),
-                interruptions: changes.watch_interruptions(),
+                interruptions: stream_log.watch_interruptions(),
                 digests: BTreeMap::new(),
             },
         };

@@ -13,7 +13,7 @@ use likewise_state::state::State;
 use likewise_state::value::Value;
 
 use super::selection::Selection;
-use crate::changes::{Gap, Subscription, Unread, redact};
+use crate::stream_log::{Gap, Subscription, Unread, redact};
 
 /// Changes that one round sends as events of their own. With more changes, a gap and the counts are sent, unless the stream
 /// is catching up.

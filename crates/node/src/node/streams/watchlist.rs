@@ -24,7 +24,7 @@ use tokio::task::yield_now;
 use tokio::time::{Instant, sleep};
 
 use super::ROUND;
-use crate::changes::Changes;
+use crate::stream_log::StreamLog;
 
 /// How many streams are woken together, for each worker. Their updates take about a millisecond, and a like may wait as long.
 const TURN_STREAMS: usize = 50;
@@ -42,7 +42,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 /// The posts that streams of counts watch.
 pub(crate) struct Watchlist {
     state: Arc<State>,
-    changes: Arc<Changes>,
+    stream_log: Arc<StreamLog>,
     lists: Mutex<Lists>,
     /// Notified when a stream joins the queue.
     queued: Notify,
@@ -90,9 +90,9 @@ pub(super) struct Watch {
 }
 
 impl Watchlist {
-    pub(crate) fn new(state: Arc<State>, changes: Arc<Changes>) -> Arc<Self> {
+    pub(crate) fn new(state: Arc<State>, stream_log: Arc<StreamLog>) -> Arc<Self> {
         let (queued, emptied) = (Notify::new(), Notify::new());
-        Arc::new(Self { state, changes, lists: Mutex::default(), queued, emptied })
+        Arc::new(Self { state, stream_log, lists: Mutex::default(), queued, emptied })
     }
 
     /// Watches these posts, each with its slot, from now on.
@@ -104,7 +104,7 @@ impl Watchlist {
         let bell = Arc::<Bell>::default();
         let mut lists = self.lists.lock();
         if !std::mem::replace(&mut lists.has_task, true) {
-            tokio::spawn(self.clone().run(self.changes.watch()));
+            tokio::spawn(self.clone().run(self.stream_log.watch()));
         }
         lists.last_number += 1;
         let number = lists.last_number;

@@ -52,7 +52,7 @@ modules! {
     "clicks.js"
     "offline.js"
     "choice.js"
-    "feed.js"
+    "subscription.js"
     "schedule.js"
     "element.js"
     "button.js"

@@ -6,7 +6,7 @@
 use axum::http::HeaderMap;
 use axum::response::Response;
 use likewise_api::events::{ChangeData, CountData, GapData};
-use likewise_node::changes::PURGE_INTERVAL;
+use likewise_node::stream_log::PURGE_INTERVAL;
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
 use utoipa::ToSchema;
@@ -140,10 +140,10 @@ async fn open(
 pub(crate) async fn purge_log(api: &Api) {
     loop {
         sleep(PURGE_INTERVAL).await;
-        if api.node.changes().is_recording() {
+        if api.node.stream_log().is_recording() {
             let node = api.node.clone();
             api.node
-                .scan(u64::MAX, move |state| node.changes().purge(state, Instant::now().into()))
+                .scan(u64::MAX, move |state| node.stream_log().purge(state, Instant::now().into()))
                 .await;
         }
     }

@@ -1,7 +1,8 @@
-//! The plain-text routes. Existing clients depend on the exact wording of their responses.
+//! The plain-text routes `POST /like`, `GET /likes` and `GET /`. They are the API of the small service in the article "the
+//! hello world of distributed systems", from which Likewise grew, so clients depend on the exact wording of their responses.
 //!
-//! Differences: invalid JSON returns 400 instead of 200, unknown paths return 404 instead of the
-//! node's name, and users are sorted. Clients that accept JSON explicitly get JSON.
+//! Unlike that service, a node answers invalid JSON with 400 instead of 200, answers unknown paths with 404 instead of its
+//! name, and sorts the users. Clients that accept JSON explicitly get JSON.
 
 use std::borrow::Cow;
 

@@ -1,12 +1,12 @@
-//! `POST /v1/query`: the likes of many posts in one request, as a feed needs them.
+//! `POST /v1/query`: the likes of many posts in one request.
 
 use std::time::Duration;
 
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
-use likewise_api::feed::{AmongAnswer, FeedAnswer, FeedKind, FeedPost};
 use likewise_api::posts::LikeOfPost;
 use likewise_api::problem::ProblemDocument;
+use likewise_api::query::{AmongAnswer, QueriedKind, QueriedPost, QueryAnswer};
 use likewise_api::time::At;
 use likewise_replica::request::majority::Operation;
 use likewise_state::id::{Kinds, PostId, UserId};
@@ -81,7 +81,7 @@ parameters!(ToQuery: KIND.about("The kind of like if the body has none, `like` b
     params(ToQuery),
     request_body(content = Query<'static>, content_type = "application/json"),
     responses(
-        (status = 200, description = "The posts in the order of the request", body = FeedAnswer<'static>),
+        (status = 200, description = "The posts in the order of the request", body = QueryAnswer<'static>),
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
 )]
@@ -133,7 +133,7 @@ pub(crate) async fn query(call: Call<'_>) -> Result<Response, ApiError> {
     if has_names && !requester.sees(kinds, Disclosure::Likers) {
         private::hide_users(&mut posts, &batch, requester)?;
     }
-    Ok(json::write(&FeedAnswer { kind: non_default(kinds), posts }).into_response())
+    Ok(json::write(&QueryAnswer { kind: non_default(kinds), posts }).into_response())
 }
 
 fn check_limits(query: &Query<'_>) -> Result<(), ApiError> {
@@ -155,7 +155,7 @@ async fn agree_on_all<'a>(
     api: &Api,
     batch: &PostBatch<'a, PostBatchKinds<'_>>,
     timeout: Duration,
-) -> Result<Vec<FeedPost<'a>>, ApiError> {
+) -> Result<Vec<QueriedPost<'a>>, ApiError> {
     let kind = batch.kind.kinds.named().ok_or_else(|| only_local("kind=*"))?;
     let read = if kind.is_group() { Operation::group } else { Operation::count };
     let mut requests = JoinSet::new();
@@ -190,7 +190,7 @@ fn among<'a>(among: &'a [Id<'_>]) -> Result<Vec<UserId<'a>>, ApiError> {
 async fn look_up<'a>(
     api: &Api,
     batch: &PostBatch<'a, PostBatchKinds<'a>>,
-) -> Result<Vec<FeedPost<'a>>, ApiError> {
+) -> Result<Vec<QueriedPost<'a>>, ApiError> {
     let Some(kind) = batch.kind.kinds.one().filter(|_| batch.kind.newest == 0) else {
         let items = api.node.read_post_batch(batch).await?;
         let post = |(&post, kinds): (_, Option<_>)| Some(post_of_kinds(post, kinds?, batch));
@@ -207,7 +207,7 @@ async fn look_up<'a>(
     let items = api.node.read_post_batch(&batch).await?;
     let posts =
         batch.posts.iter().zip(items).map(|(&post, PostBatchItem { likes, length, among })| {
-            FeedPost { among: among.map(among_answer), ..counted_post(post, likes, length) }
+            QueriedPost { among: among.map(among_answer), ..counted_post(post, likes, length) }
         });
     Ok(posts.collect())
 }
@@ -219,21 +219,29 @@ fn too_large() -> ApiError {
     ))
 }
 
-fn counted_post<'a>(post: PostId<'a>, likes: u64, length: Option<CausalLength>) -> FeedPost<'a> {
+fn counted_post<'a>(post: PostId<'a>, likes: u64, length: Option<CausalLength>) -> QueriedPost<'a> {
     let (liked, version) = (length.map(CausalLength::liked), length.map(CausalLength::value));
-    FeedPost { post: post.as_str(), likes, liked, version, among: None, newest: None, kinds: None }
+    QueriedPost {
+        post: post.as_str(),
+        likes,
+        liked,
+        version,
+        among: None,
+        newest: None,
+        kinds: None,
+    }
 }
 
 fn post_of_kinds<'a>(
     post: PostId<'a>,
     all: PostKinds,
     batch: &PostBatch<'_, PostBatchKinds<'_>>,
-) -> FeedPost<'a> {
+) -> QueriedPost<'a> {
     let empty = counted_post(post, all.likes, batch.user.map(|_| all.length));
     let liked = batch.user.map(|_| all.kinds.iter().any(|kind| kind.value.liked()));
     let mut kinds = all.kinds.into_iter().map(|KindLikes { kind, likes, value, newest, among }| {
         let like = |(user, at): (_, Option<_>)| LikeOfPost { user, kind: None, at: at.map(At) };
-        let item = FeedKind {
+        let item = QueriedKind {
             likes,
             liked: batch.user.map(|_| value.liked()),
             version: batch.user.map(|_| value.length().value()),
@@ -243,8 +251,8 @@ fn post_of_kinds<'a>(
         (kind, item)
     });
     match batch.kind.kinds.one().and_then(|_| kinds.next()) {
-        Some((_, FeedKind { among, newest, .. })) => FeedPost { among, newest, ..empty },
-        None => FeedPost { liked, kinds: Some(kinds.collect()), ..empty },
+        Some((_, QueriedKind { among, newest, .. })) => QueriedPost { among, newest, ..empty },
+        None => QueriedPost { liked, kinds: Some(kinds.collect()), ..empty },
     }
 }
 

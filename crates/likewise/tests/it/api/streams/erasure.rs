@@ -2,7 +2,7 @@
 
 use likewise::{Config, Server};
 use likewise_harness::wait::{check, wait_until};
-use likewise_node::changes::Cursor;
+use likewise_node::stream_log::Cursor;
 
 use super::*;
 
@@ -20,7 +20,7 @@ fn an_erased_id_is_never_replayed_and_leaves_the_log_of_a_quiet_node() {
     let open = Stream::open(&served, path);
     let start = open.next().id.unwrap();
     let is_logged = |id: &str| {
-        let (_, unread) = node.changes().subscribe(Cursor::parse(&start)).read();
+        let (_, unread) = node.stream_log().subscribe(Cursor::parse(&start)).read();
         unread.iter().any(|log| String::from_utf8_lossy(log.batch.delta.as_bytes()).contains(id))
     };
     let replay = || {

@@ -11,7 +11,7 @@ use likewise_state::state::Keys;
 use super::*;
 
 fn list() -> Arc<Watchlist> {
-    Watchlist::new(Arc::new(State::new(Keys::for_tests())), Changes::new(1))
+    Watchlist::new(Arc::new(State::new(Keys::for_tests())), StreamLog::new(1))
 }
 
 fn watch(list: &Arc<Watchlist>, post: &str) -> Watch {
@@ -23,7 +23,7 @@ fn like(list: &Watchlist, post: &str, user: &str) {
     let mut delta = Delta::default();
     delta.push(Like::new(post, "like", user).unwrap(), CausalLength::LIKED_ONCE);
     list.state.merge_delta(&delta);
-    list.changes.wake();
+    list.stream_log.wake();
 }
 
 /// The positions of the streams that have got a turn since the last call.

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Write};
 
-use likewise_node::changes::Cursor;
+use likewise_node::stream_log::Cursor;
 
 /// Stands for a shard whose changes the client has not read.
 const UNREAD: &str = "-";

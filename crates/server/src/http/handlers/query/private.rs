@@ -1,7 +1,7 @@
-//! Leaves the users of private kinds out of a feed of all kinds.
+//! Leaves the users of private kinds out of the answer to a query for all kinds.
 
 use likewise_access::visitors::Disclosure;
-use likewise_api::feed::{FeedKind, FeedPost};
+use likewise_api::query::{QueriedKind, QueriedPost};
 use likewise_state::id::{ID_BYTES_MAX, Kinds};
 use likewise_state::query::kinds::{ANSWER_BYTES_MAX, ITEM_BYTES, PostBatchKinds};
 use likewise_state::query::post_batch::PostBatch;
@@ -16,7 +16,7 @@ use crate::http::response::error::ApiError;
 /// learn from the error whether a user in `among` has voted. So this applies the limit again, with as many users of the
 /// longest ids as the counts allow.
 pub(super) fn hide_users(
-    posts: &mut [FeedPost<'_>],
+    posts: &mut [QueriedPost<'_>],
     batch: &PostBatch<'_, PostBatchKinds<'_>>,
     requester: &Requester,
 ) -> Result<(), ApiError> {
@@ -37,7 +37,7 @@ pub(super) fn hide_users(
     if bytes > ANSWER_BYTES_MAX { Err(too_large()) } else { Ok(()) }
 }
 
-fn bytes_of_users(kind: &FeedKind) -> usize {
+fn bytes_of_users(kind: &QueriedKind) -> usize {
     let newest = kind.newest.iter().flatten().map(|like| &like.user);
     let among = kind.among.iter().flat_map(|among| &among.users);
     newest.chain(among).map(|user| user.len() + ITEM_BYTES).sum()
