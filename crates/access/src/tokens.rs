@@ -12,6 +12,7 @@
 
 use std::path::Path;
 
+use likewise_state::hex;
 use sha2::{Digest, Sha256};
 use subtle::{ConditionallySelectable, ConstantTimeEq};
 
@@ -60,9 +61,12 @@ pub struct Made {
 pub fn make(permission: Permission, name: &str) -> Result<Made, getrandom::Error> {
     let mut bytes = [0; RANDOM_BYTES];
     getrandom::fill(&mut bytes)?;
-    let token = format!("{PREFIX}{}", hex(&bytes));
-    let line =
-        format!("{} {HASH_PREFIX}{} {name}", permission.as_str(), hex(&hash(token.as_bytes())));
+    let token = format!("{PREFIX}{}", hex::encode(&bytes));
+    let line = format!(
+        "{} {HASH_PREFIX}{} {name}",
+        permission.as_str(),
+        hex::encode(&hash(token.as_bytes()))
+    );
     Ok(Made { token, line: line.trim_end().to_owned() })
 }
 
@@ -158,10 +162,6 @@ fn word(text: &str) -> (&str, &str) {
 
 fn hash(token: &[u8]) -> [u8; 32] {
     Sha256::digest(token).into()
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Decodes 64 hexadecimal digits.

@@ -33,22 +33,32 @@ pub(crate) fn export(args: &ExportArgs) -> Result<(), ClientError> {
 }
 
 fn to_file(client: &Client, input: impl Read, path: &Path) -> Result<(), ClientError> {
-    let mut partial = path.as_os_str().to_owned();
-    partial.push(".partial");
-    let partial = PathBuf::from(partial);
+    let partial = partial_name(path);
     let failed = || ClientError::file(format!("write {}", partial.display()));
     let mut file = File::create(&partial).map_err(failed())?;
     let copied = copy(client, input, |block| file.write_all(block).map_err(failed()));
     let whole = copied.and_then(|()| {
         file.sync_all().map_err(failed())?;
-        let renamed = std::fs::rename(&partial, path).and_then(|()| sync_folder(path));
-        renamed.map_err(ClientError::file(format!("write {}", path.display())))
+        publish(&partial, path).map_err(ClientError::file(format!("write {}", path.display())))
     });
     if whole.is_err() {
         // The first error is the one to report.
         let _ = std::fs::remove_file(&partial);
     }
     whole
+}
+
+/// The name under which a file is written until it is complete.
+pub(crate) fn partial_name(path: &Path) -> PathBuf {
+    let mut partial = path.as_os_str().to_owned();
+    partial.push(".partial");
+    partial.into()
+}
+
+/// Gives a complete and synced file its name, durably.
+pub(crate) fn publish(partial: &Path, path: &Path) -> io::Result<()> {
+    std::fs::rename(partial, path)?;
+    sync_folder(path)
 }
 
 /// Syncs the folder of a file that was renamed: its new name is durable only after that.

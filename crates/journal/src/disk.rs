@@ -9,6 +9,7 @@ use std::io;
 
 pub mod file;
 pub mod read_only;
+pub mod replace;
 pub mod memory;
 
 /// A folder of files. Clones refer to the same folder.

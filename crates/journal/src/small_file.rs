@@ -12,6 +12,8 @@
 
 use std::io;
 
+use likewise_state::hex;
+
 use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, JournalError};
 use crate::store::StoreId;
@@ -68,8 +70,7 @@ impl SmallFile {
         store: StoreId,
         bytes: &[u8],
     ) -> Result<(), JournalError> {
-        let digits: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-        self.replace(disk, [("store", &store.to_string()), ("kept", &digits)])
+        self.replace(disk, [("store", &store.to_string()), ("kept", &hex::encode(bytes))])
     }
 
     /// These bytes, or `None` if the file doesn't exist.

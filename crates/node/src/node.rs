@@ -107,7 +107,7 @@ struct Shared {
     turns: Turns<EventLoop>,
     /// Merges writes on request threads. `None` with voters, and if writes wait for copies.
     shared_batch: Option<Arc<SharedBatch>>,
-    queued: AtomicU64,
+    queued: Arc<AtomicU64>,
     shed: AtomicU64,
     journal: Option<SharedStats>,
     persisting: Persisting,
@@ -197,7 +197,6 @@ enum Event {
     LinkOpened { link: LinkId, peer: Peer, direction: Direction, outgoing: mpsc::Sender<Vec<u8>> },
     Received { link: LinkId, message: Vec<u8>, _permit: OwnedSemaphorePermit },
     LinkClosed { link: LinkId },
-    Barrier { reply: Reply<Durable> },
     Flush { done: oneshot::Sender<()> },
     OwnChanges { reply: oneshot::Sender<OwnChanges> },
     Stop,
@@ -272,7 +271,9 @@ impl Node {
             Some(journal) => Arc::new(journal.tail()),
             None => stream_log.clone(),
         };
-        let writer = journal.map(|journal| start_writer(journal, state.clone(), &events));
+        let queued = Arc::<AtomicU64>::default();
+        let writer =
+            journal.map(|journal| start_writer(journal, state.clone(), &events, queued.clone()));
         let replica = Replica::new(me, state.clone())
             .with_copies(peer.copies.clone())
             .with_stopwatch(clock::stopwatch);
@@ -284,7 +285,7 @@ impl Node {
             watchlist: Watchlist::new(state.clone(), stream_log.clone()),
             state,
             turns: Turns::new(events, !waits_for_syncs),
-            queued: AtomicU64::new(0),
+            queued,
             shed: AtomicU64::new(0),
             journal: writer.as_ref().map(Writer::stats),
             persisting: Persisting::default(),
@@ -449,9 +450,10 @@ fn start_writer<D: Disk>(
     journal: Journal<D>,
     state: Arc<State>,
     events: &EventSender<Event>,
+    queued: Arc<AtomicU64>,
 ) -> Writer {
     let (for_barriers, events) = (events.clone(), events.clone());
-    let barrier = move || requests::blocking_barrier(&for_barriers);
+    let barrier = move || requests::blocking_barrier(&for_barriers, &queued);
     Writer::spawn(journal, state, barrier, move |event| _ = events.send(Event::Journal(event)))
 }
 

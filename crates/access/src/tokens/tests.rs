@@ -46,7 +46,7 @@ fn tokens_hashed_by_other_tools_are_found() {
 #[test]
 fn short_tokens_never_match() {
     let short = &TOKEN[..TOKEN_BYTES_MIN - 1];
-    let line = |token: &str| format!("admin sha256:{}\n", hex(&hash(token.as_bytes())));
+    let line = |token: &str| format!("admin sha256:{}\n", hex::encode(&hash(token.as_bytes())));
     let tokens = parse(&[line(short), line(""), line(TOKEN)].concat()).unwrap();
     assert_eq!((tokens.find(short), tokens.find("")), (None, None));
     assert_eq!(tokens.find(TOKEN), token_caller(Permission::Admin, ""));

@@ -9,7 +9,7 @@ use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use crate::error::ClientError;
-use crate::transfer::sync_folder;
+use crate::transfer::{partial_name, sync_folder};
 
 /// Only the owner may read a backup: it shows who likes what.
 const MODE: u32 = 0o600;
@@ -26,9 +26,7 @@ pub struct PendingFile {
 impl PendingFile {
     /// Starts writing a file for `path`.
     pub fn begin(path: &Path, replaces: bool) -> Result<Self, ClientError> {
-        let mut partial = path.as_os_str().to_owned();
-        partial.push(".partial");
-        let partial = PathBuf::from(partial);
+        let partial = partial_name(path);
         refuse_to_replace(path, replaces)?;
         let failed = ClientError::file(format!("write {}", partial.display()));
         let file = lock(&partial).map_err(failed)?;

@@ -6,13 +6,11 @@
 //! | alone | in a file of the data folder, which the first start creates |
 //! | alone and in memory | random: a restart loses the likes of the visitors too |
 
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 use likewise_access::Access;
 use likewise_access::anonymous::{self, Secrets};
+use likewise_journal::disk::replace::{Readers, replace_file};
 use likewise_node::cluster::secret::Secret;
 
 use crate::config::Config;
@@ -76,18 +74,8 @@ fn of_folder(folder: &Path) -> Result<Secrets, StartError> {
     let failed = |source| StartError::AnonymousSecret { file: file.clone(), source };
     if !file.try_exists().map_err(failed)? {
         let text = anonymous::generate().map_err(StartError::Random)?;
-        create(folder, &text).map_err(failed)?;
+        // The secret must be durable before the first token is signed.
+        replace_file(folder, NAME, text.as_bytes(), Readers::Owner).map_err(failed)?;
     }
     Secrets::read(&file).map_err(StartError::Access)
-}
-
-/// Creates the file completely or not at all. It is durable before the first token is signed.
-fn create(folder: &Path, text: &str) -> io::Result<()> {
-    let unfinished = folder.join(format!("{NAME}.tmp"));
-    let mut file =
-        OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&unfinished)?;
-    file.write_all(text.as_bytes())?;
-    file.sync_all()?;
-    fs::rename(&unfinished, folder.join(NAME))?;
-    File::open(folder)?.sync_all()
 }

@@ -6,10 +6,11 @@
 //! Version 1 has neither `version` nor `key_fingerprint`. Its readers ignore both, so a downgrade works.
 
 use std::fs;
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use likewise_journal::disk::read_only::ReadOnlyDisk;
+use likewise_journal::disk::replace::{Readers, replace_file};
 use likewise_journal::snapshot;
 use likewise_replica::cluster::shard::{OwnShard, Shards};
 use likewise_state::digest::Digest;
@@ -201,12 +202,8 @@ fn read(file: &Path) -> Result<Option<ShardFile>, ShardFileError> {
 /// Writes the file whole or not at all.
 fn write(file: &Path, content: &ShardFile) -> io::Result<()> {
     let text = toml::to_string(content).expect("names are text");
-    let temporary = file.with_extension("tmp");
-    let mut written = fs::File::create(&temporary)?;
-    written.write_all(text.as_bytes())?;
-    written.sync_all()?;
-    fs::rename(&temporary, file)?;
-    fs::File::open(file.parent().unwrap_or_else(|| Path::new(".")))?.sync_all()
+    let folder = file.parent().unwrap_or_else(|| Path::new("."));
+    replace_file(folder, NAME, text.as_bytes(), Readers::Usual)
 }
 
 #[cfg(test)]

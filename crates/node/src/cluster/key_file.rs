@@ -12,6 +12,8 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use likewise_state::hex;
+
 /// `key` lines in a file. More are an error: a rotation needs two, so the others are old keys that were not removed,
 /// and any of them may have leaked.
 pub const KEYS_MAX: usize = 8;
@@ -74,7 +76,7 @@ pub fn generate() -> Result<String, getrandom::Error> {
     let (mut key, mut digests) = ([0; 32], [0; 32]);
     getrandom::fill(&mut key)?;
     getrandom::fill(&mut digests)?;
-    let (key, digests) = (hex(&key), hex(&digests));
+    let (key, digests) = (hex::encode(&key), hex::encode(&digests));
     Ok(format!(
         "\
 # The secret of a Likewise cluster. Anyone who has this file can join the cluster and read and write all
@@ -94,10 +96,6 @@ key {key}
 digests {digests}
 "
     ))
-}
-
-pub(super) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 impl KeyFile {

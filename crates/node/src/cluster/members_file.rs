@@ -4,11 +4,12 @@
 //! file `peers` of the [seeds](super::seeds) from here, because an earlier release reads only that one.
 
 use std::fs::File;
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use likewise_journal::disk::replace::{Readers, replace_file};
 use likewise_replica::cluster::member::NodeId;
 use likewise_replica::cluster::shard::Shard;
 use likewise_replica::membership::{Identity, Remembered};
@@ -98,19 +99,9 @@ fn save(folder: &Path, kept: Kept) -> io::Result<()> {
     let addresses: String = active.map(|member| format!("{}\n", member.identity.address)).collect();
     // A node that is now alone keeps the last addresses: it may still find those members after a restart.
     if !addresses.is_empty() {
-        replace(&folder.join(PEERS_NAME), addresses.as_bytes())?;
+        replace_file(folder, PEERS_NAME, addresses.as_bytes(), Readers::Usual)?;
     }
-    replace(&folder.join(MEMBERS_NAME), &encode(kept, since_1970().as_secs()))?;
-    File::open(folder)?.sync_all()
-}
-
-/// After a crash, the file has its old or its new content.
-fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let temporary = path.with_extension("tmp");
-    let mut file = File::create(&temporary)?;
-    file.write_all(bytes)?;
-    file.sync_all()?;
-    std::fs::rename(&temporary, path)
+    replace_file(folder, MEMBERS_NAME, &encode(kept, since_1970().as_secs()), Readers::Usual)
 }
 
 fn encode(Kept { members, is_learner }: Kept, now: u64) -> Vec<u8> {

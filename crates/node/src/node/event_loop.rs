@@ -37,7 +37,6 @@ use likewise_replica::request::answer::{Answer, Durable, Lookup};
 use likewise_replica::request::id::RequestId;
 use likewise_replica::request::majority::Agreed;
 use likewise_replica::request::memory::Memory;
-use likewise_replica::request::write::Writes;
 use likewise_replica::shards::forwarding::is_read_or_reply;
 use likewise_state::delta::Delta;
 use likewise_state::removals::Removals;
@@ -328,10 +327,6 @@ impl EventLoop {
                 let request = self.next_request();
                 self.writes.insert(request.0, reply);
                 self.handle(Input::Write { request, writes });
-            }
-            Event::Barrier { reply } => {
-                self.node.0.queued.fetch_add(1, Ordering::Relaxed);
-                self.handle_event(Event::Write { writes: Writes::default(), reply });
             }
             Event::Merged { merged, reply } => {
                 let request = self.next_request();

@@ -1,8 +1,9 @@
 //! Requests of clients that the replica answers: writes, and reads from the voters.
 
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use likewise_replica::request::answer::Durable;
 use likewise_replica::request::majority::{Agreed, Consistency, Operation};
 use likewise_replica::request::write::{Outcome, Writes};
 use tokio::sync::oneshot;
@@ -56,7 +57,7 @@ impl Node {
 
     /// Waits until all that is merged into the state is in the journal.
     pub(crate) async fn barrier(&self) -> Result<(), RequestError> {
-        self.request(|reply| Event::Write { writes: Writes::default(), reply }).await.map(drop)
+        self.request(empty_write).await.map(drop)
     }
 
     /// Reads from the voters, with this node as the coordinator.
@@ -110,11 +111,17 @@ impl Node {
     }
 }
 
+/// A barrier is an empty write: its answer waits for all that was merged before it.
+fn empty_write(reply: Reply<Durable>) -> Event {
+    Event::Write { writes: Writes::default(), reply }
+}
+
 /// Like [`Node::barrier`], for the thread of a snapshot. It outlasts an overload, which must not prevent snapshots.
-pub(super) fn blocking_barrier(events: &EventSender<Event>) -> bool {
+pub(super) fn blocking_barrier(events: &EventSender<Event>, queued: &AtomicU64) -> bool {
     loop {
         let (reply, pending) = oneshot::channel();
-        events.send(Event::Barrier { reply });
+        queued.fetch_add(1, Ordering::Relaxed);
+        events.send(empty_write(reply));
         match pending.blocking_recv() {
             Ok(Err(RequestError::Overloaded)) => std::thread::sleep(BARRIER_RETRY),
             result => return matches!(result, Ok(Ok(_))),

@@ -13,6 +13,7 @@ use axum::http::header::{
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
 use flate2::Compression;
+use likewise_state::hex;
 use sha2::{Digest, Sha256};
 
 use crate::http::response::{accepts_gzip, gzip, has_tag};
@@ -102,9 +103,7 @@ assets! {
 
 static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
     let asset = |(name, text): (&'static str, String)| {
-        let digest = Sha256::digest(&text);
-        let hash =
-            digest[..16].iter().fold(String::new(), |hash, byte| format!("{hash}{byte:02x}"));
+        let hash = hex::encode(&Sha256::digest(&text)[..16]);
         Asset { name, text, hash, compressed: OnceLock::new() }
     };
     let files = TEXTS.iter().map(|&(name, source)| (name, served_text(name, source)));

@@ -24,3 +24,11 @@ pub fn append(bytes: &[u8], text: &mut String) {
         text.extend(digits(byte).map(char::from));
     }
 }
+
+/// The digits of some bytes.
+#[must_use]
+pub fn encode(bytes: &[u8]) -> String {
+    let mut text = String::new();
+    append(bytes, &mut text);
+    text
+}

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use crate::error::ClientError;
 use crate::error::consumer::{ConsumerError, of_saved_cursor};
-use crate::transfer::sync_folder;
+use crate::transfer::{partial_name, publish};
 
 /// The longest cursor file, in bytes. A longer cursor would not fit into a request.
 const FILE_BYTES_MAX: u64 = 64 << 10;
@@ -52,12 +52,11 @@ impl CursorFile {
     /// Replaces the cursor. After a crash, the file has the old one or the new one.
     pub(super) fn save(&self, cursor: &str) -> Result<(), ClientError> {
         let replace = || {
-            let partial = self.path.with_added_extension("partial");
+            let partial = partial_name(&self.path);
             let mut file = File::create(&partial)?;
             file.write_all(format!("{cursor}\n").as_bytes())?;
             file.sync_all()?;
-            std::fs::rename(&partial, &self.path)?;
-            sync_folder(&self.path)
+            publish(&partial, &self.path)
         };
         replace().map_err(ClientError::file(format!("write {}", self.path.display())))
     }

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use likewise_api::changes::Change;
+use likewise_state::hex;
 use serde_json::Value;
 
 use crate::consumers::feed::FetchedPage;
@@ -73,7 +74,7 @@ impl Charset {
         if id.chars().all(|c| c != '\0' && c <= last) && !id.starts_with(HEX_PREFIX) {
             return id.into_owned();
         }
-        id.bytes().fold(HEX_PREFIX.to_owned(), |text, byte| text + &format!("{byte:02x}"))
+        format!("{HEX_PREFIX}{}", hex::encode(id.as_bytes()))
     }
 }
 

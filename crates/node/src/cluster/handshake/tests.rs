@@ -3,12 +3,13 @@
 use std::path::Path;
 
 use likewise_state::digest::Digest;
+use likewise_state::hex;
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 use tokio::io::{DuplexStream, duplex};
 
 use super::*;
-use crate::cluster::key_file::{KeyFile, generate, hex};
+use crate::cluster::key_file::{KeyFile, generate};
 
 const ONE: Versions = Versions { oldest: 1, newest: 1 };
 
@@ -175,8 +176,8 @@ async fn arbitrary_bytes_after_the_preamble_end_in_an_error() {
 fn version_1_of_preamble_and_reply_is_as_it_was() {
     let secret = Secret::none("c");
     let preamble = preamble(ONE, secret.cluster(), secret.first().tag);
-    assert_eq!(hex(&preamble), PREAMBLE);
-    assert_eq!(hex(&reply(ACCEPTED, 1, ONE)), "4c576c0000010101");
+    assert_eq!(hex::encode(&preamble), PREAMBLE);
+    assert_eq!(hex::encode(&reply(ACCEPTED, 1, ONE)), "4c576c0000010101");
 }
 
 const PREAMBLE: &str = "4c576c000101fe031db4e79cae2fadf172fa0973aac4";

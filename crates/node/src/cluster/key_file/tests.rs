@@ -24,8 +24,8 @@ fn comments_and_blanks_are_ignored_and_keys_keep_their_order() {
     let (one, two, three) = (KEY, KEY.replace('0', "1"), KEY.replace('0', "2"));
     let text = format!("# c\n\n  key {one}\nkey\t{two}  \ndigests {three}\n");
     let file = KeyFile::parse(Path::new("FILE"), &text).unwrap();
-    assert_eq!((hex(&file.first), hex(&file.others[0])), (one.to_owned(), two));
-    assert_eq!(hex(&file.digests), three);
+    assert_eq!((hex::encode(&file.first), hex::encode(&file.others[0])), (one.to_owned(), two));
+    assert_eq!(hex::encode(&file.digests), three);
 }
 
 #[test]

@@ -1,11 +1,11 @@
 //! Only nodes with the same secret can open a packet, and a changed packet never opens.
 
 use likewise_replica::limits::GOSSIP_BYTES_MAX;
+use likewise_state::hex;
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 
 use super::*;
-use crate::cluster::key_file::hex;
 
 const NOW: Duration = Duration::from_secs(1_790_000_000);
 
@@ -80,7 +80,7 @@ fn the_longest_gossip_fits_and_arbitrary_bytes_do_no_harm() {
 
 #[test]
 fn version_1_of_a_packet_is_as_it_was() {
-    assert_eq!(hex(&sealed(&Secret::none("c"))), PACKET);
+    assert_eq!(hex::encode(&sealed(&Secret::none("c"))), PACKET);
 }
 
 const PACKET: &str = "4c57670001fe031db4e79cae2fadf172fa0973aac4070707070707070707070707070707070707070707070707f4ea7e3187fc9c2f3246eb5bd1387eabeb344d83af9b218941238057fb60";

@@ -5,6 +5,7 @@ use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::footprint::{Footprint, SampledUser, SlotFootprint};
+use likewise_state::hex;
 use likewise_state::id::{Kinds, Like};
 use likewise_state::kinds::{KindLikes, PostKinds};
 use likewise_state::length::{Action, CausalLength};
@@ -53,10 +54,6 @@ fn value() -> Value {
     Value::new(length(301), Some(time()))
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 fn check(line: &str) {
     assert!(
         GOLDEN.lines().any(|golden| golden == line),
@@ -74,19 +71,19 @@ fn request(request: NodeRequest<'_>, answer: impl serde::Serialize) {
 
 fn read(question: &Question, answer: &impl serde::Serialize) {
     let (tag, reply) = (question.query()[0], Reply::Read(query::encode_answer(answer)).encode());
-    check(&format!("query-{tag} {} {}", hex(&question.bytes), hex(&reply)));
+    check(&format!("query-{tag} {} {}", hex::encode(&question.bytes), hex::encode(&reply)));
 }
 
 fn write(name: &str, push: impl FnOnce(&mut Writes)) {
     let mut writes = Writes::default();
     push(&mut writes);
     let bytes = Question::write(&writes, Slots::ALL).bytes;
-    check(&format!("write-{name} {}", hex(&bytes)));
+    check(&format!("write-{name} {}", hex::encode(&bytes)));
     assert_eq!(Received::decode(&bytes), Ok(Received::Write(writes)));
 }
 
 fn reply(name: &str, reply: Reply) {
-    check(&format!("reply-{name} {}", hex(&reply.encode())));
+    check(&format!("reply-{name} {}", hex::encode(&reply.encode())));
     assert_eq!(Reply::decode(&reply.encode()), Some(reply));
 }
 
@@ -245,7 +242,7 @@ fn what_moving_needs_keeps_its_bytes() {
         Some(CensusReport { status, entries: vec![300], memory: Some((5, 7)) }),
     );
     let question = Question::read(&entries::CountAll, slots);
-    check(&format!("within {}", hex(&question.encode(&slots))));
+    check(&format!("within {}", hex::encode(&question.encode(&slots))));
     let (number, digest) = (300, Digest::from_bytes(*b"0123456789abcdef"));
     for message in [
         MoveMessage::Holding { map: map.clone(), held: Held::of_ready(slots) },
@@ -263,7 +260,10 @@ fn what_moving_needs_keeps_its_bytes() {
     ] {
         // The golden file has the earlier name of this message.
         let name = message.name().replace("Delivered", "Covered");
-        check(&format!("moving-{name} {}", hex(&Message::Moving(Box::new(message)).encode())));
+        check(&format!(
+            "moving-{name} {}",
+            hex::encode(&Message::Moving(Box::new(message)).encode())
+        ));
     }
 }
 

@@ -1,6 +1,5 @@
 //! Clears, deletes and opens posts.
 
-use axum::http::Uri;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::writes::{ClearedAnswer, DeletedAnswer};
@@ -56,10 +55,8 @@ pub(crate) async fn clear(mut call: Call<'_>) -> Result<Response, ApiError> {
     params(ToChange),
     responses((status = 200, description = "The deletion is durable on this node", body = DeletedAnswer<'static>)),
 )]
-pub(crate) async fn delete(mut call: Call<'_>) -> Result<Response, ApiError> {
-    call.check_no_body().await?;
-    let Call { api, uri, .. } = call;
-    open_or_close(api, uri, FloorChange::Close).await
+pub(crate) async fn delete(call: Call<'_>) -> Result<Response, ApiError> {
+    open_or_close(call, FloorChange::Close).await
 }
 
 /// Opens a deleted post again.
@@ -70,13 +67,13 @@ pub(crate) async fn delete(mut call: Call<'_>) -> Result<Response, ApiError> {
     params(ToChange),
     responses((status = 200, description = "The post takes likes", body = DeletedAnswer<'static>)),
 )]
-pub(crate) async fn open(mut call: Call<'_>) -> Result<Response, ApiError> {
-    call.check_no_body().await?;
-    let Call { api, uri, .. } = call;
-    open_or_close(api, uri, FloorChange::Open).await
+pub(crate) async fn open(call: Call<'_>) -> Result<Response, ApiError> {
+    open_or_close(call, FloorChange::Open).await
 }
 
-async fn open_or_close(api: &Api, uri: &Uri, to: FloorChange) -> Result<Response, ApiError> {
+async fn open_or_close(mut call: Call<'_>, to: FloorChange) -> Result<Response, ApiError> {
+    call.check_no_body().await?;
+    let Call { api, uri, .. } = call;
     let parameters = ToChange::parse(uri)?;
     let voters = parameters.quorum_options(api.consistency)?;
     let post = parameters.post()?;

@@ -1,12 +1,10 @@
 //! Clears, erases and opens users: what [`deletion`](super::deletion) does for posts.
 
-use axum::http::Uri;
 use axum::response::Response;
 use likewise_api::writes::{ClearedUserAnswer, ErasedAnswer};
 use likewise_replica::request::write::Written;
 use likewise_state::floor::{Floor, FloorChange};
 
-use crate::api::Api;
 use crate::budgets::visitor::in_turn;
 use crate::http::handlers::deletion::change;
 use crate::http::request::call::Call;
@@ -49,10 +47,8 @@ pub(crate) async fn clear(mut call: Call<'_>) -> Result<Response, ApiError> {
     params(ToChange),
     responses((status = 200, description = "The erasure is durable on this node", body = ErasedAnswer<'static>)),
 )]
-pub(crate) async fn erase(mut call: Call<'_>) -> Result<Response, ApiError> {
-    call.check_no_body().await?;
-    let Call { api, uri, .. } = call;
-    open_or_close(api, uri, FloorChange::Close).await
+pub(crate) async fn erase(call: Call<'_>) -> Result<Response, ApiError> {
+    open_or_close(call, FloorChange::Close).await
 }
 
 /// Lets an erased user like posts again.
@@ -63,13 +59,13 @@ pub(crate) async fn erase(mut call: Call<'_>) -> Result<Response, ApiError> {
     params(ToChange),
     responses((status = 200, description = "The user can like posts", body = ErasedAnswer<'static>)),
 )]
-pub(crate) async fn open(mut call: Call<'_>) -> Result<Response, ApiError> {
-    call.check_no_body().await?;
-    let Call { api, uri, .. } = call;
-    open_or_close(api, uri, FloorChange::Open).await
+pub(crate) async fn open(call: Call<'_>) -> Result<Response, ApiError> {
+    open_or_close(call, FloorChange::Open).await
 }
 
-async fn open_or_close(api: &Api, uri: &Uri, to: FloorChange) -> Result<Response, ApiError> {
+async fn open_or_close(mut call: Call<'_>, to: FloorChange) -> Result<Response, ApiError> {
+    call.check_no_body().await?;
+    let Call { api, uri, .. } = call;
     let parameters = ToChange::parse(uri)?;
     let voters = parameters.quorum_options(api.consistency)?;
     let user = parameters.user()?;
