@@ -30,6 +30,13 @@ pub mod assets;
 pub(crate) mod fuzz;
 
 pub use openapi::openapi_json;
+pub use route::Endpoint;
+
+/// Each method of each route, in the order of the table. Tests of all routes begin here.
+#[must_use]
+pub fn endpoints() -> Vec<Endpoint> {
+    handlers::routes().iter().flat_map(route::Route::endpoints).collect()
+}
 
 /// Serves HTTP on `listener` until `shutdown` completes, then finishes the requests in flight within a time limit.
 pub async fn serve(

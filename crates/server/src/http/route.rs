@@ -56,6 +56,21 @@ pub(crate) struct RouteMethod {
     pub(crate) handler: for<'a> fn(Call<'a>) -> Answering<'a>,
 }
 
+/// What the table of routes says about one method of a route.
+#[derive(Clone, Debug)]
+pub struct Endpoint {
+    /// The method.
+    pub method: Method,
+    /// The path, with parameters in braces.
+    pub template: &'static str,
+    /// The required permission.
+    pub required: RequiredPermission,
+    /// Whether the route reads or writes likes.
+    pub serves_likes: bool,
+    /// Whether the response is an endless stream of events.
+    pub is_stream: bool,
+}
+
 /// A handler at work. The box keeps each connection from reserving the memory of the largest handler.
 type Answering<'a> = Pin<Box<dyn Future<Output = Result<Response, ApiError>> + Send + 'a>>;
 
@@ -95,6 +110,16 @@ impl Route {
 
     pub(crate) fn has(&self, property: Property) -> bool {
         self.properties.contains(&property)
+    }
+
+    pub(crate) fn endpoints(&self) -> impl Iterator<Item = Endpoint> {
+        self.methods.iter().map(|known| Endpoint {
+            method: known.method.clone(),
+            template: self.template,
+            required: known.required,
+            serves_likes: self.shedding == Shedding::Sheds,
+            is_stream: self.has(Property::EventStream),
+        })
     }
 
     /// The method of a request, if the route accepts it.

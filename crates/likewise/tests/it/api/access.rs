@@ -1,11 +1,15 @@
 //! Permissions: every method of every route, requested by every kind of caller.
+//!
+//! The routes and their permissions come from the server's table. A changed permission shows in `docs/openapi.json`.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
 use likewise::Config;
 use likewise::config::settings::Settings;
+use likewise_access::permission::{Permission, RequiredPermission};
 use likewise_harness::jwt::{JWKS, SECRET, but, claims, golden, now, signed, signed_by};
+use likewise_server::http::{Endpoint, endpoints};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
@@ -13,76 +17,20 @@ use super::client::{Answer, Served};
 
 mod without_account;
 
-/// The permission that each method of each route requires, independent of the table in the server. "-" is none. "like"
-/// also allows the user whose like it is.
-const REQUIRED: &[(&str, &str, &str)] = &[
-    ("PUT", "/v1/posts/{post}/likes/{user}", "like"),
-    ("DELETE", "/v1/posts/{post}/likes/{user}", "like"),
-    ("GET", "/v1/posts/{post}/likes/{user}", "read"),
-    ("GET", "/v1/posts/{post}/likes", "read"),
-    ("GET", "/v1/posts/{post}/reactions", "read"),
-    ("GET", "/v1/posts/{post}/history", "read"),
-    ("DELETE", "/v1/posts/{post}/likes", "write"),
-    ("DELETE", "/v1/posts/{post}", "write"),
-    ("PUT", "/v1/posts/{post}", "write"),
-    ("GET", "/v1/users/{user}", "read"),
-    ("PUT", "/v1/users/{user}", "write"),
-    ("DELETE", "/v1/users/{user}", "write"),
-    ("GET", "/v1/users/{user}/likes", "read"),
-    ("DELETE", "/v1/users/{user}/likes", "write"),
-    ("GET", "/v1/posts/{post}", "read"),
-    ("POST", "/v1/query", "read"),
-    ("POST", "/v1/likes", "like"),
-    ("GET", "/v1/likes", "read"),
-    ("GET", "/v1/total", "read"),
-    ("GET", "/v1/history", "read"),
-    ("POST", "/v1/visitors", "-"),
-    ("GET", "/v1/export", "read"),
-    ("GET", "/v1/changes", "read"),
-    ("GET", "/v1/backup", "admin"),
-    ("POST", "/v1/restore", "admin"),
-    ("GET", "/v1/top", "read"),
-    ("POST", "/like", "like"),
-    ("GET", "/likes", "read"),
-    ("GET", "/", "-"),
-    ("GET", "/ui", "-"),
-    ("GET", "/ui/", "-"),
-    ("GET", "/ui/{file}", "-"),
-    ("GET", "/like-button.js", "-"),
-    ("GET", "/v1/cluster", "read"),
-    ("GET", "/v1/cluster/events", "read"),
-    ("GET", "/v1/events", "read"),
-    ("GET", "/v1/posts/{post}/events", "read"),
-    ("DELETE", "/v1/cluster/members/{name}", "admin"),
-    ("GET", "/v1/cluster/shards", "read"),
-    ("PUT", "/v1/cluster/shards/{name}", "admin"),
-    ("DELETE", "/v1/cluster/shards/{name}", "admin"),
-    ("GET", "/livez", "-"),
-    ("GET", "/readyz", "-"),
-    ("GET", "/readyz/reads", "-"),
-    ("GET", "/metrics", "-"),
-    ("GET", "/openapi.json", "-"),
-    ("GET", "/problems/{slug}", "-"),
-    // Must be the last one, because it stops the node.
-    ("POST", "/v1/cluster/leave", "admin"),
-];
+/// The post of each request.
+const POST: &str = "post";
 
-/// What a JWT can't read although a token with `read` can: it is about all posts or the cluster.
-const HIDDEN_FROM_USERS: &[&str] = &[
-    "/v1/export",
-    "/v1/changes",
-    "/v1/top",
-    "/v1/total",
-    "/v1/history",
-    "/v1/likes",
-    "/v1/events",
-    "/v1/cluster",
-    "/v1/cluster/events",
-    "/v1/cluster/shards",
-];
+/// All methods of all routes. The one that stops the node comes last.
+fn all_endpoints() -> Vec<Endpoint> {
+    let mut all = endpoints();
+    all.sort_by_key(|endpoint| endpoint.template == "/v1/cluster/leave");
+    all
+}
 
-/// What a JWT reads only of its own user.
-const READ_BY_OWNER: &[&str] = &["/v1/users/{user}", "/v1/users/{user}/likes"];
+/// Whether [`request_about`] names a post. Without a post, a read is about all posts, which no visitor may see.
+fn names_post(endpoint: &Endpoint) -> bool {
+    endpoint.template.contains("{post}") || ["/likes", "/v1/query"].contains(&endpoint.template)
+}
 
 /// The test token with this permission.
 pub(crate) fn token(permission: &str) -> String {
@@ -158,61 +106,60 @@ fn callers() -> Vec<(&'static str, Option<String>, &'static str)> {
     ]
 }
 
-/// The expected status, or 0 if the request is allowed.
-fn expected(required: &str, outcome: &str, writes_own: bool) -> u16 {
-    let rank = |permission| {
-        ["-", "read", "like", "write", "admin"].iter().position(|&name| name == permission)
-    };
-    match (rank(outcome), outcome) {
-        _ if required == "-" => 0,
-        (Some(granted), _) => {
-            if Some(granted) >= rank(required) {
-                0
-            } else {
-                403
-            }
-        }
-        (None, "ann" | "bob") if required == "read" => 0,
+/// The expected status, or 0 if the request about the user `ann` is allowed.
+fn expected(endpoint: &Endpoint, outcome: &str) -> u16 {
+    use RequiredPermission::*;
+    let is_allowed = match (Permission::from_name(outcome), outcome, endpoint.required) {
+        (.., Public) => true,
+        (Some(Permission::Like), _, Export) => false,
+        (Some(granted), _, required) => Some(granted) >= required.permission(),
+        (None, "ann" | "bob", ReadPosts) => names_post(endpoint),
+        (None, "ann", ReadAsUser | WriteAsUser | ClearAsUser) => true,
         // A bulk write rejects lines rather than the whole request.
-        (None, "ann") if ["like", "write"].contains(&required) => 0,
-        (None, "bob") if ["like", "write"].contains(&required) => {
-            if writes_own {
-                0
-            } else {
-                403
-            }
-        }
-        (None, "ann" | "bob") => 403,
-        (None, _) => 401,
-    }
+        (None, "bob", WriteAsUser) => endpoint.template == "/v1/likes",
+        (None, "ann" | "bob", _) => false,
+        (None, ..) => return 401,
+    };
+    if is_allowed { 0 } else { 403 }
 }
 
-fn request(served: &Served, method: &str, template: &str, credentials: Option<&str>) -> Answer {
-    request_about(served, method, template, "ann", credentials)
+fn request(served: &Served, endpoint: &Endpoint, credentials: Option<&str>) -> Answer {
+    request_about(served, endpoint, "ann", "", credentials)
 }
 
+/// Sends a request about [`POST`] and this user. `query` is empty, or a query string without the question mark.
 fn request_about(
     served: &Served,
-    method: &str,
-    template: &str,
+    endpoint: &Endpoint,
     user: &str,
+    query: &str,
     credentials: Option<&str>,
 ) -> Answer {
-    let path = template
+    let method = endpoint.method.as_str();
+    let path = endpoint
+        .template
         .replace("{slug}", "forbidden")
         .replace("{file}", "base.css")
         .replace("{user}", user)
+        .replace("{post}", POST)
         .replace(['{', '}'], "");
-    let path = if path == "/likes" { "/likes?post=p".to_owned() } else { path };
     let body = match path.as_str() {
-        "/like" | "/v1/likes" if method == "POST" => json!({"post": "p", "user": user}).to_string(),
-        "/v1/query" => json!({"posts": ["p"]}).to_string(),
+        "/like" | "/v1/likes" if method == "POST" => {
+            json!({"post": POST, "user": user}).to_string()
+        }
+        "/v1/query" => json!({"posts": [POST]}).to_string(),
         _ => String::new(),
+    };
+    let path = match (path.as_str(), query) {
+        ("/likes", "") => format!("/likes?post={POST}"),
+        ("/likes", _) => format!("/likes?post={POST}&{query}"),
+        (_, "") => path,
+        _ => format!("{path}?{query}"),
     };
     let mut headers = vec![("content-type", "application/json")];
     headers.extend(credentials.map(|credentials| ("authorization", credentials)));
     let mut client = served.client();
-    if template.ends_with("/events") {
+    if endpoint.is_stream {
         // The response is endless, so read only its headers.
         return client.request_head(method, &path, &headers);
     }
@@ -223,40 +170,30 @@ fn request_about(
 fn every_method_of_every_route_requires_its_permission() {
     let folder = tempfile::tempdir().unwrap();
     let served = with_access_control(folder.path());
-    let (mut requests, mut wrong) = (0, Vec::new());
-    for (method, template, required) in REQUIRED {
-        // Administrators come last, because their request stops the node.
-        let mut callers = callers();
-        callers.sort_by_key(|(_, _, outcome)| *outcome == "admin");
-        for (caller, credentials, outcome) in callers {
-            let answer = request(&served, method, template, credentials.as_deref());
-            let is_of_all_users = *required == "write" && *template != "/v1/users/{user}/likes";
-            let expected = match outcome {
-                "like" if ["/v1/export", "/v1/changes"].contains(template) => 403,
-                "ann" | "bob" if is_of_all_users => 403,
-                "ann" | "bob" if *method == "GET" && HIDDEN_FROM_USERS.contains(template) => 403,
-                "bob" if *required == "read" && READ_BY_OWNER.contains(template) => 403,
-                _ => expected(required, outcome, *template == "/v1/likes"),
-            };
+    let mut callers = callers();
+    // Administrators come last, because their request stops the node.
+    callers.sort_by_key(|(_, _, outcome)| *outcome == "admin");
+    let mut wrong = Vec::new();
+    for endpoint in all_endpoints() {
+        let required = endpoint.required.permission().map_or("", Permission::as_str);
+        for (caller, credentials, outcome) in &callers {
+            let answer = request(&served, &endpoint, credentials.as_deref());
+            let expected = expected(&endpoint, outcome);
             let status = Some(answer.status).filter(|status| [401, 403].contains(status));
+            let Endpoint { method, template, .. } = &endpoint;
             let case = format!("{method} {template} by {caller}: {}", answer.status);
             if status.unwrap_or_default() != expected {
                 wrong.push(case);
             } else if expected != 0 {
-                check_denial(
-                    &answer,
-                    required,
-                    // Of a route about all users, no user has a part.
-                    if is_of_all_users && outcome == "bob" { "ann" } else { outcome },
-                    credentials.as_deref().unwrap_or_default(),
-                    &case,
-                );
+                // Of a route about all users, no user has a part.
+                let is_of_all_users = endpoint.required == RequiredPermission::Write;
+                let outcome = if is_of_all_users && *outcome == "bob" { "ann" } else { outcome };
+                let shown = credentials.as_deref().unwrap_or_default();
+                check_denial(&answer, required, outcome, shown, &case);
             }
-            requests += 1;
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
-    assert_eq!(requests, 48 * 25);
 }
 
 /// Checks that a denial follows RFC 9457 and RFC 6750, says what to do, and does not contain the token.
@@ -283,7 +220,7 @@ fn check_denial(answer: &Answer, required: &str, outcome: &str, shown: &str, cas
 }
 
 #[test]
-fn the_table_in_this_test_has_every_documented_method() {
+fn the_description_has_the_methods_and_permissions_of_the_table() {
     let document: Value = serde_json::from_str(likewise_server::http::openapi_json()).unwrap();
     let scheme = &document["components"]["securitySchemes"]["bearer"];
     assert_eq!((&scheme["type"], &scheme["scheme"]), (&json!("http"), &json!("bearer")));
@@ -297,9 +234,9 @@ fn the_table_in_this_test_has_every_documented_method() {
             described.insert((method.to_uppercase(), template.as_str(), required));
         }
     }
-    let table = REQUIRED
-        .iter()
-        .map(|&(method, template, required)| (method.to_owned(), template, required));
+    let table = endpoints().into_iter().map(|Endpoint { method, template, required, .. }| {
+        (method.to_string(), template, required.permission().map_or("-", Permission::as_str))
+    });
     assert_eq!(described, table.collect());
 }
 
@@ -389,8 +326,8 @@ fn denials_are_counted_by_reason() {
     assert_eq!(before.len(), 16, "{before:?}");
     assert!(before.iter().all(|(_, count)| *count == 0), "{before:?}");
     for (_, credentials, outcome) in callers() {
-        let answer =
-            request(&served, "PUT", "/v1/posts/{post}/likes/{user}", credentials.as_deref());
+        let headers = Vec::from_iter(credentials.as_deref().map(|value| ("authorization", value)));
+        let answer = served.client().request("PUT", "/v1/posts/p/likes/ann", &headers, b"");
         let reason = match outcome {
             "read" => "right",
             "bob" => "user",

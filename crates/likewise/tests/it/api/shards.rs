@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
+use likewise_access::permission::RequiredPermission::{Read, ReadAsUser, ReadPosts};
 use likewise_harness::cluster::wait_until_formed;
 use likewise_replica::limits::FORWARDED_ANSWER_BYTES_MAX;
+use likewise_server::http::endpoints;
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
@@ -16,8 +18,9 @@ use crate::sharded;
 const TIMED_LIKE: &str =
     r#"POST /v1/likes {"post":"<post>","user":"<user>","kind":"<kind>","at":"<time>"}"#;
 
-/// Method, path and body of each request about likes, and how often it is chosen.
-const REQUESTS: [(&str, usize); 34] = [
+/// Method, path and body of each request about likes, and how often it is chosen. A read that is not listed here is
+/// sent without parameters: see [`unlisted_reads`].
+const REQUESTS: &[(&str, usize)] = &[
     (TIMED_LIKE, 20),
     ("PUT /v1/posts/<post>/likes/<user>?kind=<kind>", 8),
     (r#"POST /like?kind=<kind> {"post":"<post>","user":"<user>"}"#, 2),
@@ -56,6 +59,20 @@ const REQUESTS: [(&str, usize); 34] = [
         4,
     ),
 ];
+
+/// A request for each route that reads likes, unless [`REQUESTS`] has one.
+fn unlisted_reads() -> Vec<String> {
+    let reads = endpoints().into_iter().filter(|endpoint| {
+        let is_page = matches!(endpoint.required, ReadPosts | ReadAsUser | Read);
+        endpoint.method == "GET" && endpoint.serves_likes && is_page && !endpoint.is_stream
+    });
+    let requests =
+        reads.map(|read| format!("GET {}", read.template.replace('{', "<").replace('}', ">")));
+    let is_listed = |request: &str| {
+        REQUESTS.iter().any(|(listed, _)| listed.split('?').next() == Some(request))
+    };
+    requests.filter(|request| !is_listed(request)).collect()
+}
 
 /// The status and body of each page of a response. The clients take turns.
 fn pages(clients: &mut [Client], request: &str) -> Vec<(u16, Value)> {
@@ -103,7 +120,9 @@ fn random_requests_have_the_responses_of_a_single_node() {
         [0, 1].map(|node| Client::connect(sharded::address(&nodes[node])).without_delay());
     let single = Served::start();
     let mut whole = [single.client().without_delay()];
-    let weighted = REQUESTS.map(|(request, weight)| vec![request; weight]).concat();
+    let unlisted = unlisted_reads();
+    let all = REQUESTS.iter().copied().chain(unlisted.iter().map(|request| (request.as_str(), 2)));
+    let weighted = Vec::from_iter(all.flat_map(|(request, weight)| vec![request; weight]));
     let mut rng = SmallRng::seed_from_u64(1);
     let mut succeeded = BTreeSet::new();
     for round in 0..2_000 {
@@ -126,7 +145,9 @@ fn random_requests_have_the_responses_of_a_single_node() {
             }
         }
     }
-    assert_eq!(succeeded, REQUESTS.map(|(request, _)| request).into());
+    for (request, _) in REQUESTS {
+        assert!(succeeded.contains(request), "{request} has never succeeded");
+    }
 }
 
 /// One of the two nodes holds the post, and the other one forwards the writes.

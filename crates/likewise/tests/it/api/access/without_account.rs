@@ -1,41 +1,49 @@
 //! Every method of every route again, for callers without a token and with an anonymous one, at each level of `--public`.
 
 use likewise::config::settings::Settings;
+use likewise_access::permission::RequiredPermission::{
+    ClearAsUser, Public, ReadAsUser, ReadPosts, WriteAsUser,
+};
+use likewise_server::http::Endpoint;
 
-use super::{REQUIRED, callers, request_about, with_settings};
+use super::{
+    POST, all_endpoints, callers, names_post, request, request_about, token, with_settings,
+};
 use crate::api::client::Served;
 
-/// What anyone can read with `--public counts`.
-const COUNTS: &[&str] = &[
-    "GET /v1/posts/{post}",
-    "GET /v1/posts/{post}/reactions",
-    "GET /v1/posts/{post}/history",
-    "POST /v1/query",
-    "GET /likes",
-];
+/// A user who likes [`POST`], and whom no request names. So a response that has this id shows the likers.
+const LIKER: &str = "someone-else";
 
-/// What `--public likers` adds.
-const LIKERS: &[&str] = &[
-    "GET /v1/posts/{post}/likes/{user}",
-    "GET /v1/posts/{post}/likes",
-    "GET /v1/posts/{post}/events",
-];
+/// A kind whose likers no visitor may see. Only [`PRIVATE_LIKER`] has such a like.
+const PRIVATE_KIND: &str = "bookmark";
+const PRIVATE_LIKER: &str = "someone-private";
 
-/// What an anonymous visitor can do only as their own user.
-const OWN: &[&str] = &[
-    "PUT /v1/posts/{post}/likes/{user}",
-    "DELETE /v1/posts/{post}/likes/{user}",
-    "GET /v1/posts/{post}/likes/{user}",
-    "GET /v1/users/{user}",
-    "GET /v1/users/{user}/likes",
-    "DELETE /v1/users/{user}/likes",
-    "POST /v1/likes",
-    "POST /like",
-];
+const REMEDY: &str = "a handler whose response names users must pass Disclosure::Likers";
+
+fn admin() -> String {
+    format!("Bearer {}", token("admin"))
+}
 
 fn start(folder: &std::path::Path, public: Option<&str>) -> Served {
-    let public = public.map(str::to_owned);
-    with_settings(folder, Settings { public, anonymous: Some(true), ..Settings::default() })
+    let settings = Settings {
+        public: public.map(str::to_owned),
+        anonymous: Some(true),
+        private_kinds: Some(vec![PRIVATE_KIND.to_owned()]),
+        ..Settings::default()
+    };
+    let served = with_settings(folder, settings);
+    for (user, kind) in [(LIKER, "like"), (PRIVATE_LIKER, PRIVATE_KIND)] {
+        let path = format!("/v1/posts/{POST}/likes/{user}?kind={kind}");
+        served.client().request("PUT", &path, &[("authorization", &admin())], b"").json();
+    }
+    served
+}
+
+/// Whether a read of a post shows who likes the post, and not only how many do.
+fn shows_likers(served: &Served, endpoint: &Endpoint) -> bool {
+    endpoint.is_stream
+        || endpoint.template.contains("{user}")
+        || request(served, endpoint, Some(&admin())).text().contains(LIKER)
 }
 
 #[test]
@@ -47,29 +55,54 @@ fn callers_without_an_account_can_do_exactly_what_is_public_and_their_own() {
         let own = visitor["user"].as_str().unwrap();
         let bearer = format!("Bearer {}", visitor["token"].as_str().unwrap());
         let forged = bearer.replace(&own["anon:".len()..], "AAAAAAAAAAAAAAAA");
-        for (method, template, required) in REQUIRED {
-            let route = format!("{method} {template}");
-            let is_in = |routes: &[&str]| routes.contains(&route.as_str());
-            let is_open = *required == "-";
-            let is_shown = is_in(COUNTS) || is_in(LIKERS) && public == Some("likers");
+        for endpoint in &all_endpoints() {
+            let route = format!("{} {}", endpoint.method, endpoint.template);
+            let is_shown = endpoint.required == ReadPosts
+                && names_post(endpoint)
+                && (public == Some("likers") || !shows_likers(&served, endpoint));
+            let is_own = match endpoint.required {
+                ReadAsUser | WriteAsUser | ClearAsUser => true,
+                required => required == ReadPosts && endpoint.template.contains("{user}"),
+            };
             // A bulk write rejects the lines of other users, and not the request.
             let other = if route == "POST /v1/likes" { 400 } else { 403 };
             for (credentials, user, is_allowed, refusal) in [
                 (None, "ann", is_shown && public.is_some(), 401),
-                (Some(&*bearer), own, is_shown || is_in(OWN), 403),
+                (Some(&*bearer), own, is_shown || is_own, 403),
                 (Some(&*bearer), "ann", is_shown, other),
                 (Some(&*forged), "anon:AAAAAAAAAAAAAAAA", false, 401),
             ] {
-                let answer = request_about(&served, method, template, user, credentials);
+                let answer = request_about(&served, endpoint, user, "", credentials);
                 let case = format!("{route} of {user} by {credentials:?} with {public:?}");
-                if is_open || is_allowed {
-                    assert!(answer.status < 400, "{case}: {}", answer.text());
+                if endpoint.required == Public || is_allowed {
+                    // These requests have no query string, so a route may miss a required parameter.
+                    let lacks_parameter = answer.text().contains("/problems/invalid-parameter");
+                    assert!(answer.status < 400 || lacks_parameter, "{case}: {}", answer.text());
                 } else {
-                    assert_eq!(answer.status, refusal, "{case}: {}", answer.text());
+                    assert_eq!(answer.status, refusal, "{case}: {}; {REMEDY}", answer.text());
                 }
             }
         }
     }
+}
+
+#[test]
+fn no_route_shows_the_likers_of_a_private_kind() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = start(folder.path(), Some("likers"));
+    let mut shown_to_admin = 0;
+    for endpoint in all_endpoints().iter().filter(|endpoint| endpoint.required == ReadPosts) {
+        for query in ["kind=*".to_owned(), format!("kind={PRIVATE_KIND}")] {
+            let shows_liker = |credentials: Option<&str>| {
+                request_about(&served, endpoint, "ann", &query, credentials)
+                    .text()
+                    .contains(PRIVATE_LIKER)
+            };
+            assert!(!shows_liker(None), "{}?{query}: {REMEDY}", endpoint.template);
+            shown_to_admin += usize::from(shows_liker(Some(&admin())));
+        }
+    }
+    assert!(shown_to_admin > 0, "no request of this test asks for the private likers");
 }
 
 #[test]
@@ -79,12 +112,12 @@ fn public_reads_change_nothing_for_callers_with_a_token() {
     let mut callers = callers();
     // An administrator would stop the nodes.
     callers.retain(|(_, _, outcome)| !["missing", "admin"].contains(outcome));
-    for (method, template, _) in REQUIRED {
+    for endpoint in all_endpoints() {
         for (caller, credentials, _) in &callers {
-            let statuses = nodes.each_ref().map(|served| {
-                request_about(served, method, template, "ann", credentials.as_deref()).status
-            });
-            assert_eq!(statuses, [statuses[0]; 3], "{method} {template} by {caller}");
+            let statuses = nodes
+                .each_ref()
+                .map(|served| request(served, &endpoint, credentials.as_deref()).status);
+            assert_eq!(statuses, [statuses[0]; 3], "{endpoint:?} by {caller}");
         }
     }
 }
