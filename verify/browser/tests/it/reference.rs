@@ -1,6 +1,7 @@
 //! The API reference, which a test of the binary generates.
 
 use likewise_harness::client;
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
 
 use crate::browser::{Browser, browse};
@@ -27,13 +28,11 @@ fn check_links(browser: &Browser) {
 }
 
 #[test]
-fn the_reference_is_readable_without_a_script_of_its_own() {
+fn the_reference_is_readable() {
     let site = || Site::start(1, &[]);
-    browse("the_reference_is_readable_without_a_script_of_its_own", site, |browser, site| {
+    browse("the_reference_is_readable", site, |browser, site| {
         accessibility::check_size(browser, &site.page("reference.html"));
         browser.wait_for_text("h1", "API reference");
-        let scripts = "return [...document.scripts].map((script) => script.getAttribute('src'))";
-        assert_eq!(script(browser, scripts), json!(["theme.js"]));
         check_links(browser);
         screenshots::take(browser, "reference");
 
@@ -42,12 +41,45 @@ fn the_reference_is_readable_without_a_script_of_its_own() {
         let scrolls = "return [...document.querySelectorAll('pre')].filter((pre) => pre.scrollWidth > pre.clientWidth).length";
         assert_eq!(script(browser, scrolls), 0);
 
-        let skip = "for (const link of [...document.links].slice(arguments[0])) link.tabIndex = -1";
+        let skip = "for (const link of [...document.querySelectorAll('a, button')].slice(arguments[0])) link.tabIndex = -1";
         browser.script(skip, vec![json!(LINKS_VISITED)]).unwrap();
         accessibility::check(browser, "the API reference");
 
         browser.click("nav a[href='#query-posts']");
         browser.wait_for_text("section:has(:target) .route", "/v1/query");
         browser.wait_for_text("section:has(:target) .example", "among");
+    });
+}
+
+#[test]
+fn the_reference_finds_a_route_and_its_example_calls_this_node() {
+    let site = || Site::start(1, &[]);
+    browse("the_reference_finds_a_route_and_its_example_calls_this_node", site, |browser, site| {
+        browser.open(&site.page("reference.html"));
+        let filter = |words: &str| {
+            let type_in = "const field = document.getElementById('filter'); field.value = arguments[0]; field.dispatchEvent(new Event('input'))";
+            browser.script(type_in, vec![json!(words)]).unwrap();
+        };
+        browser.wait_for_text(".copy", "Copy");
+        filter("no such route");
+        browser.wait_for_text("#matches", "No route matches");
+        filter("Post /v1/query");
+        browser.wait_for_text("#matches", "1 of ");
+        browser.wait_for_text("nav a:not([hidden])", "Query posts");
+
+        let request = "section:not([hidden]) .request pre";
+        browser.wait_for_text(request, &site.page("").replace("/ui/", "/v1/query"));
+        browser.click("#with-token");
+        browser.wait_for_text(request, "curl -H \"Authorization: Bearer $TOKEN\" ");
+        browser.click("section:not([hidden]) .copy");
+        let is_used = "return ['Copied', 'Selected'].includes(document.querySelector('section:not([hidden]) .copy').textContent)";
+        wait_until("the result of the copy button", TIMEOUT, || {
+            check(script(browser, is_used) == true, String::new)
+        });
+        screenshots::take(browser, "reference-filtered");
+
+        // A link to a hidden place ends the filter.
+        browser.click("section:not([hidden]) a[href='#consistency']");
+        browser.wait_for_text("nav a[aria-current]", "Consistency");
     });
 }

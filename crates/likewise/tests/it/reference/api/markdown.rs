@@ -19,7 +19,7 @@ const OF_CONSISTENCY: [&str; 2] = ["consistency", "timeout"];
 
 const ABOUT: &str = "\
 This reference is generated from the [OpenAPI description](../openapi.json), which each node serves at `/openapi.json`. \
-A test runs every example against a real node, without a token. Times, random values and measurements in the examples \
+Times, random values and measurements in the examples \
 are stand-ins, and `…` marks a shortened value. A field that is marked *optional* can be absent or null.
 ";
 
