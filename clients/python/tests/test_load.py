@@ -1,4 +1,4 @@
-"""The async client with many calls at once. These tests measure time, so verify/applications/clients/run runs them alone."""
+"""The async client with many calls at once. These tests measure time, so CI runs them alone."""
 
 import asyncio
 import time

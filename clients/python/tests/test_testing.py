@@ -1,4 +1,4 @@
-"""The temporary nodes that applications test with. verify/applications/clients/run runs the manual's example of the fixture for pytest."""
+"""The temporary nodes that applications test with. CI also runs the manual's example of the fixture for pytest."""
 
 import os
 import unittest

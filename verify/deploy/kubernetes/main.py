@@ -1,4 +1,4 @@
-"""Runs the named scenarios, or all, each in its own namespace. verify/deploy/kubernetes/run starts this inside the cluster."""
+"""Runs the named scenarios, or all, each in its own namespace. The script `run` starts this inside the cluster."""
 
 import sys
 import traceback
@@ -48,7 +48,7 @@ def passes(scenario: Scenario) -> bool:
 
 def main(names: list[str]) -> None:
     if not Path("/proc/1/cmdline").read_bytes().endswith(b"/real-cluster\0inside\0"):
-        sys.exit("error: scenarios change the firewall, so they run only in their own cluster; use verify/deploy/kubernetes/run")
+        sys.exit("error: scenarios change the firewall, so they run only in their own cluster; use .ci/run kubernetes")
     known = [scenario.__name__ for scenarios in ROUNDS for scenario in scenarios]
     if unknown := set(names) - set(known):
         sys.exit(f"error: no scenario {', '.join(unknown)}; choose from {', '.join(known)}")

@@ -1,4 +1,4 @@
-"""`npm_packages.py FOLDER [TEST...]` uses the packed npm packages as an application does. verify/deploy/npm/run prepares FOLDER."""
+"""`npm_packages.py FOLDER [TEST...]` uses the packed npm packages as an application does. `run` prepares FOLDER."""
 
 import contextlib
 import hashlib

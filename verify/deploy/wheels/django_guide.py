@@ -1,6 +1,6 @@
 """Takes a copy of examples/django through docs/building/application.md, while users keep clicking.
 
-verify/deploy/wheels/run runs this in a virtual environment that has the two wheels and Django. The commands come from the guide.
+`run` starts this in a virtual environment that has the two wheels and Django. The commands come from the guide.
 """
 
 import os

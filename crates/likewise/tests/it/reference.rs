@@ -11,7 +11,7 @@ mod commands;
 #[cfg(target_os = "linux")]
 mod metrics;
 
-const UPDATE: &str = "LIKEWISE_BLESS=1 cargo test -p likewise --test it up_to_date";
+const UPDATE: &str = "LIKEWISE_BLESS=1 cargo test --test it up_to_date";
 
 /// Checks a generated file, or rewrites it. `name` is its path from the root of the repository.
 fn check_file(name: &str, generated: &str) {

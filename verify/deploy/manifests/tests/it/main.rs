@@ -1,7 +1,7 @@
 //! Tests of the Kubernetes objects that schemas can't check: whether they match each other, the image, and the settings
 //! and routes of a node.
 //!
-//! The tests run `verify/deploy/manifests/render`, which needs Helm 4 and kubectl, or `micromamba` to install them into `target/tools`.
+//! The tests run the script `render`, which needs Helm 4 and kubectl, or `micromamba` to install them into `target/tools`.
 
 #![expect(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
