@@ -1,4 +1,5 @@
-# The Likewise image: the binary, its C libraries, licenses and an empty data folder. Build it in the repository:
+# The Likewise image: the binary, its C libraries, licenses and an empty data folder. It has no shell, because software
+# that is not in the image needs no updates and can't be exploited. Build it in the repository:
 #
 #     docker build -f deploy/Dockerfile -t likewise .
 #

@@ -1,4 +1,8 @@
 //! The compression of blocks.
+//!
+//! Deflate makes a block smaller than lz4 does, and as small as the pure Rust encoder for zstd does, in half the time.
+//! The library is libdeflate, which is written in C. `miniz_oxide` takes about half as long again to write and read a block,
+//! and `zlib-rs` is as fast as libdeflate only if it writes a quarter more.
 
 use libdeflater::{CompressionLvl, Compressor, Decompressor};
 

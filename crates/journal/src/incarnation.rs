@@ -1,5 +1,5 @@
 //! The file `incarnation`: how often this store has been started. Peers use the number to tell a restarted node from
-//! its earlier incarnations.
+//! its earlier incarnations. A clock would not do: it can go back on a restored machine, and the node could then not rejoin.
 //!
 //! ```text
 //! incarnation 00000000000000000016 crc32c 8a2f01c3

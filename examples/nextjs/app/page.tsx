@@ -7,7 +7,7 @@ import { posts } from "@/lib/posts";
 
 export default function Feed() {
   // The page does not wait here, so the posts appear even while the node is slow.
-  const counts = countsOf(posts.map((post) => post.slug));
+  const counts = countsOf(posts.map((post) => post.id));
   return (
     <>
       <h1>Small things, written down</h1>
@@ -20,7 +20,7 @@ export default function Feed() {
             </h2>
             <p className="summary">{post.summary}</p>
             <Suspense>
-              <Count post={post.slug} counts={counts} />
+              <Count post={post.id} counts={counts} />
             </Suspense>
           </li>
         ))}

@@ -1,7 +1,9 @@
 // The posts of the site. A real site would read its posts from a database.
 
 export interface Post {
-  /** The last part of the post's URL, and the post's id in Likewise. */
+  /** The post's id in Likewise. It stays the same when the slug changes, so the post keeps its likes. */
+  id: string;
+  /** The last part of the post's URL. */
   slug: string;
   topic: string;
   title: string;
@@ -11,6 +13,7 @@ export interface Post {
 
 export const posts: Post[] = [
   {
+    id: "post/3",
     slug: "sourdough",
     topic: "Kitchen",
     title: "Bread that waits for you",
@@ -21,6 +24,7 @@ export const posts: Post[] = [
     ],
   },
   {
+    id: "post/2",
     slug: "night-train",
     topic: "Travel",
     title: "The night train to the coast",
@@ -31,6 +35,7 @@ export const posts: Post[] = [
     ],
   },
   {
+    id: "post/1",
     slug: "balcony",
     topic: "Garden",
     title: "Tomatoes on the fourth floor",

@@ -40,7 +40,7 @@ async function annLikesBread(): Promise<Reader> {
   await ann.seesReactions(NO_REACTIONS);
   await ann.logIn("Ann");
   await ann.click("Like");
-  await expectStored("sourdough ann like");
+  await expectStored("post/3 ann like");
   await ann.seesReactions("[Like: 1] 🎉: 0 💡: 0");
   return ann;
 }
@@ -68,7 +68,7 @@ test("a reader who is logged out sees the counts, and is asked to log in after a
   await reader.seesReactions("Like: 1 🎉: 0 💡: 0");
   await reader.click("Like");
   await reader.page.getByText("Log in to like this").waitFor();
-  await expectStored("sourdough ann like");
+  await expectStored("post/3 ann like");
   expect(reader.errors).toEqual([]);
 });
 
@@ -96,17 +96,17 @@ test("each like belongs to the post on the screen, after a link and after the Ba
   await ann.logIn("Ann");
   await ann.follow(BREAD);
   await ann.click("Like");
-  await expectStored("sourdough ann like");
+  await expectStored("post/3 ann like");
 
   await ann.follow(TRAIN);
   await ann.seesReactions(NO_REACTIONS);
   await ann.click("🎉");
-  await expectStored("night-train ann 🎉", "sourdough ann like");
+  await expectStored("post/2 ann 🎉", "post/3 ann like");
 
   await ann.goBackTo(BREAD);
   await ann.seesReactions("[Like: 1] 🎉: 0 💡: 0");
   await ann.click("💡");
-  await expectStored("night-train ann 🎉", "sourdough ann like", "sourdough ann 💡");
+  await expectStored("post/2 ann 🎉", "post/3 ann like", "post/3 ann 💡");
 
   await ann.goBackTo(FEED);
   await ann.seesFeedCounts("2 reactions", "1 reaction", "0 reactions");
@@ -118,20 +118,20 @@ test("each like belongs to the account that is logged in, without a reload", asy
   await reader.follow(TRAIN);
   await reader.logIn("Bob");
   await reader.click("Like");
-  await expectStored("night-train bob like", "sourdough ann like");
+  await expectStored("post/2 bob like", "post/3 ann like");
 
   // Next.js has kept this page from Ann's visit.
   await reader.goBackTo(BREAD);
   await reader.seesReactions("Like: 1 🎉: 0 💡: 0");
   await reader.click("Like");
   await reader.seesReactions("[Like: 2] 🎉: 0 💡: 0");
-  await expectStored("night-train bob like", "sourdough ann like", "sourdough bob like");
+  await expectStored("post/2 bob like", "post/3 ann like", "post/3 bob like");
 
   await reader.logOut();
   await reader.seesReactions("Like: 2 🎉: 0 💡: 0");
   await reader.click("🎉");
   await reader.page.getByText("Log in to like this").waitFor();
-  await expectStored("night-train bob like", "sourdough ann like", "sourdough bob like");
+  await expectStored("post/2 bob like", "post/3 ann like", "post/3 bob like");
   expect(reader.pageLoads).toBe(1);
   expect(reader.errors).toEqual([]);
 });
@@ -147,7 +147,7 @@ test("a reader sees another reader's like within two seconds", async () => {
     await reader.page.getByRole("button", { name: `${label}: 1` }).waitFor();
   });
   expect(time).toBeLessThan(2000);
-  await expectStored("sourdough bob like", "sourdough bob 🎉", "sourdough bob 💡");
+  await expectStored("post/3 bob like", "post/3 bob 🎉", "post/3 bob 💡");
 });
 
 // A stopped node refuses connections. A frozen node accepts connections, and never answers.

@@ -1,4 +1,4 @@
-"""Runs the script of docs/building/migration.md that moves likes out of Redis, against a real redis-server and a real node.
+"""Runs examples/move-from-redis.sh as docs/building/migration.md says, against a real redis-server and a real node.
 
 LIKEWISE_BINARY names the node's binary. Needs redis-py.
 """
@@ -19,7 +19,8 @@ from typing import Any
 # Only verify/interop/redis-clients/run installs redis-py, so mypy may not find the package.
 import redis  # type: ignore[import-not-found, unused-ignore]
 
-MANUAL = (Path(__file__).resolve().parents[3] / "docs/building/migration.md").read_text()
+ROOT = Path(__file__).resolve().parents[3]
+MANUAL = (ROOT / "docs/building/migration.md").read_text()
 BINARY = Path(os.environ["LIKEWISE_BINARY"]).resolve()
 SECONDS_MAX = 300
 
@@ -75,7 +76,7 @@ class MoveFromRedis(unittest.TestCase):
 
     def write_script(self, key_type: str = "set") -> None:
         """Saves the script and changes its settings, as the manual tells the reader to."""
-        script = commands_of_manual("redis-cli --scan")
+        script = (ROOT / "examples/move-from-redis.sh").read_text()
         for name, value in [("type", key_type), ("connection", f"(-s {self.socket})")]:
             script, replaced = re.subn(rf"^{name}=.*", f"{name}={value}", script, flags=re.MULTILINE)
             self.assertEqual(replaced, 1)

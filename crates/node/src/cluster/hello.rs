@@ -30,7 +30,8 @@ pub(crate) struct Hello {
     /// A digest of the empty state. It is equal on both nodes if they have the same digest key, and reveals nothing
     /// else about the key.
     digests: String,
-    /// Whether the node traces requests, and wants the trace context of the writes that it receives.
+    /// Whether the node traces requests, and wants the trace context of the writes that it receives. This is a field and not
+    /// a version of the protocol, because it concerns only some nodes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     takes_contexts: bool,
     /// Its release.

@@ -16,7 +16,8 @@
 //! The replica has at most one batch at the journal. Writes that arrive while it is being synced are merged into
 //! the state at once and collect in the next batch, which leaves when the first is durable. So the batch size
 //! follows the speed of the disk, without a timer, and each client waits for two syncs at most. Submitting
-//! a second batch during the sync would save idle time of the disk, but make batches smaller and syncs more frequent.
+//! a second batch during the sync would save idle time of the disk, but make batches smaller and syncs more frequent:
+//! each sync would serve a third of the waiting clients instead of half.
 
 use std::collections::HashMap;
 use std::sync::atomic::Ordering;

@@ -1,8 +1,10 @@
 //! The peers: the links to them, the changes that wait for each peer, and when each peer is repaired.
 //!
 //! Each node opens a link to every other one, and sends its changes over the links that it has opened. So a pair of
-//! nodes has two links, one for the changes of each. About every 5 seconds, a node compares its state with one
-//! peer's, and repairs what differs.
+//! nodes has two links, one for the changes of each. That costs a second socket, but each link has one outbox and one
+//! order of frames, and two nodes that connect at the same time need not agree on which connection to keep.
+//!
+//! About every 5 seconds, a node compares its state with one peer's, and repairs what differs.
 //!
 //! | module | subject |
 //! |---|---|

@@ -15,7 +15,8 @@ pub enum Order {
     Newest,
     /// Those first whose time is unknown, then the oldest like.
     Oldest,
-    /// As if all times were the same. Only the list of a post has this order.
+    /// As if all times were the same. Only the list of a post has this order. It is the default there, because new likes
+    /// don't shift its pages.
     ById,
 }
 

@@ -38,7 +38,7 @@ async function Article(props: Props) {
       ))}
       <div className="reactions">
         <Suspense>
-          <Likes post={post.slug} />
+          <Likes post={post.id} />
         </Suspense>
       </div>
       <nav>
