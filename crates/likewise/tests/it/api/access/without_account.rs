@@ -64,6 +64,9 @@ fn callers_without_an_account_can_do_exactly_what_is_public_and_their_own() {
                 ReadAsUser | WriteAsUser | ClearAsUser => true,
                 required => required == ReadPosts && endpoint.template.contains("{user}"),
             };
+            // These requests have no query string. So a read with a required parameter refuses even an administrator.
+            let needs_parameter = endpoint.method == "GET"
+                && request(&served, endpoint, Some(&admin())).status == 400;
             // A bulk write rejects the lines of other users, and not the request.
             let other = if route == "POST /v1/likes" { 400 } else { 403 };
             for (credentials, user, is_allowed, refusal) in [
@@ -75,9 +78,8 @@ fn callers_without_an_account_can_do_exactly_what_is_public_and_their_own() {
                 let answer = request_about(&served, endpoint, user, "", credentials);
                 let case = format!("{route} of {user} by {credentials:?} with {public:?}");
                 if endpoint.required == Public || is_allowed {
-                    // These requests have no query string, so a route may miss a required parameter.
-                    let lacks_parameter = answer.text().contains("/problems/invalid-parameter");
-                    assert!(answer.status < 400 || lacks_parameter, "{case}: {}", answer.text());
+                    let is_served = answer.status < 400 || answer.status == 400 && needs_parameter;
+                    assert!(is_served, "{case}: {}", answer.text());
                 } else {
                     assert_eq!(answer.status, refusal, "{case}: {}; {REMEDY}", answer.text());
                 }
@@ -86,8 +88,9 @@ fn callers_without_an_account_can_do_exactly_what_is_public_and_their_own() {
     }
 }
 
+/// `public/private_kinds.rs` tests streams, and the reads that name users only on request.
 #[test]
-fn no_route_shows_the_likers_of_a_private_kind() {
+fn no_plain_read_shows_the_likers_of_a_private_kind() {
     let folder = tempfile::tempdir().unwrap();
     let served = start(folder.path(), Some("likers"));
     let mut shown_to_admin = 0;
