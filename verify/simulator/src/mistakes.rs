@@ -280,7 +280,7 @@ const CHECKED: &[Mistake] = &[
     Mistake { name: "a displaced choice is not journaled", run: (Default, 37), found_by: CONSUMER },
     Mistake {
         name: "a removal takes likes of any version",
-        run: (Default, 26),
+        run: (Default, 57),
         found_by: CONSUMER,
     },
     Mistake {
@@ -331,7 +331,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a wiped voter is active at once",
-        run: (Default, 65),
+        run: (Default, 23),
         // The first node of a voter has no data to lose, so this affects only replacements.
         found_by: &[POST, LIKE],
     },
@@ -403,7 +403,7 @@ const CHECKED: &[Mistake] = &[
     Mistake { name: "the file still names a dropped slot", run: (Moving, 1), found_by: &[DROPPED] },
     Mistake {
         name: "a slot is served after its first chunk",
-        run: (Moving, 198),
+        run: (Moving, 149),
         found_by: &["a node serves a slot only when", DROPPED],
     },
     Mistake {
@@ -413,7 +413,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a confirmation counts although something came since",
-        run: (Moving, 42_661),
+        run: (Moving, 19),
         found_by: &[DROPPED],
     },
     Mistake { name: "a confirmation outlives its link", run: (Moving, 7209), found_by: &[DROPPED] },

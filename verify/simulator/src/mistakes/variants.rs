@@ -22,16 +22,14 @@ pub const VARIANTS: &[(&str, &str)] = &[
     ("the floors of a user differ between shards", "--without tail,duplicates,snapshots"),
     ("a confirmation is given before the sync", "--without snapshots"),
     ("a node answers for a slot that it has stopped serving", "--without snapshots"),
-    ("a slot is served after its first chunk", "--without tail"),
     ("the length of a like is not written back", "--without duplicates,all-but-two-users"),
-    ("a wiped voter is active at once", "--without tail,batches"),
     (
         "replies of replaced voters count",
         "--only 0,1,3,4,5 --without tail,all-but-one-client,all-but-ten-requests,all-but-one-post,all-but-two-users",
     ),
     (
         "a node stops serving before its outbox has arrived",
-        "--without weak-disks,all-but-one-client",
+        "--without tail,all-but-one-client,all-but-two-users",
     ),
     ("a deletion is a floor at the clock", "--without duplicates,clients-of-votes"),
     (
