@@ -1,7 +1,7 @@
 //! The single writes of one turn travel to another shard together, and each client gets the outcome of its own write.
 
 use likewise_replica::limits::{BUNDLED_WRITES_MAX, Bounds};
-use likewise_replica::request::error::RequestError::OutcomeUnknown;
+use likewise_replica::request::error::RequestError::{OutcomeUnknown, ShardOverloaded};
 use likewise_replica::request::write::{Refusal, Written};
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::PostId;
@@ -84,6 +84,18 @@ fn no_write_overtakes_a_bundle() {
     let requests = world.cluster.write_in_one_turn(0, writes);
     let refusals = outcomes(&mut world.cluster, 0, requests).into_iter().map(Result::err);
     assert_eq!(Vec::from_iter(refusals), [None, None, Some(Refusal::PostDeleted)]);
+}
+
+#[test]
+fn a_bundle_is_refused_unless_each_of_its_clicks_has_room() {
+    let mut world = Sharded::new(2, Bounds { forwarded: 2, ..Bounds::default() });
+    let post = world.post_of(1);
+    world.like(0, &post, "first").unwrap();
+    let likes = ["ann", "bob", "cid"].map(|user| like(&post, "like", user, None));
+    for request in world.cluster.write_in_one_turn(0, likes) {
+        let refusal = Answer::Write(Err(ShardOverloaded(OTHER.into())));
+        assert_eq!(world.cluster.answer(0, request), refusal);
+    }
 }
 
 #[test]

@@ -210,12 +210,14 @@ impl Asking {
         let first = question.slots.iter().next();
         let shard = first.map_or(&self.routes.own, |slot| layout.shards.owner(slot)).clone();
         let status = self.by_shard.entry(shard.clone()).or_default();
-        let is_overloaded = question.is_counted() && status.waiting >= self.open_max;
+        // The peer refuses more than `open_max` questions, and a bundle of clicks may still fall apart into one for each.
+        let questions = singles.len().max(1);
+        let is_overloaded = question.is_counted() && status.waiting + questions > self.open_max;
         if question.is_counted() {
             status.waiting += question.requests as usize;
         }
         let number = self.asked + 1;
-        // A bundle reserves the next numbers for its clicks, so that they keep their place if the bundle falls apart.
+        // A bundle reserves the next numbers for its clicks, in case it falls apart.
         self.asked = if singles.len() > 1 { number + singles.len() as u64 } else { number };
         let open = Open {
             origin,
@@ -235,8 +237,10 @@ impl Asking {
         self.route(number, now);
     }
 
-    /// Gives each click of a bundle a question of its own, at once. So no click waits for the slot of another, and no later
-    /// write overtakes a click.
+    /// Gives each click of a bundle a question of its own, at once, so that no click waits for the slot of another.
+    ///
+    /// A later write that was already sent may have overtaken the bundle. No client relies on that order: the two requests overlap,
+    /// and a single write is the last one that its request or its Redis connection has in flight.
     fn take_apart(&mut self, number: u64, now: Duration) {
         let bundle = *self.open.remove(&number).expect("only open questions are taken apart");
         for (number, single) in (number + 1..).zip(bundle.singles) {
