@@ -179,7 +179,7 @@ stage_bench() {
 }
 
 stage_counts() {
-    from_debian valgrind
+    from_debian strace valgrind
     build_optimized likewise-counts
     target/release/likewise-counts
 }

@@ -13,6 +13,14 @@ use crate::{scenarios, toolchain};
 /// The argument that runs one scenario in this process. Its name follows.
 pub(crate) const ONE: &str = "--one";
 
+/// The arguments with which strace makes each call of `prctl` fail.
+///
+/// The crate `rustix` reads the clock through code that the kernel maps into each process, and asks `prctl` for the
+/// address. Valgrind has removed that code, so the program would crash. Without `prctl`, `rustix` asks a file that
+/// valgrind provides.
+const WITHOUT_PRCTL: [&str; 4] =
+    ["--follow-forks", "--output=/dev/null", "--trace=prctl", "--inject=prctl:error=EINVAL"];
+
 /// Runs one scenario in a thread. The stack of the main thread begins with the environment, which changes the
 /// alignment of variables, and so the number of instructions to copy them.
 pub(crate) fn run(name: &str) -> ExitCode {
@@ -48,15 +56,15 @@ pub(crate) fn file(scenario: &str) -> Result<String, String> {
 pub(crate) fn count(scenario: &str) -> Result<u64, String> {
     let this =
         std::env::current_exe().map_err(|error| format!("can't find this program: {error}"))?;
-    let output = Command::new("valgrind")
+    let output = Command::new("strace")
+        .args(WITHOUT_PRCTL)
+        .arg("valgrind")
         .args(["--tool=callgrind", "--toggle-collect=likewise_counts::callgrind::collected"])
         .arg(format!("--callgrind-out-file={}", file(scenario)?))
         .arg(this)
         .args([ONE, scenario])
         .output()
-        .map_err(|error| {
-            format!("can't run valgrind: {error}: install it with {}", toolchain::VALGRIND)
-        })?;
+        .map_err(|error| format!("can't run strace: {error}: install {}", toolchain::TOOLS))?;
     let stderr = String::from_utf8_lossy(&output.stderr);
     if !output.status.success() {
         return Err(format!("`{scenario}` failed under valgrind:\n{stderr}"));

@@ -2,15 +2,15 @@
 
 use std::process::Command;
 
-/// The command that installs valgrind.
-pub(crate) const VALGRIND: &str = "`apt-get install valgrind`";
+/// The programs that count, for the message that says how to install them.
+pub(crate) const TOOLS: &str = "strace and valgrind with `apt-get install strace valgrind`";
 
 /// The versions of the compiler, of the C library (for its allocator and `memcpy`) and of valgrind, and the
 /// architecture.
 pub(crate) fn here() -> Result<String, String> {
     let rustc = first_line("rustc", "--version", "the Rust toolchain")?;
     let libc = first_line("getconf", "GNU_LIBC_VERSION", "the GNU C library")?;
-    let valgrind = first_line("valgrind", "--version", VALGRIND)?;
+    let valgrind = first_line("valgrind", "--version", TOOLS)?;
     Ok(format!("{rustc}, {libc}, {valgrind}, {}", std::env::consts::ARCH))
 }
 
