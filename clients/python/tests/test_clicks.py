@@ -8,7 +8,7 @@ from typing import Any
 from unittest.mock import patch
 
 import urllib3
-from likewise import AsyncLikewise, Refused, Unavailable
+from likewise import AsyncLikewise, Unavailable
 from nodes import AsyncCase, BothClients, wait_for
 from proxy import Fault
 
@@ -79,22 +79,6 @@ class Clicks(BothClients):
         self.assertRaises(Unavailable, self.client(proxy.url, retry_for=0).like, "p", "ann")
         proxy.faults.extend([None, None, None, 502])
         self.assertEqual(self.client(proxy.url, retry_for=0).like("p", "ann")["version"], 3)
-
-    def test_versions_from_a_replaced_cluster_are_forgotten_within_the_call(self) -> None:
-        for deadline in (None, 1):
-            proxy = self.proxy(self.node("--durability", "never"))
-            likes = self.client(proxy.url, deadline=deadline)
-            likes.clear_post("cleared")
-            likes.like("cleared", "ann")
-            likes.like("p", "ann", kind="vote:up")
-            for seen in (900, 1800):
-                likes.like("toggled", "ann", seen=seen)
-            proxy.node = self.node("--durability", "never").url.removeprefix("http://")
-            self.assertEqual(likes.like("cleared", "ann")["version"], 1)
-            self.assertEqual(likes.like("toggled", "ann")["version"], 1)
-            # The choice may only be late, so this unlike still beats it.
-            self.assertEqual(likes.unlike("p", "ann", kind="vote:")["version"], 2)
-            self.assertRaisesRegex(Refused, "409", likes.like, "toggled", "ann", seen=1800)
 
     def test_a_version_is_kept_if_a_node_only_lags(self) -> None:
         node = self.node()

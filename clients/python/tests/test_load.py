@@ -1,12 +1,12 @@
-"""The async client with many calls at once. These tests measure time, so CI runs them alone."""
+"""Many calls at once, and calls with a short deadline. These tests measure time, so CI runs them alone."""
 
 import asyncio
 import time
 from contextlib import AsyncExitStack
 from unittest.mock import patch
 
-from likewise import AsyncLikewise, Unavailable
-from nodes import TIMEOUT, AsyncCase
+from likewise import AsyncLikewise, Refused, Unavailable
+from nodes import TIMEOUT, AsyncCase, BothClients
 from sockets import connections_to, wait_for_connections
 
 
@@ -60,3 +60,21 @@ class Load(AsyncCase):
         outcomes = await asyncio.gather(*(likes.count("p") for _ in range(8)), return_exceptions=True)
         self.assertEqual({type(outcome) for outcome in outcomes}, {Unavailable})
         self.assertLessEqual(len(proxy.requests), 3)
+
+
+class ShortDeadline(BothClients):
+    def test_versions_from_a_replaced_cluster_are_forgotten_within_the_call(self) -> None:
+        for deadline in (None, 1):
+            proxy = self.proxy(self.node("--durability", "never"))
+            likes = self.client(proxy.url, deadline=deadline)
+            likes.clear_post("cleared")
+            likes.like("cleared", "ann")
+            likes.like("p", "ann", kind="vote:up")
+            for seen in (900, 1800):
+                likes.like("toggled", "ann", seen=seen)
+            proxy.node = self.node("--durability", "never").url.removeprefix("http://")
+            self.assertEqual(likes.like("cleared", "ann")["version"], 1)
+            self.assertEqual(likes.like("toggled", "ann")["version"], 1)
+            # The choice may only be late, so this unlike still beats it.
+            self.assertEqual(likes.unlike("p", "ann", kind="vote:")["version"], 2)
+            self.assertRaisesRegex(Refused, "409", likes.like, "toggled", "ann", seen=1800)
