@@ -42,7 +42,7 @@ package: ## Make the files of a release: archive, Debian package, Python wheels,
 wheels: ## Make only the Python wheels, one with the client and, on Linux, one with the command `likewise`
 	deploy/package/wheels
 
-manifests: ## Render the Kubernetes files and the chart into target/rendered, and validate them
+manifests: ## Test the Kubernetes files and the chart, and render them into target/rendered; needs Rust
 	.ci/run manifests
 
 screenshots: lab ## Take the pictures of the documentation anew, in Chromium; needs img2webp
