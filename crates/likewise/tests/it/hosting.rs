@@ -5,7 +5,9 @@ use std::path::Path;
 use likewise::Config;
 use likewise::config::settings::Settings;
 use likewise_harness::binary;
-use likewise_harness::node::{Node, Setup};
+#[cfg(target_os = "linux")]
+use likewise_harness::node::Node;
+use likewise_harness::node::Setup;
 
 #[test]
 fn an_address_can_name_the_variable_with_its_port() {
