@@ -19,7 +19,7 @@ pub(crate) const ONE: Drill = Drill {
 
 pub(crate) const THREE: Drill = Drill {
     name: "kill-three",
-    fault: "`kill -9` of a random node of three, in every third round of all three, restart, audit",
+    fault: "`kill -9` of a random node of three and then of all three, each with restart and audit",
     waits: false,
     run: three,
 };
@@ -32,8 +32,8 @@ const KILLS_A_ROUND: usize = 5;
 /// The highest number of writes before a kill.
 const WRITES_MAX: usize = 300;
 
-/// User numbers per round: more than the clients use.
-const USERS_PER_ROUND: usize = 100_000;
+/// User numbers per kill: more than the clients use.
+const USERS_PER_KILL: usize = 100_000;
 
 fn one(tally: &mut Tally) -> Result<(), String> {
     for durability in DURABILITIES {
@@ -60,13 +60,11 @@ fn one(tally: &mut Tally) -> Result<(), String> {
 fn three(tally: &mut Tally) -> Result<(), String> {
     let mut cluster = Cluster::start(3);
     let mut all = Record::default();
-    for round in 0..tally.rounds_wanted {
-        let load = Load::start(cluster.urls(), round * USERS_PER_ROUND);
+    // Each round has two kills: of one node, and of all nodes.
+    for kill in 0..2 * tally.rounds_wanted {
+        let load = Load::start(cluster.urls(), kill * USERS_PER_KILL);
         load.wait_for_writes(1 + tally.random.below(WRITES_MAX));
-        let victims = match round % 3 {
-            2 => vec![0, 1, 2],
-            _ => vec![tally.random.below(3)],
-        };
+        let victims = if kill % 2 == 0 { vec![tally.random.below(3)] } else { vec![0, 1, 2] };
         victims.iter().for_each(|&victim| cluster.nodes[victim].kill());
         if victims.len() == 1 {
             load.wait_for_writes(WRITES_MAX);

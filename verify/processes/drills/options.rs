@@ -8,7 +8,7 @@ use clap::builder::RangedU64ValueParser;
 #[derive(Debug, clap::Parser)]
 #[command(args_override_self = true)]
 pub(crate) struct Options {
-    /// The rounds of each drill. The default is small, because every change runs the drills.
+    /// The rounds of each drill.
     #[arg(long, default_value_t = 2, value_parser = RangedU64ValueParser::<usize>::new().range(1..))]
     pub(crate) rounds: usize,
     /// The seed of the random choices.
