@@ -435,6 +435,8 @@ class WithoutBinary(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    # A script's background job ignores Ctrl-C, and the programs that these tests start would inherit that.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     for server in [EMPTY_REGISTRY, PUBLISHED_REGISTRY]:
         threading.Thread(target=server.serve_forever, daemon=True).start()
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
