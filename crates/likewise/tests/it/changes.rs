@@ -281,7 +281,9 @@ fn retained_changes_outlast_snapshots_but_not_an_erasure() {
     }
     consumer.catch_up(&node);
     assert_eq!((consumer.likes(), consumer.sweeps), (vec!["q like ann".to_owned()], 2));
-    assert!(node.find_log(|line| line.contains("raise --keep-changes")).is_some());
+    wait_until("the log names the remedy", TIMEOUT, || {
+        check(node.find_log(|line| line.contains("raise --keep-changes")).is_some(), String::new)
+    });
 }
 
 #[test]

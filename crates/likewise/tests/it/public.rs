@@ -128,6 +128,9 @@ fn events(stream: Client) -> impl Iterator<Item = Value> {
 }
 
 /// Reads of the post `blog/p` and the kind `KIND` that name no user.
+///
+/// This list and the next one try the parameters that change what a read shows. A new route need not be listed, because
+/// `api/access/without_account.rs` checks for every route that a visitor sees no likers who are hidden.
 const COUNTS: [&str; 9] = [
     "GET /v1/posts/blog%2Fp?kind=KIND",
     "GET /v1/posts/blog%2Fp/reactions?kind=KIND",
