@@ -177,7 +177,7 @@ impl Node {
 
 /// Answers what other nodes ask, unless the replica has done so: it answers short queries itself.
 ///
-/// The replica also checks that the slots stay here until it has the answer. Otherwise it replies that they have moved.
+/// If the slots move away before the answer is ready, the replica tells the asking node that the slots have moved.
 impl Node {
     /// Answers a long query or a [`NodeRequest`] in a task of its own, and gives the answer to the replica.
     pub(in crate::node) fn read_for_other_shard(

@@ -71,7 +71,7 @@ pub struct Member {
     pub is_learner: bool,
     /// Whether a peer of this node's shard has [told](super::member_names) that the member is of that shard, and no learner.
     pub(super) is_inherited_peer: bool,
-    /// Its name as another member has told it, if it is a [shard peer](super::Membership::absent_shard_peers) of this node.
+    /// The name that another member has reported, if this member is a [shard peer](super::Membership::absent_shard_peers) of this node.
     pub(super) name_as_shard_peer: Option<String>,
     /// The incarnation in which it has said that it leaves.
     pub(super) leaving: Option<u64>,
