@@ -119,7 +119,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "the later write wins",
-        run: (Default, 2),
+        run: (Default, 1),
         found_by: &["the state of a node", "nothing panics"],
     },
     Mistake {
@@ -176,12 +176,12 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "an entry does not prove its generations",
-        run: (Default, 39),
+        run: (Default, 199),
         found_by: &[DELETED, ERASED],
     },
     Mistake {
         name: "the floor of a like is the highest floor",
-        run: (Default, 14_024),
+        run: (Default, 29),
         found_by: &[DELETED, ERASED, REMOVED],
     },
     Mistake {
@@ -230,12 +230,12 @@ const CHECKED: &[Mistake] = &[
     Mistake { name: "a displaced choice stays", run: (Default, 33), found_by: &[ONE_CHOICE] },
     Mistake {
         name: "the unlike of a group leaves the choice",
-        run: (Default, 14_880),
+        run: (Default, 26),
         found_by: &["the unlike of a group leaves no choice"],
     },
     Mistake {
         name: "the choice that arrives first wins",
-        run: (Default, 193),
+        run: (Default, 37),
         found_by: &["all nodes converge", "a switch leaves a choice"],
     },
     Mistake {
@@ -245,12 +245,12 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "voters compare a choice without its group",
-        run: (Default, 2146),
+        run: (Default, 420),
         found_by: &["a choice is linearizable", "a switch leaves a choice"],
     },
     Mistake {
         name: "voters confirm a displaced choice without its winner",
-        run: (Default, 177),
+        run: (Default, 86),
         found_by: &["a switch leaves a choice"],
     },
     Mistake {
@@ -276,11 +276,11 @@ const CHECKED: &[Mistake] = &[
         run: (Default, 257),
         found_by: CONSUMER,
     },
-    Mistake { name: "the feed skips a void unlike", run: (Default, 77), found_by: CONSUMER },
+    Mistake { name: "the feed skips a void unlike", run: (Default, 86), found_by: CONSUMER },
     Mistake { name: "a displaced choice is not journaled", run: (Default, 37), found_by: CONSUMER },
     Mistake {
         name: "a removal takes likes of any version",
-        run: (Default, 57),
+        run: (Default, 26),
         found_by: CONSUMER,
     },
     Mistake {
@@ -331,7 +331,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a wiped voter is active at once",
-        run: (Default, 23),
+        run: (Default, 4),
         // The first node of a voter has no data to lose, so this affects only replacements.
         found_by: &[POST, LIKE],
     },

@@ -54,3 +54,25 @@ fn new_changes_do_not_count_in_place_of_the_likes_that_a_new_node_lacks() {
     let likes = cluster.nodes[1].state.post(PostId::new("post-0").unwrap(), Kind::LIKE).likes;
     assert_eq!(likes, 1_140);
 }
+
+#[test]
+fn new_nodes_that_repair_each_other_over_a_slow_network_also_reach_the_old_node() {
+    // A round with each other new node takes so long that the first one is due again before the last one ends.
+    const NEW_NODES: usize = 6;
+    for old in [0, NEW_NODES] {
+        let mut cluster = Cluster::new(NEW_NODES + 1);
+        cluster.latency = Duration::from_millis(80);
+        (0..10).for_each(|user| cluster.recover(old, 0, user));
+        for node in (0..=NEW_NODES).filter(|&node| node != old) {
+            cluster.handle(node, Input::Joining { peers: 1 });
+        }
+        (0..=NEW_NODES).for_each(|node| cluster.connect_to(node, 0..node));
+        cluster.handle(old, Input::Alone);
+
+        let waited = cluster.run_until("caught up", |cluster| {
+            cluster.nodes.iter().all(|node| node.replica.has_caught_up())
+        });
+        assert!(waited < Duration::from_secs(10), "{waited:?} with node {old} as the old one");
+        assert!(cluster.nodes.iter().all(|node| node.likes() == 10));
+    }
+}

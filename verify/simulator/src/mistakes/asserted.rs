@@ -11,7 +11,7 @@ pub(super) const ASSERTED: &[Mistake] = &[
     },
     Mistake {
         name: "a repair stays due after its link has closed",
-        run: (Default, 2),
+        run: (Default, 1),
         found_by: &["a repair is due only for a peer with a link"],
     },
     Mistake {

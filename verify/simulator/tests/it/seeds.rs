@@ -61,6 +61,7 @@ const FOUND: &[(Scenario, u64, &str)] = &[
     (Moving, 27_676, "a node read its own copy of a slot that was handed over to a third shard"),
     (Moving, 16_208, "the simulator expected a like at a lagging peer after its slot was dropped"),
     (Copies, 658, "the simulator expected new likes in a slot that a full disk had saved late"),
+    (Marks, 914, "five new nodes repaired each other for ever, and never the old nodes"),
 ];
 
 /// The number of other seeds, starting at 1.

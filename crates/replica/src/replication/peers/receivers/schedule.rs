@@ -206,8 +206,10 @@ impl Receivers {
         if self.schedule.running_transfer(now).is_some() {
             return None;
         }
-        // A peer that needs a repair goes before the regular rounds.
-        if let Some((&node, _)) = self.schedule.due.iter().find(|&(_, &due)| due <= now) {
+        // Planned rounds go before the regular ones, and the round that has waited longest goes first. In a fixed order,
+        // a few peers that always need another round would keep this node from ever reaching the others.
+        let first = self.schedule.due.iter().min_by_key(|&(_, &due)| due);
+        if let Some((&node, _)) = first.filter(|&(_, &due)| due <= now) {
             return Some(node);
         }
         if now < self.schedule.next_regular {
