@@ -89,7 +89,10 @@ stage_npm() { use_optimized_binary; verify/deploy/npm/run; }
 stage_nextjs() { use_optimized_binary; verify/applications/nextjs/run; }
 
 # The tests of clusters that keep nodes under load for a long time, or that have so much data that they need an optimized binary.
-long_tests=(gray:: histories:: partition:: choices:: memory:: large_imports:: interrupted_joins:: clicks::balancer::)
+long_tests=(
+    gray:: histories:: partition:: choices:: memory:: large_imports:: interrupted_joins:: clicks::balancer::
+    images:: moving:: shards:: mixed::deletions:: _follow_the_model
+)
 
 stage_clusters() {
     install_for_nodes
