@@ -207,6 +207,11 @@ fn concurrent_reads_of_a_post_share_rounds() {
 #[test]
 fn a_read_makes_differing_voters_equal_before_it_returns() {
     let mut cluster = Cluster::voting(4, 3);
+    // A read need not see the local writes of a voter that its coordinator cannot ask yet.
+    cluster.run_until("known", |cluster| {
+        let voters = cluster.nodes[3].replica.quorum_status().unwrap().voters;
+        voters.iter().all(|(_, status)| *status == ReplyStatus::Replied)
+    });
     // Each voter has likes that the others don't have.
     for node in 0..3 {
         for user in 0..40 {
