@@ -38,22 +38,27 @@ fn subscribers_get_every_change_once_or_learn_how_many_they_missed() {
     let state = state();
     for seed in 0..300 {
         let mut dice = SmallRng::seed_from_u64(seed);
-        let changes = StreamLog::with_bound(7, 400 + 12 * BATCH_BYTES);
+        let stream_log = StreamLog::with_bound(7, 400 + 12 * BATCH_BYTES);
         // Keeps the recording going, and never reads.
-        let _other = changes.subscribe(None);
+        let _other = stream_log.subscribe(None);
         let (mut told, mut listening): (u64, VecDeque<(Subscription, u64)>) = (0, VecDeque::new());
         let mut cursors: Vec<(Cursor, u64)> = Vec::new();
         for _ in 0..200 {
             match dice.random_range(0..10) {
                 0..4 => {
                     let many = dice.random_range(0..6);
-                    changes.publish(delta(told, many), Removals::default(), &state, Instant::now());
+                    stream_log.publish(
+                        delta(told, many),
+                        Removals::default(),
+                        &state,
+                        Instant::now(),
+                    );
                     told += many;
                 }
-                4 => listening.push_back((changes.subscribe(None), told)),
+                4 => listening.push_back((stream_log.subscribe(None), told)),
                 5 if !cursors.is_empty() => {
                     let (cursor, next) = cursors[dice.random_range(0..cursors.len())];
-                    listening.push_back((changes.subscribe(Some(cursor)), next));
+                    listening.push_back((stream_log.subscribe(Some(cursor)), next));
                 }
                 6 => {
                     let gone = listening.pop_front();
@@ -82,10 +87,10 @@ fn subscribers_get_every_change_once_or_learn_how_many_they_missed() {
 
 #[test]
 fn a_cursor_may_be_within_a_batch() {
-    let (state, changes) = (state(), StreamLog::new(7));
-    let mut first = changes.subscribe(None);
-    changes.publish(delta(0, 10), Removals::default(), &state, Instant::now());
-    let mut second = changes.subscribe(Some(Cursor { log: 7, offset: 4 }));
+    let (state, stream_log) = (state(), StreamLog::new(7));
+    let mut first = stream_log.subscribe(None);
+    stream_log.publish(delta(0, 10), Removals::default(), &state, Instant::now());
+    let mut second = stream_log.subscribe(Some(Cursor { log: 7, offset: 4 }));
     assert_eq!(numbers(&second.read().1), [4, 5, 6, 7, 8, 9]);
     assert_eq!(numbers(&first.read().1).len(), 10);
     assert!(second.read().1.is_empty());
@@ -93,10 +98,10 @@ fn a_cursor_may_be_within_a_batch() {
 
 #[test]
 fn a_gap_counts_the_dropped_changes_exactly() {
-    let (state, changes) = (state(), StreamLog::with_bound(7, 100 + 2 * BATCH_BYTES));
-    let mut slow = changes.subscribe(None);
+    let (state, stream_log) = (state(), StreamLog::with_bound(7, 100 + 2 * BATCH_BYTES));
+    let mut slow = stream_log.subscribe(None);
     for round in 0..50 {
-        changes.publish(delta(round * 4, 4), Removals::default(), &state, Instant::now());
+        stream_log.publish(delta(round * 4, 4), Removals::default(), &state, Instant::now());
     }
     let (gap, unread) = slow.read();
     let kept = numbers(&unread);
@@ -108,55 +113,55 @@ fn a_gap_counts_the_dropped_changes_exactly() {
 
 #[test]
 fn a_cursor_of_another_log_is_followed_by_an_unknown_gap() {
-    let changes = StreamLog::new(7);
+    let stream_log = StreamLog::new(7);
     for cursor in [Cursor { log: 8, offset: 0 }, Cursor { log: 7, offset: 1 }] {
-        let (gap, unread) = changes.subscribe(Some(cursor)).read();
+        let (gap, unread) = stream_log.subscribe(Some(cursor)).read();
         assert_eq!(gap, Some(Gap::Unknown));
         assert!(unread.is_empty());
     }
-    assert_eq!(changes.subscribe(Some(Cursor { log: 7, offset: 0 })).read().0, None);
+    assert_eq!(stream_log.subscribe(Some(Cursor { log: 7, offset: 0 })).read().0, None);
 }
 
 #[test]
 fn recording_stops_a_while_after_the_last_subscription_ends() {
-    let (state, changes) = (state(), StreamLog::new(7));
-    assert!(!changes.is_recording());
-    let listener = changes.subscribe(None);
-    assert!(changes.is_recording());
+    let (state, stream_log) = (state(), StreamLog::new(7));
+    assert!(!stream_log.is_recording());
+    let listener = stream_log.subscribe(None);
+    assert!(stream_log.is_recording());
     let cursor = listener.cursor();
     drop(listener);
     let now = Instant::now();
-    changes.publish(delta(0, 3), Removals::default(), &state, now);
-    assert_eq!(numbers(&changes.subscribe(Some(cursor)).read().1), [0, 1, 2]);
-    changes.publish(delta(3, 1), Removals::default(), &state, now + IDLE_RETENTION * 2);
-    assert!(!changes.is_recording());
-    let (gap, _) = changes.subscribe(Some(cursor)).read();
+    stream_log.publish(delta(0, 3), Removals::default(), &state, now);
+    assert_eq!(numbers(&stream_log.subscribe(Some(cursor)).read().1), [0, 1, 2]);
+    stream_log.publish(delta(3, 1), Removals::default(), &state, now + IDLE_RETENTION * 2);
+    assert!(!stream_log.is_recording());
+    let (gap, _) = stream_log.subscribe(Some(cursor)).read();
     assert_eq!(gap, Some(Gap::Unknown), "its log is gone");
 }
 
 #[test]
 fn an_unused_log_is_dropped_without_further_changes() {
-    let (state, changes) = (state(), StreamLog::new(7));
-    let subscription = changes.subscribe(None);
-    changes.publish(delta(0, 3), Removals::default(), &state, Instant::now());
-    changes.purge(&state, Instant::now() + IDLE_RETENTION);
-    assert_eq!(changes.log().batches.len(), 1);
+    let (state, stream_log) = (state(), StreamLog::new(7));
+    let subscription = stream_log.subscribe(None);
+    stream_log.publish(delta(0, 3), Removals::default(), &state, Instant::now());
+    stream_log.purge(&state, Instant::now() + IDLE_RETENTION);
+    assert_eq!(stream_log.log().batches.len(), 1);
     drop(subscription);
-    changes.purge(&state, Instant::now() + IDLE_RETENTION);
-    assert!(changes.log().batches.is_empty() && !changes.is_recording());
+    stream_log.purge(&state, Instant::now() + IDLE_RETENTION);
+    assert!(stream_log.log().batches.is_empty() && !stream_log.is_recording());
 }
 
 #[test]
 fn a_watcher_wakes_once_for_all_changes_since_it_last_did() {
-    let changes = StreamLog::new(7);
-    changes.wake();
-    let mut watcher = changes.watch();
+    let stream_log = StreamLog::new(7);
+    stream_log.wake();
+    let mut watcher = stream_log.watch();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
     runtime.block_on(async {
         let asleep = tokio::time::timeout(Duration::from_millis(20), watcher.changed()).await;
         assert!(asleep.is_err(), "a change before the watcher existed does not wake it");
-        changes.wake();
-        changes.wake();
+        stream_log.wake();
+        stream_log.wake();
         watcher.changed().await.unwrap();
         let asleep = tokio::time::timeout(Duration::from_millis(20), watcher.changed()).await;
         assert!(asleep.is_err());
