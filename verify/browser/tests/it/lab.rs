@@ -166,23 +166,31 @@ fn an_address_repeats_what_a_user_did() {
     test("an_address_repeats_what_a_user_did", "story=twice&step=2", |browser, _| {
         browser.click("#pace [value=real]");
         browser.wait_for_text(&at("caption"), "Still one like");
+        // In real time, heartbeats would push the like out of the list of messages before a busy machine reads that list.
+        let step = || browser.click("#pace [value=step]");
+        step();
         browser.click(&at("link-node-1-node-2"));
         browser.click(&at("like-node-1"));
         browser.click(&at("open-node-4"));
+        wait_until("the messages show the like", TIMEOUT, || {
+            step();
+            let messages = browser.text(&at("messages"))?;
+            check(messages.contains("from node-1: Delta"), || messages.clone())
+        });
+        browser.click("#pace [value=real]");
+        wait_for_counts(browser, [103; 5]);
         browser.click(&at("do-isolate"));
         browser.click(&at("like-node-4"));
         browser.wait_for_attribute(&at("verdict"), "data-equal", "false");
         browser.wait_for_text(&at("lengths"), ": 1 \u{2665}");
-        browser.wait_for_text(&at("messages"), "Delta");
-        let (before, shared) = (counts(browser), address(browser));
+        let final_counts = [103, 103, 103, 104, 103];
+        wait_for_counts(browser, final_counts);
+        let shared = address(browser);
         assert!(shared.contains("&acts="), "{shared}");
         browser.open("about:blank");
         browser.open(&shared);
         browser.click("#pace [value=real]");
-        wait_until("the run is repeated", TIMEOUT, || {
-            let counts = counts(browser);
-            check(counts == before, || format!("{counts:?}, not {before:?}"))
-        });
+        wait_for_counts(browser, final_counts);
         browser.wait_for_attribute(&at("link-node-1-node-2"), "data-state", "cut");
     });
 }
