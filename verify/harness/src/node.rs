@@ -418,6 +418,13 @@ impl Node {
         lines
     }
 
+    /// Waits until any line of the log, old or new, has this text in lower case. Returns that line in lower case.
+    pub fn expect_log(&self, text: &str) -> String {
+        wait_until(&format!("{} logs {text:?}", self.setup.name), TIMEOUT, || {
+            self.find_log(|line| line.contains(text)).ok_or_else(|| "no such line".to_owned())
+        })
+    }
+
     /// The first line of the log, in lower case, for which `is_wanted` returns true.
     pub fn find_log(&self, is_wanted: impl Fn(&str) -> bool) -> Option<String> {
         self.log.from(0).iter().map(|line| line.to_lowercase()).find(|line| is_wanted(line))

@@ -165,10 +165,7 @@ fn an_unreachable_collector_only_loses_spans() {
         }
         node.wait_for_metric("likewise_trace_spans_lost_total", TIMEOUT, |lost| lost > 0.0);
         assert_eq!(metric(&node.url, "likewise_trace_spans_sent_total"), Ok(0.0));
-        let is_warning = |line: &str| line.contains("can't send spans to the trace collector");
-        wait_until("the log has the warning", TIMEOUT, || {
-            check(node.find_log(is_warning).is_some(), String::new)
-        });
+        node.expect_log("can't send spans to the trace collector");
         let began = Instant::now();
         stop(std::slice::from_mut(&mut node));
         assert!(began.elapsed() < STOP_TIME, "{:?}", began.elapsed());

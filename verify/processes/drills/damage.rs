@@ -206,7 +206,7 @@ fn snapshots(tally: &mut Tally) -> Result<(), String> {
             if file == newest {
                 // The node has set the file aside, because the older snapshot and the later segments contain everything.
                 fs::remove_file(newest.with_extension("damaged")).unwrap();
-                assert!(node.find_log(|line| line.contains("was set aside")).is_some());
+                node.expect_log("was set aside");
                 node.try_start().unwrap();
                 tally.audit_ballast(&node.url, &ballast);
                 node.kill();

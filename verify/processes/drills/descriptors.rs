@@ -90,8 +90,7 @@ fn exhaust(node: &Node, peer: &mut Node, ballast: &mut Ballast, tally: &mut Tall
             break;
         }
     }
-    let warning = node.find_log(|line| line.contains("can't accept connections"));
-    assert!(warning.is_some(), "the node did not log that it can't accept connections");
+    node.expect_log("can't accept connections");
     drop(connections);
     wait_until_writable(node, ballast, "writes resumed after the connections closed", tally);
 

@@ -190,8 +190,7 @@ fn wrong_key(tally: &mut Tally) -> Result<(), String> {
         }
         for node in [a, b] {
             assert_eq!(cluster.members(node).unwrap(), members, "at {}", node.setup.name);
-            let hint = node.find_log(|line| line.contains("same --cluster-key-file"));
-            let hint = hint.unwrap_or_else(|| panic!("{} logs no remedy", node.setup.name));
+            let hint = node.expect_log("same --cluster-key-file");
             assert!(!hint.contains("--cluster-name"), "{hint}");
         }
         record.merge(&tally.stop(load));

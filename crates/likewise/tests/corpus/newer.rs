@@ -4,7 +4,7 @@ use std::io::{Read, Write};
 use std::net::{TcpStream, UdpSocket};
 
 use likewise_harness::client::metric;
-use likewise_harness::wait::{TIMEOUT, check, wait_until};
+use likewise_harness::wait::TIMEOUT;
 
 use super::folder::{member, unpacked};
 use super::handshake::preamble;
@@ -77,9 +77,7 @@ fn a_newer_node_receives_the_supported_protocol_versions() {
     let expected = format!(
         "the peer speaks versions 8 to 9 of the protocol, this node {oldest} to {newest}; the peer runs a later release"
     );
-    wait_until("the log message", TIMEOUT, || {
-        check(node.find_log(|line| line.contains(&expected)).is_some(), || expected.clone())
-    });
+    node.expect_log(&expected);
     let counted = metric(&node.url, "likewise_link_refused_total{reason=\"version\"}").unwrap();
     assert!(counted >= 1.0, "{counted}");
 }
@@ -93,9 +91,7 @@ fn a_packet_of_a_newer_format_is_logged() {
     packet[4] += 8;
     packet.resize(100, 0);
     UdpSocket::bind("127.0.0.1:0").unwrap().send_to(&packet, &node.address).unwrap();
-    let expected =
-        "unknown version 9 of the packet format (this node knows 1); upgrade the older node";
-    wait_until("the log message", TIMEOUT, || {
-        check(node.find_log(|line| line.contains(expected)).is_some(), || expected.to_owned())
-    });
+    node.expect_log(
+        "unknown version 9 of the packet format (this node knows 1); upgrade the older node",
+    );
 }

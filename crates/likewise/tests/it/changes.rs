@@ -281,9 +281,7 @@ fn retained_changes_outlast_snapshots_but_not_an_erasure() {
     }
     consumer.catch_up(&node);
     assert_eq!((consumer.likes(), consumer.sweeps), (vec!["q like ann".to_owned()], 2));
-    wait_until("the log names the remedy", TIMEOUT, || {
-        check(node.find_log(|line| line.contains("raise --keep-changes")).is_some(), String::new)
-    });
+    node.expect_log("raise --keep-changes");
 }
 
 #[test]
@@ -293,9 +291,7 @@ fn the_audit_log_has_only_the_first_request_of_a_consumer() {
     assert!(Consumer::default().catch_up(&node).len() == 1, "the sweep is on the second page");
     assert_eq!(client(&node).get("/v1/changes?after=%73tart").status, 200);
     write(&node, &["DELETE posts/last"]);
-    wait_until("the log has the deletion", TIMEOUT, || {
-        check(node.find_log(|line| line.contains("/v1/posts/last")).is_some(), String::new)
-    });
+    node.expect_log("/v1/posts/last");
     assert_eq!(node.count_log(|line| line.contains("/v1/changes")), 2);
 }
 

@@ -234,7 +234,7 @@ fn public_turns_access_control_on_without_any_token() {
     for auth in ["AUTH secret", "AUTH default secret"] {
         assert!(stranger.redis(&node, auth).starts_with("-WRONGPASS "));
     }
-    assert!(node.find_log(|line| line.contains("public   anyone can read counts;")).is_some());
+    node.expect_log("public   anyone can read counts;");
 }
 
 #[test]
