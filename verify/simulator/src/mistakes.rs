@@ -1,6 +1,6 @@
 //! How the simulator finds each planted mistake.
 
-use crate::scenario::Scenario::{self, Copies, Default, Health, Moving};
+use crate::scenario::Scenario::{self, Clicks, Copies, Default, Health, Moving};
 
 mod asserted;
 mod clicks;
@@ -502,6 +502,11 @@ const CHECKED: &[Mistake] = &[
         name: "a new node is ready with the likes of one peer",
         run: (Health, 35_823),
         found_by: &[JOINED, "replacing a ready node"],
+    },
+    Mistake {
+        name: "a new node does not wait for the slots that its peer awaits",
+        run: (Clicks, 794),
+        found_by: &[JOINED],
     },
     Mistake {
         name: "a node that is cut off calls itself current",

@@ -310,6 +310,7 @@ impl Peers {
         let (node, common) = (known.peer.node, known.view.slots);
         if known.is_same_shard && !before.includes(&common) {
             self.deliver_again(node, now);
+            self.copy_again(node, now);
         }
         self.contacts.of(node).common = common;
     }

@@ -438,9 +438,12 @@ impl Moving {
         let outgoing = slots - self.placement.owned();
         let owners = owners.iter().filter(|(_, owned)| owned.intersects(&outgoing));
         let sharing = self.served_by_shards.iter().filter(|(_, served)| served.intersects(&slots));
+        let ready = self.peer_placements.values().filter(|peer| peer.held.is_ready);
+        let served_by_ready: Slots = ready.map(|peer| peer.held.serving).collect();
         Serving {
             slots,
             outgoing,
+            to_copy: slots & self.placement.owned() & served_by_ready,
             owners: owners.map(|(shard, _)| shard.clone()).collect(),
             sharing: sharing.map(|(shard, _)| shard.clone()).collect(),
         }

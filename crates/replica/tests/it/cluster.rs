@@ -301,6 +301,7 @@ impl Cluster {
             takes_contexts: described.takes_contexts,
             reports_newer: described.reports_newer,
             tells_standing: described.reports_newer,
+            is_learner: described.replica.health_report().is_learner,
             shard: described.shard.clone(),
             copies: described.copies.clone(),
             ..peer(described.namesake)

@@ -334,6 +334,66 @@ fn after_a_move_a_new_node_is_ready_only_with_the_likes_of_each_peer() {
     assert_eq!(likes(&cluster)[2], 1);
 }
 
+#[test]
+fn after_an_undone_move_a_new_node_waits_for_the_likes_that_a_peer_does_not_serve_yet() {
+    let mut cluster = Cluster::new(4);
+    cluster.nodes[3].shard = b();
+    (0..4).for_each(|node| cluster.start_in_shard(node, None));
+    (0..3).for_each(|node| cluster.handle(node, Input::Alone));
+    (1..4).for_each(|node| cluster.connect_to(node, 1..node));
+    let opened = ShardMap::default().completed(|_| 2).opened(&b(), 1);
+    cluster.handle(1, Input::Map(opened.clone()));
+    cluster.run_for(Duration::from_secs(30));
+
+    // Node 0 has missed the move, and has the only copy of a like. After a restart, it hears that shard b serves the post.
+    cluster.like(0, posts_of_b(&cluster)[0], 0);
+    cluster.open(3, 0);
+    cluster.run_for(Duration::from_secs(1));
+    cluster.disconnect(0, 3);
+    cluster.start_in_shard(0, None);
+    cluster.open(3, 0);
+    cluster.run_for(Duration::from_secs(1));
+    cluster.disconnect(0, 3);
+
+    // The move is undone, and node 2 is replaced.
+    cluster.handle(1, Input::Map(opened.closed(&b())));
+    cluster.run_for(Duration::from_secs(30));
+    cluster.disconnect_from(2, [1, 3]);
+    cluster.nodes[2].placement = None;
+    cluster.start_in_shard(2, None);
+    cluster.handle(2, Input::Joining { peers: 2 });
+    cluster.connect_to(2, [1, 3]);
+    cluster.run_for(Duration::from_secs(5));
+    cluster.connect(2, 0);
+    cluster.run_for(Duration::from_secs(30));
+    assert_eq!(cluster.nodes[2].replica.health(), Health::Joining);
+
+    // Node 1 gives the slot back to node 0.
+    cluster.connect(0, 1);
+    cluster.run_until("ready", |cluster| cluster.nodes[2].replica.has_caught_up());
+    assert_eq!(likes(&cluster)[2], 1);
+}
+
+#[test]
+fn after_a_move_a_new_node_does_not_wait_until_another_new_node_has_its_slots() {
+    let mut cluster = Cluster::new(4);
+    cluster.nodes[3].shard = b();
+    (0..4).for_each(|node| cluster.start_in_shard(node, None));
+    [1, 3].into_iter().for_each(|node| cluster.handle(node, Input::Alone));
+    cluster.connect(1, 3);
+    cluster.handle(1, Input::Map(ShardMap::default().completed(|_| 2).opened(&b(), 1)));
+    cluster.run_for(Duration::from_secs(30));
+    for node in [0, 2] {
+        cluster.handle(node, Input::Learning);
+        cluster.handle(node, Input::Joining { peers: 2 });
+    }
+    cluster.connect_to(2, [1, 3]);
+    cluster.run_for(Duration::from_secs(5));
+    // Node 0 reaches no node that could give it slots.
+    cluster.connect(2, 0);
+    cluster.run_until("ready", |cluster| cluster.nodes[2].replica.has_caught_up());
+}
+
 /// The slots that node 0 gets an answer about.
 fn answered(cluster: &mut Cluster, question: Question) -> Slots {
     let request = cluster.request(0, |request| Input::Ask { request, question });

@@ -62,6 +62,7 @@ const FOUND: &[(Scenario, u64, &str)] = &[
     (Moving, 16_208, "the simulator expected a like at a lagging peer after its slot was dropped"),
     (Copies, 658, "the simulator expected new likes in a slot that a full disk had saved late"),
     (Marks, 914, "five new nodes repaired each other for ever, and never the old nodes"),
+    (Clicks, 794, "a new node was ready without the likes in a slot that its peer awaited again"),
 ];
 
 /// The number of other seeds, starting at 1.

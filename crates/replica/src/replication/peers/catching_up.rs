@@ -25,7 +25,7 @@
 use std::time::Duration;
 
 use likewise_state::mistake;
-use likewise_state::slot::SLOTS;
+use likewise_state::slot::{SLOTS, Slots};
 
 use super::Peers;
 use super::heartbeat::Heartbeat;
@@ -44,7 +44,9 @@ pub(crate) struct Compared {
     pub(crate) at: Duration,
     /// Whether the peer was bootstrapped, by its own reply: the peer had caught up, or had started with data.
     pub(crate) is_bootstrapped: bool,
-    /// Whether the round was about all slots that this node must get from the peer.
+    /// The slots in which the round has overlooked no entry of the peer: see `Peers::slots_covered`.
+    pub(crate) slots: Slots,
+    /// Whether the round was about all slots of this shard that the peer serves.
     pub(crate) has_all_slots: bool,
     /// Whether the round was about all slots that both nodes serve now.
     pub(crate) has_common_slots: bool,
@@ -91,7 +93,7 @@ impl Peers {
         // sends no changes either.
         let needs_contact =
             contact.takes_part(now) && !(contact.is_in_touch(now) && contact.is_proven);
-        let needs_copy = !self.readiness.has_caught_up() && !contact.was_copied_from;
+        let needs_copy = !self.readiness.has_caught_up() && !self.has_copied_from(known.peer.node);
         let is_starting = !self.readiness.is_first_catch_up_over() || needs_copy;
         needs_contact || known.is_same_shard && is_starting
     }
@@ -107,6 +109,24 @@ impl Peers {
     /// moved, a new node serves no slot at first.
     pub(crate) fn serves_all_to_copy(&self, link: LinkId) -> bool {
         self.links.get(&link).is_some_and(|known| known.is_same_shard && known.has_all_of_theirs)
+    }
+
+    /// The slots that a round on a link covers, if the round compares the given ones.
+    ///
+    /// Repair leaves out the slots that the peer does not serve. If a move was undone while the peer was away, the peer
+    /// may have the only copy of a like in such a slot. But a peer that has just begun empty has no such like.
+    pub(crate) fn slots_covered(&self, link: LinkId, compared: Slots) -> Slots {
+        let began_empty = self.links.get(&link).is_some_and(|known| known.peer.is_learner);
+        if began_empty { Slots::ALL } else { compared }
+    }
+
+    /// Whether rounds with a peer have covered all slots that a new node must copy. This becomes false again if the new
+    /// node gets more slots.
+    pub(super) fn has_copied_from(&self, node: NodeId) -> bool {
+        self.contacts.by_node[&node].copied.is_some_and(|slots| {
+            slots.includes(&self.readiness.doubts.serving.to_copy)
+                || mistake!("a new node does not wait for the slots that its peer awaits")
+        })
     }
 
     /// Notes that a round has ended, and that the peer is sending this many entries that this node lacks.
@@ -152,7 +172,9 @@ impl Peers {
     /// Notes that this node has all that a peer had at the time of a round.
     pub(crate) fn caught_up_with(&mut self, node: NodeId, round: Compared) {
         let contact = self.contacts.of(node);
-        contact.was_copied_from |= round.has_all_slots;
+        if round.has_all_slots {
+            *contact.copied.get_or_insert(Slots::NONE) |= round.slots;
+        }
         // A peer of this shard that is not bootstrapped may be empty itself. Being equal to it does not show that this
         // node has the likes of the shard.
         let begins_contact =
@@ -227,6 +249,15 @@ impl Peers {
         {
             receiver.pending_rounds = PENDING_REPAIR_ROUNDS;
             receiver.delivery = Delivery::Repairing;
+            self.receivers.repair_unless_planned(node, now);
+        }
+    }
+
+    /// This node and a peer of its shard now serve more slots in common. If this node is new, its earlier rounds have
+    /// left those slots out, so the count of rounds begins anew.
+    pub(super) fn copy_again(&mut self, node: NodeId, now: Duration) {
+        if !self.readiness.is_bootstrapped() {
+            self.contacts.of(node).rounds = Rounds::beginning_at(now);
             self.receivers.repair_unless_planned(node, now);
         }
     }

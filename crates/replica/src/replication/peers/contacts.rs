@@ -57,9 +57,9 @@ pub(super) struct Contact {
     pub(super) common: Slots,
     /// How far this node has come in catching up with the peer.
     pub(super) rounds: Rounds,
-    /// Whether this node has at some time had all entries of the peer. A joining node needs that for each expected
-    /// peer, even for an empty one.
-    pub(super) was_copied_from: bool,
+    /// The slots in which this node has at some time had all entries of the peer. `None` until a round has covered all slots
+    /// that the peer served. A joining node needs such a round with each expected peer, even with an empty one.
+    pub(super) copied: Option<Slots>,
     /// Whether the peer is among the members that count.
     pub(super) is_member: bool,
     /// Whether the peer has ever been among them.

@@ -45,6 +45,9 @@ pub(crate) struct Serving {
     pub(crate) slots: Slots,
     /// Those of the slots that the map gives to another shard.
     pub(crate) outgoing: Slots,
+    /// Those of the slots that this shard owns and that a linked, ready peer of any shard serves. That peer gives the slots
+    /// to each node of this shard, so a new node does not wait in vain until an old node serves them too.
+    pub(crate) to_copy: Slots,
     /// The owners of the outgoing slots. Their nodes may begin to serve the slots at any moment.
     pub(crate) owners: BTreeSet<Shard>,
     /// The shards whose nodes served some of the slots when this node last heard from them.
@@ -54,7 +57,7 @@ pub(crate) struct Serving {
 impl Default for Serving {
     fn default() -> Self {
         let (owners, sharing) = Default::default();
-        Self { slots: Slots::ALL, outgoing: Slots::NONE, owners, sharing }
+        Self { slots: Slots::ALL, outgoing: Slots::NONE, to_copy: Slots::NONE, owners, sharing }
     }
 }
 

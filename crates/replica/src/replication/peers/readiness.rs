@@ -323,15 +323,15 @@ impl Peers {
     /// Counts the peers that a new node has copied from.
     fn review_join(&mut self, now: Duration) {
         let Join::Copying(_) = self.readiness.join else { return };
-        let copied = self.contacts.by_node.values().filter(|contact| contact.was_copied_from);
+        let copied = self.contacts.by_node.iter().filter(|&(&node, _)| self.has_copied_from(node));
         // A stalled peer takes part in no repair, so the join skips it once another peer has given its likes. Otherwise one
         // hung disk would block every replacement of a node, and so all writes.
-        let has_source = copied.clone().any(|contact| contact.synced_at.is_some());
+        let has_source = copied.clone().any(|(_, contact)| contact.synced_at.is_some());
         let is_excused =
             |node| has_source && self.contacts.heartbeat(node, now) == Some(Heartbeat::Stalled);
         let excused = self.receivers.of_this_shard().filter(|&node| {
-            mistake!("a new node is ready with the likes of one peer" => return !self.contacts.by_node[&node].was_copied_from);
-            !self.contacts.by_node[&node].was_copied_from && is_excused(node)
+            mistake!("a new node is ready with the likes of one peer" => return !self.has_copied_from(node));
+            !self.has_copied_from(node) && is_excused(node)
         });
         let missing =
             self.readiness.expected_peers.saturating_sub(copied.count() + excused.count());
