@@ -84,6 +84,11 @@ impl CountedMembers {
 }
 
 impl Peer {
+    /// Whether the node has just begun empty. A node of release 0.5.0 never says that it is a learner.
+    pub(crate) const fn is_new(&self) -> bool {
+        if self.tells_standing { self.is_learner } else { self.started_empty }
+    }
+
     /// A node in its first incarnation, without an HTTP address, trace contexts or shards: for simulations and tests.
     #[must_use]
     pub fn named(node: NodeId, name: impl Into<String>) -> Self {

@@ -95,6 +95,8 @@ pub(crate) struct TestNode {
     pub(crate) takes_contexts: bool,
     /// False for a node of the previous release.
     pub(crate) reports_newer: bool,
+    /// Whether the node tells its peers that it had no entries when it started.
+    pub(crate) started_empty: bool,
     /// The spans that the node has reported: the sender of the writes, their duration, and their contexts.
     pub(crate) applied: Vec<(String, Duration, Vec<TraceContext>)>,
     /// The node's shard, if there are several.
@@ -301,6 +303,7 @@ impl Cluster {
             takes_contexts: described.takes_contexts,
             reports_newer: described.reports_newer,
             tells_standing: described.reports_newer,
+            started_empty: described.started_empty,
             is_learner: described.replica.health_report().is_learner,
             shard: described.shard.clone(),
             copies: described.copies.clone(),
@@ -555,6 +558,7 @@ impl TestNode {
             placement: None,
             takes_contexts: false,
             reports_newer: true,
+            started_empty: false,
             applied: Vec::new(),
             shard: Shard::default(),
             copies: CopySettings::default(),

@@ -303,11 +303,17 @@ fn a_node_that_has_missed_a_move_is_unsure_until_it_reaches_the_new_shard() {
     }
 }
 
-#[test]
-fn after_a_move_a_new_node_is_ready_only_with_the_likes_of_each_peer() {
+/// Four nodes without links. Node 3 belongs to shard b.
+fn three_nodes_and_one_of_b() -> Cluster {
     let mut cluster = Cluster::new(4);
     cluster.nodes[3].shard = b();
     (0..4).for_each(|node| cluster.start_in_shard(node, None));
+    cluster
+}
+
+#[test]
+fn after_a_move_a_new_node_is_ready_only_with_the_likes_of_each_peer() {
+    let mut cluster = three_nodes_and_one_of_b();
     (0..3).for_each(|node| cluster.handle(node, Input::Alone));
     (0..4).for_each(|node| cluster.connect_to(node, 0..node));
     let map = ShardMap::default().completed(|_| 2).opened(&b(), 1);
@@ -336,9 +342,7 @@ fn after_a_move_a_new_node_is_ready_only_with_the_likes_of_each_peer() {
 
 #[test]
 fn after_an_undone_move_a_new_node_waits_for_the_likes_that_a_peer_does_not_serve_yet() {
-    let mut cluster = Cluster::new(4);
-    cluster.nodes[3].shard = b();
-    (0..4).for_each(|node| cluster.start_in_shard(node, None));
+    let mut cluster = three_nodes_and_one_of_b();
     (0..3).for_each(|node| cluster.handle(node, Input::Alone));
     (1..4).for_each(|node| cluster.connect_to(node, 1..node));
     let opened = ShardMap::default().completed(|_| 2).opened(&b(), 1);
@@ -376,22 +380,54 @@ fn after_an_undone_move_a_new_node_waits_for_the_likes_that_a_peer_does_not_serv
 
 #[test]
 fn after_a_move_a_new_node_does_not_wait_until_another_new_node_has_its_slots() {
-    let mut cluster = Cluster::new(4);
-    cluster.nodes[3].shard = b();
-    (0..4).for_each(|node| cluster.start_in_shard(node, None));
-    [1, 3].into_iter().for_each(|node| cluster.handle(node, Input::Alone));
-    cluster.connect(1, 3);
-    cluster.handle(1, Input::Map(ShardMap::default().completed(|_| 2).opened(&b(), 1)));
-    cluster.run_for(Duration::from_secs(30));
-    for node in [0, 2] {
-        cluster.handle(node, Input::Learning);
-        cluster.handle(node, Input::Joining { peers: 2 });
+    for is_of_previous_release in [false, true] {
+        let mut cluster = three_nodes_and_one_of_b();
+        [1, 3].into_iter().for_each(|node| cluster.handle(node, Input::Alone));
+        cluster.connect(1, 3);
+        cluster.handle(1, Input::Map(ShardMap::default().completed(|_| 2).opened(&b(), 1)));
+        cluster.run_for(Duration::from_secs(30));
+        cluster.handle(2, Input::Learning);
+        if is_of_previous_release {
+            cluster.nodes[0].reports_newer = false;
+            cluster.nodes[0].started_empty = true;
+        } else {
+            cluster.handle(0, Input::Learning);
+        }
+        [0, 2].into_iter().for_each(|node| cluster.handle(node, Input::Joining { peers: 2 }));
+        cluster.connect_to(2, [1, 3]);
+        cluster.run_for(Duration::from_secs(5));
+        // Node 0 reaches no node that could give it slots.
+        cluster.connect(2, 0);
+        cluster.run_until("ready", |cluster| cluster.nodes[2].replica.has_caught_up());
     }
-    cluster.connect_to(2, [1, 3]);
-    cluster.run_for(Duration::from_secs(5));
-    // Node 0 reaches no node that could give it slots.
-    cluster.connect(2, 0);
-    cluster.run_until("ready", |cluster| cluster.nodes[2].replica.has_caught_up());
+}
+
+#[test]
+fn a_new_node_does_not_wait_for_slots_that_its_peers_have_no_memory_for() {
+    let mut cluster = three_nodes_and_one_of_b();
+    [0, 1, 3].into_iter().for_each(|node| cluster.handle(node, Input::Alone));
+    cluster.connect(0, 1);
+    cluster.connect_to(3, [0, 1]);
+    let opened = ShardMap::default().completed(|_| 2).opened(&b(), 1);
+    cluster.handle(0, Input::Map(opened.clone()));
+    cluster.run_for(Duration::from_secs(30));
+    let returning = posts_of_b(&cluster);
+    let staying = (0..).find(|post| !returning.contains(post)).unwrap();
+    cluster.like(0, staying, 0);
+    cluster.like(3, returning[0], 0);
+    cluster.run_for(Duration::from_secs(1));
+
+    // Nodes 0 and 1 refuse the slots of shard b. Node 2 gets those slots between its rounds with the two peers.
+    [0, 1].into_iter().for_each(|node| cluster.handle(node, Input::Memory(Memory::Critical)));
+    cluster.handle(3, Input::Map(opened.closed(&b())));
+    cluster.handle(2, Input::Learning);
+    cluster.handle(2, Input::Joining { peers: 2 });
+    for peer in [0, 3, 1] {
+        cluster.connect(2, peer);
+        cluster.run_for(Duration::from_secs(10));
+    }
+    assert!(cluster.nodes[2].replica.has_caught_up());
+    assert_eq!(likes(&cluster)[2], 2);
 }
 
 /// The slots that node 0 gets an answer about.

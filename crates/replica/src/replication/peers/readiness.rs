@@ -324,9 +324,12 @@ impl Peers {
     fn review_join(&mut self, now: Duration) {
         let Join::Copying(_) = self.readiness.join else { return };
         let copied = self.contacts.by_node.iter().filter(|&(&node, _)| self.has_copied_from(node));
-        // A stalled peer takes part in no repair, so the join skips it once another peer has given its likes. Otherwise one
-        // hung disk would block every replacement of a node, and so all writes.
-        let has_source = copied.clone().any(|(_, contact)| contact.synced_at.is_some());
+        // A stalled peer takes part in no repair, so the join skips it once some peer has given all that it serves. Otherwise
+        // one hung disk would block every replacement of a node, and so all writes. The source may be stalled itself: a
+        // node without memory refuses the slots of a move, and a larger node is the remedy.
+        let mut contacts = self.contacts.by_node.values();
+        let has_source =
+            contacts.any(|contact| contact.copied.is_some() && contact.synced_at.is_some());
         let is_excused =
             |node| has_source && self.contacts.heartbeat(node, now) == Some(Heartbeat::Stalled);
         let excused = self.receivers.of_this_shard().filter(|&node| {
