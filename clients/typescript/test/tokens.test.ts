@@ -184,12 +184,15 @@ test("public counts stay live while a token function fails, and the user's like 
 });
 
 test("public counts appear while a token function hangs or returns nothing", async (t) => {
-  const { visit } = await start(t);
+  const { node, visit } = await start(t);
   // The function would time out after ten seconds, and that error in the console would fail the test.
   const page = await visit("const token = new Promise((done) => (window.onhashchange = () => done(null))); LikeButton.token = () => token;");
   await shows(page, "#p", "🎉: 1");
   await page.evaluate(() => (location.hash = "done"));
-  await shows(await visit("LikeButton.token = () => null;"), "#p", "🎉: 1");
+  // A new count shows that the page has read the node's refusal. Leaving earlier would cut that response off, and log an error.
+  await new Likewise(node.url, { token: jwtOf("bob") }).like("p", "bob", { kind: "🎉" });
+  await shows(page, "#p", "🎉: 2");
+  await shows(await visit("LikeButton.token = () => null;"), "#p", "🎉: 2");
 });
 
 test("a token function is called again after a refusal", async (t) => {
