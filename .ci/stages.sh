@@ -5,11 +5,11 @@
 # are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
 
 # In the order in which they run.
-change=(dependencies lint build test examples clients clusters drills simulator)
-# These stages rarely break, need the binary of a release, or check outside tools.
+change=(dependencies lint build test examples clients drills simulator)
+# These stages take long, rarely break, need the binary of a release, or check outside tools.
 release=(
-    smoke long-clusters long-drills wheels npm nextjs mirror imports s3 browser history fuzz harness counts macos model schedules
-    manifests proxies generated-clients redis-clients http2-clients bench update package image kubernetes long-simulator
+    smoke clusters long-clusters long-drills wheels npm nextjs mirror imports s3 browser history fuzz harness counts macos model
+    schedules manifests proxies generated-clients redis-clients http2-clients bench update package image kubernetes long-simulator
 )
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
 computing=(lint counts simulator macos model schedules long-simulator)
@@ -67,7 +67,7 @@ stage_dependencies() {
 stage_lint() { .ci/lint; }
 
 # The server and the simulator are each a chain of crates that wait for each other. In one build, the two chains run side by side.
-stage_build() { test_workspace --no-run --test corpus --test it --test clusters --test drills --test simulator; }
+stage_build() { test_workspace --no-run --test corpus --test it --test drills --test simulator; }
 
 stage_test() {
     install_for_nodes
@@ -123,7 +123,7 @@ stage_imports() {
 stage_drills() {
     install_for_nodes
     use_unoptimized_binary
-    test_workspace --test drills -- --rounds 1 kill- disk closed-shard damage malformed wrong-key
+    test_workspace --test drills -- --rounds 1 kill- disk closed-shard damage-rejoin malformed wrong-key
 }
 
 stage_long_drills() {
@@ -187,17 +187,17 @@ stage_counts() {
     target/release/likewise-counts
 }
 
-# The slow tests of the simulator's own tools: its measurements, and its sweeps with several threads.
-simulator_tools=(scaling:: output_does_not_depend_on_threads)
+# The slow tests of the simulator: those of its own tools, and the sweeps of all scenarios but the default one.
+long_simulations=(scaling:: output_does_not_depend_on_threads the_kind_of_trace seeds::runs_with_ seeds::runs_of_each_scene)
 
-stage_simulator() { test_workspace --test simulator -- --nocapture "${simulator_tools[@]/#/--skip=}"; }
+stage_simulator() { test_workspace --test simulator -- --nocapture "${long_simulations[@]/#/--skip=}"; }
 
 stage_model() { test_workspace --test model; }
 
 stage_schedules() { test_workspace --test schedules; }
 
 stage_long_simulator() {
-    test_workspace --test simulator -- "${simulator_tools[@]}"
+    test_workspace --test simulator -- "${long_simulations[@]}"
     # The tests' simulator is optimized too.
     target/debug/likewise-sim --runs 4000
     for scenario in moving copies health clicks marks; do target/debug/likewise-sim --runs 1000 --scenario "$scenario"; done
