@@ -7,7 +7,7 @@ use likewise_harness::follower::Follower;
 use likewise_harness::node::Node;
 use likewise_harness::record::wait_until_equal;
 
-use super::{Site, export, sorted_lines, users};
+use super::{Site, export, users};
 
 /// Enough posts for both shards.
 const POSTS: usize = 12;
@@ -29,23 +29,28 @@ fn follow(site: &Site, patience: &str) -> Follower {
 #[test]
 fn a_series_spans_a_lost_node_and_restores_into_other_shards() {
     let (mut site, folder) = (Site::new(), tempfile::tempdir().unwrap());
-    // Only b1 can be followed in its shard, because b2 is down at first.
-    let mut nodes = form_with_shards(folder.path(), "a,b", &["a1", "b1", "b2"]);
+    // Shard b has three nodes, to keep a majority without b1. The follower reports no success from an unsure node.
+    let mut nodes = form_with_shards(folder.path(), "a,b", &["a1", "b1", "b2", "b3"]);
     site.node = nodes.remove(0);
-    nodes[1].stop();
+    // Only b1 can be followed in its shard, because the other two nodes are down at first.
+    for node in &mut nodes[1..] {
+        node.stop();
+    }
     like_all(&site.node, &[("ann", "like"), ("bob", "like"), ("carl", "vote:up")]);
     let follower = follow(&site, "1h");
     let before = site.save(&follower, &[]);
     let state = export(&site.node);
-    nodes[1].restart();
-    wait_until_formed(&[&site.node, &nodes[0], &nodes[1]]);
-    wait_until_equal(&[&nodes[0], &nodes[1]]);
+    for node in &mut nodes[1..] {
+        node.restart();
+    }
+    wait_until_formed(&[&site.node, &nodes[0], &nodes[1], &nodes[2]]);
+    wait_until_equal(&[&nodes[0], &nodes[1], &nodes[2]]);
 
     // While the follower waits for b1, there is no restore point, but the other shard is saved.
     nodes[0].wipe();
     follower.wait_for_log("waiting for the shards b;", 1);
     let success = follower.metric("last_success_timestamp_seconds");
-    wait_until_formed(&[&site.node, &nodes[1]]);
+    wait_until_formed(&[&site.node, &nodes[1], &nodes[2]]);
     like_all(&site.node, &[("dora", "like")]);
     for post in 0..POSTS {
         site.write(&[&format!("like p{post} carl --kind vote:down")]);
@@ -56,12 +61,10 @@ fn a_series_spans_a_lost_node_and_restores_into_other_shards() {
     let dora = export(&site.restored(&[])).iter().filter(|line| line.contains("dora")).count();
     assert!(dora > 0 && dora < POSTS - 3, "{dora}");
 
+    wait_until_equal(&[&nodes[1], &nodes[2]]);
     site.save(&follow(&site, "1ms"), &[]);
     assert_eq!(site.series().len(), 1);
-    // Ten seconds after the loss of b1, b2 has no majority, and an export rightly warns that it may be old.
-    let live = run(&site.node.url, &["export", "-"]);
-    assert_eq!(live.code, Some(0), "{live:?}");
-    assert_eq!(export(&site.restored(&[])), sorted_lines(&live.stdout));
+    assert_eq!(export(&site.restored(&[])), export(&site.node));
 
     let other = form_with_shards(folder.path(), "x,y,z", &["x1", "y1", "z1"]);
     let restored = run(&other[0].url, &["restore", &site.target, "--until", &before]);
