@@ -70,10 +70,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 
 /// The likes and unlikes of a node with their versions and times, apart from those that the harness adds.
 fn export(node: &Node) -> Vec<String> {
-    sorted_lines(&output(&node.url, &["export", "-"]))
-}
-
-fn sorted_lines(export: &str) -> Vec<String> {
+    let export = output(&node.url, &["export", "-"]);
     let mut lines =
         Vec::from_iter(export.lines().filter(|line| !line.contains(TICKS)).map(String::from));
     lines.sort();
