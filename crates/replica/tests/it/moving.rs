@@ -404,30 +404,32 @@ fn after_a_move_a_new_node_does_not_wait_until_another_new_node_has_its_slots() 
 
 #[test]
 fn a_new_node_does_not_wait_for_slots_that_its_peers_have_no_memory_for() {
-    let mut cluster = three_nodes_and_one_of_b();
-    [0, 1, 3].into_iter().for_each(|node| cluster.handle(node, Input::Alone));
-    cluster.connect(0, 1);
-    cluster.connect_to(3, [0, 1]);
-    let opened = ShardMap::default().completed(|_| 2).opened(&b(), 1);
-    cluster.handle(0, Input::Map(opened.clone()));
-    cluster.run_for(Duration::from_secs(30));
-    let returning = posts_of_b(&cluster);
-    let staying = (0..).find(|post| !returning.contains(post)).unwrap();
-    cluster.like(0, staying, 0);
-    cluster.like(3, returning[0], 0);
-    cluster.run_for(Duration::from_secs(1));
+    for order in [[3, 0, 1], [0, 3, 1], [0, 1, 3]] {
+        let mut cluster = three_nodes_and_one_of_b();
+        [0, 1, 3].into_iter().for_each(|node| cluster.handle(node, Input::Alone));
+        cluster.connect(0, 1);
+        cluster.connect_to(3, [0, 1]);
+        let opened = ShardMap::default().completed(|_| 2).opened(&b(), 1);
+        cluster.handle(0, Input::Map(opened.clone()));
+        cluster.run_for(Duration::from_secs(30));
+        let returning = posts_of_b(&cluster);
+        let staying = (0..).find(|post| !returning.contains(post)).unwrap();
+        cluster.like(0, staying, 0);
+        cluster.like(3, returning[0], 0);
+        cluster.run_for(Duration::from_secs(1));
 
-    // Nodes 0 and 1 refuse the slots of shard b. Node 2 gets those slots between its rounds with the two peers.
-    [0, 1].into_iter().for_each(|node| cluster.handle(node, Input::Memory(Memory::Critical)));
-    cluster.handle(3, Input::Map(opened.closed(&b())));
-    cluster.handle(2, Input::Learning);
-    cluster.handle(2, Input::Joining { peers: 2 });
-    for peer in [0, 3, 1] {
-        cluster.connect(2, peer);
-        cluster.run_for(Duration::from_secs(10));
+        // Nodes 0 and 1 refuse the slots of shard b. Node 2 gets those slots before, between or after its rounds with the two.
+        [0, 1].into_iter().for_each(|node| cluster.handle(node, Input::Memory(Memory::Critical)));
+        cluster.handle(3, Input::Map(opened.closed(&b())));
+        cluster.handle(2, Input::Learning);
+        cluster.handle(2, Input::Joining { peers: 2 });
+        for peer in order {
+            cluster.connect(2, peer);
+            cluster.run_for(Duration::from_secs(10));
+        }
+        assert!(cluster.nodes[2].replica.has_caught_up(), "{order:?}");
+        assert_eq!(likes(&cluster)[2], 2, "{order:?}");
     }
-    assert!(cluster.nodes[2].replica.has_caught_up());
-    assert_eq!(likes(&cluster)[2], 2);
 }
 
 /// The slots that node 0 gets an answer about.

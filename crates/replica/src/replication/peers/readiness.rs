@@ -324,14 +324,19 @@ impl Peers {
     fn review_join(&mut self, now: Duration) {
         let Join::Copying(_) = self.readiness.join else { return };
         let copied = self.contacts.by_node.iter().filter(|&(&node, _)| self.has_copied_from(node));
-        // A stalled peer takes part in no repair, so the join skips it once some peer has given all that it serves. Otherwise
-        // one hung disk would block every replacement of a node, and so all writes. The source may be stalled itself: a
-        // node without memory refuses the slots of a move, and a larger node is the remedy.
         let mut contacts = self.contacts.by_node.values();
         let has_source =
             contacts.any(|contact| contact.copied.is_some() && contact.synced_at.is_some());
-        let is_excused =
-            |node| has_source && self.contacts.heartbeat(node, now) == Some(Heartbeat::Stalled);
+        // A stalled peer repairs no difference, so the join skips that peer once this node has copied from a bootstrapped
+        // peer. Otherwise one hung disk would block every replacement of a node, and so all writes.
+        //
+        // A stalled peer also refuses the slots of a move, so waiting for those slots would never end. It is enough that a
+        // round has covered the slots that the peer served then. A peer without memory can still confirm an equal state.
+        let is_excused = |node| {
+            let contact = &self.contacts.by_node[&node];
+            contact.heartbeat(now) == Some(Heartbeat::Stalled)
+                && (has_source || contact.copied.is_some())
+        };
         let excused = self.receivers.of_this_shard().filter(|&node| {
             mistake!("a new node is ready with the likes of one peer" => return !self.has_copied_from(node));
             !self.has_copied_from(node) && is_excused(node)
