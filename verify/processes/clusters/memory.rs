@@ -89,6 +89,23 @@ fn a_node_that_is_full_of_one_post_can_export_sort_and_transfer_it() {
 }
 
 #[test]
+fn a_new_node_says_that_its_peer_has_no_room() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut peer = Setup::new("peer", folder.path()).with(&["--memory-max", "256MiB"]).start();
+    fill(&peer, None);
+    peer.kill();
+    peer.setup.more.pop();
+    peer.setup.more.push("128MiB".to_owned());
+    peer.restart();
+    let setup = Setup::new("new", folder.path()).join(&peer.address);
+    let new = setup.with(&["--expect-nodes", "2"]).start();
+    wait_until("the new node names the cause", TIMEOUT, || {
+        let (status, body) = fetch(&format!("{}/readyz", new.url))?;
+        check(status == 503 && body.contains("a peer of its shard can't store likes"), || body)
+    });
+}
+
+#[test]
 fn a_node_smaller_than_its_peer_says_that_it_is_behind() {
     let folder = tempfile::tempdir().unwrap();
     let large = Setup::new("large", folder.path()).with(&["--memory-max", "256MiB"]).start();

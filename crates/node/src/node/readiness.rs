@@ -228,6 +228,9 @@ impl Node {
         if report.awaits_shard_peer {
             why += ", and it waits for the likes of a member of its shard that was down";
         }
+        if self.copy_status().has_stalled_peer {
+            why += "; a peer of its shard can't store likes, so check the disk and the memory-max of that peer";
+        }
         if let Some(catch_up) = report.catch_up {
             why += &format!("; {catch_up}");
         }
