@@ -32,7 +32,7 @@ fn a_series_spans_a_lost_node_and_restores_into_other_shards() {
     // Shard b has three nodes, to keep a majority without b1. The follower reports no success from an unsure node.
     let mut nodes = form_with_shards(folder.path(), "a,b", &["a1", "b1", "b2", "b3"]);
     site.node = nodes.remove(0);
-    // Only b1 can be followed in its shard, because the other two nodes are down at first.
+    // The backup must read shard b from b1, because the other two nodes are stopped when the backup starts.
     for node in &mut nodes[1..] {
         node.stop();
     }
