@@ -116,7 +116,7 @@ export async function simulation(code, { seed, nodes, acts }, onShare) {
       for (const message of view.sent) {
         message.left -= START_TIME;
         message.arrives -= START_TIME;
-        if (message.name !== "Status" && message.name !== "Ack") arrivals.push(message.arrives);
+        if (message.name !== "Heartbeat" && message.name !== "Ack") arrivals.push(message.arrives);
       }
       return { ...view, plain: { values: plain.values(), isQuiet: plain.isQuiet() }, likers: likers.size };
     },

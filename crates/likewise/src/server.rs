@@ -325,8 +325,6 @@ fn me(
         shard: config.own_shard.shard.clone(),
         can_move: config.voters.is_none(),
         started_empty: state.root_digest() == Digest::default(),
-        reports_newer: true,
-        tells_standing: true,
         // The cluster fills this in for each hello.
         is_learner: false,
         copies: config.copies.clone(),

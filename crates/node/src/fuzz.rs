@@ -19,12 +19,13 @@ use crate::cluster::secret::Secret;
 use crate::cluster::seeds;
 use crate::cluster::stream::{FrameReader, FrameWriter};
 
-/// Parses the first frame of a link, and returns its sender.
+/// Parses the first frame of a link, and returns its sender, which may run any release.
 ///
 /// # Errors
 /// If the frame is invalid.
 pub fn hello(bytes: &[u8], key: &DigestKey) -> Result<Peer, String> {
-    Hello::read(bytes, key, &Default::default())
+    Hello::decode(bytes)
+        .and_then(|hello| hello.into_sender(key, &Default::default()))
         .map(|(peer, _)| peer)
         .map_err(|error| error.to_string())
 }

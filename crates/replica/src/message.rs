@@ -116,14 +116,9 @@ pub enum Message {
         /// The last of them.
         frame: u64,
     },
-    /// The heartbeat of release 0.5.0, which has only the digest.
-    Status {
-        /// The digest, or a reserved value if the sender is stalled or has not caught up.
-        root: Digest,
-    },
-    /// The heartbeat of the sender. Only for peers that [take it](crate::cluster::member::Peer::tells_standing).
+    /// The heartbeat of the sender.
     Heartbeat {
-        /// As in [`Self::Status`].
+        /// The digest, or a reserved value if the sender is stalled or has not caught up.
         root: Digest,
         /// The health of the sender.
         standing: Standing,
@@ -262,8 +257,7 @@ pub enum Message {
     Moving(Box<MoveMessage>),
     /// Follows a heartbeat while the sender is in a long repair. Since version 4.
     CatchUp(CatchUp),
-    /// A frame whose acknowledgement clients wait for. Only for peers that
-    /// [report newer entries](crate::cluster::member::Peer::reports_newer). Other peers get its entries as a [`Self::Delta`].
+    /// A frame whose acknowledgement clients wait for.
     WriteSet {
         /// The number of the frame on this link.
         frame: u64,
@@ -299,7 +293,6 @@ impl Message {
                 bytes.extend_from_slice(chunk);
             }
             Self::Ack { frame } => put_varint(&mut bytes, *frame),
-            Self::Status { root } => bytes.extend_from_slice(&root.to_bytes()),
             Self::Heartbeat { root, standing, has_gap, shard_size } => {
                 bytes.extend_from_slice(&root.to_bytes());
                 bytes.extend([*standing as u8, u8::from(*has_gap), *shard_size]);
@@ -359,7 +352,6 @@ impl Message {
             Self::Delta { .. } => (1, "Delta"),
             Self::Chunk { .. } => (2, "Chunk"),
             Self::Ack { .. } => (3, "Ack"),
-            Self::Status { .. } => (4, "Status"),
             Self::Compare { .. } => (5, "Compare"),
             Self::Equal { .. } => (6, "Equal"),
             Self::Busy => (7, "Busy"),
@@ -438,7 +430,6 @@ impl Message {
                 Self::Chunk { frame, first, chunk: reader.rest().to_vec() }
             }
             3 => Self::Ack { frame: reader.varint()? },
-            4 => Self::Status { root: Digest::from_bytes(reader.array()?) },
             5 => compare(&mut reader)?,
             6 => Self::Equal { bootstrapped: reader.byte()? != 0 },
             7 => Self::Busy,

@@ -86,7 +86,6 @@ fn message_seeds() -> Vec<Vec<u8>> {
         Message::Newer { frame: 1, delta: some_likes(0, 5) },
         Message::Chunk { frame: 1, first: true, chunk: vec![1, 0] },
         Message::Ack { frame: 127 },
-        Message::Status { root },
         Message::Heartbeat { root, standing: Standing::Vouching, has_gap: true, shard_size: 3 },
         Message::CatchUp(CatchUp { is_copying: true, percent: 40 }),
         Message::Compare { salt: 7, root, fingerprints: Box::new([3; 128]) },

@@ -295,17 +295,6 @@ impl Options {
         self.seed.wrapping_add(machine as u64).is_multiple_of(2)
     }
 
-    /// Whether a machine runs this release. In one run in seven, every second machine has the previous release, which
-    /// reports no newer entries and tells no standing. The promises about plain clicks and marks need this release on all
-    /// nodes.
-    #[must_use]
-    pub const fn has_this_release(&self, machine: usize) -> bool {
-        self.has_stories
-            || self.scene.is_some()
-            || self.seed % 7 != 3
-            || (machine / self.shards).is_multiple_of(2)
-    }
-
     /// Whether an empty node begins with the image of a peer, as in four runs in eleven. Real nodes do so if the peer is large.
     #[must_use]
     pub const fn has_images(&self) -> bool {

@@ -35,7 +35,6 @@ impl Side {
                 format!("frame {frame}, first {first}: {entries}")
             }
             Message::Ack { frame } => format!("frame {frame}"),
-            Message::Status { root } => format!("root {}", digest_hex(root)),
             Message::Compare { salt, root, fingerprints: marks } => {
                 format!("salt {salt:016x}, root {}, marks {}", digest_hex(root), hex(&marks[..]))
             }

@@ -11,13 +11,17 @@ use likewise_replica::message::Message;
 use likewise_state::digest::DigestKey;
 use serde_json::Value;
 
-use super::description::{Side, hello};
+use super::description::{Side, hello, hex};
 use super::gossip::notice;
 use super::tap::Link;
 use super::version::{Version, compare, lines};
 
 /// Messages that no recording contains. The golden files of `likewise-replica` have one of each.
 const NOT_RECORDED: [&str; 2] = ["Busy", "More"];
+
+/// The first byte of the message `Status`, which releases before 0.6.0 sent as their heartbeat. A node no longer links to
+/// those releases, and does not know the message.
+const STATUS: u8 = 4;
 
 pub(crate) fn encode(Link(frames): &Link) -> Vec<u8> {
     let mut bytes = Vec::new();
@@ -49,6 +53,7 @@ pub(crate) fn describe(Link(frames): &Link, key: &DigestKey) -> String {
             _ if number < 2 => hello(frame, key),
             None => "a sign of life".to_owned(),
             Some(0) => notice(&frame[1..]),
+            Some(&STATUS) => format!("Status root {}", hex(&frame[1..])),
             Some(_) => {
                 sides[usize::from(*from_initiator)].message(&Message::decode(frame).unwrap())
             }
@@ -90,8 +95,9 @@ fn every_recorded_frame_decodes_to_the_same_message() {
 #[test]
 fn every_message_of_the_present_protocol_encodes_to_the_same_bytes() {
     for (name, Link(frames)) in [Version::named("v3"), Version::written()].iter().flat_map(links) {
-        for (_, frame) in
-            frames[2..].iter().filter(|(_, frame)| !matches!(frame.first(), None | Some(0)))
+        for (_, frame) in frames[2..]
+            .iter()
+            .filter(|(_, frame)| !matches!(frame.first(), None | Some(&(0 | STATUS))))
         {
             let message = Message::decode(frame).unwrap();
             let encoded = message.encode();
@@ -133,6 +139,7 @@ fn the_recorded_links_contain_every_kind_of_message() {
                 let words: Vec<&str> = line.split(' ').skip(1).collect();
                 found.insert(match words[..] {
                     ["Notice", which, ..] => format!("Notice {which}"),
+                    ["Status", ..] => "Heartbeat".to_owned(),
                     [first, ..] => first.to_owned(),
                     [] => panic!("an empty line in {name}"),
                 });
@@ -156,7 +163,7 @@ const KINDS: [&str; 23] = [
     "Delta",
     "Chunk",
     "Ack",
-    "Status",
+    "Heartbeat",
     "Compare",
     "Same",
     "Busy",

@@ -47,17 +47,30 @@ async fn a_handshake_that_the_peer_abandons_does_not_replace_its_link() {
     }
 }
 
-/// Releases 0.3.0 and 0.4.0 speak version 3 of the protocol, and release 0.5.0 speaks versions 3 and 4.
+fn assert_refused_with_the_remedy(node: &mut Node) {
+    let line = node.wait_for_log("the peer runs a release before 0.6.0");
+    assert!(line.contains("one release at a time, or stop all nodes"), "{line}");
+}
+
 #[tokio::test]
-async fn a_peer_of_release_0_4_0_is_refused_with_the_remedy_and_one_of_0_5_0_is_accepted() {
+async fn a_peer_of_release_0_4_0_is_refused_in_the_handshake() {
     let folder = tempfile::tempdir().unwrap();
     let mut node = Setup::new("a", folder.path()).start();
-    for (newest, expected) in [(3, Err("version")), (4, Ok(4))] {
-        let stream = TcpStream::connect(&node.address).await.unwrap();
-        let versions = Versions { oldest: 3, newest };
-        let opened = handshake::open(stream, &secret(), &hello_of_peer(), versions).await;
-        assert_eq!(opened.map(|link| link.version).map_err(|error| error.reason()), expected);
-    }
-    let line = node.wait_for_log("the peer runs a release before 0.5.0");
-    assert!(line.contains("one release at a time, or stop all nodes"), "{line}");
+    let stream = TcpStream::connect(&node.address).await.unwrap();
+    let versions = Versions { oldest: 3, newest: 3 };
+    let opened = handshake::open(stream, &secret(), &hello_of_peer(), versions).await;
+    assert_eq!(opened.err().map(|error| error.reason()), Some("version"));
+    assert_refused_with_the_remedy(&mut node);
+}
+
+/// Release 0.5.0 speaks today's version of the protocol, but its hello lacks two fields.
+#[tokio::test]
+async fn a_peer_of_release_0_5_0_is_refused_after_its_hello() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut node = Setup::new("a", folder.path()).start();
+    let hello = String::from_utf8(hello_of_peer()).unwrap();
+    let hello = hello.replace(r#","reports_newer":true,"tells_standing":true"#, "");
+    let mut link = dial(&node, hello.as_bytes()).await;
+    assert_refused_with_the_remedy(&mut node);
+    assert!(!matches!(link.reader.next().await, Ok(Some(_))), "the node has sent a frame");
 }

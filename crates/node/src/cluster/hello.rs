@@ -10,6 +10,7 @@ use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
 use likewise_state::digest::{Digest, DigestKey};
 use serde::{Deserialize, Serialize};
 
+use crate::cluster::link_error::OLD_PEER_REMEDY;
 use crate::cluster::metadata::NodeMetadata;
 use crate::cluster::visitor_settings::VisitorSettings;
 
@@ -55,11 +56,13 @@ pub(crate) struct Hello {
     /// Whether it opens no link, but asks for an [image](super::image).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     wants_image: bool,
-    /// Whether it reports the entries that are newer than a write set. Left out by nodes of release 0.5.0.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    /// Whether the node takes write sets, and reports newer entries. A node of release 0.6.0 sends write sets only to
+    /// peers that say so.
+    #[serde(default)]
     reports_newer: bool,
-    /// Whether it takes heartbeats that tell the sender's standing. Left out by nodes of release 0.5.0.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    /// Whether the node takes heartbeats that tell the sender's standing. A node of release 0.6.0 sends such heartbeats
+    /// only to peers that say so.
+    #[serde(default)]
     tells_standing: bool,
     /// Whether it is a learner, which no node counts for a majority.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -90,6 +93,9 @@ pub(crate) enum HelloError {
     /// A field has an invalid value.
     #[error("its hello has an invalid field `{0}`")]
     Field(&'static str),
+    /// The peer is older than the previous release.
+    #[error("{OLD_PEER_REMEDY}")]
+    OldRelease,
     /// The peer has another digest key.
     #[error(
         "its key file has another `digests` line; give all nodes the same one, because they compare their data with it"
@@ -119,8 +125,8 @@ impl Hello {
             can_move: me.can_move,
             started_empty: me.started_empty,
             wants_image: metadata.wants_image,
-            reports_newer: me.reports_newer,
-            tells_standing: me.tells_standing,
+            reports_newer: true,
+            tells_standing: true,
             is_learner: me.is_learner,
             zone: me.copies.zone.clone(),
             min_copies: (me.copies.min_copies > 1).then_some(me.copies.min_copies),
@@ -140,42 +146,60 @@ impl Hello {
         key: &DigestKey,
         own: &OwnShard,
     ) -> Result<(Peer, NodeMetadata), HelloError> {
-        let hello: Self = serde_json::from_slice(bytes).map_err(HelloError::Parse)?;
-        let node = u64::from_str_radix(&hello.node, 16).ok().filter(|&node| node != 0);
+        let hello = Self::decode(bytes)?;
+        // Release 0.5.0 speaks the same version of the protocol, so the handshake lets such a peer pass.
+        if !hello.reports_newer || !hello.tells_standing {
+            return Err(HelloError::OldRelease);
+        }
+        hello.into_sender(key, own)
+    }
+
+    /// Decodes the hello of any release.
+    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, HelloError> {
+        serde_json::from_slice(bytes).map_err(HelloError::Parse)
+    }
+
+    /// Checks the fields that describe the sender.
+    pub(crate) fn into_sender(
+        self,
+        key: &DigestKey,
+        own: &OwnShard,
+    ) -> Result<(Peer, NodeMetadata), HelloError> {
+        let node = u64::from_str_radix(&self.node, 16).ok().filter(|&node| node != 0);
         let node = NodeId(node.ok_or(HelloError::Field("node"))?);
-        if hello.name.is_empty() || !is_text(&hello.name) {
+        if self.name.is_empty() || !is_text(&self.name) {
             return Err(HelloError::Field("name"));
         }
-        if !is_text(&hello.http) {
+        if !is_text(&self.http) {
             return Err(HelloError::Field("http"));
         }
-        if hello.digests != Digest::default().tag(key) {
+        if self.digests != Digest::default().tag(key) {
             return Err(HelloError::OtherDigests);
         }
-        let shard = match hello.shard.as_deref() {
-            None if hello.shards.is_none() => Shard::default(),
+        let shard = match self.shard.as_deref() {
+            None if self.shards.is_none() => Shard::default(),
             Some(name) if !name.is_empty() && is_text(name) => name.into(),
             _ => return Err(HelloError::Field("shard")),
         };
         // A node of a later shard needs no list.
-        let tells_list = hello.shards.is_some() || shard == Shard::default();
-        if tells_list && own.first_shards().is_some() && hello.shards != own.list.as_ref().map(hash)
+        let tells_list = self.shards.is_some() || shard == Shard::default();
+        if tells_list && own.first_shards().is_some() && self.shards != own.list.as_ref().map(hash)
         {
             return Err(HelloError::OtherShards);
         }
-        let copies = hello.copies()?;
+        let copies = self.copies()?;
         // No old release sends an invalid version, so such a version is dropped and does not break the link.
-        let version = hello.version.filter(|version| is_text(version));
-        let uptime = hello.up_ms.map(Duration::from_millis);
+        let version = self.version.filter(|version| is_text(version));
+        let uptime = self.up_ms.map(Duration::from_millis);
         let metadata = NodeMetadata {
             version,
             uptime,
             shard: Some(shard.clone()),
             copies: Some(copies.clone()),
-            visitor_settings: hello.visitors,
-            wants_image: hello.wants_image,
+            visitor_settings: self.visitors,
+            wants_image: self.wants_image,
         };
-        let Self { name, http, incarnation, takes_contexts, can_move, started_empty, .. } = hello;
+        let Self { name, http, incarnation, takes_contexts, can_move, started_empty, .. } = self;
         let peer = Peer {
             node,
             name,
@@ -185,9 +209,7 @@ impl Hello {
             shard,
             can_move,
             started_empty,
-            reports_newer: hello.reports_newer,
-            tells_standing: hello.tells_standing,
-            is_learner: hello.is_learner,
+            is_learner: self.is_learner,
             copies,
         };
         Ok((peer, metadata))
@@ -235,14 +257,7 @@ mod tests {
     fn peer(node: u64, name: &str) -> Peer {
         let http = "127.0.0.1:8080".to_owned();
         let named = Peer::named(NodeId(node), name);
-        Peer {
-            http,
-            incarnation: 7,
-            can_move: false,
-            reports_newer: false,
-            tells_standing: false,
-            ..named
-        }
+        Peer { http, incarnation: 7, can_move: false, ..named }
     }
 
     fn hello_of(peer: &Peer) -> Vec<u8> {
@@ -294,24 +309,18 @@ mod tests {
         }
     }
 
-    /// The release before tracing sent and expected exactly these bytes.
+    /// Release 0.6.0 sends and expects exactly these bytes.
     #[test]
-    fn a_hello_without_tracing_is_compatible_with_older_releases() {
+    fn a_hello_is_that_of_the_previous_release() {
         let before = format!(
-            r#"{{"node":"00000000000000ab","name":"likes-0","http":"127.0.0.1:8080","incarnation":7,"digests":"{}"}}"#,
+            r#"{{"node":"00000000000000ab","name":"likes-0","http":"127.0.0.1:8080","incarnation":7,"digests":"{}","reports_newer":true,"tells_standing":true}}"#,
             Digest::default().tag(&key())
         );
         let (shard, copies) = (Some(Shard::default()), Some(CopySettings::default()));
         let metadata = NodeMetadata { shard, copies, ..NodeMetadata::default() };
         assert_eq!(read(before.as_bytes()).unwrap(), (peer(0xab, "likes-0"), metadata));
         assert_eq!(String::from_utf8(hello(0xab, "likes-0")).unwrap(), before);
-        let takes = Peer {
-            takes_contexts: true,
-            reports_newer: true,
-            tells_standing: true,
-            is_learner: true,
-            ..peer(0xab, "likes-0")
-        };
+        let takes = Peer { takes_contexts: true, is_learner: true, ..peer(0xab, "likes-0") };
         assert_eq!(read(&hello_of(&takes)).unwrap().0, takes);
     }
 

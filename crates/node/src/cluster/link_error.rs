@@ -83,10 +83,14 @@ impl LinkError {
     }
 }
 
+/// What the operator can do about a peer that is older than the previous release.
+pub(super) const OLD_PEER_REMEDY: &str = "the peer runs a release before 0.6.0: update the cluster one release at a time, \
+    or stop all nodes and start them with this release";
+
 /// What the operator can do about two nodes without a common version.
 const fn version_remedy(theirs: Versions, ours: Versions) -> &'static str {
     if theirs.newest < ours.oldest {
-        "the peer runs a release before 0.5.0: update the cluster one release at a time, or stop all nodes and start them with this release"
+        OLD_PEER_REMEDY
     } else {
         "the peer runs a later release: update this node one release at a time, or stop all nodes and start them with that release"
     }

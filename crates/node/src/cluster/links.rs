@@ -95,6 +95,7 @@ impl OpenError {
             Self::Io(_) => "connect",
             Self::Timeout => "slow",
             Self::Link(error) => error.reason(),
+            Self::Hello(HelloError::OldRelease) => "version",
             Self::Hello(_) => "hello",
             Self::WrongNode(_) => "stranger",
             Self::DuplicateId => "twin",

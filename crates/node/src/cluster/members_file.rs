@@ -37,7 +37,7 @@ pub(super) struct Kept {
 #[derive(Serialize, Deserialize)]
 struct Content {
     version: u32,
-    /// Release 0.5.0 has no learners, and ignores the fields that have a default.
+    /// A file of release 0.5.0 lacks the fields that have a default.
     #[serde(default)]
     is_learner: bool,
     members: Vec<Saved>,

@@ -52,11 +52,6 @@ pub struct Peer {
     pub can_move: bool,
     /// Whether it had no entries when it started.
     pub started_empty: bool,
-    /// Whether it takes the message [`WriteSet`](crate::message::Message::WriteSet), and reports newer entries. Nodes of
-    /// release 0.5.0 don't.
-    pub reports_newer: bool,
-    /// Whether it takes the message [`Heartbeat`](crate::message::Message::Heartbeat). Nodes of release 0.5.0 don't.
-    pub tells_standing: bool,
     /// Whether it was a [learner](crate::cluster::health::Standing) when the link opened.
     pub is_learner: bool,
     /// Its zone, and how it stores writes.
@@ -84,11 +79,6 @@ impl CountedMembers {
 }
 
 impl Peer {
-    /// Whether the node has just begun empty. A node of release 0.5.0 never says that it is a learner.
-    pub(crate) const fn is_new(&self) -> bool {
-        if self.tells_standing { self.is_learner } else { self.started_empty }
-    }
-
     /// A node in its first incarnation, without an HTTP address, trace contexts or shards: for simulations and tests.
     #[must_use]
     pub fn named(node: NodeId, name: impl Into<String>) -> Self {
@@ -102,8 +92,6 @@ impl Peer {
             shard: Shard::default(),
             can_move: true,
             started_empty: false,
-            reports_newer: true,
-            tells_standing: true,
             is_learner: false,
             copies: CopySettings::default(),
         }

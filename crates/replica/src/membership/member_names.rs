@@ -24,10 +24,10 @@ impl Membership {
         let mut notices = vec![self.view_for(peer, own)];
         let mut members = self.remembered(now);
         members.retain(|member| member.name.is_some() && member.identity.node != peer.node);
-        let tells_shard = peer.tells_standing && peer.shard == *own;
+        let is_same_shard = peer.shard == *own;
         for member in &mut members {
             let is_older = member.shard.as_ref() == Some(own) && !member.is_learner;
-            member.is_inherited_peer = tells_shard && (is_older || member.is_inherited_peer);
+            member.is_inherited_peer = is_same_shard && (is_older || member.is_inherited_peer);
         }
         // Gossip tells an empty node the rest about the other members.
         let matters = |member: &Remembered| {

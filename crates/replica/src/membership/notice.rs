@@ -8,8 +8,8 @@
 //! 3  forget:       id and incarnation of a member that will not come back
 //! 4  shard peers:  how many (2 bytes), the id and the name of each, and then the members as in 1
 //! 5  member names: the name of the receiver, and for each member: as in 1, the seconds for which it has been gone
-//!                  (4 bytes), its name and its HTTP address. If the receiver's hello has `tells_standing`, the byte for
-//!                  "has left" gets the bit 2 for a member of the receiver's shard that is no learner.
+//!                  (4 bytes), its name and its HTTP address. The byte for "has left" gets the bit 2 for a member
+//!                  of the receiver's shard that is no learner.
 //! ```
 
 use std::time::Duration;

@@ -222,16 +222,13 @@ impl Peers {
                     self.follow_delivery(node, runtime);
                 }
             }
-            (Direction::Incoming, Message::Status { root }) => {
-                self.heartbeat_received(link, root, None, runtime);
-            }
             (Direction::Incoming, Message::Heartbeat { root, standing, has_gap, shard_size }) => {
                 let contact = self.contacts.of(known.peer.node);
                 contact.shard_size = shard_size;
                 if has_gap {
                     contact.rounds = Rounds::beginning_at(runtime.now);
                 }
-                self.heartbeat_received(link, root, Some(standing), runtime);
+                self.heartbeat_received(link, root, standing, runtime);
             }
             (Direction::Incoming, Message::CatchUp(catch_up)) => known.catch_up = Some(catch_up),
             (Direction::Incoming, Message::Contexts { frame, contexts }) => {

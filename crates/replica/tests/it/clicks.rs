@@ -273,19 +273,6 @@ fn a_click_is_not_confirmed_while_its_node_has_no_room_for_the_report() {
 }
 
 #[test]
-fn a_peer_of_the_previous_release_confirms_clicks_without_a_report() {
-    let mut cluster = after_missed(LIKED);
-    cluster.nodes[PEER].reports_newer = false;
-    cluster.disconnect(PEER, LAGGING);
-    cluster.connect(PEER, LAGGING);
-    cluster.run_for(Duration::from_secs(2));
-    let bob = |action| Writes::one(like("bob"), action, None);
-    assert_eq!(summary(commit(&mut cluster, LAGGING, bob(Unlike))).0, 0);
-    assert_eq!(summary(commit(&mut cluster, LAGGING, bob(Likes))).0, 1);
-    assert_eq!(cluster.write_sets_to.iter().filter(|&&node| node == PEER).count(), 1);
-}
-
-#[test]
 fn a_forwarded_click_is_redone_unless_it_may_have_waited_for_a_pause() {
     for (pause, expected) in
         [(Duration::ZERO, Ok(2)), (PAUSE_BETWEEN_INPUTS, Err(Refusal::NotRedone))]

@@ -58,8 +58,8 @@ pub(crate) struct Cluster {
     pub(crate) other_bytes: u64,
     /// The receivers of trace contexts.
     pub(crate) contexts_to: Vec<usize>,
-    /// The node that each message `WriteSet` was sent to.
-    pub(crate) write_sets_to: Vec<usize>,
+    /// Whether the network removes the report of a gap from each heartbeat. A test can show with that what the report prevents.
+    pub(crate) hides_gaps: bool,
     /// The one-way latency of the network.
     pub(crate) latency: Duration,
     links: u64,
@@ -93,10 +93,6 @@ pub(crate) struct TestNode {
     pub(crate) placement: Option<Vec<u8>>,
     /// Whether the node accepts trace contexts on links that peers open from now on.
     pub(crate) takes_contexts: bool,
-    /// False for a node of the previous release.
-    pub(crate) reports_newer: bool,
-    /// Whether the node tells its peers that it had no entries when it started.
-    pub(crate) started_empty: bool,
     /// The spans that the node has reported: the sender of the writes, their duration, and their contexts.
     pub(crate) applied: Vec<(String, Duration, Vec<TraceContext>)>,
     /// The node's shard, if there are several.
@@ -301,9 +297,6 @@ impl Cluster {
         Peer {
             node: described.id.unwrap_or(NodeId(node as u64)),
             takes_contexts: described.takes_contexts,
-            reports_newer: described.reports_newer,
-            tells_standing: described.reports_newer,
-            started_empty: described.started_empty,
             is_learner: described.replica.health_report().is_learner,
             shard: described.shard.clone(),
             copies: described.copies.clone(),
@@ -371,9 +364,9 @@ impl Cluster {
         }
     }
 
-    fn send(&mut self, from: usize, link: LinkId, message: Vec<u8>) {
+    fn send(&mut self, from: usize, link: LinkId, mut message: Vec<u8>) {
         let Some(&(to, link)) = self.nodes[from].links.get(&link) else { return };
-        let decoded = Message::decode(&message).expect("replicas send valid messages");
+        let mut decoded = Message::decode(&message).expect("replicas send valid messages");
         self.comparisons += u64::from(matches!(decoded, Message::Compare { .. }));
         self.repair_requests +=
             u64::from(matches!(decoded, Message::Compare { .. } | Message::Sketch { .. }));
@@ -383,8 +376,11 @@ impl Cluster {
         if matches!(decoded, Message::Contexts { .. }) {
             self.contexts_to.push(to);
         }
-        if matches!(decoded, Message::WriteSet { .. }) {
-            self.write_sets_to.push(to);
+        if self.hides_gaps
+            && let Message::Heartbeat { has_gap, .. } = &mut decoded
+        {
+            *has_gap = false;
+            message = decoded.encode();
         }
         let bytes = match decoded {
             Message::Delta { .. } | Message::Chunk { .. } => &mut self.frame_bytes,
@@ -557,8 +553,6 @@ impl TestNode {
             identities: None,
             placement: None,
             takes_contexts: false,
-            reports_newer: true,
-            started_empty: false,
             applied: Vec::new(),
             shard: Shard::default(),
             copies: CopySettings::default(),

@@ -117,9 +117,9 @@ fn doubt(cluster: &Cluster, node: usize) -> Option<Doubt> {
 }
 
 /// How many of 1,140 likes a node has when it becomes current after a split, while its peer takes many other changes.
-fn likes_when_current_again(has_this_release: bool) -> u64 {
+fn likes_when_current_again(hears_of_gaps: bool) -> u64 {
     let mut cluster = Cluster::with_bounds(2, Bounds { outbox_entries: 16, ..Bounds::default() });
-    cluster.nodes[1].reports_newer = has_this_release;
+    cluster.hides_gaps = !hears_of_gaps;
     cluster.form();
     cluster.count_all();
     // With many common likes, repair sends single entries, and not whole slots.
@@ -149,7 +149,7 @@ fn likes_when_current_again(has_this_release: bool) -> u64 {
 #[test]
 fn a_node_takes_no_new_changes_for_the_likes_that_an_outbox_had_no_room_for() {
     assert!(likes_when_current_again(true) >= 1_140);
-    // A node of release 0.5.0 is not told about the outbox. This shows that the scene has the trap.
+    // A node that is not told about the outbox lacks likes. This shows that the scene has the trap.
     assert!(likes_when_current_again(false) < 1_140);
 }
 

@@ -35,7 +35,6 @@ fn every_message() -> Vec<Message> {
         Message::Delta { frame: 300, delta },
         Message::Chunk { frame: 1, first: true, chunk: vec![1, 0] },
         Message::Ack { frame: 127 },
-        Message::Status { root },
         Message::Compare {
             salt: 7,
             root,
@@ -179,15 +178,31 @@ fn messages_match_the_golden_files() {
 fn messages_with_deltas_of_version_2_are_read() {
     let files = [("messages-2.bin", every_message()), ("ballots-2.bin", every_quorum_message())];
     for (name, expected) in files {
-        let bytes = std::fs::read(golden_path(name)).unwrap();
-        let (mut rest, mut messages) = (&*bytes, Vec::new());
-        while let Some((len, tail)) = rest.split_first_chunk() {
-            let (message, tail) = tail.split_at(u32::from_le_bytes(*len) as usize);
-            messages.push(Message::decode(message).unwrap());
-            rest = tail;
-        }
+        let messages: Vec<Message> =
+            golden_messages(name).iter().map(|bytes| Message::decode(bytes).unwrap()).collect();
         assert_eq!(messages, expected, "{name}");
     }
+}
+
+/// The kind of the message `Status`, which releases before 0.6.0 sent as their heartbeat.
+const RETIRED_KIND: u8 = 4;
+
+/// The encoded messages of a golden file, except for the retired one.
+fn golden_messages(name: &str) -> Vec<Vec<u8>> {
+    let bytes = std::fs::read(golden_path(name)).unwrap();
+    let mut rest = &*bytes;
+    let mut messages = Vec::new();
+    while let Some((len, tail)) = rest.split_first_chunk() {
+        let (message, tail) = tail.split_at(u32::from_le_bytes(*len) as usize);
+        if message[0] == RETIRED_KIND {
+            assert!(Message::decode(message).is_err(), "a retired kind has got another meaning");
+        } else {
+            messages.push(message.to_vec());
+        }
+        rest = tail;
+    }
+    assert!(rest.is_empty(), "{name} ends within a length");
+    messages
 }
 
 fn golden_path(name: &str) -> PathBuf {
@@ -209,7 +224,7 @@ fn compare_with_golden(name: &str, messages: &[Message]) {
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(&path, &bytes).unwrap();
     }
-    assert!(bytes == std::fs::read(&path).unwrap());
+    assert!(messages.iter().map(Message::encode).eq(golden_messages(name)), "{name}");
     assert_eq!(GROUPS * GROUP_SLOTS, SLOTS);
 }
 

@@ -380,26 +380,19 @@ fn after_an_undone_move_a_new_node_waits_for_the_likes_that_a_peer_does_not_serv
 
 #[test]
 fn after_a_move_a_new_node_does_not_wait_until_another_new_node_has_its_slots() {
-    for is_of_previous_release in [false, true] {
-        let mut cluster = three_nodes_and_one_of_b();
-        [1, 3].into_iter().for_each(|node| cluster.handle(node, Input::Alone));
-        cluster.connect(1, 3);
-        cluster.handle(1, Input::Map(ShardMap::default().completed(|_| 2).opened(&b(), 1)));
-        cluster.run_for(Duration::from_secs(30));
-        cluster.handle(2, Input::Learning);
-        if is_of_previous_release {
-            cluster.nodes[0].reports_newer = false;
-            cluster.nodes[0].started_empty = true;
-        } else {
-            cluster.handle(0, Input::Learning);
-        }
-        [0, 2].into_iter().for_each(|node| cluster.handle(node, Input::Joining { peers: 2 }));
-        cluster.connect_to(2, [1, 3]);
-        cluster.run_for(Duration::from_secs(5));
-        // Node 0 reaches no node that could give it slots.
-        cluster.connect(2, 0);
-        cluster.run_until("ready", |cluster| cluster.nodes[2].replica.has_caught_up());
-    }
+    let mut cluster = three_nodes_and_one_of_b();
+    [1, 3].into_iter().for_each(|node| cluster.handle(node, Input::Alone));
+    cluster.connect(1, 3);
+    cluster.handle(1, Input::Map(ShardMap::default().completed(|_| 2).opened(&b(), 1)));
+    cluster.run_for(Duration::from_secs(30));
+    cluster.handle(2, Input::Learning);
+    cluster.handle(0, Input::Learning);
+    [0, 2].into_iter().for_each(|node| cluster.handle(node, Input::Joining { peers: 2 }));
+    cluster.connect_to(2, [1, 3]);
+    cluster.run_for(Duration::from_secs(5));
+    // Node 0 reaches no node that could give it slots.
+    cluster.connect(2, 0);
+    cluster.run_until("ready", |cluster| cluster.nodes[2].replica.has_caught_up());
 }
 
 #[test]

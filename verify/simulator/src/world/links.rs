@@ -186,11 +186,7 @@ impl World {
         }
     }
 
-    fn opened(&mut self, machine: usize, end: ConnectionEnd, link: LinkId, mut peer: Peer) {
-        // The previous release ignores these fields of the hello.
-        let knows_standings = self.options.has_this_release(machine);
-        peer.tells_standing &= knows_standings;
-        peer.is_learner &= knows_standings;
+    fn opened(&mut self, machine: usize, end: ConnectionEnd, link: LinkId, peer: Peer) {
         let name = peer.name.clone();
         self.record(machine, "link", end.connection, || {
             format!("connection {} with {name}", end.connection)

@@ -170,8 +170,6 @@ impl World {
             shard: self.shard_of(machine),
             can_move: self.options.quorum.is_none(),
             started_empty: found.was_empty,
-            reports_newer: self.options.has_this_release(machine),
-            tells_standing: self.options.has_this_release(machine),
             copies: self.options.copy_settings(machine, self.machines[machine].durability),
             ..Peer::named(node, format!("n{machine}"))
         }
@@ -265,7 +263,7 @@ impl World {
         let node = host.node.as_mut().expect("the node has just started");
         let is_learner =
             if host.remembered.is_empty() { node.me.started_empty } else { host.is_learner };
-        if is_learner && node.me.tells_standing {
+        if is_learner {
             node.replica.handle(Input::Learning, Duration::ZERO);
         }
         self.expect_nodes(machine);

@@ -53,7 +53,7 @@ impl World {
         let expected =
             if host.never_joins { Some(usize::MAX) } else { self.options.expect_nodes() };
         host.is_joining |= node.me.started_empty && expected.is_some();
-        if let Some(nodes) = expected.filter(|_| node.me.tells_standing) {
+        if let Some(nodes) = expected {
             node.replica.handle(Input::ExpectNodes(nodes), Duration::ZERO);
         }
         if host.is_joining || host.has_fresh_image {

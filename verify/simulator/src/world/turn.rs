@@ -246,7 +246,7 @@ impl World {
             }
         };
         self.check_questions(machine, &decoded, false);
-        if matches!(decoded, Message::Status { .. } | Message::Heartbeat { .. }) {
+        if matches!(decoded, Message::Heartbeat { .. }) {
             self.note_status(machine, link);
         }
         let name = decoded.name();
@@ -269,9 +269,6 @@ impl World {
                 "only peers that accept trace contexts receive them",
                 format!("n{machine} did not"),
             );
-        }
-        if matches!(decoded, Message::WriteSet { .. }) && !self.options.has_this_release(machine) {
-            self.fail("only peers that report receive write sets", format!("n{machine} does not"));
         }
         if let Some((frame, _)) = frame {
             let node = self.machines[machine].node.as_mut().expect("the node runs");

@@ -134,7 +134,7 @@ async fn each_release_connects_to_the_previous_and_the_next_one() {
 
 #[tokio::test]
 async fn this_release_speaks_version_4_and_tells_how_to_update_older_peers() {
-    let previous = Versions { oldest: 3, newest: 4 };
+    let previous = Versions { oldest: 4, newest: 4 };
     assert_eq!(spoken(previous, Versions::SPOKEN).await, Some(4));
     assert_eq!(spoken(Versions::SPOKEN, previous).await, Some(4));
     for theirs in [1, 2, 3].map(|newest| Versions { oldest: 1, newest }) {

@@ -25,9 +25,6 @@ use super::asking::{AnswerHere, Asked, Sent};
 use super::{Progress, Reading};
 use crate::node::{Node, RequestError};
 
-/// How long reads go alone after a node of release 0.5.0, which knows no bundles, has got one.
-const PAUSE: Duration = Duration::from_secs(10);
-
 /// While a shard has this many unanswered bundles, further reads are held back, unless they fill a bundle. More bundles would
 /// only wait in the queue of a busy node, and each of them costs as much as dozens of reads.
 const IN_FLIGHT_MAX: usize = 2;
@@ -70,7 +67,6 @@ struct ShardQueue {
     /// The bundles without an answer.
     in_flight: usize,
     last_sent: Option<Instant>,
-    paused_until: Option<Instant>,
 }
 
 impl ShardQueue {
@@ -162,7 +158,7 @@ impl Node {
         if queue.must_hold(now) {
             return;
         }
-        while queue.held.len() > 1 && queue.paused_until.is_none_or(|until| until <= now) {
+        while queue.held.len() > 1 {
             let reads = Vec::from_iter(queue.held.drain(..queue.held.len().min(bundle::READS_MAX)));
             let slots = reads.iter().map(|read| read.slot).collect();
             let queries = reads.iter().map(|read| &*read.query);
@@ -177,9 +173,7 @@ impl Node {
 
     /// Waits for the answer to a bundle, gives each read its part, and sends the reads that were held back.
     async fn finish_bundle(self, shard: Shard, mut asked: Asked<Vec<u8>>, reads: Vec<WaitingRead>) {
-        let result = asked.first_answer().await;
-        let is_unknown = matches!(result, Err(RequestError::Unanswerable(_)));
-        let (answered, answers) = result.unwrap_or_default();
+        let (answered, answers) = asked.first_answer().await.unwrap_or_default();
         let answers = Bytes::from(answers);
         let mut each = bundle::split(&answers);
         let mut by_shard = self.0.bundling.by_shard.lock().await;
@@ -193,9 +187,6 @@ impl Node {
         }
         let queue = by_shard.get_mut(&shard).expect("a queue is never removed");
         queue.in_flight -= 1;
-        if is_unknown {
-            queue.paused_until = Some(Instant::now() + PAUSE);
-        }
         self.send_held(&shard, queue);
         drop(by_shard);
         self.0.turns.run_here();

@@ -116,8 +116,8 @@ impl Peers {
     /// Repair leaves out the slots that the peer does not serve. If a move was undone while the peer was away, the peer
     /// may have the only copy of a like in such a slot. But a peer that has just begun empty has no such like.
     pub(crate) fn slots_covered(&self, link: LinkId, compared: Slots) -> Slots {
-        let is_new = self.links.get(&link).is_some_and(|known| known.peer.is_new());
-        if is_new { Slots::ALL } else { compared }
+        let is_learner = self.links.get(&link).is_some_and(|known| known.peer.is_learner);
+        if is_learner { Slots::ALL } else { compared }
     }
 
     /// Whether rounds with a peer have covered all slots that a new node must copy. This becomes false again if the new

@@ -1,8 +1,7 @@
 //! The heartbeat that a node sends each peer once a second, and what the peer learns from it.
 //!
 //! On the wire, a heartbeat has a digest. A node that has something else to say sends one of four reserved digests. The
-//! message [`Heartbeat`](Message::Heartbeat) adds the sender's [`Standing`]. Nodes of release 0.5.0 know only the message
-//! [`Status`](Message::Status), which lacks that.
+//! message [`Heartbeat`](Message::Heartbeat) adds the sender's [`Standing`].
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -48,15 +47,6 @@ impl Heartbeat {
     fn decode(digest: Digest) -> Self {
         let reserved = RESERVED.iter().find(|(_, byte)| digest.to_bytes() == [*byte; 16]);
         reserved.map_or(Self::Fit(digest), |&(heartbeat, _)| heartbeat)
-    }
-
-    /// The standing of a node of release 0.5.0 that sends this heartbeat. Such a node is never a learner, and can't say
-    /// whether it is unsure.
-    const fn assumed_standing(self) -> Standing {
-        match self {
-            Self::Fit(_) | Self::StillSending => Standing::Vouching,
-            Self::Stalled | Self::CatchingUp | Self::Unsure => Standing::NotCurrent,
-        }
     }
 
     fn encode(self) -> Digest {
@@ -124,30 +114,25 @@ impl Peers {
         let receiver = self.receivers.get_mut(&node).expect("the receiver was just read");
         let has_gap = std::mem::take(&mut receiver.has_untold_gap);
         receiver.told_standing = Some(standing);
-        if self.links[&link].peer.tells_standing {
-            let shard_size = self.readiness.doubts.shard_size;
-            runtime.send(link, &Message::Heartbeat { root, standing, has_gap, shard_size });
-        } else {
-            runtime.send(link, &Message::Status { root });
-        }
+        let shard_size = self.readiness.doubts.shard_size;
+        runtime.send(link, &Message::Heartbeat { root, standing, has_gap, shard_size });
         if let Some(catch_up) = self.readiness.catch_up {
             runtime.send(link, &Message::CatchUp(catch_up));
         }
     }
 
-    /// Handles the heartbeat of a peer. A peer of release 0.5.0 tells no standing.
+    /// Handles the heartbeat of a peer.
     pub(super) fn heartbeat_received(
         &mut self,
         link: LinkId,
         root: Digest,
-        standing: Option<Standing>,
+        standing: Standing,
         runtime: &Runtime,
     ) {
         let Some(known) = self.links.get_mut(&link) else { return };
         (known.has_sent_heartbeat, known.catch_up) = (true, None);
         let node = known.peer.node;
         let (heartbeat, now) = (Heartbeat::decode(root), runtime.now);
-        let standing = standing.unwrap_or_else(|| heartbeat.assumed_standing());
         let contact = self.contacts.of(node);
         let (before, took_part) = (contact.heartbeat(now), contact.takes_part(now));
         let standing_before = contact.standing(now);
@@ -271,7 +256,7 @@ impl Peers {
 /// ```text
 /// peer ── Delta, Delta ──> restarted node    the backlog
 /// peer <── Ack ─────────── restarted node
-/// peer ── Status ────────> restarted node    the first heartbeat of the link: the backlog has arrived
+/// peer ── Heartbeat ─────> restarted node    the first heartbeat of the link: the backlog has arrived
 /// ```
 ///
 /// A restarted node differs from each peer by the backlogs of all peers, so it waits for the first heartbeat of each.

@@ -87,10 +87,10 @@ impl Peers {
 
     /// Brings [`Self::copy_status`] up to date. O(links).
     pub(super) fn update_copy_status(&mut self, now: Duration) {
-        let (wanted, now) = (self.copy_settings.min_copies, now);
+        let wanted = self.copy_settings.min_copies;
         let wanted_by_peers = self.links.values().map(|link| link.peer.copies.min_copies);
         // A node that has started, or was cut off, may lack many clicks, and takes writes only when it is in touch with a
-        // peer again. Reports would not be enough: a peer of release 0.5.0 sends none, and a clear or a refusal gets none.
+        // peer again. Reports would not be enough, because a clear or a refusal gets none.
         let needed_slots = self.slots_only_from_own_shard(now);
         let is_in_touch = self.readiness.health().has_caught_up()
             && self
@@ -142,12 +142,7 @@ impl Peers {
                 let (write_set, end) =
                     pending.next_frame(write_sets.sent, runtime.bounds.frame_entries);
                 let frame = outbox.add_frame(write_set.bytes(), runtime.now);
-                let message = if self.links[link].peer.reports_newer {
-                    Message::WriteSet { frame, write_set }
-                } else {
-                    Message::Delta { frame, delta: write_set.entries }
-                };
-                frames.push((*link, message));
+                frames.push((*link, Message::WriteSet { frame, write_set }));
                 write_sets.in_flight.push_back((frame, write_sets.sent..end));
                 write_sets.sent = end;
             }
