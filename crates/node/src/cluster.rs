@@ -323,6 +323,12 @@ impl Cluster {
         self.0.address
     }
 
+    /// Whether this node knows of any other member, even of one that is down.
+    #[must_use]
+    pub fn has_other_members(&self) -> bool {
+        !self.0.members.lock().is_empty()
+    }
+
     /// All known members: this node first, then the others sorted by name, those of its shard before those of other ones.
     #[must_use]
     pub fn members(&self) -> Vec<MemberView> {

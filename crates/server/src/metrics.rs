@@ -84,6 +84,8 @@ pub(crate) struct Metrics {
     pub(crate) connections_replaced: Counter,
     /// Whether the node is overloaded.
     pub(crate) overloaded: Gauge,
+    /// Writes that were dropped after a pause, because their clients had gone.
+    pub(crate) clicks_dropped: Counter,
     /// Failed TLS handshakes.
     pub(crate) tls_handshakes_failed: Counter,
     /// Requests rejected by the rate limit.
@@ -152,6 +154,8 @@ impl Metrics {
         let connections_replaced = register(registry, "http_connections_replaced", help);
         let help = "1 while the node gets more work than it can finish. Give the node more CPU, or add nodes";
         let overloaded = register(registry, "overloaded", help);
+        let help = "Clicks that a node of a cluster dropped after it had stood still, because their clients had closed the connection";
+        let clicks_dropped = register(registry, "clicks_dropped", help);
         let help = "Failed TLS handshakes";
         let tls_handshakes_failed = register(registry, "tls_handshakes_failed", help);
         let help = "Requests rejected with 429 because their client exceeded its rate limit";
@@ -193,6 +197,7 @@ impl Metrics {
             connections_accepted,
             connections_replaced,
             overloaded,
+            clicks_dropped,
             tls_handshakes_failed,
             rate_limited,
             streams,

@@ -3,7 +3,7 @@
 //! A click without `seen` means "now". If its client has given up, the user may have clicked again at another node, and
 //! the old click would undo the new one. So the node looks at the connection on two occasions: before it runs such a click
 //! after a [pause](pauses), and before it redoes one. At all other times a click runs even if its client has gone, because
-//! a reader may like a post and leave the page.
+//! a reader may like a post and leave the page. A node that knows of no other node runs every click.
 //!
 //! A client that has closed only its sending side looks the same as one that has gone. It can still read the refusal.
 

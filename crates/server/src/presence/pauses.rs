@@ -1,6 +1,6 @@
 //! Notices that the whole process has stood still, for example in a virtual machine that was suspended.
 //!
-//! A thread looks at the clock a few times a second. It does nothing else, so it is on time even when the node is
+//! A thread looks at the clock a few times a second. It serves no request, so it is on time even when the node is
 //! overloaded: a long queue is no pause. The thread reads the wall clock, because the monotonic clock of Linux stops while a
 //! machine sleeps. A clock that is set forward therefore looks like a pause too.
 
@@ -27,8 +27,8 @@ pub(super) struct Pauses {
 }
 
 impl Pauses {
-    /// Starts the thread.
-    pub(super) fn watch() -> Self {
+    /// Starts the thread, which calls `when_calm` after each look unless the node is waking.
+    pub(super) fn watch(mut when_calm: impl FnMut() + Send + 'static) -> Self {
         let mut watch = Watch { last_look: now_millis(), waking_looks: 0 };
         let calm_until = Arc::new(AtomicU64::new(watch.look(now_millis())));
         let shared = Arc::downgrade(&calm_until);
@@ -36,6 +36,9 @@ impl Pauses {
             while let Some(calm_until) = shared.upgrade() {
                 calm_until.store(watch.look(now_millis()), Ordering::Relaxed);
                 drop(calm_until);
+                if watch.waking_looks == 0 {
+                    when_calm();
+                }
                 thread::sleep(LOOK_INTERVAL);
             }
         };
