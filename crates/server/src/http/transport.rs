@@ -43,12 +43,12 @@ const AGE_JITTER_PART: f64 = 4.0;
 pub(crate) struct Port {
     pub(crate) router: Router,
     idle: IdleConnections,
-    starting: http2::Starting,
+    queues: http2::Queues,
 }
 
 impl Port {
     pub(crate) fn new(router: Router) -> Self {
-        Self { router, idle: IdleConnections::default(), starting: http2::Starting::default() }
+        Self { router, idle: IdleConnections::default(), queues: http2::Queues::default() }
     }
 }
 
@@ -147,9 +147,9 @@ async fn serve_tls(
                 let presence = if is_cancelled { Presence::Cancelled } else { presence.clone() };
                 async move { port.router.answer(request, arrival.address, &presence).await }
             };
-            let Port { idle, starting, .. } = &**port;
+            let Port { idle, queues, .. } = &**port;
             let shared =
-                http2::Shared { limits: &api.limits, idle, overload: &api.overload, starting };
+                http2::Shared { limits: &api.limits, idle, overload: &api.overload, queues };
             http2::serve(stream, arrival.age_max, answer, shared, stopped).await;
         }
         Ok(stream) => http1::serve(stream, arrival, &presence, port, stopped).await,

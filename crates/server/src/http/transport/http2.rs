@@ -28,7 +28,7 @@ use crate::http::limits::HEAD_BYTES_MAX;
 use crate::http::transport::http2::activity::{Activity, OpenRequest};
 use crate::http::transport::http2::read_quota::ReadQuota;
 use crate::http::transport::http2::request_body::RequestBodies;
-use crate::http::transport::http2::waiting::Waiting;
+use crate::http::transport::http2::waiting::{Count, Waiting};
 use crate::http::transport::idle::IdleConnections;
 use crate::http::transport::{serve_until_close, until_close, with_write_timeout};
 use crate::limits::ServeLimits;
@@ -40,7 +40,7 @@ mod read_quota;
 mod response;
 mod waiting;
 
-pub(super) use waiting::Starting;
+pub(super) use waiting::Queues;
 
 /// Requests and streams of one connection at a time. Further ones wait at the client.
 const STREAMS_MAX: u32 = 256;
@@ -81,7 +81,15 @@ pub(super) struct Shared<'a> {
     pub(super) limits: &'a ServeLimits,
     pub(super) idle: &'a IdleConnections,
     pub(super) overload: &'a Overload,
-    pub(super) starting: &'a Starting,
+    pub(super) queues: &'a Queues,
+}
+
+impl Shared<'_> {
+    /// Whether a long wait means overload: more requests wait than one connection can carry, or an overload has begun
+    /// in that way and goes on.
+    fn is_crowded(&self) -> bool {
+        self.queues.waiting.get() > STREAMS_MAX as usize || self.overload.has_late_requests()
+    }
 }
 
 /// Serves one connection until it ends, is idle for too long, or until `stopped` and the requests in flight are finished.
@@ -187,6 +195,8 @@ struct Received {
     first_read: Option<oneshot::Receiver<()>>,
     to: SendResponse<Bytes>,
     open: OpenRequest,
+    /// Counts this request among the waiting ones.
+    _counted: Count,
 }
 
 impl<S, A, F> Connection<'_, S, A>
@@ -202,16 +212,23 @@ where
     fn receive(&mut self, request: Request<RecvStream>, to: SendResponse<Bytes>) {
         let is_read = request.method().is_safe();
         let (request, first_read) = self.bodies.add(request);
-        let received = Received { request, first_read, to, open: self.activity.open() };
+        let received = Received {
+            request,
+            first_read,
+            to,
+            open: self.activity.open(),
+            _counted: self.shared.queues.waiting.clone(),
+        };
         self.waiting.push(Box::new(received), is_read);
     }
 
     /// Starts the requests for which the workers have room, and refuses those that have waited too long.
     fn start_waiting(&mut self, context: &mut Context<'_>) {
-        let mut room = self.shared.starting.room();
+        let mut room = self.shared.queues.room();
         while room > 0
-            && let Some((mut received, is_late)) = self.waiting.pop()
+            && let Some((mut received, has_waited_long)) = self.waiting.pop()
         {
+            let is_late = has_waited_long && self.shared.is_crowded();
             if is_late {
                 self.shared.overload.note_late_request();
             }
@@ -231,12 +248,13 @@ where
     }
 
     fn start(&self, received: Received, context: &mut Context<'_>) {
-        let Received { mut request, first_read, mut to, open } = received;
+        let Received { mut request, first_read, mut to, open, .. } = received;
         if to.poll_reset(context).is_ready() {
             request.extensions_mut().insert(Cancelled);
         }
         let answer = (self.answer)(request);
-        let (starting, stall_time) = (self.shared.starting.clone(), self.shared.limits.stall_time);
+        let starting = self.shared.queues.starting.clone();
+        let stall_time = self.shared.limits.stall_time;
         tokio::spawn(async move {
             drop(starting);
             if let Err(error) = response::send(answer, first_read, to, open, stall_time).await {

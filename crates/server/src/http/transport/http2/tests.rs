@@ -41,7 +41,7 @@ struct Port {
     limits: ServeLimits,
     idle: IdleConnections,
     overload: Overload,
-    starting: Starting,
+    queues: Queues,
 }
 
 struct Client {
@@ -75,8 +75,8 @@ impl Client {
         let (client, server) = tokio::io::duplex(1 << 20);
         let (stop, stopped) = watch::channel(());
         tokio::spawn(async move {
-            let Port { limits, idle, overload, starting } = &*port;
-            serve(server, None, answer, Shared { limits, idle, overload, starting }, stopped).await;
+            let Port { limits, idle, overload, queues } = &*port;
+            serve(server, None, answer, Shared { limits, idle, overload, queues }, stopped).await;
         });
         let (receiving, mut sending) = tokio::io::split(client);
         sending.write_all(first).await.unwrap();
@@ -311,9 +311,37 @@ async fn a_client_that_expects_100_continue_gets_it_when_the_handler_wants_the_b
 }
 
 #[tokio::test(start_paused = true)]
+async fn slow_reads_are_refused_only_if_more_wait_than_one_connection_can_carry() {
+    for (reads_of_clients, is_overload) in
+        [(&[256][..], false), (&[250, 20], false), (&[250, 250], true)]
+    {
+        let port = Arc::<Port>::default();
+        let mut clients = Vec::new();
+        for &reads in reads_of_clients {
+            let mut client = unconstrained(Client::connect_to(port.clone(), PREFACE)).await;
+            for number in 0..reads {
+                let path = if number == 0 { "/busy" } else { "/" };
+                unconstrained(client.get(2 * number + 1, path)).await;
+            }
+            clients.push(client);
+        }
+        sleep(Duration::from_secs(5)).await;
+        assert_eq!(port.overload.has_late_requests(), is_overload, "{reads_of_clients:?}");
+        for (client, &reads) in clients.into_iter().zip(reads_of_clients) {
+            let (received, _) = client.closed().await;
+            let refusals = times(&received, RST_STREAM).len();
+            assert_eq!(times(&received, HEADERS).len() + refusals, usize::from(reads));
+            assert_eq!(refusals > 0, is_overload, "{reads_of_clients:?}");
+        }
+        assert_eq!(port.queues.waiting.get(), 0);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn late_reads_are_refused_before_writes_and_the_next_connections_are_narrow() {
     let port = Arc::<Port>::default();
     let mut client = Client::connect_to(port.clone(), PREFACE).await;
+    let _of_other_clients = vec![port.queues.waiting.clone(); STREAMS_MAX as usize];
     // The workers have room for these 64 requests, of which the first takes long.
     for stream in (1..128).step_by(2) {
         unconstrained(client.get(stream, if stream == 1 { "/busy" } else { "/" })).await;

@@ -7,6 +7,9 @@
 //! 2. A request that has waited too long is refused, and its connection takes no further requests.
 //! 3. The connections that replace it are *narrow*: they allow few requests at a time, so the others wait at the client.
 //!    They are replaced again when their requests no longer wait. h2 can't change the limit of an open connection.
+//!
+//! A long wait alone is no overload, because one client may ask for many slow reads at once. So the second rule begins to
+//! apply only when more requests wait than one connection can carry.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -25,15 +28,30 @@ const WRITE_WAIT_MAX: Duration = Duration::from_secs(1);
 /// While requests of narrow connections wait this long, the overload has not ended.
 const NARROW_WAIT_MAX: Duration = Duration::from_millis(50);
 
-/// Counts the requests of all connections that have a task which has not run yet. Each such task holds a clone.
-#[derive(Clone, Default)]
-pub(crate) struct Starting(Arc<()>);
+/// Counts the requests of all connections that no worker has begun yet.
+#[derive(Default)]
+pub(crate) struct Queues {
+    /// The requests that wait at their connections.
+    pub(super) waiting: Count,
+    /// The requests that have a task which has not run yet.
+    pub(super) starting: Count,
+}
 
-impl Starting {
+impl Queues {
     /// How many requests a connection may start now.
     pub(super) fn room(&self) -> usize {
         let max = STARTING_MAX * Handle::current().metrics().num_workers();
-        max.saturating_sub(Arc::strong_count(&self.0) - 1).max(1)
+        max.saturating_sub(self.starting.get()).max(1)
+    }
+}
+
+/// A number of requests. Each of these requests holds a clone.
+#[derive(Clone, Default)]
+pub(super) struct Count(Arc<()>);
+
+impl Count {
+    pub(super) fn get(&self) -> usize {
+        Arc::strong_count(&self.0) - 1
     }
 }
 
