@@ -40,8 +40,11 @@ pub(crate) const VISITOR_CHUNK_LINES_MAX: usize = 32;
 /// Limits of the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServeLimits {
-    /// Open connections of each port. A further one replaces an idle HTTP connection, or else gets a 503 and is closed.
+    /// Open HTTP connections. A further one replaces an idle one, or else gets a 503 and is closed. The Redis port always
+    /// takes this many too.
     pub connections_max: usize,
+    /// Open connections of the Redis port while the node has memory to spare. A further one gets an error and is closed.
+    pub redis_connections_max: usize,
     /// Connections that event streams may hold. Any more streams get a 503.
     pub streaming_connections_max: usize,
     /// Open streams of counts. Any more get a 503.
@@ -81,6 +84,7 @@ impl Default for ServeLimits {
     fn default() -> Self {
         Self {
             connections_max: 10_000,
+            redis_connections_max: 10_000,
             streaming_connections_max: 8_750,
             count_streams_max: 8_750,
             requests_max: 4_096,

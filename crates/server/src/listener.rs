@@ -45,6 +45,7 @@ pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
 }
 
 /// Starts a task for each connection until `shutdown` completes: `serve` within the limit, and `reject` beyond it.
+/// `has_room` says whether the port takes one more beside the given number of open connections.
 /// `make_room` closes a connection that has been idle for at least the given time, and returns whether there was one.
 ///
 /// Returns how many connections did not finish within the time for the shutdown.
@@ -53,6 +54,7 @@ pub(crate) async fn accept<S, R>(
     api: &Api,
     mut serve: impl FnMut(TcpStream, SocketAddr) -> S,
     mut reject: impl FnMut(TcpStream) -> R,
+    has_room: impl Fn(usize) -> bool,
     make_room: impl Fn(Duration) -> bool,
     shutdown: impl Future<Output = ()>,
 ) -> usize
@@ -87,8 +89,9 @@ where
             Err(_) => continue,
         };
         let open = connections.len();
-        let has_room = open < limits.connections_max;
-        if has_room || open < limits.connections_max + GIVING_WAY_MAX && make_room(IDLE_TIME_MIN) {
+        if has_room(open)
+            || open < limits.connections_max + GIVING_WAY_MAX && make_room(IDLE_TIME_MIN)
+        {
             connections.spawn(serve(stream, peer));
         } else {
             let rejection = reject(stream);

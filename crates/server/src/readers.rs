@@ -4,7 +4,7 @@
 //! |---|---|
 //! | Streams hold seven of eight connections. | New streams of counts are refused. Other streams get half of the rest. |
 //! | All connections are in use. | The one that has been idle the longest gives way to a new one. |
-//! | The node uses three quarters of its capacity of memory. | New streams of counts are refused. |
+//! | The node uses three quarters of its capacity of memory. | New streams of counts are refused, and Redis clients beyond the limit of HTTP. |
 //! | The node uses seven eighths of that capacity. | Streams of counts end, and idle connections are closed. |
 //!
 //! Streams of counts and idle connections may each keep an eighth of the capacity, by an estimate of their size. So a node
@@ -97,6 +97,13 @@ pub(crate) fn admit_stream(api: &Api, resource: Resource) -> Result<(), Exceeded
         return Ok(());
     };
     Err(api.budgets.refuse(Exceeded::Streams { resource, open, lacking, remedy }))
+}
+
+/// Whether the node takes another Redis client beside the `open` ones.
+pub(crate) fn has_room_for_redis_client(api: &Api, open: usize) -> bool {
+    let is_short = |usage: MemoryUsage| usage.used >= SHORT_EIGHTHS * (usage.capacity() / 8);
+    let has_memory = || api.node.memory().is_none_or(|(_, usage)| !is_short(usage));
+    open < api.limits.connections_max || (open < api.limits.redis_connections_max && has_memory())
 }
 
 fn open_streams(api: &Api) -> i64 {

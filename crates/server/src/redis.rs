@@ -22,6 +22,7 @@ use crate::api::Api;
 use crate::listener::{accept, close};
 use crate::metrics::open::OpenGuard;
 use crate::presence::{Presence, SharedSocket};
+use crate::readers::has_room_for_redis_client;
 use crate::redis::connected::Connected;
 use crate::redis::limits::KEEPALIVE_TIME;
 use crate::redis::session::Session;
@@ -55,9 +56,11 @@ pub async fn serve(listener: TcpListener, api: Api, stopped: watch::Receiver<()>
         api.metrics.redis.rejected.inc();
         reject(stream, api.clone())
     };
+    let has_room = |open| has_room_for_redis_client(&api, open);
     // As with Redis, an idle client may stay for ever.
     let make_room = |_| false;
-    let left = accept(listener, &api, admit, turn_away, make_room, gone(stopped.clone())).await;
+    let left =
+        accept(listener, &api, admit, turn_away, has_room, make_room, gone(stopped.clone())).await;
     if left > 0 {
         tracing::warn!(
             left,

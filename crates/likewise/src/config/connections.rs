@@ -16,6 +16,8 @@ pub(super) fn limits(setting: Option<usize>, memory_max: u64, by_files: usize) -
     let share_of_streams = |connections: usize| connections - connections / 8;
     ServeLimits {
         connections_max,
+        // A Redis client needs little memory, and an idle one can't give way. So the server measures the memory for these.
+        redis_connections_max: setting.unwrap_or_else(|| by_files.min(DEFAULT_MAX as usize)),
         streaming_connections_max: share_of_streams(connections_max.min(by_files)),
         // A few connections of HTTP/2 can carry many streams, so a low limit of connections does not lower this one.
         count_streams_max: share_of_streams(connections_max.max(by_memory)),

@@ -254,7 +254,8 @@ pub struct Settings {
     pub visitor_streams_max: Option<u32>,
 
     /// Maximum number of client connections. A further client replaces an idle one, or else gets status 503. The default
-    /// is one for each 48KiB of the memory limit, as far as the limit of open files allows, and at most 100000
+    /// is one for each 48KiB of the memory limit, as far as the limit of open files allows, and at most 100000. By default,
+    /// the Redis port takes more clients while the node has memory to spare
     #[arg(long, env = "LIKEWISE_CONNECTIONS_MAX", value_name = "COUNT")]
     pub connections_max: Option<u32>,
 

@@ -199,7 +199,7 @@ impl Pools {
             let (max, visitor_max) = match resource {
                 Resource::Bytes => (limits.buffer_bytes_max, limits.buffer_bytes_max / 8),
                 Resource::Requests => (limits.requests_max, requests),
-                Resource::RedisConnections => (limits.connections_max, requests),
+                Resource::RedisConnections => (limits.redis_connections_max, requests),
                 Resource::ChangeStreams => (CHANGE_STREAMS_MAX, streams),
                 Resource::CountStreams => (limits.count_streams_max, streams),
                 Resource::MemberStreams => (EVENT_STREAMS_MAX, streams),

@@ -81,13 +81,14 @@ pub(crate) async fn accept(
         shutdown.await;
         drop(stop);
     };
+    let has_room = |open| open < api.limits.connections_max;
     let make_room = |idle_time| {
         let has_closed = port.idle.close_one(idle_time);
         api.metrics.connections_replaced.inc_by(has_closed.into());
         has_closed
     };
     let left = tokio::select! {
-        left = listener::accept(listener, api, admit, reject, make_room, shutdown) => left,
+        left = listener::accept(listener, api, admit, reject, has_room, make_room, shutdown) => left,
         never = readers::close_idle_for_likes(api, make_room) => match never {},
         never = readers::return_memory(api, || port.idle.forget_closed()) => match never {},
     };

@@ -23,6 +23,29 @@ fn the_errors_for_invalid_settings_say_what_to_do() {
     assert!(error.contains("unset redis"), "{error}");
 }
 
+/// The limit of memory works only on Linux.
+#[cfg(target_os = "linux")]
+#[test]
+fn a_small_node_takes_clients_while_it_has_memory_and_keeps_room_for_their_likes() {
+    likewise::open_files::raise_limit(Some(0));
+    let node = node(&["--memory-max", "64MiB"]);
+    let mut clients = Vec::new();
+    let refusal = loop {
+        let mut client = Client::connect(port(&node)).unwrap();
+        let reply = client.say("PING");
+        if reply != "+PONG" {
+            break reply;
+        }
+        clients.push(client);
+    };
+    assert_eq!(refusal, "-ERR max number of clients reached");
+    // The HTTP port of this node takes 1,365 connections.
+    assert!(clients.len() >= 1_500, "{} clients", clients.len());
+    for (user, client) in clients.iter_mut().enumerate() {
+        assert_eq!(client.say(&format!("SADD post {user}")), ":1");
+    }
+}
+
 #[test]
 fn a_client_over_the_limit_gets_an_error() {
     let node = node(&["--connections-max", "2"]);
