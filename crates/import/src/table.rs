@@ -10,6 +10,7 @@ use crate::words::{TOTALS, is_any, is_digits};
 
 mod fields;
 mod header;
+mod title;
 mod quoting;
 
 pub(crate) use header::SEPARATORS;

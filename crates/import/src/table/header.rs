@@ -1,6 +1,6 @@
 //! Finds the separator and the header. **The header is the first row that has a column for the post and one for the user.**
 //!
-//! No other row is ever chosen in its place. If that row looks like data, `plan/header.rs` says so.
+//! Only a [title](super::title) that quotes the header is passed over. If the header looks like data, `plan/header.rs` says so.
 
 use crate::Fault;
 use crate::names::{self, Names};
@@ -9,6 +9,7 @@ use crate::row::{Cell, Form, Row};
 use crate::source::Source;
 use crate::table::Table;
 use crate::table::fields::Dialect;
+use crate::table::title::quotes_header;
 use crate::template::Template;
 use crate::words::{has_digit, is_digits};
 
@@ -44,6 +45,7 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
         };
         for (index, table) in candidates.into_iter().enumerate() {
             match Names::new(&table.names).find_ids(reading, &|_| false) {
+                Ok(ids) if !by_number && begins_title(&rows[index..], &ids) => {}
                 Ok(_) => {
                     let below = rows.get(index + 1).map(|(row, end)| (row.len(), *end));
                     let above = rows.into_iter().take(index).map(|(row, _)| row).collect();
@@ -71,6 +73,13 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
             "{problem}; without a header, give the numbers of the columns, as in --post 1 --user 2"
         ))),
     }
+}
+
+/// Whether the first of these rows, which has the columns of the `ids`, begins a title that quotes one of the later rows.
+fn begins_title(rows: &[Located], ids: &[Template]) -> bool {
+    let rows: Vec<&Row> = rows.iter().map(|(row, _)| row).collect();
+    let id_columns: Vec<usize> = ids.iter().flat_map(Template::indexes).collect();
+    (1..rows.len()).any(|header| quotes_header(&rows[..header], &id_columns, rows[header]))
 }
 
 /// A table, with the number of fields and the last line of the row below its header.

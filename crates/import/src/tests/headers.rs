@@ -130,6 +130,38 @@ fn the_header_is_the_first_row_with_a_post_and_a_user() {
 }
 
 #[test]
+fn a_query_above_a_table_changes_no_like() {
+    let table =
+        "id,post_id,user_id,created_at\n1,p,7,2024-01-01T00:00:00Z\n2,q,8,2024-01-02T00:00:00Z\n";
+    for title in [
+        "SELECT id,post_id,user_id,created_at FROM likes;",
+        "sqlite> select ID, POST_ID, USER_ID, CREATED_AT from likes order by 1, 2;",
+        "COPY (SELECT l.id,post_id,user_id,made AS created_at FROM likes l) TO STDOUT (FORMAT csv, HEADER);",
+        "SELECT id,post_id,user_id,\n  created_at\nFROM likes\nWHERE post_id NOT IN (1,2,3)\nORDER BY post_id,user_id,id;",
+        "--------------\nSELECT id,post_id,user_id,created_at FROM likes\n--------------\n",
+        "# id,post_id,user_id,created_at",
+    ] {
+        for separator in [",", ";", "\t", "|"] {
+            for flags in ["", "--post post_id --user user_id"] {
+                let file = format!("{title}\n{}", table.replace(',', separator));
+                assert_eq!(likes(&file, flags), likes(table, flags), "{file}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_header_with_likes_below_it_is_no_title() {
+    for (file, first_like) in [
+        ("post,user,my note\np,7,\npost,user,note\nq,8,\n", "p<7"),
+        ("post,user,note on post\npost,user,hello\n", "post<user"),
+        ("Post ID,User ID\nuser,post\np,7\n", "user<post"),
+    ] {
+        assert_eq!(likes(file, "")[0], first_like, "{file}");
+    }
+}
+
+#[test]
 fn a_row_with_the_types_of_post_and_user_is_no_header() {
     let rows = "1,Post,2,User,11\n2,Comment,3,User,12\n";
     let with_header = format!("id,likeable_type,likeable_id,liker_type,liker_id\n{rows}");

@@ -1,0 +1,42 @@
+//! Tells a header from a title that names the columns too, such as the query that a database shell prints above its result.
+//!
+//! ```text
+//! SELECT id,post_id,user_id,created_at FROM likes;    has the columns post_id and user_id, but is a title
+//! id,post_id,user_id,created_at                       the header
+//! ```
+
+use crate::row::Row;
+use crate::table::{name, texts};
+
+/// Whether the rows of `title` only quote the `header` that follows them.
+///
+/// The first row of `title` could be a header itself, with the post and the user in `id_columns`. Each condition keeps
+/// such a row from being taken for a title when it is the real header.
+pub(super) fn quotes_header(title: &[&Row], id_columns: &[usize], header: &Row) -> bool {
+    let Some((first, further)) = title.split_first() else { return false };
+    let is_name = |text: &str| texts(header).any(|name| name.eq_ignore_ascii_case(text));
+    let has_name_within_text =
+        |row: &Row| texts(row).any(|text| !is_name(text) && words(text).any(is_name));
+    let is_in_title = |word: &str| {
+        let mut words_of_title = title.iter().flat_map(|row| texts(row)).flat_map(words);
+        words_of_title.any(|other| other.eq_ignore_ascii_case(word))
+    };
+    let may_be_like = |row: &Row| {
+        let has_ids = id_columns.iter().all(|&column| row.cell(column).value().is_some());
+        has_ids && !has_name_within_text(row)
+    };
+
+    // A header that is only repeated has no text around its names.
+    has_name_within_text(first)
+        // A like can have values such as `Post` and `User`, but it also has values that no title mentions.
+        && id_columns.iter().all(|&column| is_name(name(first.cell(column))))
+        && texts(header).flat_map(words).all(is_in_title)
+        // A header below likes begins the second of two joined exports.
+        && !further.iter().any(|row| may_be_like(row))
+}
+
+/// The words of a text. As in SQL, a word can have digits and underscores.
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    let is_between_words = |letter: char| !letter.is_alphanumeric() && letter != '_';
+    text.split(is_between_words).filter(|word| !word.is_empty())
+}
