@@ -5,7 +5,7 @@
 # are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
 
 # In the order in which they run.
-change=(dependencies lint build test examples clients drills simulator)
+change=(dependencies tidy lint build test examples clients drills simulator)
 # These stages take long, rarely break, need the binary of a release, or check outside tools.
 release=(
     smoke clusters long-clusters long-drills wheels npm nextjs mirror imports s3 browser history fuzz harness counts macos model
@@ -65,6 +65,8 @@ stage_dependencies() {
 }
 
 stage_lint() { .ci/lint; }
+
+stage_tidy() { cargo test -p likewise-tidy; }
 
 # The server and the simulator are each a chain of crates that wait for each other. In one build, the two chains run side by side.
 stage_build() { test_workspace --no-run --test corpus --test it --test drills --test simulator; }

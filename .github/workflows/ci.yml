@@ -30,7 +30,7 @@ jobs:
       matrix:
         # The stages of a job share most of what they compile.
         include:
-          - stages: dependencies lint manifests macos
+          - stages: dependencies tidy lint manifests macos
           - stages: build test examples clients clusters drills simulator
           - stages: smoke wheels npm nextjs history fuzz harness model schedules long-simulator counts
           - stages: long-clusters long-drills mirror imports s3 browser

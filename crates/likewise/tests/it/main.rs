@@ -44,6 +44,3 @@ mod promql;
 mod dashboards;
 mod compose;
 mod reference;
-mod links;
-mod tidy;
-mod layers;

@@ -2,7 +2,7 @@
 //!
 //! A state-based CRDT is a join-semilattice: a set of states with a merge that is associative, commutative and
 //! idempotent. Each type that implements [`Lattice`] gets property tests of these laws from one macro,
-//! [`lattice_laws`](crate::lattice_laws). A type without them fails the test `tidy` of the `likewise` crate.
+//! [`lattice_laws`](crate::lattice_laws). A type without them fails a test in `verify/tidy`.
 //!
 //! Source: M. Shapiro and others, "Conflict-free replicated data types", SSS 2011.
 

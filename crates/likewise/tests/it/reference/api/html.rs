@@ -5,10 +5,10 @@
 
 use std::collections::BTreeSet;
 
+use likewise_tidy::anchor;
 use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, Options, Parser, Tag, TagEnd, html};
 
 use super::markdown::{ERRORS_PAGE, EXAMPLE};
-use crate::links::anchor;
 use crate::reference::UPDATE;
 
 /// The page, with the places `{update}`, `{navigation}` and `{content}`.

@@ -1,11 +1,11 @@
 //! Writes the page of the API in Markdown.
 
 use likewise_server::http::response::problem;
+use likewise_tidy::anchor;
 use serde_json::Value;
 
 use super::description::{Description, Operation, entries, items, text};
 use super::schemas::{Objects, sentence, type_of};
-use crate::links::anchor;
 use crate::reference::row;
 
 /// The heading before the example of a route.

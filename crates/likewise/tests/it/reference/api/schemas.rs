@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use likewise_tidy::anchor;
 use serde_json::Value;
 
 use super::description::{Description, entries, items, text};
-use crate::links::anchor;
 use crate::reference::row;
 
 /// The largest integer that JSON carries exactly. As a maximum, it says nothing that a reader needs.

@@ -3,6 +3,8 @@
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
+use likewise_tidy::anchor;
+
 use super::tidy::root;
 
 /// Folders that tools create. Their files are not part of the project.
@@ -40,13 +42,6 @@ fn prose(page: &str) -> Vec<&str> {
         }
     }
     lines
-}
-
-/// The anchor that GitHub gives to a heading.
-pub(crate) fn anchor(heading: &str) -> String {
-    let mut anchor = heading.to_lowercase().replace(' ', "-");
-    anchor.retain(|letter| letter.is_alphanumeric() || matches!(letter, '-' | '_'));
-    anchor
 }
 
 /// The anchors that GitHub gives to the headings of a page.
