@@ -25,7 +25,7 @@ jobs:
       fail-fast: false
       matrix:
         # The parts of .ci/nightly.
-        part: [simulator-default, simulator-moving, simulator-copies, simulator-health, simulator-clicks, simulator-marks, fuzzer, schedules, drills, mixed, advisories]
+        part: [simulator-default, simulator-moving, simulator-copies, simulator-health, simulator-clicks, simulator-marks, properties, fuzzer, schedules, drills, mixed, advisories]
     steps:
       - uses: actions/checkout@v6
         with:

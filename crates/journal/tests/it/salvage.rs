@@ -13,7 +13,6 @@ use likewise_state::slot::SLOTS;
 use likewise_state::state::Raised;
 use likewise_state::value::{Time, Value};
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 
 use super::*;
 
@@ -178,8 +177,6 @@ fn checked(History { disk, mut state, records }: History) -> Salvage {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
-
     #[test]
     fn flipped_bits_cost_only_the_records_that_are_reported(
         snapshots in 0..4usize,
