@@ -2,7 +2,7 @@
 # The stages of .ci/run: a function `stage_NAME` for each.
 #
 # Compiling takes most of the time. Cargo compiles a crate again for other features, and `-p` often changes those, so tests
-# are selected by their target. `cargo test` and `cargo test --workspace` share features: see verify/harness/Cargo.toml.
+# are selected by their target. `cargo test` and `cargo verify` share features: see .cargo/config.toml.
 
 # In the order in which they run.
 change=(dependencies tidy lint build test examples clients drills simulator)
@@ -56,7 +56,7 @@ install_for_nodes() {
     from_debian curl faketime ip:iproute2 mkfs.ext4:e2fsprogs redis-server strace top:procps
 }
 
-test_workspace() { cargo test --workspace --no-fail-fast "$@"; }
+test_workspace() { cargo verify --no-fail-fast "$@"; }
 
 stage_dependencies() {
     from_conda cargo-deny:cargo-deny=0.19
@@ -154,19 +154,19 @@ stage_browser() {
     from_debian chromium chromedriver:chromium-driver :fonts-dejavu-core :fonts-noto-color-emoji
     use_optimized_binary
     .ci/lab
-    test_workspace --test browser
+    cargo test --no-fail-fast -p likewise-browser
 }
 
 stage_history() { test_workspace --test history; }
 
 stage_fuzz() { test_workspace --test fuzz; }
 
-# The unit tests of all packages in verify/ and bench/. `--lib` would also repeat those of the shipped crates.
+# The unit tests of the packages in verify/, bench/ and lab/. `--lib` would also repeat those of the shipped crates.
 stage_harness() {
     local status=0 programs program
     from_debian jq
-    programs=$(cargo test --workspace --no-run --message-format json-render-diagnostics | jq -r --arg root "$(pwd -P)/" \
-        'select(.profile.test and .target.kind != ["test"] and (.manifest_path | ltrimstr($root) | test("^(verify|bench)/"))).executable')
+    programs=$(cargo verify --no-run --message-format json-render-diagnostics | jq -r --arg root "$(pwd -P)/" \
+        'select(.profile.test and .target.kind != ["test"] and (.manifest_path | ltrimstr($root) | test("^(verify|bench|lab)/"))).executable')
     while read -r program; do "$program" --quiet || status=1; done <<<"$programs"
     return "$status"
 }
@@ -194,9 +194,9 @@ long_simulations=(scaling:: output_does_not_depend_on_threads the_kind_of_trace 
 
 stage_simulator() { test_workspace --test simulator -- --nocapture "${long_simulations[@]/#/--skip=}"; }
 
-stage_model() { test_workspace --test model; }
+stage_model() { cargo test --no-fail-fast -p likewise-model; }
 
-stage_schedules() { test_workspace --test schedules; }
+stage_schedules() { cargo test --no-fail-fast -p likewise-schedules; }
 
 stage_long_simulator() {
     test_workspace --test simulator -- "${long_simulations[@]}"

@@ -1,6 +1,6 @@
 //! Failure drills: the real binary under load, with failing disks, networks and clients.
 //!
-//! `cargo test --workspace --test drills` runs two rounds of each drill, and `-- --rounds 20 [NAME...]` runs more.
+//! `cargo verify --test drills` runs two rounds of each drill, and `-- --rounds 20 [NAME...]` runs more.
 //! At the end it prints a table with the number of
 //! acknowledged likes, and of likes that were lost or counted twice. The exit code is 1 if there are any, or if a drill
 //! failed.
