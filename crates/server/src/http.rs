@@ -8,6 +8,7 @@
 //!
 //! Start with the table of routes in [`handlers`].
 
+use futures_util::future::BoxFuture;
 use tokio::net::TcpListener;
 
 use crate::api::Api;
@@ -39,16 +40,21 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 /// Serves HTTP on `listener` until `shutdown` completes, then finishes the requests in flight within a time limit.
-pub async fn serve(
+///
+/// The futures are boxed so that the code of the port is compiled once, in this crate. Rust compiles the body of an
+/// `async fn` again in each crate that awaits it.
+pub fn serve<'a>(
     listener: TcpListener,
     api: Api,
-    config: &MiddlewareConfig,
-    shutdown: impl Future<Output = ()>,
-) {
-    let router = Router::new(api.clone(), Middleware::new(config, &api));
-    tokio::select! {
-        () = transport::accept(listener, router, shutdown) => {}
-        () = handlers::events::purge_log(&api) => {}
-        never = api.overload.report(&api.metrics.overloaded) => match never {},
-    }
+    config: &'a MiddlewareConfig,
+    shutdown: BoxFuture<'a, ()>,
+) -> BoxFuture<'a, ()> {
+    Box::pin(async move {
+        let router = Router::new(api.clone(), Middleware::new(config, &api));
+        tokio::select! {
+            () = transport::accept(listener, router, shutdown) => {}
+            () = handlers::events::purge_log(&api) => {}
+            never = api.overload.report(&api.metrics.overloaded) => match never {},
+        }
+    })
 }

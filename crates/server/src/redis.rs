@@ -13,6 +13,7 @@
 
 use std::io;
 
+use futures_util::future::BoxFuture;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
@@ -44,7 +45,17 @@ pub(crate) mod fuzz;
 
 /// Serves Redis clients on `listener` until the sender of `stopped` is dropped, then finishes their
 /// current commands within a time limit. Uses TLS if HTTP does.
-pub async fn serve(listener: TcpListener, api: Api, stopped: watch::Receiver<()>) {
+///
+/// The future is boxed so that the code of the port is compiled once, and not in each crate that awaits it.
+pub fn serve(
+    listener: TcpListener,
+    api: Api,
+    stopped: watch::Receiver<()>,
+) -> BoxFuture<'static, ()> {
+    Box::pin(accept_clients(listener, api, stopped))
+}
+
+async fn accept_clients(listener: TcpListener, api: Api, stopped: watch::Receiver<()>) {
     let clients = Clients::default();
     let mut number = 0;
     let admit = |stream, _| {

@@ -63,14 +63,14 @@ impl Ports {
         self,
         api: Api,
         middleware: &MiddlewareConfig,
-        shutdown: impl Future<Output = ()>,
+        shutdown: impl Future<Output = ()> + Send,
     ) {
         let (stop, stopped) = watch::channel(());
         let shutdown = async move {
             shutdown.await;
             drop(stop);
         };
-        let http = http::serve(self.http, api.clone(), middleware, shutdown);
+        let http = http::serve(self.http, api.clone(), middleware, Box::pin(shutdown));
         let redis = async {
             if let Some(listener) = self.redis {
                 redis::serve(listener, api.clone(), stopped).await;

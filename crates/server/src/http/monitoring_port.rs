@@ -9,6 +9,7 @@ use axum::body::Body;
 use axum::http::Request;
 use axum::response::IntoResponse;
 use futures_util::StreamExt;
+use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use likewise_access::reload::Reloaded;
 use tokio::net::TcpListener;
@@ -26,7 +27,13 @@ use crate::presence::Presence;
 const PATHS: [&str; 4] = ["/livez", "/readyz", "/readyz/reads", "/metrics"];
 
 /// Answers the requests on `listener` until the future is dropped. Uses TLS if the HTTP port does.
-pub async fn serve(listener: TcpListener, api: Api) -> Infallible {
+///
+/// The future is boxed so that the code of the port is compiled once, and not in each crate that awaits it.
+pub fn serve(listener: TcpListener, api: Api) -> BoxFuture<'static, Infallible> {
+    Box::pin(answer_requests(listener, api))
+}
+
+async fn answer_requests(listener: TcpListener, api: Api) -> Infallible {
     let router = &Router::new(api, Middleware::default());
     let mut connections = FuturesUnordered::new();
     loop {
