@@ -8,12 +8,12 @@ use std::time::Duration;
 use jiff::Timestamp;
 use likewise_api::problem::ProblemDocument;
 use likewise_api::writes::BulkAnswer;
+use likewise_args::NodeArgs;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use ureq::http::{HeaderMap, Response, StatusCode};
 use ureq::typestate::WithoutBody;
 use ureq::{Agent, Body, BodyReader, RequestBuilder};
 
-use crate::args::NodeArgs;
 use crate::client::answer::Answer;
 use crate::client::failover::Nodes;
 use crate::client::token::Token;

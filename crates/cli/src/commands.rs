@@ -2,8 +2,8 @@
 
 use likewise_api::wording::{counted, sanitized};
 use likewise_api::writes::WrittenAnswer;
+use likewise_args::{Command, ConsistencyArgs, NodeArgs, WriteArgs};
 
-use crate::args::{Command, ConsistencyArgs, NodeArgs, WriteArgs};
 use crate::client::answer::Answer;
 use crate::client::trust::{Trust, is_loopback};
 use crate::client::{Client, check_one_node, encoded};

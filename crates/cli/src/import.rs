@@ -5,11 +5,11 @@
 use std::fs::File;
 use std::io::{self, BufReader, Read};
 
+use likewise_args::import::ImportArgs;
 use likewise_import::analysis::Analysis;
 use likewise_import::source::Source;
 use likewise_import::{Fault, preview};
 
-use crate::args::import::ImportArgs;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::output::{note, print_and_go_on};

@@ -7,7 +7,6 @@ pub mod error;
 pub mod output;
 pub mod signals;
 pub mod port_variable;
-pub mod args;
 pub mod client;
 mod transfer;
 mod import;

@@ -9,8 +9,8 @@ use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
 use crossterm::event::{self, Event, KeyEventKind};
+use likewise_args::reads::TopArgs;
 
-use crate::args::reads::TopArgs;
 use crate::error::ClientError;
 use crate::top::keys::Action;
 use crate::top::model::Model;

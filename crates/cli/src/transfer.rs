@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
+use likewise_args::ExportArgs;
 
-use crate::args::ExportArgs;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::output::print;

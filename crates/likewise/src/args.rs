@@ -54,7 +54,7 @@ pub enum Command {
     Serve(Box<ServeArgs>),
     /// The client commands.
     #[command(flatten)]
-    Client(Box<likewise_cli::args::Command>),
+    Client(Box<likewise_args::Command>),
     /// Create the secret key that the nodes of a cluster share, or a key that signs JWTs
     Keygen(KeygenArgs),
     /// Create a token that gives a client access

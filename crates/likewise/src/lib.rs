@@ -5,7 +5,6 @@
 //! replica merges it, and the journal makes it durable.
 
 pub mod args;
-pub mod config;
 pub mod server;
 pub mod data;
 pub mod keygen;
@@ -16,7 +15,7 @@ pub mod logging;
 pub mod open_files;
 pub mod hosting;
 
-pub use config::Config;
+pub use likewise_config::{self as config, Config};
 pub use likewise_demo as demo;
 pub use server::Server;
 pub use server::error::StartError;

@@ -99,7 +99,8 @@ impl Server {
         let me = me(&config, recovery.as_ref(), &data.state, address)?;
         let role = role(&config, recovery.as_ref(), &me, &data.state)?;
         let visitor_settings = visitor_settings(&config.access, &access);
-        let (consistency, limits) = (config.consistency, config.serve_limits());
+        let consistency = config.consistency;
+        let limits = config.serve_limits(crate::open_files::connections());
         let (kinds, stale_files) = (config.kinds.clone(), reloader.stale());
         let api = ApiConfig { consistency, limits, access, kinds, tls, stale_files };
         // A node that has never had data copies the image of a peer, which is faster than repair. The image replaces the

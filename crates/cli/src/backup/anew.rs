@@ -13,6 +13,7 @@ use std::ops::ControlFlow;
 use jiff::Timestamp;
 use likewise_api::users::UserAnswer;
 use likewise_api::wording::counted;
+use likewise_args::backup::RestoreArgs;
 use likewise_import::batch::REQUEST_BYTES_MAX;
 use likewise_import::like::LINE_BYTES_MAX;
 use likewise_state::digest::DigestKey;
@@ -25,7 +26,6 @@ use likewise_state::value::Value;
 use serde::Serialize;
 use serde_json::json;
 
-use crate::args::backup::RestoreArgs;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
 use crate::output::print;

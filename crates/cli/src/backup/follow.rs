@@ -8,9 +8,9 @@ use std::sync::mpsc::{self, Receiver};
 use std::sync::{Arc, Once};
 use std::time::{Duration, Instant};
 
+use likewise_args::backup::BackupArgs;
 use tokio::runtime::Builder;
 
-use crate::args::backup::BackupArgs;
 use crate::backup::catalog::Catalog;
 use crate::backup::members::Members;
 use crate::backup::s3;

@@ -6,9 +6,9 @@ use std::fs::File;
 use std::io::{self, Read, Seek};
 
 use indicatif::ProgressBar;
+use likewise_args::backup::RestoreArgs;
 use serde_json::{Value, json};
 
-use crate::args::backup::RestoreArgs;
 use crate::backup::anew::{self, Chosen};
 use crate::backup::anonymous::Anonymous;
 use crate::backup::piece::Piece;

@@ -12,6 +12,7 @@ use std::thread;
 use indicatif::ProgressBar;
 use likewise_api::wording::counted;
 use likewise_api::writes::RestoredAnswer;
+use likewise_args::backup::RestoreArgs;
 use likewise_backup::format::{Header, MEDIA_TYPE};
 use likewise_backup::reader::{Content, Reader};
 use likewise_backup::writer::Writer;
@@ -19,7 +20,6 @@ use likewise_import::batch::REQUEST_BYTES_MAX;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
-use crate::args::backup::RestoreArgs;
 use crate::backup::reading::for_each_part;
 use crate::backup::selection::Selection;
 use crate::client::Client;

@@ -2,9 +2,9 @@
 
 use std::io::{self, Write};
 
+use likewise_args::backup::BackupArgs;
 use likewise_backup::error::BackupError;
 
-use crate::args::backup::BackupArgs;
 use crate::backup::follow;
 use crate::backup::keep::PendingFile;
 use crate::backup::reading::{Checker, Summary, check};

@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use likewise_access::reload;
+use likewise_args::NodeArgs;
 use rustls::crypto::ring;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, RootCertStore};
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
-use crate::args::NodeArgs;
 use crate::error::ClientError;
 
 /// Which certificates a client accepts.

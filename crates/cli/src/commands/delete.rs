@@ -3,9 +3,9 @@
 use jiff::Timestamp;
 use likewise_api::wording::counted;
 use likewise_api::writes::{ClearedAnswer, DeletedAnswer};
+use likewise_args::DeleteArgs;
 use serde::Deserialize;
 
-use crate::args::DeleteArgs;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
 use crate::output::{note, print, wants_remarks};

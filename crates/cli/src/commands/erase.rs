@@ -7,9 +7,9 @@ use std::time::Duration;
 use likewise_api::users::UserAnswer;
 use likewise_api::wording::counted;
 use likewise_api::writes::ClearedUserAnswer;
+use likewise_args::{EraseArgs, NodeArgs};
 use serde::Deserialize;
 
-use crate::args::{EraseArgs, NodeArgs};
 use crate::client::failover::Backoff;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;

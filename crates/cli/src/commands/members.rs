@@ -2,8 +2,8 @@
 
 use likewise_api::cluster::{ClusterAnswer, CopiesAnswer, LeaveAnswer, MemberAnswer, VoterAnswer};
 use likewise_api::wording::sanitized;
+use likewise_args::{ForgetArgs, ListArgs, NodeArgs};
 
-use crate::args::{ForgetArgs, ListArgs, NodeArgs};
 use crate::client::{Client, check_one_node, encoded};
 use crate::error::ClientError;
 use crate::output::print;

@@ -8,14 +8,14 @@ use likewise_api::scopes::{ReceivedAnswer, TopAnswer, TotalAnswer};
 use likewise_api::time::At;
 use likewise_api::users::LikedPostsAnswer;
 use likewise_api::wording::{counted, sanitized};
+use likewise_args::reads::{
+    CountArgs, HistoryArgs, LikesArgs, ReceivedArgs, TimeArgs, TopArgs, TotalArgs, UsersArgs,
+};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
 use super::{consistency, parameters};
-use crate::args::reads::{
-    CountArgs, HistoryArgs, LikesArgs, ReceivedArgs, TimeArgs, TopArgs, TotalArgs, UsersArgs,
-};
 use crate::client::answer::Answer;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;

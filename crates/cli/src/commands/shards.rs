@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 use likewise_api::shards::{MoveAnswer, ShardNode, ShardState, ShardsAnswer};
 use likewise_api::wording::{count, counted, sanitized};
+use likewise_args::shards::{ChangeArgs, ShardCommand};
 
 use super::members::table;
-use crate::args::shards::{ChangeArgs, ShardCommand};
 use crate::client::answer::Answer;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;

@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 
 use likewise_api::events::{ChangeData, CountData, GapData};
 use likewise_api::wording::{counted, sanitized};
+use likewise_args::reads::WatchArgs;
 use serde::Deserialize;
 use serde_json::Value;
 use ureq::BodyReader;
 
-use crate::args::reads::WatchArgs;
 use crate::client::failover::Backoff;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;

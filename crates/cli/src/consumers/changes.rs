@@ -3,7 +3,8 @@
 use std::sync::mpsc::{self, Receiver};
 use std::thread;
 
-use crate::args::consumers::{ChangesArgs, Only};
+use likewise_args::consumers::{ChangesArgs, Only};
+
 use crate::consumers::changes::cursor_file::CursorFile;
 use crate::consumers::changes::output::Output;
 use crate::consumers::feed::{Feed, FetchedPage, Position};

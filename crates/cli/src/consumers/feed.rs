@@ -3,10 +3,10 @@
 use std::time::{Duration, Instant};
 
 use likewise_api::wording::sanitized;
+use likewise_args::consumers::FeedArgs;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::args::consumers::FeedArgs;
 use crate::client::downloads::{Fetched, stale_warning};
 use crate::client::{Client, encoded};
 use crate::consumers::retries::{RETRY_TIME_MAX, Retries};

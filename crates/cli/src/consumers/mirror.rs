@@ -6,10 +6,10 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use likewise_args::consumers::MirrorArgs;
 use parking_lot::Mutex;
 use tokio::task::JoinHandle;
 
-use crate::args::consumers::MirrorArgs;
 use crate::client::failover::Backoff;
 use crate::consumers::feed::{Feed, FetchedPage, Position};
 use crate::consumers::mirror::batch::{Batch, Charset};

@@ -2,13 +2,13 @@
 
 use likewise_api::wording::counted;
 use likewise_api::writes::BulkAnswer;
+use likewise_args::import::ImportArgs;
 use likewise_import::analysis::Analysis;
 use likewise_import::batch::for_each_batch;
 use likewise_import::source::Source;
 use likewise_import::summary::Rejected;
 use serde_json::json;
 
-use crate::args::import::ImportArgs;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::import::{lanes, unusable};

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use likewise_args::BenchArgs;
 use rustls::pki_types::ServerName;
 use tokio_rustls::TlsConnector;
 
 use super::http::{Http, request_with};
 use super::{Measured, connect, run as run_load, run_over};
-use crate::args::BenchArgs;
 use crate::client::Client;
 use crate::client::trust::{Trust, host};
 use crate::error::ClientError;

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
 
-use crate::args::reads::TopArgs;
+use likewise_args::reads::TopArgs;
+
 use crate::top::rates::Rates;
 use crate::top::sample::{Report, Snapshot};
 

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use likewise_api::cluster::{ClusterAnswer, MemberAnswer};
 use likewise_api::posts::{LikersAnswer, PostAnswer};
 use likewise_api::scopes::TopAnswer;
+use likewise_args::reads::TopArgs;
 
-use crate::args::reads::TopArgs;
 use crate::client::answer::Answer;
 use crate::client::failover::Backoff;
 use crate::client::trust::Trust;

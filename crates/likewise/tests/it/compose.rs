@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use clap::FromArgMatches;
 use likewise::Config;
 use likewise::args::{Args, Command, command};
-use likewise_cli::args::Command as Client;
+use likewise_args::Command as Client;
 use serde_json::Value;
 
 /// The variables that the Dockerfile sets.

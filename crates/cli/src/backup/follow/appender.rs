@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use likewise_api::headers::{MORE, NEXT, REPLAYING, UNAVAILABLE};
+use likewise_args::backup::FollowArgs;
 use likewise_backup::origin::Origin;
 use likewise_backup::reader::{Content, Reader};
 use likewise_backup::writer::Writer;
@@ -13,7 +14,6 @@ use ureq::http::StatusCode;
 
 use super::follower::Follower;
 use super::log::log;
-use crate::args::backup::FollowArgs;
 use crate::backup::anonymous::{Anonymous, REMINDER};
 use crate::backup::members::Members;
 use crate::backup::piece::{Piece, id_of, is_future, millisecond};

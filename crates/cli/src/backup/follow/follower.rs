@@ -3,10 +3,11 @@
 use std::sync::{Arc, Once};
 use std::time::{Duration, Instant};
 
+use likewise_args::NodeArgs;
+use likewise_args::backup::FollowArgs;
+
 use super::log::log;
 use super::metrics::Metrics;
-use crate::args::NodeArgs;
-use crate::args::backup::FollowArgs;
 use crate::backup::target::Target;
 use crate::client::failover::Backoff;
 use crate::error::ClientError;

@@ -7,11 +7,11 @@
 use std::time::Duration;
 
 use likewise_api::query::QueryAnswer;
+use likewise_args::NodeArgs;
 use likewise_state::id::Like;
 use serde_json::json;
 
 use super::follower::Follower;
-use crate::args::NodeArgs;
 use crate::backup::series::{Series, SeriesName};
 use crate::client::Client;
 use crate::error::ClientError;

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use likewise_api::wording::counted;
+use likewise_args::consumers::MirrorArgs;
 use tokio_postgres::Error;
 use tokio_postgres::types::{ToSql, Type};
 
-use crate::args::consumers::MirrorArgs;
 use crate::consumers::feed::FetchedPage;
 use crate::consumers::mirror::batch::{Batch, Charset, Columns, HEX_PREFIX};
 use crate::consumers::mirror::database::Database;

@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use clap::{Args, Command, FromArgMatches};
+use likewise_args::reads::TopArgs;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::style::Color;
 
-use crate::args::reads::TopArgs;
 use crate::top::model::{Focus, Model, Prompt};
 use crate::top::rates::Metrics;
 use crate::top::sample::{Member, Opened, Report, Snapshot};

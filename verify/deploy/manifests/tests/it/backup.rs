@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use likewise_cli::args::Command;
-use likewise_cli::args::backup::BackupArgs;
+use likewise_args::Command;
+use likewise_args::backup::BackupArgs;
 use serde_json::{Value, json};
 
 use super::helm_test::parse;

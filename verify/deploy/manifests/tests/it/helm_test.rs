@@ -2,8 +2,8 @@
 
 use clap::FromArgMatches;
 use likewise::args::{self, Args, command};
-use likewise_cli::args::Command;
-use likewise_cli::args::reads::CountArgs;
+use likewise_args::Command;
+use likewise_args::reads::CountArgs;
 use serde_json::Value;
 
 use super::pods::containers;

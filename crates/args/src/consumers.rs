@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::args::NodeArgs;
+use crate::NodeArgs;
 
 /// The longest name of a schema or a table, in bytes. PostgreSQL would cut a longer one short.
 const NAME_BYTES_MAX: usize = 63;

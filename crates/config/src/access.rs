@@ -7,9 +7,9 @@ use likewise_access::AccessSettings;
 use likewise_access::jwks_url::JwksUrl;
 use likewise_access::jwt::ClaimRules;
 
-use crate::config::error::{ConfigError, invalid};
-use crate::config::settings::Settings;
-use crate::config::visitors;
+use crate::error::{ConfigError, invalid};
+use crate::settings::Settings;
+use crate::visitors;
 
 /// The files for access control. They are read when the node starts.
 pub(super) fn access(settings: &Settings) -> Result<AccessSettings, ConfigError> {

@@ -1,4 +1,7 @@
 //! The command line of the client commands, as typed.
+//!
+//! This code runs once, at the start, and is slow to optimize. As a crate of its own, it can stay unoptimized. The crate
+//! is a part of the `likewise` binary, and its Rust names can change with every release.
 
 use std::path::PathBuf;
 

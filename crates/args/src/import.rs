@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use likewise_import::reading::Reading;
 
-use super::NodeArgs;
+use crate::NodeArgs;
 
 /// `likewise import`
 ///

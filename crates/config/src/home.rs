@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use crate::config::error::ConfigError;
-use crate::config::settings::Settings;
+use crate::error::ConfigError;
+use crate::settings::Settings;
 
 /// The same settings with the home folder in place of a leading `~`.
 pub(super) fn expanded(settings: &Settings) -> Result<Settings, ConfigError> {

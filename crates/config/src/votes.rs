@@ -5,10 +5,10 @@ use likewise_journal::store::STORE_NAME;
 use likewise_replica::cluster::voters::Voters;
 use likewise_server::consistency::Consistency;
 
-use crate::config::cluster::SET_CLUSTER;
-use crate::config::error::{ConfigError, invalid};
-use crate::config::settings::Settings;
-use crate::config::{Config, name};
+use crate::cluster::SET_CLUSTER;
+use crate::error::{ConfigError, invalid};
+use crate::settings::Settings;
+use crate::{Config, name};
 
 /// The voters, if there are any.
 pub(super) fn voters(settings: &Settings) -> Result<Option<Voters>, ConfigError> {

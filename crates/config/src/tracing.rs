@@ -3,8 +3,8 @@
 use axum::http::Uri;
 use likewise_node::traces::config::{Ratio, TraceConfig};
 
-use crate::config::error::{ConfigError, invalid};
-use crate::config::settings::Settings;
+use crate::error::{ConfigError, invalid};
+use crate::settings::Settings;
 
 /// The path of the OTLP endpoint for traces.
 const TRACES_PATH: &str = "/v1/traces";

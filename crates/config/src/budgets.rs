@@ -6,9 +6,9 @@ use std::time::Duration;
 use likewise_node::memory::{self, MEMORY_MAX_MIN};
 use likewise_server::limits::{ServeLimits, VisitorLimits};
 
-use crate::config::error::{ConfigError, invalid};
-use crate::config::settings::Settings;
-use crate::config::size::size;
+use crate::error::{ConfigError, invalid};
+use crate::settings::Settings;
+use crate::size::size;
 
 /// The smallest budget of bytes. A visitor gets an eighth, which is the largest JSON body.
 const BUFFER_BYTES_MIN: u64 = 8 << 20;

@@ -8,8 +8,8 @@ use likewise_access::kinds::{KindList, KindListError, PrivateKinds};
 use likewise_access::visitors::{PublicReads, VisitorRules};
 use likewise_server::http::middleware::cors::CorsOrigins;
 
-use crate::config::error::{ConfigError, invalid};
-use crate::config::settings::Settings;
+use crate::error::{ConfigError, invalid};
+use crate::settings::Settings;
 
 /// What visitors may see and like.
 pub(super) fn rules(settings: &Settings) -> Result<VisitorRules, ConfigError> {

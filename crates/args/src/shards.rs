@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 
-use super::{ListArgs, NodeArgs};
+use crate::{ListArgs, NodeArgs};
 
 /// `likewise shard`
 #[derive(Debug, Subcommand)]

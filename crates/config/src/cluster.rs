@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use likewise_node::cluster::handshake::Versions;
 use likewise_replica::limits::{JOIN_TIMEOUT, PEERS_MAX};
 
-use crate::config::error::{ConfigError, invalid};
-use crate::config::settings::Settings;
-use crate::config::{ClusterConfig, address, with_port};
+use crate::error::{ConfigError, invalid};
+use crate::settings::Settings;
+use crate::{ClusterConfig, address, with_port};
 
 /// The remedy for a setting that works only in a cluster.
 pub(super) const SET_CLUSTER: &str =

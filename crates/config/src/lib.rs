@@ -1,6 +1,9 @@
 //! The configuration of a node: turns [`Settings`], which are as typed, into a valid [`Config`].
 //!
 //! All validation happens in [`Config::new`]. [`settings`] defines what can be typed, [`mod@error`] the errors.
+//!
+//! This code runs once, at the start, and is slow to optimize. As a crate of its own, it can stay unoptimized. The crate
+//! is a part of the `likewise` binary, and its Rust names can change with every release.
 
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
@@ -22,9 +25,8 @@ use likewise_server::http::middleware::MiddlewareConfig;
 use likewise_server::limits::{ServeLimits, VisitorLimits};
 use tracing_subscriber::filter::{LevelFilter, Targets};
 
-use crate::config::error::{ConfigError, invalid};
-use crate::config::settings::Settings;
-use crate::open_files;
+use crate::error::{ConfigError, invalid};
+use crate::settings::Settings;
 
 pub mod settings;
 pub mod error;
@@ -248,15 +250,15 @@ impl Config {
         }
     }
 
-    /// The limits of the HTTP server.
+    /// The limits of the server, if the limit of open files has room for this many connections.
     #[must_use]
-    pub fn serve_limits(&self) -> ServeLimits {
+    pub fn serve_limits(&self, connections_by_files: usize) -> ServeLimits {
         ServeLimits {
             idle_time: self.idle_timeout,
             buffer_bytes_max: self.buffer_bytes_max,
             memory_max: self.memory_max,
             visitor: self.visitor,
-            ..connections::limits(self.connections_max, self.memory_max, open_files::connections())
+            ..connections::limits(self.connections_max, self.memory_max, connections_by_files)
         }
     }
 }

@@ -12,8 +12,8 @@ use likewise_server::http::middleware::cors::CorsOrigins;
 use likewise_server::http::middleware::rates::Rate;
 use likewise_server::tls::TlsFiles;
 
-use crate::config::error::{ConfigError, invalid};
-use crate::config::settings::Settings;
+use crate::error::{ConfigError, invalid};
+use crate::settings::Settings;
 
 /// The highest rate and burst. No node can answer more requests, so a higher limit would have no effect.
 const RATE_MAX: u32 = 1_000_000;

@@ -2,7 +2,7 @@
 
 use bytesize::ByteSize;
 
-use crate::config::error::{ConfigError, invalid};
+use crate::error::{ConfigError, invalid};
 
 /// The bytes of a size such as `64MiB`, `2Gi` or `1.5 GB`, which must be at least `min`.
 pub(super) fn size(setting: &'static str, value: &str, min: u64) -> Result<u64, ConfigError> {

@@ -11,8 +11,8 @@ use likewise_server::consistency::Consistency;
 use likewise_server::limits::VisitorLimits;
 use serde::{Deserialize, Serialize};
 
-use crate::config::error::ConfigError;
-use crate::config::syntax;
+use crate::error::ConfigError;
+use crate::syntax;
 
 /// The settings of `likewise serve` as typed. Any of them can be missing, and none is validated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args, Serialize, Deserialize)]
@@ -177,7 +177,7 @@ pub struct Settings {
     /// Audience (`aud`) that JWTs must have. If you repeat the flag, a JWT needs one of the audiences. By default, the
     /// node refuses JWTs that have an audience
     #[arg(long, env = "LIKEWISE_JWT_AUDIENCE", value_name = "TEXT", value_delimiter = ',')]
-    #[serde(default, deserialize_with = "crate::config::access::one_or_many")]
+    #[serde(default, deserialize_with = "crate::access::one_or_many")]
     pub jwt_audience: Option<Vec<String>>,
 
     /// Claim that holds the audience, if it is not `aud`. Use `client_id` for the access tokens of Amazon Cognito
@@ -338,7 +338,7 @@ pub struct Settings {
 }
 
 /// The headings of the help, each with its first setting.
-pub(crate) const HEADINGS: [(&str, &str); 9] = [
+pub const HEADINGS: [(&str, &str); 9] = [
     ("name", "Node"),
     ("cluster-name", "Cluster"),
     ("shards", "Shards"),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{ConsistencyArgs, NodeArgs};
+use crate::{ConsistencyArgs, NodeArgs};
 
 /// The times and the order of a list.
 #[derive(Debug, clap::Args)]

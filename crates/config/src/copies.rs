@@ -3,10 +3,10 @@
 use likewise_journal::journal::Durability;
 use likewise_replica::cluster::copies::{CopySettings, Storage};
 
-use crate::config::cluster::SET_CLUSTER;
-use crate::config::error::{ConfigError, invalid};
-use crate::config::name;
-use crate::config::settings::Settings;
+use crate::cluster::SET_CLUSTER;
+use crate::error::{ConfigError, invalid};
+use crate::name;
+use crate::settings::Settings;
 
 /// The highest `min-copies`. Each copy is a sync that every write waits for, so a higher number is probably a mistake.
 const MIN_COPIES_MAX: usize = 8;

@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use crate::config::settings::Settings;
+use crate::settings::Settings;
 
 /// How similar an unknown key must be to the name of a setting for a suggestion, from 0 to 1.
 const SIMILARITY_MIN: f64 = 0.8;

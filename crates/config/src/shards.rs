@@ -3,10 +3,10 @@
 use likewise_replica::cluster::shard::{ONLY_SHARD, OwnShard, Shards};
 use likewise_replica::cluster::voters::Voters;
 
-use crate::config::cluster::SET_CLUSTER;
-use crate::config::error::{ConfigError, invalid};
-use crate::config::name;
-use crate::config::settings::Settings;
+use crate::cluster::SET_CLUSTER;
+use crate::error::{ConfigError, invalid};
+use crate::name;
+use crate::settings::Settings;
 
 /// The shard of this node, and the list with which its cluster began.
 pub(super) fn own_shard(

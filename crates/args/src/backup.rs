@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::NodeArgs;
+use crate::NodeArgs;
 
 /// `likewise backup`
 #[derive(Debug, clap::Args)]
