@@ -288,9 +288,9 @@ impl Node {
         self.wait_for_log(&format!("network faults applied number={number}"));
     }
 
-    /// Sends SIGSTOP.
+    /// Sends SIGSTOP, and waits until the process stands still.
     pub fn pause(&self) {
-        self.process().signal(Signal::STOP);
+        self.process().pause();
     }
 
     /// Sends SIGCONT.

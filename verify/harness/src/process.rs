@@ -4,7 +4,7 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::process::{Child, ChildStdin, Command, ExitStatus};
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 
 use crate::log::Log;
 use crate::wait::{TIMEOUT, wait_until};
@@ -50,6 +50,16 @@ impl Process {
     /// Sends a signal.
     pub fn signal(&self, signal: Signal) {
         kill_process(self.pid(), signal).unwrap();
+    }
+
+    /// Sends SIGSTOP, and waits until all threads have stopped. On a busy machine, they can run for a while after the signal.
+    pub fn pause(&self) {
+        self.signal(Signal::STOP);
+        let options = WaitIdOptions::STOPPED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
+        wait_until("the process stops", TIMEOUT, || {
+            let status = waitid(WaitId::Pid(self.pid()), options).unwrap();
+            status.ok_or_else(|| format!("process {} is running", self.id()))
+        });
     }
 
     /// The exit status, if the process has ended.

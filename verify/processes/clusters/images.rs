@@ -158,7 +158,7 @@ fn a_node_that_copies_is_visible_holds_up_no_erasure_and_needs_room() {
     let (setup, log) = (Setup::new("frozen", folder.path()).join(&donor.address), Log::default());
     let frozen = Process::start(&mut setup.command(), &log).unwrap();
     donor.wait_for_log("sending an image");
-    frozen.signal(rustix::process::Signal::STOP);
+    frozen.pause();
     wait_until("the donor lists the new node", TIMEOUT, || {
         let verdict = get(&format!("{}/v1/cluster", donor.url))?["verdict"].to_string();
         check(verdict.contains("frozen is joining"), || verdict.clone())

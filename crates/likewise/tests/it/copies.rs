@@ -95,12 +95,7 @@ fn a_write_that_no_other_zone_confirms_has_an_unknown_outcome() {
     let second = setup("b1", folder.path()).join(&first.address).start();
     first.wait_until_ready();
     second.pause();
-    // The signal may take a moment to stop all threads of the peer.
-    let answer = wait_until("a write fails", TIMEOUT, || {
-        let answer = client(&first).put("/v1/posts/p/likes/ann");
-        check(answer.status != 200, || "the peer still confirms writes".to_owned())?;
-        Ok(answer)
-    });
+    let answer = client(&first).put("/v1/posts/p/likes/ann");
     unavailable(&answer, "outcome-unknown");
     assert_eq!(answer.header("retry-after"), Some("1"));
 }
