@@ -1,17 +1,22 @@
 //! Clicks that wait in the sockets of a node while its process stands still.
 
 use std::net::{Shutdown, TcpStream};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use likewise_harness::client::{get, metric};
-use likewise_harness::node::Node;
-use likewise_harness::wait::{TIMEOUT, check, wait_until, wait_until_elapsed};
+use likewise_harness::node::{ANY_PORT, Node};
+use likewise_harness::wait::{SetOnDrop, TIMEOUT, check, wait_until, wait_until_elapsed};
 use serde_json::{Value, json};
 
 use super::{REDIS, address_of, first_line, open, redis_address};
 
 /// A node takes more than a second for a pause.
 const PAUSE: Duration = Duration::from_millis(1_500);
+
+/// A node looks at the clock every 250 ms, so a stall of 750 ms can look like a pause. The test can only measure its own
+/// stalls, which may be somewhat shorter than those of the node.
+const STALL: Duration = Duration::from_millis(600);
 
 /// The metric that counts the answered likes over HTTP.
 const HTTP_LIKES: &str = "likewise_http_request_duration_seconds_count{route=\"/v1/posts/{post}/likes/{user}\",method=\"PUT\"}";
@@ -35,11 +40,18 @@ fn answer(stream: TcpStream) -> String {
     first_line(stream, TIMEOUT).unwrap()
 }
 
-/// Starts a node, and lets its process stand still. The caller sends its requests, and then resumes the node.
-fn paused_node() -> Node {
-    let node = Node::start("unused".as_ref(), &[&REDIS[..], &["--in-memory"]].concat());
+/// Starts a node with a cluster port, because a node without a cluster never drops a click.
+fn start_node() -> Node {
+    let flags = ["--in-memory", "--cluster", ANY_PORT];
+    let node = Node::start("unused".as_ref(), &[&REDIS[..], &flags].concat());
     // The node watches for pauses only once it serves requests.
     node.wait_until_ready();
+    node
+}
+
+/// Starts a node, and lets its process stand still. The caller sends its requests, and then resumes the node.
+fn paused_node() -> Node {
+    let node = start_node();
     node.pause();
     wait_until_elapsed(Instant::now(), PAUSE);
     node
@@ -111,25 +123,58 @@ fn after_a_pause_no_click_in_a_long_queue_runs_if_its_client_has_gone() {
     assert_eq!(users(&node, "post"), json!([]));
 }
 
-/// The process is stopped for a moment, so that each client has surely gone when the node reads its click. A machine that
-/// stalls makes a pause of that moment, and the test then tries again.
+/// Runs `work`, and returns its result with the longest time for which the machine stalled meanwhile.
+fn with_longest_stall<T>(work: impl FnOnce() -> T) -> (T, Duration) {
+    const INTERVAL: Duration = Duration::from_millis(10);
+    let is_done = AtomicBool::new(false);
+    let mut last_wake = Instant::now();
+    std::thread::scope(|scope| {
+        let watcher = scope.spawn(|| {
+            let mut longest = Duration::ZERO;
+            while !is_done.load(Ordering::Relaxed) {
+                std::thread::sleep(INTERVAL);
+                let now = Instant::now();
+                longest = longest.max(now - last_wake);
+                last_wake = now;
+            }
+            longest
+        });
+        let result = {
+            let _done = SetOnDrop(&is_done);
+            work()
+        };
+        (result, watcher.join().unwrap())
+    })
+}
+
+/// Lets this many clients of each port click at a new node, and close at once. The node is stopped meanwhile, so that each
+/// client has surely gone when the node reads its click. Returns the likes, and for how long the node was stopped.
+fn click_and_close(clients: u32) -> (Value, Duration) {
+    let node = start_node();
+    let began = Instant::now();
+    node.pause();
+    for number in 0..clients {
+        drop(put(&node, "post", &format!("http-{number}")));
+        drop(sadd(&node, "post", &format!("redis-{number}")));
+    }
+    node.resume();
+    let stopped = began.elapsed();
+    wait_for_http_likes(&node, clients);
+    wait_for_commands(&node, clients);
+    let mut count = get(&format!("{}/v1/posts/post", node.url)).unwrap();
+    (count["likes"].take(), stopped)
+}
+
+/// A machine that stalls causes a real pause. Only the measured stall decides whether a run counts, and never its result.
 #[test]
 fn without_a_pause_the_click_of_a_client_that_closes_at_once_counts() {
     const CLIENTS: u32 = 10;
-    let node = Node::start("unused".as_ref(), &[&REDIS[..], &["--in-memory"]].concat());
-    let mut sent = 0;
-    wait_until("all clicks count", TIMEOUT, || {
-        let post = format!("post-{sent}");
-        node.pause();
-        for number in 0..CLIENTS {
-            drop(put(&node, &post, &format!("http-{number}")));
-            drop(sadd(&node, &post, &format!("redis-{number}")));
-        }
-        node.resume();
-        sent += CLIENTS;
-        wait_for_http_likes(&node, sent);
-        wait_for_commands(&node, sent);
-        let count = get(&format!("{}/v1/posts/{post}", node.url))?;
-        check(count["likes"] == 2 * CLIENTS, || count.to_string())
+    let likes = wait_until("the machine runs without a stall", TIMEOUT, || {
+        let ((likes, stopped), stall) = with_longest_stall(|| click_and_close(CLIENTS));
+        check(stopped + stall < STALL, || {
+            format!("stopped for {stopped:?}, stalled for {stall:?}")
+        })?;
+        Ok(likes)
     });
+    assert_eq!(likes, 2 * CLIENTS);
 }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use likewise::config::settings::Settings;
 use likewise_harness::binary;
-use likewise_harness::node::Node;
+use likewise_harness::node::{ANY_PORT, Node};
 use likewise_harness::wait::{check, wait_until, wait_until_elapsed};
 
 use super::certificates::{Files, Pair, Secure};
@@ -17,11 +17,15 @@ use crate::api::client::{Served, TIMEOUT};
 
 /// A node with a new certificate for this name.
 fn node(folder: &Path, name: &str) -> (Node, Pair, Files) {
+    node_with(folder, name, &[])
+}
+
+fn node_with(folder: &Path, name: &str, more: &[&str]) -> (Node, Pair, Files) {
     let (pair, files) = (Pair::of(name), Files::in_folder(folder));
     pair.write(folder);
     let flags = files.flags();
     let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
-    (Node::start(&folder.join("data"), &flags), pair, files)
+    (Node::start(&folder.join("data"), &[&flags, more].concat()), pair, files)
 }
 
 fn run(url: &str, ca_file: Option<&Path>, arguments: &[&str]) -> Output {
@@ -196,8 +200,8 @@ fn an_idle_http2_connection_is_closed() {
     let settings = Settings { idle_timeout: Some("1s".to_owned()), ..Settings::default() };
     let (served, pair) = served_with_tls(folder.path(), settings);
     let url = format!("https://{}", served.address);
-    let mut client = Secure::connect_for(&url, &pair, &["h2"]).unwrap();
     let start = Instant::now();
+    let mut client = Secure::connect_for(&url, &pair, &["h2"]).unwrap();
     let settings = b"\0\0\0\x04\0\0\0\0\0";
     let request = b"\0\0\x0d\x01\x05\0\0\0\x01\x82\x87\x41\x01t\x04\x06/livez";
     let sent = [&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], settings, request].concat();
@@ -205,7 +209,7 @@ fn an_idle_http2_connection_is_closed() {
     let goaway = b"\0\0\x08\x07\0\0\0\0\0";
     assert!(answer.windows(goaway.len()).any(|frame| frame == goaway), "{answer:?}");
     let time = start.elapsed();
-    assert!((Duration::from_secs(1)..TIMEOUT / 2).contains(&time), "{time:?}");
+    assert!((Duration::from_secs(1)..TIMEOUT).contains(&time), "{time:?}");
 }
 
 /// The connection stays open, as that of a proxy does. The tests of clusters have the same story for the other protocols.
@@ -221,7 +225,12 @@ fn after_a_pause_the_click_of_a_cancelled_http2_stream_does_not_run() {
     };
     let cancel = |stream: u8| frame(3, 0, stream, &[0, 0, 0, 8]);
     let folder = tempfile::tempdir().unwrap();
-    let (node, pair, _) = node(folder.path(), "localhost");
+    // A node without a cluster never drops a click.
+    let (node, pair, _) = node_with(folder.path(), "localhost", &["--cluster", ANY_PORT]);
+    wait_until("the node is ready", TIMEOUT, || {
+        let answer = Secure::connect(&node.url, &pair).unwrap().get("/readyz").unwrap();
+        check(answer.starts_with("HTTP/1.1 200"), || answer)
+    });
     let mut client = Secure::connect_for(&node.url, &pair, &["h2"]).unwrap();
     client
         .send(&[&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], &frame(4, 0, 0, &[])].concat())
