@@ -126,17 +126,18 @@ async fn sighup_reloads_and_does_not_end_the_process() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("number");
     std::fs::write(&file, "1").unwrap();
-    let (reloader, number) = number(&file);
-    let (without, _) = (Reloader::new().unwrap(), ());
-    let tasks = [tokio::spawn(reloader.run()), tokio::spawn(without.run())];
+    let (mut reloader, number) = number(&file);
     std::fs::write(&file, "22").unwrap();
+    // The periodic check now sees no change, so only the signal can cause a reload.
+    reloader.watched[0].loaded = marks(std::slice::from_ref(&file));
+    let without = Reloader::new().unwrap();
+    let tasks = [tokio::spawn(reloader.run()), tokio::spawn(without.run())];
     rustix::process::kill_process(rustix::process::getpid(), rustix::process::Signal::HUP).unwrap();
     let loaded = async {
         while *number.now() != 22 {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    // Less than one interval, so the signal caused it.
-    tokio::time::timeout(CHECK_INTERVAL, loaded).await.unwrap();
+    tokio::time::timeout(Duration::from_secs(60), loaded).await.unwrap();
     assert!(tasks.iter().all(|task| !task.is_finished()));
 }

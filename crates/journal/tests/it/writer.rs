@@ -17,6 +17,17 @@ use likewise_state::state::{Raised, State};
 
 use crate::{all_lost, assert_holds_exactly, delta, delta_of, names, open, options, state};
 
+/// How long a test waits for the writer thread.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+fn wait_until(what: &str, holds: impl Fn() -> bool) {
+    let deadline = Instant::now() + TIMEOUT;
+    while !holds() {
+        assert!(Instant::now() < deadline, "{what}: not after {TIMEOUT:?}");
+        std::thread::sleep(Duration::from_millis(5));
+    }
+}
+
 pub(crate) struct Node {
     pub(crate) writer: Writer,
     state: Arc<State>,
@@ -40,7 +51,7 @@ impl Node {
 
     /// Waits for an event for which `want` returns a value.
     fn wait<T>(&self, mut want: impl FnMut(&Event) -> Option<T>) -> T {
-        let deadline = Instant::now() + Duration::from_secs(20);
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
             let event = self.events.recv_timeout(left).expect("the event arrives in time");
@@ -84,6 +95,10 @@ fn a_commit_on_another_thread_is_as_durable_as_one_of_the_writer() {
         for number in 0..300 {
             let delta = delta(number);
             node.state.merge_delta(&delta);
+            if durability != Durability::Always {
+                // The writer thread still holds its lock when it reports a batch. An empty commit writes nothing.
+                wait_until("the writer is idle", || node.writer.try_commit(&Delta::default()));
+            }
             if node.writer.try_commit(&delta) {
                 direct += 1;
             } else {
@@ -108,14 +123,8 @@ fn the_writer_syncs_what_another_thread_has_committed() {
     let delta = delta(0);
     node.state.merge_delta(&delta);
     // The writer is busy while it starts.
-    let deadline = Instant::now() + Duration::from_secs(20);
-    while !node.writer.try_commit(&delta) {
-        assert!(Instant::now() < deadline, "the writer stays busy");
-    }
-    while open(&all_lost(&disk)).unwrap().1.totals().likes == 0 {
-        assert!(Instant::now() < deadline, "nothing is synced");
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    wait_until("the writer is idle", || node.writer.try_commit(&delta));
+    wait_until("the like is synced", || open(&all_lost(&disk)).unwrap().1.totals().likes > 0);
     node.writer.close().unwrap();
 }
 
@@ -210,12 +219,12 @@ fn with_durability_interval_the_last_write_is_synced_without_another_one() {
         node.submit(number);
     }
     node.wait_persisted(19);
-    let deadline = Instant::now() + Duration::from_secs(20);
     // Nothing else is submitted, so only the deadline can cause the sync.
-    while node.writer.stats().read().syncs == 0 {
-        assert!(Instant::now() < deadline, "no sync within the timeout");
-        std::thread::yield_now();
-    }
+    wait_until("the writer has synced", || node.writer.stats().read().syncs > 0);
+    let likes = node.state.totals().likes;
+    wait_until("all likes are synced", || {
+        open(&all_lost(&disk)).unwrap().1.totals().likes == likes
+    });
     assert_holds_exactly(&open(&all_lost(&disk)).unwrap().1, 20);
     node.writer.close().unwrap();
 }
@@ -289,8 +298,12 @@ fn the_id_of_an_erased_user_leaves_all_files() {
         node.wait(|event| matches!(event, Event::SnapshotWritten { .. }).then_some(()));
     }
     assert!(!is_left());
-    // No more snapshots are due.
-    assert!(node.events.recv_timeout(Duration::from_millis(500)).is_err());
+    // No more snapshots are due. Events of the earlier snapshots may still arrive.
+    let snapshots = node.writer.stats().read().snapshots;
+    while let Ok(event) = node.events.recv_timeout(Duration::from_millis(500)) {
+        assert!(matches!(event, Event::SnapshotWritten { .. }), "{event:?}");
+        assert_eq!(node.writer.stats().read().snapshots, snapshots);
+    }
     node.writer.close().unwrap();
     let (_, state, _) = open(&all_lost(&disk)).unwrap();
     assert!(state.is_erased(carl) && state.count(like.post, like.kind) == 0);

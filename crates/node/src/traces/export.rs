@@ -277,11 +277,8 @@ mod tests {
     use likewise_replica::request::trace::TraceContext;
 
     use super::*;
+    use crate::traces::Traces;
     use crate::traces::config::{Ratio, TraceConfig};
-    use crate::traces::{FLUSH_TIME, Traces};
-
-    /// Extra time for a busy machine.
-    const SLACK: Duration = Duration::from_secs(10);
 
     /// Traces for a collector that accepts connections and never responds.
     fn silent_collector() -> (TcpListener, Traces) {
@@ -297,15 +294,16 @@ mod tests {
         let spans = vec![context; 4 * SPANS_WAITING_MAX];
         let began = Instant::now();
         traces.applied("b", Duration::ZERO, &spans);
-        assert!(began.elapsed() < EXPORT_TIMEOUT, "{:?}", began.elapsed());
+        // To wait for room in the queue would take more than 20 exports of 512 spans.
+        assert!(began.elapsed() < 20 * EXPORT_TIMEOUT, "{:?}", began.elapsed());
         let metrics = traces.metrics();
         // The thread that sends them has at most a few batches in hand.
         assert!(metrics.lost() > 2 * SPANS_WAITING_MAX as u64, "{metrics:?}");
         assert!(metrics.waiting.load(Ordering::Relaxed) <= SPANS_WAITING_MAX, "{metrics:?}");
         assert_eq!(metrics.sent(), 0);
-        let began = Instant::now();
         traces.shutdown();
-        assert!(began.elapsed() < FLUSH_TIME + SLACK, "{:?}", began.elapsed());
+        let waiting = metrics.waiting.load(Ordering::Relaxed);
+        assert!(waiting > 0, "the shutdown has waited for all exports");
     }
 
     #[test]

@@ -22,7 +22,7 @@ async fn meet(
     tokio::join!(open(left, opener, b"I open", ONE), accept(right, accepter, b"I accept", ONE))
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn nodes_of_one_cluster_exchange_hellos() {
     let text = generate().unwrap();
     let secret = Secret::from_keys("c", &KeyFile::parse(Path::new("FILE"), &text).unwrap());
@@ -34,7 +34,7 @@ async fn nodes_of_one_cluster_exchange_hellos() {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn both_sides_report_another_cluster_and_another_secret() {
     let ours = Secret::for_tests("c", &["1"]);
     for (theirs, reason) in [
@@ -51,7 +51,7 @@ async fn both_sides_report_another_cluster_and_another_secret() {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn two_nodes_can_always_connect_while_keys_are_rotated() {
     let steps = [&["1"][..], &["1", "2"], &["2", "1"], &["2"]];
     for pair in steps.windows(2) {
@@ -85,7 +85,7 @@ async fn answer_to((oldest, newest): (u8, u8)) -> (Vec<u8>, Option<LinkError>) {
     (reply, accepted.err())
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_link_uses_the_newest_common_version_and_fails_without_one() {
     let (reply, _) = answer_to((1, 3)).await;
     assert_eq!(reply[4..], [ACCEPTED, 1, 1, 1]);
@@ -119,7 +119,7 @@ async fn spoken(opener: Versions, accepter: Versions) -> Option<u8> {
 }
 
 /// A rolling update: each release also speaks the previous version, so it can talk to its neighbours in either role.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn each_release_connects_to_the_previous_and_the_next_one() {
     let release = |newest: u8| Versions { oldest: newest.saturating_sub(1).max(1), newest };
     for newest in 1..=200 {
@@ -132,7 +132,7 @@ async fn each_release_connects_to_the_previous_and_the_next_one() {
     assert_eq!(spoken(release(3), release(1)).await, None);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn this_release_speaks_version_4_and_tells_how_to_update_older_peers() {
     let previous = Versions { oldest: 4, newest: 4 };
     assert_eq!(spoken(previous, Versions::SPOKEN).await, Some(4));
@@ -145,7 +145,7 @@ async fn this_release_speaks_version_4_and_tells_how_to_update_older_peers() {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn other_protocols_are_disconnected_without_a_reply() {
     for first in [&b"GET / HTTP/1.1\r\nHost: a\r\n\r\n"[..], &[0; 64], &[0xff; 64]] {
         let (mut left, right) = duplex(1 << 12);
@@ -158,7 +158,7 @@ async fn other_protocols_are_disconnected_without_a_reply() {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn arbitrary_bytes_after_the_preamble_end_in_an_error() {
     let secret = Secret::none("c");
     let mut random = SmallRng::seed_from_u64(7);
@@ -182,12 +182,12 @@ fn version_1_of_preamble_and_reply_is_as_it_was() {
 
 const PREAMBLE: &str = "4c576c000101fe031db4e79cae2fadf172fa0973aac4";
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_silent_connection_is_closed_after_the_preamble_timeout() {
     for said in [&b""[..], &MAGIC] {
         let (mut left, right) = duplex(1 << 12);
         left.write_all(said).await.unwrap();
-        let began = std::time::Instant::now();
+        let began = tokio::time::Instant::now();
         let accepted = accept(right, &Secret::none("c"), b"I accept", ONE).await;
         assert_eq!(accepted.err().unwrap().reason(), "silent");
         assert!(began.elapsed() >= PREAMBLE_TIMEOUT);

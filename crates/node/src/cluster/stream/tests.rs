@@ -23,7 +23,7 @@ fn frame(length: usize) -> Vec<u8> {
     (0..length).map(|at| (at * 31 % 251) as u8).collect()
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn frames_of_every_length_arrive_complete_and_in_order() {
     // Two buffers that split the bytes in odd positions, and one that holds everything.
     for buffer in [7, 1_000, 8 << 20] {
@@ -50,14 +50,14 @@ async fn frames_of_every_length_arrive_complete_and_in_order() {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_frame_that_is_too_long_is_rejected_before_it_is_sent() {
     let (mut left, _right) = pair(64).await;
     let error = left.writer.write(&vec![0; FRAME_BYTES_MAX + 1]).unwrap_err();
     assert!(error.to_string().contains("4194305"), "{error}");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_frame_that_claims_to_be_too_long_is_rejected_before_it_is_read() {
     let (mut left, mut right) = pair(1 << 16).await;
     // A faulty peer may announce more than the maximum.
@@ -67,7 +67,7 @@ async fn a_frame_that_claims_to_be_too_long_is_rejected_before_it_is_read() {
     assert!(matches!(error, LinkError::FrameTooLarge { bytes: 4_294_967_295, .. }), "{error}");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn reading_a_frame_is_cancel_safe() {
     let (mut left, mut right) = pair(5).await;
     let sent = tokio::spawn(async move {
@@ -123,7 +123,7 @@ async fn tapped(change: impl FnOnce(&mut Vec<u8>)) -> Result<Option<Vec<u8>>, Li
     next.expect("a changed stream ends in time")
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_message_that_is_changed_in_transit_is_detected() {
     assert_eq!(tapped(|_| {}).await.unwrap().unwrap(), b"a frame to be changed");
     for at in 0..43 {
