@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 pub(crate) mod access;
 mod bulk;
 pub(crate) mod client;
+pub(crate) mod clock;
 mod deletion;
 mod erasure;
 mod kinds;
@@ -18,7 +19,7 @@ mod restore;
 mod shards;
 mod streams;
 mod times;
-mod visitors;
+pub(crate) mod visitors;
 
 use client::{Client, Served};
 

@@ -76,7 +76,7 @@ fn commands_support_consistency_levels() {
     let node = Node::start(folder.path(), &["--voters", "tested"]);
     let url = &node.url;
     let asking = |words: &[&'static str]| {
-        let level = ["--consistency", "linearizable", "--timeout", "10s"];
+        let level = ["--consistency", "linearizable", "--timeout", "30s"];
         output(url, &[words, &level].concat())
     };
     assert_eq!(asking(&["like", "p", "ann"]), "ann likes p: version 1\n");
@@ -248,7 +248,8 @@ fn a_command_waits_until_the_id_is_on_no_disk() {
     output(&node.url, &["like", "p", "carl"]);
     let erased = run(&node.url, &["erase", "carl", "--wait"]);
     assert_eq!(erased.stdout, "carl is erased, with 1 like\nno member has the id any more\n");
-    assert!(erased.stderr.contains("(on its disk)"), "{erased:?}");
+    let user = likewise_harness::client::get(&format!("{}/v1/users/carl", node.url)).unwrap();
+    assert_eq!(user["on_disk"], false, "{user}");
     assert!(erased.stderr.contains("confirmed by "), "{erased:?}");
     assert_eq!(output(&node.url, &["erase", "carl", "--undo"]), "carl can like posts\n");
 }
@@ -268,17 +269,30 @@ fn a_clear_takes_a_kind_and_deletions_take_a_consistency() {
     }
 }
 
-#[test]
-fn a_waiting_erasure_names_a_voter_that_is_no_member() {
-    let cluster = Cluster::start_with(2, &["--erase-within", "1s", "--voters", "a,b,c"]);
+/// Asserts that `erase carl --wait` gives this reason for waiting.
+fn assert_erasure_waits(node: &Node, reason: &str) {
     let mut command = binary::command();
-    command.args(["erase", "carl", "--wait", "--url", &cluster.nodes[0].url]);
+    command.args(["erase", "carl", "--wait", "--url", &node.url]);
     let log = Log::default();
     let _erase =
         Process::start(command.stdout(Stdio::piped()).stderr(Stdio::piped()), &log).unwrap();
-    let is_about_voter = |line: &String| line.contains("waiting for c (a voter");
-    let found = log.wait_for(0, TIMEOUT, |lines| lines.iter().position(is_about_voter));
+    let has_reason = |line: &String| line.contains(reason);
+    let found = log.wait_for(0, TIMEOUT, |lines| lines.iter().position(has_reason));
     assert!(found.is_some(), "{:?}", log.from(0));
+}
+
+#[test]
+fn a_waiting_erasure_says_that_a_disk_has_the_id() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(folder.path(), &["--erase-within", "24h"]);
+    output(&node.url, &["like", "p", "carl"]);
+    assert_erasure_waits(&node, "(on its disk)");
+}
+
+#[test]
+fn a_waiting_erasure_names_a_voter_that_is_no_member() {
+    let cluster = Cluster::start_with(2, &["--erase-within", "1s", "--voters", "a,b,c"]);
+    assert_erasure_waits(&cluster.nodes[0], "waiting for c (a voter");
 }
 
 #[test]

@@ -2,11 +2,10 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use likewise::open_files;
 use likewise_harness::node::{Node, Setup};
-use likewise_harness::wait::wait_until_elapsed;
 use likewise_server::limits::ServeLimits;
 
 use crate::api::client::{Client, Served};
@@ -40,14 +39,17 @@ fn streams_until_refused(address: SocketAddr, path: &str) -> (Vec<Client>, Strin
 
 #[test]
 fn the_longest_idle_connection_gives_way_to_a_new_one() {
-    let served = Served::with_limits(ServeLimits { connections_max: 3, ..ServeLimits::default() });
+    let served =
+        Served::with_stoppable_clock(ServeLimits { connections_max: 3, ..ServeLimits::default() });
     let mut stream = served.client();
     assert_eq!(stream.request_head("GET", STREAM, &[]).status, 200);
+    let clock = served.stop_clock();
     let [mut older, mut newer] = [served.client(), served.client()];
     for client in [&mut older, &mut newer] {
         assert_eq!(client.get("/v1/posts/viral").status, 200);
-        wait_until_elapsed(Instant::now(), Duration::from_millis(500));
+        clock.advance(Duration::from_millis(500));
     }
+    clock.resume();
     assert_eq!(served.client().put("/v1/posts/viral/likes/ann").status, 200);
     assert!(older.is_closed());
     assert!(newer.get("/metrics").text().contains("likewise_http_connections_replaced_total 1\n"));
@@ -79,7 +81,8 @@ mod memory {
     const USED: &str = "likewise_memory_used_bytes";
 
     fn small_node() -> Node {
-        named("unused".as_ref()).with(&["--in-memory", "--memory-max", "64MiB"]).start()
+        let flags = ["--in-memory", "--memory-max", "64MiB", "--idle-timeout", "1h"];
+        named("unused".as_ref()).with(&flags).start()
     }
 
     /// Adds likes until nine tenths of the capacity are in use, or until the readers that `gauge` counts are few.
@@ -113,8 +116,13 @@ mod memory {
     fn idle_connections_give_their_memory_to_likes() {
         open_files::raise_limit(Some(0));
         let node = small_node();
-        let mut readers = Vec::from_iter((0..600).map(|_| Client::connect(address(&node))));
-        readers.iter_mut().for_each(|reader| assert_eq!(reader.get("/livez").status, 200));
+        // Each reader asks at once, because the node soon closes a connection that has never had a request.
+        let connect = || {
+            let mut reader = Client::connect(address(&node));
+            assert_eq!(reader.get("/livez").status, 200);
+            reader
+        };
+        let _readers: Vec<Client> = std::iter::repeat_with(connect).take(600).collect();
         fill_until_few(&node, "likewise_http_connections");
         assert!(metric(&node.url, "likewise_http_connections_replaced_total").unwrap() >= 300.0);
     }

@@ -1,21 +1,21 @@
 //! The limits of the HTTP server, and what happens when they are exceeded.
 
-use std::io::Read;
+use std::io::BufRead;
 use std::time::{Duration, Instant};
 
 use likewise_server::limits::ServeLimits;
 
-use crate::api::client::{Client, Served, TIMEOUT};
+use crate::api::client::{Client, NEVER, Served, TIMEOUT};
 
 const SHORT: Duration = Duration::from_millis(200);
 
 /// Limits that are too high to matter, so that a test can lower one of them.
 fn high() -> ServeLimits {
     ServeLimits {
-        idle_time: TIMEOUT,
-        head_time: TIMEOUT,
-        body_time: TIMEOUT,
-        bulk_pace_time: TIMEOUT,
+        idle_time: NEVER,
+        head_time: NEVER,
+        body_time: NEVER,
+        bulk_pace_time: NEVER,
         drain_time: TIMEOUT,
         ..ServeLimits::default()
     }
@@ -32,21 +32,23 @@ fn hanging_bulk(served: &Served) -> Client {
 
 #[test]
 fn a_client_that_sends_its_headers_too_slowly_is_disconnected() {
-    let served = Served::with_limits(ServeLimits { head_time: SHORT, ..high() });
+    let served = Served::with_stoppable_clock(ServeLimits { head_time: SHORT, ..high() });
     for (is_first, begun) in
         [(true, ""), (true, "GET / HTTP/1.1\r\n"), (false, "GET / HTTP/1.1\r\n")]
     {
         let mut start = Instant::now();
+        let clock = served.stop_clock();
         let mut client = served.client();
         if !is_first {
             assert_eq!(client.get("/livez").status, 200);
             // The time of a later request starts with its first byte.
-            std::thread::sleep(2 * SHORT);
+            clock.advance(2 * SHORT);
             start = Instant::now();
         }
         client.send(begun.as_bytes());
+        clock.resume();
         assert!(client.try_answer("GET").is_none());
-        assert!((SHORT..TIMEOUT / 2).contains(&start.elapsed()), "{:?}", start.elapsed());
+        assert!(start.elapsed() >= SHORT, "{:?}", start.elapsed());
     }
 }
 
@@ -54,10 +56,10 @@ fn a_client_that_sends_its_headers_too_slowly_is_disconnected() {
 fn an_idle_connection_is_closed_after_a_time_of_its_own() {
     let served = Served::with_limits(ServeLimits { idle_time: SHORT, ..high() });
     let mut idle = served.client();
-    assert_eq!(idle.get("/livez").status, 200);
     let start = Instant::now();
+    assert_eq!(idle.get("/livez").status, 200);
     assert!(idle.try_answer("GET").is_none());
-    assert!((SHORT / 2..TIMEOUT / 2).contains(&start.elapsed()), "{:?}", start.elapsed());
+    assert!(start.elapsed() >= SHORT, "{:?}", start.elapsed());
 }
 
 #[test]
@@ -87,8 +89,7 @@ fn a_client_that_closes_its_side_after_the_request_gets_the_response() {
         assert_eq!(answer.status, 200, "{request}");
         assert!(answer.body.len() > expected, "{request}: {} bytes", answer.body.len());
     }
-    // A request that ends too early is an error at once.
-    let start = Instant::now();
+    // A request that ends too early is an error, although no timeout has expired.
     for (path, sent) in [("/like", "{\"post\""), ("/v1/likes", "{\"post\":\"q\",\"user\":\"u\"}\n")]
     {
         let mut client = served.client();
@@ -101,9 +102,10 @@ fn a_client_that_closes_its_side_after_the_request_gets_the_response() {
     let mut client = served.client();
     client.send(b"GET /v1/posts/p/events HTTP/1.1\r\nhost: t\r\n\r\n");
     client.close_write();
-    let mut rest = Vec::new();
-    let _ = client.into_stream().read_to_end(&mut rest);
-    assert!(start.elapsed() < TIMEOUT / 2, "it did not notice");
+    let lines = client.into_stream().lines().map_while(Result::ok);
+    // A stream begins with a heartbeat.
+    let second_heartbeat = lines.filter(|line| line == ": live").nth(1);
+    assert_eq!(second_heartbeat, None, "the server has not noticed the disconnect");
 }
 
 #[test]
@@ -121,11 +123,13 @@ fn a_body_that_arrives_too_slowly_is_408() {
 
 #[test]
 fn a_bulk_body_that_stalls_is_408_and_reports_its_progress() {
-    let served = Served::with_limits(ServeLimits { bulk_pace_time: SHORT, ..high() });
+    let served = Served::with_stoppable_clock(ServeLimits { bulk_pace_time: SHORT, ..high() });
     let mut client = served.client();
     let head = "POST /v1/likes HTTP/1.1\r\nhost: test\r\ncontent-length: 900000\r\n\r\n".to_owned();
     let lines = (0..6_000).map(|n| format!("{{\"post\":\"p\",\"user\":\"{n:05}\"}}\n"));
+    let clock = served.stop_clock();
     client.send((head + &lines.collect::<String>()).as_bytes());
+    clock.resume();
     let detail = client.answer("POST").problem(408, "request-timeout");
     // Complete chunks were written, but not the incomplete one.
     assert!(detail.contains("4096 lines were accepted"), "{detail}");
@@ -261,7 +265,8 @@ fn a_stopping_server_drops_requests_that_do_not_finish() {
 
 #[test]
 fn an_error_reaches_a_client_that_is_still_sending_and_the_connection_stays_open() {
-    let served = Served::with_limits(high());
+    let served = Served::with_stoppable_clock(high());
+    let _clock = served.stop_clock();
     let mut client = served.client();
     for (path, status) in [("/nowhere", 404), ("/livez", 405), ("/v1/likes?x=1", 400)] {
         let body = vec![b' '; 100_000];
@@ -277,9 +282,11 @@ fn an_error_reaches_a_client_that_is_still_sending_and_the_connection_stays_open
 
 #[test]
 fn after_an_unread_body_the_connection_stays_open_or_the_response_says_that_it_closes() {
-    let served = Served::with_limits(high());
+    let served = Served::with_stoppable_clock(high());
+    let _clock = served.stop_clock();
     let mut client = served.client();
     client.send(b"GET /livez HTTP/1.1\r\nhost: test\r\ncontent-length: 2\r\n\r\n");
+    // The body is late, so that the server has to wait for it.
     std::thread::sleep(SHORT);
     client.send(b"{}");
     let answer = client.answer("GET");

@@ -2,7 +2,6 @@
 
 use std::io::Write;
 use std::net::UdpSocket;
-use std::time::{Duration, Instant};
 
 use likewise_harness::node::{ANY_PORT, Setup};
 use likewise_harness::wait::TIMEOUT;
@@ -10,11 +9,8 @@ use likewise_harness::wait::TIMEOUT;
 /// The address of the name server, with the standard port.
 const SERVER: &str = "127.0.0.94";
 
-/// How long the node waits for the name server, in seconds: longer than the test may take.
-const LOOKUP_SECONDS: u32 = 30;
-
-/// How long a node without peers and requests may take to stop.
-const STOP_TIME: Duration = Duration::from_secs(10);
+/// With these options, a lookup takes 150 seconds. That is longer than the test waits for the node to stop.
+const OPTIONS: &str = "timeout:30 attempts:5";
 
 /// Binds the port of the name server, which needs root. It must succeed if `CI` is set.
 fn silent_server() -> Option<UdpSocket> {
@@ -35,7 +31,7 @@ fn a_name_server_that_never_answers_does_not_delay_shutdown() {
     let Some(server) = silent_server() else { return };
     let folder = tempfile::tempdir().unwrap();
     let resolver = folder.path().join("resolv.conf");
-    let text = format!("nameserver {SERVER}\noptions timeout:{LOOKUP_SECONDS} attempts:1\n");
+    let text = format!("nameserver {SERVER}\noptions {OPTIONS}\n");
     std::fs::write(&resolver, text).unwrap();
     let data = folder.path().join("data");
     let more = ["--cluster", ANY_PORT, "--join", "likes-9.likes.test:9293"];
@@ -45,7 +41,5 @@ fn a_name_server_that_never_answers_does_not_delay_shutdown() {
     let mut node = Setup::single(&data).with(&more).under(&under).start();
     server.set_read_timeout(Some(TIMEOUT)).unwrap();
     server.recv(&mut [0; 512]).expect("the node sent no lookup for its seed");
-    let begun = Instant::now();
     assert!(node.stop().success());
-    assert!(begun.elapsed() < STOP_TIME, "it took {:?}", begun.elapsed());
 }

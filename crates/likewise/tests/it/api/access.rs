@@ -60,6 +60,8 @@ fn with_settings(folder: &Path, more: Settings) -> Served {
         in_memory: Some(true),
         tokens_file: Some(tokens),
         jwks_file: Some(keys),
+        // Timed reads cost more on a busy machine.
+        visitor_work_per_minute: Some("1h".to_owned()),
         jwt_issuer: Some("https://issuer.example".to_owned()),
         jwt_audience: Some(vec!["likewise".to_owned()]),
         ..more
@@ -88,7 +90,7 @@ fn callers() -> Vec<(&'static str, Option<String>, &'static str)> {
         ("own user by EdDSA", bearer(golden("EdDSA")), "ann"),
         ("other user", bearer(signed(&claims("bob"))), "bob"),
         ("expired", bearer(changed("exp", json!(now() - 60))), "expired"),
-        ("not yet", bearer(changed("nbf", json!(now() + 60))), "not-yet-valid"),
+        ("not yet", bearer(changed("nbf", json!(now() + 3_600))), "not-yet-valid"),
         ("no end", bearer(changed("exp", Value::Null)), "claims"),
         ("no user", bearer(changed("sub", Value::Null)), "claims"),
         ("wrong issuer", bearer(changed("iss", json!("joe"))), "issuer"),

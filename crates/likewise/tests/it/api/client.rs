@@ -3,6 +3,7 @@
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpStream};
 use std::sync::Arc;
+use std::sync::mpsc::Sender;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -20,14 +21,24 @@ use likewise_server::http::middleware::MiddlewareConfig;
 use likewise_server::limits::ServeLimits;
 use likewise_state::state::{Keys, State};
 use serde_json::Value;
+use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::oneshot;
 
+use super::clock::{StoppedClock, stoppable_runtime};
+
 /// The timeout of every operation.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) const TIMEOUT: Duration = likewise_harness::wait::TIMEOUT;
+
+/// A timeout that no test reaches.
+pub(crate) const NEVER: Duration = Duration::from_hours(24);
+
+/// Completes when the server should stop.
+type ShutdownSignal = std::pin::Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// A server on a port that the system chooses. Dropping it stops it.
 pub(crate) struct Served {
     pub(crate) address: SocketAddr,
+    runtime: Handle,
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,
 }
@@ -40,7 +51,12 @@ impl Served {
 
     /// A complete server with these settings.
     pub(crate) fn start_with(config: Config) -> Self {
-        Self::run(async move |stopped, bound| {
+        Self::start_on(two_workers(), config)
+    }
+
+    /// A complete server with these settings, on this runtime.
+    pub(crate) fn start_on(runtime: Runtime, config: Config) -> Self {
+        Self::run_on(runtime, async move |stopped, bound| {
             let server = Server::bind(config).await.unwrap();
             bound.send(server.http_address()).unwrap();
             server.run(stopped).await.unwrap();
@@ -49,11 +65,16 @@ impl Served {
 
     /// Only the HTTP server, with these limits.
     pub(crate) fn with_limits(limits: ServeLimits) -> Self {
-        Self::with_limits_and_voters(limits, &[])
+        Self::http_on(two_workers(), limits, &[])
     }
 
-    /// Like [`Self::with_limits`], with these voters, if any. The node can't reach the other voters.
-    pub(crate) fn with_limits_and_voters(limits: ServeLimits, voters: &[&str]) -> Self {
+    /// Like [`Self::with_limits`], for a test that calls [`Self::stop_clock`].
+    pub(crate) fn with_stoppable_clock(limits: ServeLimits) -> Self {
+        Self::http_on(stoppable_runtime(), limits, &[])
+    }
+
+    /// Only the HTTP server, on this runtime and with these voters, if any. The node can't reach the other voters.
+    pub(crate) fn http_on(runtime: Runtime, limits: ServeLimits, voters: &[&str]) -> Self {
         let names = voters.iter().map(|&name| name.to_owned());
         let quorum = Voters::new(names).ok().map(|voters| QuorumConfig {
             voters,
@@ -61,7 +82,7 @@ impl Served {
             restarts: 1,
             persisted: None,
         });
-        Self::run(async move |stopped, bound| {
+        Self::run_on(runtime, async move |stopped, bound| {
             let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
             bound.send(listener.local_addr().unwrap()).unwrap();
             let (cluster, thread) = cluster(quorum);
@@ -71,29 +92,33 @@ impl Served {
         })
     }
 
-    pub(crate) fn run<F>(serve: F) -> Self
-    where
-        F: AsyncFnOnce(
-                std::pin::Pin<Box<dyn Future<Output = ()> + Send>>,
-                std::sync::mpsc::Sender<SocketAddr>,
-            ) + Send
-            + 'static,
-    {
+    /// Runs a server that the caller builds. `serve` must send its address, and end after the shutdown signal.
+    pub(crate) fn run(
+        serve: impl AsyncFnOnce(ShutdownSignal, Sender<SocketAddr>) + Send + 'static,
+    ) -> Self {
+        Self::run_on(two_workers(), serve)
+    }
+
+    fn run_on(
+        runtime: Runtime,
+        serve: impl AsyncFnOnce(ShutdownSignal, Sender<SocketAddr>) + Send + 'static,
+    ) -> Self {
         // As the binary does. macOS starts a process with 256 files, and the servers and clients of all tests share them.
         open_files::raise_limit(Some(0));
         let (stop, stopped) = oneshot::channel();
         let (bound, address) = std::sync::mpsc::channel();
+        let handle = runtime.handle().clone();
         let thread = std::thread::spawn(move || {
-            let runtime = tokio::runtime::Builder::new_multi_thread()
-                .worker_threads(2)
-                .enable_all()
-                .build()
-                .unwrap();
             let stopped = Box::pin(async { drop(stopped.await) });
             runtime.block_on(serve(stopped, bound));
         });
         let address = address.recv_timeout(TIMEOUT).unwrap();
-        Self { address, stop: Some(stop), thread: Some(thread) }
+        Self { address, runtime: handle, stop: Some(stop), thread: Some(thread) }
+    }
+
+    /// Stops the clock of a server that runs on a [`stoppable_runtime`].
+    pub(crate) fn stop_clock(&self) -> StoppedClock {
+        StoppedClock::new(self.runtime.clone())
     }
 
     /// Opens a connection.
@@ -121,6 +146,10 @@ impl Drop for Served {
             assert!(joined.is_ok() || std::thread::panicking(), "the server panicked");
         }
     }
+}
+
+fn two_workers() -> Runtime {
+    Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap()
 }
 
 fn cluster(quorum: Option<QuorumConfig>) -> (Cluster, NodeThread) {
@@ -152,7 +181,7 @@ impl Client {
         Self { stream: BufReader::new(stream) }
     }
 
-    /// Sends a body at once, instead of waiting up to 40 ms until the server acknowledges the head.
+    /// Sends all bytes at once, instead of waiting up to 40 ms until the server acknowledges earlier bytes.
     pub(crate) fn without_delay(self) -> Self {
         self.stream.get_ref().set_nodelay(true).unwrap();
         self
@@ -161,7 +190,7 @@ impl Client {
     /// A client with a tiny receive buffer. So unread data stays in the send buffer of the server, which has about 4
     /// MB.
     pub(crate) fn with_small_buffer(address: SocketAddr) -> Self {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build().unwrap();
+        let runtime = Builder::new_current_thread().enable_io().build().unwrap();
         let stream = runtime.block_on(async {
             let socket = tokio::net::TcpSocket::new_v4().unwrap();
             socket.set_recv_buffer_size(4 << 10).unwrap();
@@ -196,6 +225,18 @@ impl Client {
         headers: &[(&str, &str)],
         body: &[u8],
     ) -> Answer {
+        self.send_request(method, path, headers, body);
+        self.answer(method)
+    }
+
+    /// Sends a request in one piece. A server that refuses a request waits only briefly for a late body.
+    pub(crate) fn send_request(
+        &mut self,
+        method: &str,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: &[u8],
+    ) {
         let mut head = format!("{method} {path} HTTP/1.1\r\nhost: test\r\n");
         if !body.is_empty() {
             head += &format!("content-length: {}\r\n", body.len());
@@ -204,9 +245,7 @@ impl Client {
             head += &format!("{name}: {value}\r\n");
         }
         head += "\r\n";
-        self.send(head.as_bytes());
-        self.send(body);
-        self.answer(method)
+        self.send(&[head.as_bytes(), body].concat());
     }
 
     /// Sends a request without a body, and reads only the headers of the response. For endless responses.
@@ -253,7 +292,8 @@ impl Client {
         Some(answer)
     }
 
-    fn chunks(&mut self) -> Vec<u8> {
+    /// Reads a chunked body.
+    pub(crate) fn chunks(&mut self) -> Vec<u8> {
         let mut body = Vec::new();
         loop {
             let length = usize::from_str_radix(&self.line().unwrap(), 16).unwrap();

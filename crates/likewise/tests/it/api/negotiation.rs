@@ -1,9 +1,8 @@
 //! What caches, proxies, browsers and monitoring tools read from headers.
 
-use likewise::Config;
-use likewise::config::settings::Settings;
-
 use super::client::{Client, Served};
+use crate::crowd::named;
+use crate::sharded::address;
 
 fn accepting(client: &mut Client, path: &str, accept: &str) -> (u16, String, String) {
     let answer = client.request("GET", path, &[("accept", accept)], b"");
@@ -123,19 +122,12 @@ fn an_id_that_a_proxy_has_decoded_is_explained() {
 /// An `EventSource` stops for good after an error.
 #[test]
 fn a_browser_is_told_when_to_open_its_stream_again() {
-    let settings = Settings {
-        http: Some("127.0.0.1:0".to_owned()),
-        name: Some("test-node".to_owned()),
-        in_memory: Some(true),
-        drain_delay: Some("1s".to_owned()),
-        ..Settings::default()
-    };
-    let mut served = Served::start_with(Config::new(settings).unwrap());
-    let (mut browser, mut other) = (served.client(), served.client());
-    served.begin_shutdown();
-    while browser.get("/readyz").status == 200 {
-        std::thread::yield_now();
-    }
+    let mut node = named("unused".as_ref()).with(&["--in-memory", "--drain-delay", "5m"]).start();
+    node.wait_until_ready();
+    node.terminate();
+    node.wait_for_log("not ready any more");
+    let mut browser = Client::connect(address(&node));
+    let mut other = Client::connect(address(&node));
     for path in ["/v1/posts/p/events", "/v1/events", "/v1/cluster/events"] {
         let answer = browser.request("GET", path, &[("accept", "text/event-stream")], b"");
         assert_eq!((answer.status, answer.text()), (200, "retry: 3000\n\n"), "{path}");

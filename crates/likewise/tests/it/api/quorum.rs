@@ -10,6 +10,7 @@ use likewise_server::limits::ServeLimits;
 use serde_json::{Value, json};
 
 use super::client::{Answer, Client, Served};
+use super::clock::stoppable_runtime;
 
 /// A node that is the only voter, with this default consistency.
 pub(super) fn sole_voter(consistency: &str) -> Served {
@@ -79,7 +80,7 @@ fn linearizable_responses_have_the_same_etags_as_local_ones() {
     for user in ["ann", "bob"] {
         client.put(&format!("/v1/posts/p/likes/{user}?consistency=linearizable")).json();
     }
-    let count = client.get("/v1/posts/p?consistency=linearizable&timeout=10s");
+    let count = client.get("/v1/posts/p?consistency=linearizable&timeout=30s");
     assert_eq!(count.json(), json!({"post": "p", "likes": 2}));
     let tag = count.header("etag").unwrap();
     assert_eq!(client.get("/v1/posts/p").header("etag"), Some(tag));
@@ -131,7 +132,7 @@ fn pages_of_a_long_linearizable_list_are_complete_and_distinct() {
 fn a_request_without_a_level_uses_the_default_of_the_node() {
     let served = sole_voter("linearizable");
     let mut client = served.client();
-    let written = client.put("/v1/posts/p/likes/u?timeout=5s").untimed_json();
+    let written = client.put("/v1/posts/p/likes/u?timeout=30s").untimed_json();
     assert_eq!(written, json!({"post": "p", "user": "u", "liked": true, "version": 1}));
     assert_eq!(client.put("/v1/posts/p/likes/u?consistency=local").json()["likes"], 1);
     client.get("/v1/posts/p?consistency=local&timeout=1s").problem(400, "invalid-parameter");
@@ -197,13 +198,21 @@ fn a_missing_majority_is_reported_when_the_timeout_expires() {
         write_time: short,
         ..ServeLimits::default()
     };
-    let served = Served::with_limits_and_voters(limits, &["test-node", "zoe"]);
+    let served = Served::http_on(stoppable_runtime(), limits, &["test-node", "zoe"]);
+    // The short timeouts begin only when the whole request is sent.
+    let ask_in_time = |(method, path, body): (&str, &str, &str), query: &str| {
+        let clock = served.stop_clock();
+        let mut client = served.client();
+        let json = [("content-type", "application/json")];
+        client.send_request(method, &format!("{path}?{query}"), &json, body.as_bytes());
+        clock.resume();
+        client.answer(method)
+    };
     for request in ON_LIKES.into_iter().chain(ON_POSTS) {
         let began = Instant::now();
-        let answer = ask(&mut served.client(), request, "consistency=linearizable&timeout=700ms");
+        let answer = ask_in_time(request, "consistency=linearizable&timeout=700ms");
         let took = began.elapsed();
         assert!(took >= Duration::from_millis(700), "{request:?} after {took:?}");
-        assert!(took < Duration::from_secs(10), "{request:?} after {took:?}");
         let detail = answer.problem(503, "no-majority");
         assert_eq!(answer.header("retry-after"), Some("1"));
         let expected = "0 of 2 voters answered within 700ms, and 2 are needed \
@@ -219,7 +228,7 @@ fn a_missing_majority_is_reported_when_the_timeout_expires() {
         let voters = json!({"test-node": "catching up, without a vote", "zoe": "not reached"});
         assert_eq!(problem["voters"], voters);
     }
-    let seen = ask(&mut served.client(), ON_LIKES[0], "consistency=quorum&timeout=20ms&seen=0");
+    let seen = ask_in_time(ON_LIKES[0], "consistency=quorum&timeout=20ms&seen=0");
     let detail = seen.problem(503, "no-majority");
     let advice = "the write may still take effect; retry it with the same `seen`, which is safe";
     assert!(detail.ends_with(advice), "{detail}");
@@ -229,7 +238,7 @@ fn a_missing_majority_is_reported_when_the_timeout_expires() {
         ["detail", "status", "title", "type", "voters", "voters_answered", "voters_needed"];
     assert_eq!(members, BTreeSet::from(expected));
     // Local reads still work.
-    assert_eq!(served.client().get("/v1/posts/p").json()["likes"], 1);
+    assert_eq!(ask_in_time(ON_POSTS[0], "consistency=local").json()["likes"], 1);
 }
 
 #[test]

@@ -15,7 +15,7 @@ use likewise_state::length::CausalLength;
 use likewise_state::state::{Keys, State};
 use serde_json::json;
 
-use super::client::{Answer, Client, Served, TIMEOUT};
+use super::client::{Answer, Client, NEVER, Served, TIMEOUT};
 
 /// The parts of a backup with this number of likes, each with version 3.
 fn parts(likes: usize) -> Vec<Part> {
@@ -199,7 +199,7 @@ fn a_restore_that_stalls_is_408() {
 
 /// A node whose backup is larger than the socket buffers.
 fn with_large_backup(limits: ServeLimits) -> Served {
-    let served = Served::with_limits(limits);
+    let served = Served::with_stoppable_clock(limits);
     let (mut writer, mut body) = Writer::begin(&Header::default());
     let mut noise = 0x9e37_79b9_7f4a_7c15_u64;
     for _ in 0..40_000 {
@@ -222,7 +222,9 @@ fn with_large_backup(limits: ServeLimits) -> Served {
 #[test]
 fn a_client_that_does_not_read_its_backup_is_disconnected() {
     let time = Duration::from_secs(1);
-    let served = with_large_backup(ServeLimits { backup_block_time: time, ..Default::default() });
+    let limits = ServeLimits { backup_block_time: time, stall_time: NEVER, ..Default::default() };
+    let served = with_large_backup(limits);
+    let clock = served.stop_clock();
     let mut hanging: Vec<Client> =
         (0..2).map(|_| Client::with_small_buffer(served.address)).collect();
     for client in &mut hanging {
@@ -230,23 +232,22 @@ fn a_client_that_does_not_read_its_backup_is_disconnected() {
         assert_eq!(client.status(), 200);
     }
     // Both slots are in use until the node disconnects the clients.
-    let mut client = served.client();
-    let end = std::time::Instant::now() + TIMEOUT;
-    let mut refusals = 0;
-    let backup = loop {
-        let answer = client.get("/v1/backup");
-        if answer.status == 200 && refusals > 0 {
-            break answer;
-        }
-        if answer.status != 200 {
-            let detail = answer.problem(503, "overloaded");
-            assert!(detail.contains("limit of 2 backups"), "{detail}");
-            refusals += 1;
-        }
-        assert!(std::time::Instant::now() < end, "{refusals} refusals");
-    };
+    let detail = served.client().get("/v1/backup").problem(503, "overloaded");
+    assert!(detail.contains("limit of 2 backups"), "{detail}");
+    let backup = wait_until("both slots are free", TIMEOUT, || {
+        clock.advance(time);
+        let mut first = served.client();
+        let status = first.request_head("GET", "/v1/backup", &[]).status;
+        check(status == 200, || "no slot is free".to_owned())?;
+        // The first client keeps its slot until it reads its backup.
+        let status = served.client().request_head("GET", "/v1/backup", &[]).status;
+        let backup = first.chunks();
+        check(status == 200, || "only one slot is free".to_owned())?;
+        Ok(backup)
+    });
+    clock.resume();
     let mut reader = Reader::default();
-    reader.push(&backup.body);
+    reader.push(&backup);
     let mut entries = 0;
     while let Some(part) = reader.next_part().unwrap() {
         if let Content::Block(delta) = part.content {

@@ -17,7 +17,7 @@ use crate::sharded;
 mod pools;
 
 /// For tests of other budgets: timed reads cost more on a busy machine.
-const ANY_WORK: &str = "--visitor-work-per-minute=1h";
+pub(crate) const ANY_WORK: &str = "--visitor-work-per-minute=1h";
 
 /// Starts nodes with JWTs and an admin token.
 fn start_with<T>(more: &[&str], start: impl FnOnce(&TempDir, &[&str]) -> T) -> (T, TempDir) {
@@ -186,8 +186,9 @@ fn neither_races_unlikes_nor_restarts_give_more_kinds() {
 
 #[test]
 fn kinds_are_counted_in_the_shard_that_holds_the_post() {
-    let ((nodes, _data), _folder) =
-        start_with(&["--visitor-kinds-max=3"], |_, flags| sharded::start(&["a1", "b1"], flags));
+    let ((nodes, _data), _folder) = start_with(&["--visitor-kinds-max=3", ANY_WORK], |_, flags| {
+        sharded::start(&["a1", "b1"], flags)
+    });
     for node in &nodes {
         wait_until("both shards answer", TIMEOUT, || {
             let answer = connect(node, "admin").send("GET /v1/top", "");

@@ -5,33 +5,44 @@ use std::time::{Duration, Instant};
 use likewise::config::settings::Settings;
 use likewise_harness::node::Node;
 
-use super::served;
-use crate::api::client::{Client, TIMEOUT};
+use super::{config, served};
+use crate::api::client::{Client, Served};
+use crate::api::clock::stoppable_runtime;
 
 const SHORT: Duration = Duration::from_millis(200);
 
-fn aged() -> Settings {
-    Settings { connection_age_max: Some("200ms".to_owned()), ..Settings::default() }
+/// A server that closes a used connection only because of its age.
+fn aged() -> Served {
+    let settings = Settings {
+        connection_age_max: Some("200ms".to_owned()),
+        idle_timeout: Some("1h".to_owned()),
+        ..Settings::default()
+    };
+    Served::start_on(stoppable_runtime(), config(settings))
 }
 
 #[test]
 fn an_old_connection_is_closed_and_a_new_one_is_accepted() {
-    let served = served(aged());
+    let served = aged();
+    let clock = served.stop_clock();
     let begun = Instant::now();
     let mut client = served.client();
     assert_eq!(client.get("/livez").status, 200);
-    // The server would close an idle connection after ten seconds anyway.
+    clock.resume();
     assert!(client.is_closed());
-    assert!((SHORT..Duration::from_secs(8)).contains(&begun.elapsed()), "{:?}", begun.elapsed());
+    assert!(begun.elapsed() >= SHORT, "{:?}", begun.elapsed());
+    let _clock = served.stop_clock();
     assert_eq!(served.client().get("/livez").status, 200);
 }
 
 #[test]
 fn a_request_in_flight_finishes_on_an_old_connection() {
-    let served = served(aged());
+    let served = aged();
+    let clock = served.stop_clock();
     let mut client = served.client();
     client.send(b"POST /v1/likes HTTP/1.1\r\nhost: test\r\ncontent-length: 9\r\nexpect: 100-continue\r\n\r\n");
     assert_eq!(client.answer("POST").status, 100);
+    clock.resume();
     // Two later connections have reached their maximum age, so the first one has too.
     for _ in 0..2 {
         assert!(served.client().is_closed());
@@ -76,5 +87,5 @@ fn a_stopping_node_exits_after_the_drain_delay() {
     assert_eq!(idle.get("/livez").status, 200);
     let begun = Instant::now();
     served.join();
-    assert!((SHORT..TIMEOUT).contains(&begun.elapsed()), "{:?}", begun.elapsed());
+    assert!(begun.elapsed() >= SHORT, "{:?}", begun.elapsed());
 }

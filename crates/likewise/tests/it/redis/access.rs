@@ -8,6 +8,7 @@ use likewise_harness::wait::TIMEOUT;
 use super::client::{Client, Reply, node};
 use crate::access::{replace, written};
 use crate::api::access::{line, token};
+use crate::api::visitors::ANY_WORK;
 
 #[test]
 fn a_client_must_authenticate_first() {
@@ -43,7 +44,7 @@ fn a_client_must_authenticate_first() {
 fn a_user_can_write_only_their_own_likes() {
     let folder = tempfile::tempdir().unwrap();
     let (_, argument) = written(folder.path(), "jwks", JWKS);
-    let node = node(&["--jwks-file", &argument, "--jwt-audience", "likewise"]);
+    let node = node(&["--jwks-file", &argument, "--jwt-audience", "likewise", ANY_WORK]);
     let mut client = Client::of(&node);
     let jwt = signed(&claims("ann"));
     assert_eq!(client.say(&format!("AUTH {jwt}")), "+OK");

@@ -8,6 +8,7 @@ use rand::{RngExt, SeedableRng};
 
 use super::client::{Client, Redis, Reply, command, node};
 use crate::access::written;
+use crate::api::visitors::ANY_WORK;
 
 /// A random command on one of a few posts. Few users and times make ties likely.
 fn random_command(rng: &mut SmallRng) -> Vec<String> {
@@ -143,7 +144,7 @@ fn all_writes_of_a_pipeline_are_batched_in_order() {
 fn a_user_can_set_only_the_times_of_their_own_likes() {
     let folder = tempfile::tempdir().unwrap();
     let (_, argument) = written(folder.path(), "jwks", JWKS);
-    let node = node(&["--jwks-file", &argument, "--jwt-audience", "likewise"]);
+    let node = node(&["--jwks-file", &argument, "--jwt-audience", "likewise", ANY_WORK]);
     let mut client = Client::of(&node);
     assert_eq!(client.say("ZADD p 1 ann"), "-NOAUTH Authentication required.");
     assert_eq!(client.say(&format!("AUTH {}", signed(&claims("ann")))), "+OK");

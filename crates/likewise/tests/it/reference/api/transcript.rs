@@ -33,27 +33,29 @@ struct Run<'a> {
 }
 
 /// Returns the Markdown of an example.
-///
-/// The example runs again if midnight has passed meanwhile, or if the nodes of a busy machine were not yet in touch.
 pub(super) fn record(example: &Example, operation: Operation<'_>) -> String {
-    wait_until(&format!("the example of {} runs", operation.id), TIMEOUT, || {
+    // Some examples show the likes of each day, so an example must begin and end on the same day.
+    let stand_ins = wait_until("midnight has passed", 2 * TIMEOUT, || {
         let stand_ins = StandIns::new();
-        let mut run = Run {
-            operation,
-            stream: None,
-            nodes: example.stage.start(),
-            stand_ins,
-            next: String::new(),
-            saved: Vec::new(),
-            has_called: false,
-            text: String::new(),
-        };
-        example.steps.iter().try_for_each(|&step| run.step(step))?;
-        assert!(run.has_called, "the example of {} does not show that route", operation.id);
-        let is_same_day = midnight(run.stand_ins.begun) == midnight(SystemTime::now());
-        check(is_same_day, || "a new day has begun".to_owned())?;
-        Ok(run.text + if run.stream.is_some() { "```\n" } else { "" })
-    })
+        let is_same_day = midnight(stand_ins.begun) == midnight(SystemTime::now() + TIMEOUT);
+        check(is_same_day, || "a new day is about to begin".to_owned())?;
+        Ok(stand_ins)
+    });
+    let mut run = Run {
+        operation,
+        stream: None,
+        nodes: example.stage.start(),
+        stand_ins,
+        next: String::new(),
+        saved: Vec::new(),
+        has_called: false,
+        text: String::new(),
+    };
+    for &step in example.steps {
+        run.step(step);
+    }
+    assert!(run.has_called, "the example of {} does not show that route", operation.id);
+    run.text + if run.stream.is_some() { "```\n" } else { "" }
 }
 
 /// The method, the target and the ending of a request.
@@ -75,12 +77,12 @@ fn check_settled(status: u16, body: &[u8]) -> Result<(), String> {
 }
 
 impl Run<'_> {
-    fn step(&mut self, step: Step) -> Result<(), String> {
+    fn step(&mut self, step: Step) {
         match step {
-            Step::Prepare(request) => drop(self.call(request, true)?),
+            Step::Prepare(request) => drop(self.call(request, true)),
             Step::Show(caption, request) | Step::Refuse(caption, request) => {
                 self.write_request(caption, request, "");
-                let (exchange, body) = self.call(request, matches!(step, Step::Show(..)))?;
+                let (exchange, body) = self.call(request, matches!(step, Step::Show(..)));
                 self.write_head(request, &exchange);
                 self.write_body(request, &exchange, &body);
                 self.text += "```\n";
@@ -95,7 +97,6 @@ impl Run<'_> {
             Step::Hear(name) => self.write_event(name),
             Step::StopPeer => self.nodes.stop_peer(),
         }
-        Ok(())
     }
 
     fn send(&self, request: &str) -> Exchange {
@@ -110,10 +111,20 @@ impl Run<'_> {
     }
 
     /// Sends a request, and returns the response with its body.
-    fn call(&mut self, request: &str, must_succeed: bool) -> Result<(Exchange, Vec<u8>), String> {
-        let mut exchange = self.send(request);
-        let (status, body) = (exchange.head.status, exchange.body());
-        check_settled(status, &body)?;
+    fn call(&mut self, request: &str, must_succeed: bool) -> (Exchange, Vec<u8>) {
+        let send_once = || -> Result<(Exchange, Vec<u8>), String> {
+            let mut exchange = self.send(request);
+            let body = exchange.body();
+            check_settled(exchange.head.status, &body)?;
+            Ok((exchange, body))
+        };
+        // A request that changes nothing can poll until the new nodes are in touch.
+        let (exchange, body) = if request.starts_with("GET ") || request.contains("dry_run=true") {
+            wait_until("the nodes have settled", TIMEOUT, send_once)
+        } else {
+            send_once().unwrap_or_else(|response| panic!("{request}: {response}"))
+        };
+        let status = exchange.head.status;
         let text = String::from_utf8_lossy(&body);
         assert_eq!(status < 400, must_succeed, "{request} has the status {status}: {text}");
         let json: Value = serde_json::from_slice(&body).unwrap_or_default();
@@ -123,7 +134,7 @@ impl Run<'_> {
         if parts(request)[2].starts_with('>') {
             self.saved.clone_from(&body);
         }
-        Ok((exchange, body))
+        (exchange, body)
     }
 
     /// Writes the caption, and the request as a command of curl.
