@@ -18,7 +18,7 @@ pub(crate) struct Events(Arc<Mutex<Vec<(String, Value)>>>);
 
 impl Events {
     /// Subscribes to the membership events of a node.
-    fn of(url: &str) -> Self {
+    pub(crate) fn of(url: &str) -> Self {
         Self::at(&format!("{url}/v1/cluster/events"))
     }
 
@@ -52,7 +52,7 @@ impl Events {
     }
 
     /// Waits for an event with this name about the node with this id.
-    fn until(&self, event: &str, id: &str) -> Value {
+    pub(crate) fn until(&self, event: &str, id: &str) -> Value {
         wait_until(&format!("the event {event} for {id}"), DETECTION_TIMEOUT, || {
             let events = self.0.lock().unwrap();
             let found = events.iter().find(|(name, data)| name == event && data["id"] == id);

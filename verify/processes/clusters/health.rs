@@ -238,7 +238,7 @@ fn a_node_serves_and_stops_although_no_one_reads_its_log() {
     let url = format!("http://{http}/v1/posts/{}", "p".repeat(200));
     wait_until("the node serves", TIMEOUT, || get(&url));
     // These lines are several times as long as a pipe.
-    let agent = agent(Duration::from_secs(10));
+    let agent = agent(TIMEOUT);
     (0..1_000).for_each(|_| drop(agent.get(&url).call().unwrap().body_mut().read_to_string()));
     assert!(node.stop().success());
 }

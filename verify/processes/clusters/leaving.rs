@@ -11,6 +11,8 @@ use likewise_harness::record::Record;
 use likewise_harness::wait::{DETECTION_TIMEOUT, check, wait_until};
 use likewise_replica::limits::{FRAMES_IN_FLIGHT_MAX, TICK_MIN};
 
+use crate::events::Events;
+
 /// Writes that the leaving node acknowledges.
 const WRITES: usize = 300;
 
@@ -24,9 +26,6 @@ const FRAMES: Duration = TICK_MIN.saturating_mul(2 * FRAMES_IN_FLIGHT_MAX as u32
 /// How long the peers stay paused. A leaving node waits longer for them, and does not mark them as down so soon.
 const SLOW: Duration = Duration::from_secs(1);
 
-/// Less than it takes to detect a dead node.
-const PROMPTLY: Duration = Duration::from_secs(1);
-
 /// Makes the last node leave while clients write only to it. Checks that its peers have every acknowledged like.
 fn check_leave(leave: impl FnOnce(&mut Node)) {
     let mut cluster = Cluster::start(3);
@@ -35,15 +34,17 @@ fn check_leave(leave: impl FnOnce(&mut Node)) {
     let load = Load::start(vec![cluster.nodes[2].url.clone()], MANY);
     load.wait_for_writes(WRITES);
     write_all(&cluster.nodes[2], 0, MANY, &mut record);
+    let streams = [0, 1].map(|peer| Events::of(&cluster.nodes[peer].url));
     leave(&mut cluster.nodes[2]);
     let status = cluster.nodes[2].wait();
     assert!(status.success(), "{status}");
     record.merge(&load.stop());
 
-    for node in cluster.running() {
-        node.wait_for_view("the member is shown as left", PROMPTLY, |view| {
-            view.state(&id) == "left"
-        });
+    for (node, events) in cluster.running().zip(streams) {
+        node.wait_until_member(&id, "left");
+        events.until("left", &id);
+        let down = events.named("down");
+        assert!(down.iter().all(|event| event["id"] != id), "it was marked down first: {down:?}");
     }
     cluster.wait_until_formed();
     record.assert_exactly(&cluster.running().collect::<Vec<_>>());

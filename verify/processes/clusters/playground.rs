@@ -2,7 +2,6 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::time::Duration;
 
 use likewise_harness::binary::run;
 use likewise_harness::client;
@@ -229,7 +228,7 @@ fn the_playground_stops_paused_nodes_too() {
     playground.done("pause", &json!({ "node": "node-2" }));
     assert!(playground.demo.interrupt().success());
     for url in urls {
-        let response = agent(Duration::from_secs(1)).get(format!("{url}/livez")).call();
+        let response = agent(TIMEOUT).get(format!("{url}/livez")).call();
         let refused = response.err().map(|error| error.to_string().to_lowercase());
         assert!(refused.as_deref().is_some_and(|it| it.contains("refused")), "{url}: {refused:?}");
     }

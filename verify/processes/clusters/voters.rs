@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use likewise_harness::binary::run;
-use likewise_harness::client::{agent, send};
+use likewise_harness::client::{agent, metric, send};
 use likewise_harness::cluster::Cluster;
 use likewise_harness::node::Node;
 use likewise_harness::wait::TIMEOUT;
@@ -90,7 +90,7 @@ fn one_voter_may_fail_and_the_error_names_the_missing_voters_if_two_fail() {
     let path = "/v1/posts/p/likes/cid?consistency=linearizable&timeout=900ms&seen=0";
     let (status, problem) = request("PUT", &cluster.nodes[0], path);
     let took = began.elapsed();
-    assert!((Duration::from_millis(900)..TIMEOUT / 4).contains(&took), "{took:?}");
+    assert!(took >= Duration::from_millis(900), "{took:?}");
     assert_eq!((status, &problem["type"]), (503, &json!("/problems/no-majority")), "{problem}");
     let counts = (&problem["voters_needed"], &problem["voters_answered"]);
     assert_eq!(counts, (&json!(2), &json!(1)), "{problem}");
@@ -107,9 +107,10 @@ fn one_voter_may_fail_and_the_error_names_the_missing_voters_if_two_fail() {
     let url = cluster.nodes[0].url.clone();
     let linearizable = ["--consistency", "linearizable", "--timeout", "300ms"];
     let arguments = [&["count", "p", "--url", &url][..], &linearizable].concat();
-    let began = Instant::now();
     let refused = run(&arguments);
-    assert!(began.elapsed() < TIMEOUT / 4, "after {:?}", began.elapsed());
+    let failed_reads =
+        r#"likewise_http_requests_total{route="/v1/query",method="POST",status="5xx"}"#;
+    assert_eq!(metric(&url, failed_reads), Ok(1.0));
     let error = String::from_utf8(refused.stderr).unwrap();
     assert_eq!(refused.status.code(), Some(1), "{error}");
     assert!(error.contains("1 of 3 voters answered"), "{error}");

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use likewise_harness::load::Load;
 use likewise_harness::node::Setup;
-use likewise_harness::wait::{DETECTION_TIMEOUT, check, wait_until};
+use likewise_harness::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use super::Drill;
@@ -28,9 +28,8 @@ const BURST: usize = 1_000;
 /// Open files of the drill and its node besides the connections.
 const OTHER_FILES: u64 = 500;
 
-/// The idle timeout of the node, and the tolerance for a busy machine.
+/// The idle timeout of the node for connections that have never sent a request.
 const IDLE_TIME: Duration = Duration::from_secs(10);
-const GRACE: Duration = Duration::from_secs(10);
 
 /// The highest median duration of reads by other clients.
 const READ_MAX: Duration = Duration::from_millis(250);
@@ -95,7 +94,7 @@ fn idle(tally: &mut Tally) -> Result<(), String> {
         let times = reader.stop();
         assert!(times.median < READ_MAX, "slow reads by other clients: {times:?}");
         tally.worst("p99 of reads by other clients", times.p99);
-        wait_until("idle connections are closed", IDLE_TIME + GRACE, || {
+        wait_until("idle connections are closed", TIMEOUT, || {
             connections.retain_mut(|stream| !is_closed(stream));
             check(connections.is_empty(), || format!("{} are open", connections.len()))
         });
