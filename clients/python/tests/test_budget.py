@@ -1,69 +1,23 @@
 """The budget for retries. Most tests simulate the nodes and the clock."""
 
-import heapq
 import socket
-import unittest
 from collections.abc import Callable
-from concurrent.futures import Future
 from unittest.mock import patch
 
 from likewise import Unavailable
-from likewise.steps import Pause, Request, Response, Start
-from likewise.transport import Transport
-from nodes import BothClients
+from likewise.steps import Request, Response
+from nodes import TIMEOUT, BothClients
+from simulation import DEAD, HEALTHY, HUNG, Outcome, Simulation, problem
 
-HEALTHY = Response(200, {})
-OVERLOADED = Response(503, {"Retry-After": "1"}, b'{"type": "/problems/overloaded"}')
-SHUTTING_DOWN = Response(503, {"Retry-After": "1"}, b'{"type": "/problems/shutting-down"}')
+OVERLOADED = problem("overloaded")
+SHUTTING_DOWN = problem("shutting-down")
 BAD_GATEWAY = Response(502, {})
-DEAD = ConnectionRefusedError()
-HUNG = TimeoutError()
-COUNT = Request("GET", "")
-
-Outcome = Response | Exception
+GATEWAY_TIMEOUT = Response(504, {})
 
 
-class Simulation(unittest.TestCase):
-    def setUp(self) -> None:
-        self.now = 0.0
-        self.requests = 0
-        self.enterContext(patch("time.monotonic", lambda: self.now))
-        self.enterContext(patch("likewise.budget.monotonic", lambda: self.now))
-        # The shortest waits cause the most retries.
-        self.enterContext(patch("random.uniform", min))
-
-    def connect(self, *nodes: Outcome | Callable[[], Outcome]) -> None:
-        self.nodes = {f"http://127.0.0.1:{port}": node for port, node in enumerate(nodes, 1)}
-        self.transport = Transport(list(self.nodes), timeout=2, retry_for=10)
-
-    def call(self, calls: int, gap: float = 0, request: Request = COUNT, *, is_feed: bool = False) -> int:
-        """Makes calls with `gap` seconds between them, and returns how many have succeeded."""
-        self.requests = successes = 0
-        steps = [self.transport.send(request, prefers_linked=is_feed) for _ in range(calls)]
-        due: list[tuple[float, int, object]] = [(self.now + call * gap, call, None) for call in range(calls)]
-        while due:
-            self.now, call, result = heapq.heappop(due)
-            try:
-                effect = steps[call].send(result)
-            except StopIteration:
-                successes += 1
-                continue
-            except Unavailable:
-                continue
-            if isinstance(effect, Pause):
-                heapq.heappush(due, (self.now + effect.seconds, call, None))
-                continue
-            assert isinstance(effect, Start)
-            self.requests += 1
-            node = self.nodes[effect.url]
-            attempt: Future[Outcome] = Future()
-            attempt.set_result(node() if callable(node) else node)
-            took = effect.timeout if attempt.result() is HUNG else 0
-            heapq.heappush(due, (self.now + took, call, attempt))
-        return successes
-
+class Budgets(Simulation):
     def test_a_busy_client_has_few_retries_and_a_quiet_one_has_all(self) -> None:
-        for node in OVERLOADED, BAD_GATEWAY, HUNG:
+        for node in OVERLOADED, GATEWAY_TIMEOUT, HUNG:
             with self.subTest(node):
                 self.connect(node, node, node)
                 self.call(1, is_feed=True)
@@ -92,13 +46,17 @@ class Simulation(unittest.TestCase):
             end = self.now + 4
             return lambda: meanwhile if self.now < end else HEALTHY
 
-        for node in DEAD, SHUTTING_DOWN, BAD_GATEWAY:
+        for node in DEAD, SHUTTING_DOWN, BAD_GATEWAY, GATEWAY_TIMEOUT:
             with self.subTest(node):
                 self.connect(restart(node))
                 self.assertEqual(self.call(500, gap=0.001), 500)
 
+    def test_a_batch_with_little_time_outlasts_a_short_restart_behind_a_proxy(self) -> None:
+        self.connect(lambda: BAD_GATEWAY if self.now < 0.4 else HEALTHY, retry_for=1)
+        self.assertEqual(self.call(100), 100)
+
     def test_answers_pay_for_the_retries_behind_a_load_balancer_with_a_dead_node(self) -> None:
-        self.connect(lambda: HEALTHY if self.requests % 3 else BAD_GATEWAY)
+        self.connect(lambda: HEALTHY if self.requests % 3 else GATEWAY_TIMEOUT)
         self.assertEqual(self.call(1000, gap=0.01), 1000)
 
     def test_streams_and_the_change_feed_need_no_budget(self) -> None:
@@ -112,7 +70,7 @@ class Simulation(unittest.TestCase):
 class Drivers(BothClients):
     """Each driver has its own exceptions for timeouts."""
 
-    def retries_at(self, server: socket.socket) -> bool:
+    def retries_at(self, server: socket.socket, timeout: float = 0.1) -> bool:
         """Whether a client without any budget tries the server again after the server has failed."""
         url = f"http://127.0.0.1:{server.getsockname()[1]}"
         tokens: list[str] = []
@@ -122,7 +80,7 @@ class Drivers(BothClients):
             return "secret"
 
         # The second URL makes each call retry at once.
-        likes = self.client(url, url, timeout=0.1, retry_for=0, token=token)
+        likes = self.client(url, url, timeout=timeout, retry_for=0, token=token)
         with patch("likewise.budget.RETRIES_MAX", 0), patch("likewise.transport.FEW_REQUESTS", 0):
             for _ in range(2):
                 tokens.clear()
@@ -135,7 +93,7 @@ class Drivers(BothClients):
         return server
 
     def test_a_refused_connection_needs_no_budget(self) -> None:
-        self.assertTrue(self.retries_at(self.server()))
+        self.assertTrue(self.retries_at(self.server(), TIMEOUT))
 
     def test_a_silent_node_needs_the_budget(self) -> None:
         server = self.server()

@@ -8,8 +8,37 @@ from typing import Any
 from unittest.mock import patch
 
 from likewise import Likewise, Unavailable
+from likewise.steps import Response
 from nodes import TIMEOUT, BothClients
 from proxy import Fault
+from simulation import DEAD, HEALTHY, HUNG, Simulation, Slow
+
+
+class SeveralNodes(Simulation):
+    def test_a_deadline_without_a_timeout_leaves_time_for_a_second_node(self) -> None:
+        likes = self.simulated_client(HUNG, HEALTHY, deadline=4)
+        self.assertEqual([likes.count("p")["likes"] for _ in range(2)], [1, 1])
+        self.assertEqual(self.log, [(0, 0), (1, 2), (1, 2)])
+        likes = self.simulated_client(HUNG, HEALTHY, deadline=1)
+        self.assertRaises(Unavailable, likes.write, [{"post": "p", "user": "ann"}])
+
+    def test_a_node_that_needs_over_half_of_the_deadline_is_still_heard(self) -> None:
+        for second in Slow(1.6), Response(503, {}):
+            self.assertTrue(self.simulated_client(Slow(1.6), second, deadline=3).like("p", "ann")["liked"])
+            self.assertEqual(self.log, [(0, 0), (1, 1.5)])
+
+    def test_a_call_gets_past_silent_and_broken_nodes_in_any_order(self) -> None:
+        for nodes in (HUNG, DEAD), (DEAD, HUNG), (HUNG, HUNG):
+            with self.subTest(nodes):
+                likes = self.simulated_client(*nodes, HEALTHY, deadline=3)
+                self.assertEqual([likes.count("p")["likes"] for _ in range(2)], [1, 1])
+                self.assertEqual([node for node, _ in self.log], [0, 1, 2, 2])
+
+    def test_the_next_call_has_a_new_deadline_and_avoids_the_silent_node(self) -> None:
+        likes = self.simulated_client(HUNG, HEALTHY, deadline=2, timeout=20)
+        self.assertRaises(Unavailable, likes.count, "p")
+        self.assertEqual(likes.like("p", "ann")["likes"], 1)
+        self.assertEqual(self.log, [(0, 0), (1, 2)])
 
 
 class Deadlines(BothClients):
@@ -31,36 +60,14 @@ class Deadlines(BothClients):
                 proxy.faults.extend([fault] * 100)
                 self.assert_gives_up(self.impatient(proxy.url).likers("p").page)
 
-    def test_a_deadline_without_a_timeout_leaves_time_for_a_second_node(self) -> None:
+    def test_a_driver_asks_a_second_node_while_the_first_one_is_silent(self) -> None:
         node = self.node()
         silent = self.proxy(node)
-        silent.faults.extend(["hang", "hang"])
-        likes = self.client(silent.url, node.url, deadline=4)
-        self.assertEqual([likes.count("p")["likes"] for _ in range(2)], [0, 0])
-        self.assertEqual(len(silent.requests), 1, "the second call has not avoided the silent node")
-        likes = self.client(silent.url, node.url, deadline=1)
-        self.assert_gives_up(lambda: likes.write([{"post": "p", "user": "ann"}]))
-
-    def test_a_node_that_needs_over_half_of_the_deadline_is_still_heard(self) -> None:
-        node = self.node()
-        first, slow, broken = self.proxy(node), self.proxy(node), self.proxy(node)
-        first.delay = slow.delay = 1.6
-        broken.faults.append(503)
-        for second in [slow, broken]:
-            self.assertTrue(self.client(first.url, second.url, deadline=3).like("p", "ann")["liked"])
-            self.assertEqual(len(second.requests), 1)
-
-    def test_a_call_gets_past_silent_and_broken_nodes_in_any_order(self) -> None:
-        node = self.node()
-        orders: list[list[Fault]] = [["hang", "lose"], ["lose", "hang"], ["hang", "hang"]]
-        for faults in orders:
-            with self.subTest(faults=faults):
-                proxies = [self.proxy(node) for _ in faults]
-                for proxy, fault in zip(proxies, faults, strict=True):
-                    proxy.faults.append(fault)
-                likes = self.client(*(proxy.url for proxy in proxies), node.url, deadline=3)
-                self.assertEqual([likes.count("p")["likes"] for _ in range(2)], [0, 0])
-                self.assertEqual([len(proxy.requests) for proxy in proxies], [1, 1])
+        silent.faults.append("hang")
+        # Only the deadline can make the client ask the second node.
+        with patch("likewise.routes.TIMEOUT", 2 * TIMEOUT):
+            likes = self.client(silent.url, node.url, deadline=TIMEOUT)
+        self.assertEqual(likes.count("p")["likes"], 0)
 
     def test_a_request_that_can_do_harm_when_it_runs_late_waits_for_its_first_node(self) -> None:
         node = self.node()
@@ -74,7 +81,7 @@ class Deadlines(BothClients):
     def test_a_click_that_has_missed_its_deadline_loses_against_the_next_click(self) -> None:
         node = self.node()
         proxy = self.proxy(node)
-        likes = self.impatient(proxy.url, deadline=1)
+        likes = self.impatient(proxy.url, deadline=TIMEOUT - 1)
         proxy.faults.extend([("read-only", TIMEOUT - 1)] * 2)
         self.assertRaises(Unavailable, likes.like, "p", "ann")
         self.assertRaises(Unavailable, likes.like, "p", "ann", kind="vote:up")
@@ -110,14 +117,6 @@ class Deadlines(BothClients):
         self.assert_gives_up(lambda: likes.dual_write("p", "ann", liked=False))
         self.assert_gives_up(lambda: likes.query(range(1001)))
         self.assert_gives_up(lambda: likes.write({"post": "p", "user": user} for user in range(1001)))
-
-    def test_the_next_call_has_a_new_deadline_and_avoids_the_silent_node(self) -> None:
-        node = self.node()
-        silent = self.proxy(node)
-        silent.faults.extend(["hang"] * 2)
-        likes = self.impatient(silent.url, node.url, deadline=2)
-        self.assert_gives_up(lambda: likes.count("p"))
-        self.assertEqual(likes.like("p", "ann")["likes"], 1)
 
     def test_a_call_is_retried_within_its_deadline(self) -> None:
         proxy = self.proxy(self.node())

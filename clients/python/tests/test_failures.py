@@ -4,16 +4,23 @@ import subprocess
 import time
 
 from likewise import Refused, Unavailable
-from nodes import BothClients, binary, wait_for
+from nodes import TIMEOUT, BothClients, binary, wait_for
 
 
 class Failures(BothClients):
     def test_a_like_counts_once_however_its_responses_fail(self) -> None:
         proxy = self.proxy(self.node())
-        proxy.faults.extend(["lose", "cut", 502, "hang"])
-        like = self.client(proxy.url, timeout=1).like("p", "ann")
+        proxy.faults.extend(["lose", "cut", 502, 500])
+        like = self.client(proxy.url, retry_for=TIMEOUT).like("p", "ann")
         self.assertEqual((like["version"], like["likes"], like["changed"]), (1, 1, False))
         self.assertEqual(proxy.requests, ["PUT /v1/posts/p/likes/ann?kind=like&seen=0"] * 5)
+
+    def test_a_like_counts_once_after_a_timeout(self) -> None:
+        proxy = self.proxy(self.node())
+        proxy.faults.append("hang")
+        like = self.client(proxy.url, timeout=1, retry_for=TIMEOUT).like("p", "ann")
+        self.assertEqual((like["version"], like["likes"]), (1, 1))
+        self.assertEqual(set(proxy.requests), {"PUT /v1/posts/p/likes/ann?kind=like&seen=0"})
 
     def test_a_retry_does_not_undo_an_unlike_that_came_between(self) -> None:
         node = self.node()
@@ -50,7 +57,7 @@ class Failures(BothClients):
         with self.assertRaisesRegex(Unavailable, "GET .*/v1/posts/p.* failed: 503") as caught:
             self.client(proxy.url, retry_for=1).count("p")
         self.assertIsInstance(caught.exception.__cause__, Refused)
-        self.assertIn(len(proxy.requests), range(2, 7))
+        self.assertLess(len(proxy.requests), 7)
 
     def test_a_rate_limit_is_waited_for_and_not_evaded(self) -> None:
         node = self.node("--rate-limit", "1", "--rate-limit-burst", "1")

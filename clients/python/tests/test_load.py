@@ -1,36 +1,56 @@
-"""Many calls at once, and calls with a short deadline. These tests measure time, so CI runs them alone."""
+"""Many calls at once, and calls with a short deadline. Tests in which time matters control the clock."""
 
 import asyncio
 import time
+from collections.abc import Callable
 from contextlib import AsyncExitStack
 from unittest.mock import patch
 
 from likewise import AsyncLikewise, Refused, Unavailable
 from nodes import TIMEOUT, AsyncCase, BothClients
+from simulation import HEALTHY, Simulation, in_turn, problem
 from sockets import connections_to, wait_for_connections
+
+
+async def let_tasks_run() -> None:
+    """Unlike `asyncio.sleep`, this function returns although the clock has stopped."""
+    await asyncio.to_thread(time.sleep, 0.01)
+
+
+async def until(condition: Callable[[], bool]) -> None:
+    end = time.perf_counter() + TIMEOUT
+    while not condition():
+        assert time.perf_counter() < end, f"waited {TIMEOUT} s for a condition"
+        await let_tasks_run()
 
 
 class Load(AsyncCase):
     def setUp(self) -> None:
         self.server = self.node("--durability", "never")
 
-    async def test_200_calls_to_a_frozen_node_end_within_a_second(self) -> None:
+    def stop_clock(self) -> None:
+        """From now on, the client and the event loop take their time from `self.now`."""
+        self.now = time.monotonic()
+        self.enterContext(patch("time.monotonic", lambda: self.now))
+
+    async def test_200_calls_to_a_frozen_node_end_at_their_deadline(self) -> None:
         likes = AsyncLikewise(self.server.url, deadline=0.5)
         self.server.freeze()
-        began = time.monotonic()
-        outcomes = await asyncio.gather(*(likes.like("p", user) for user in range(200)), return_exceptions=True)
-        took = time.monotonic() - began
-        self.assertEqual({type(outcome) for outcome in outcomes}, {Unavailable})
-        self.assertGreaterEqual(took, 0.5)
-        self.assertLess(took, 1)
-        await wait_for_connections(self.server.url, 0)
+        self.stop_clock()
+        calls = [asyncio.create_task(likes.like("p", user)) for user in range(200)]
+        await until(lambda: len(connections_to(self.server.url)) == 100)
+        self.now += 0.49
+        await let_tasks_run()
+        self.assertFalse(any(call.done() for call in calls))
+        self.now += 0.02
+        await until(lambda: all(call.done() for call in calls))
+        self.assertEqual({type(call.exception()) for call in calls}, {Unavailable})
+        await until(lambda: not connections_to(self.server.url))
         self.server.thaw()
-        # This call has no deadline, so it waits until the node has caught up.
-        await AsyncLikewise(self.server.url).count("p")
         self.assertTrue((await likes.like("p", "ann"))["liked"])
 
     async def test_likes_succeed_while_100_streams_and_100_feeds_are_open(self) -> None:
-        likes = AsyncLikewise(self.server.url, deadline=2)
+        likes = AsyncLikewise(self.server.url, deadline=TIMEOUT)
         async with asyncio.timeout(TIMEOUT), AsyncExitStack() as stack:
             streams = [await stack.enter_async_context(likes.events(["p"], changes=False)) for _ in range(100)]
             feeds = [await stack.enter_async_context(likes.changes("now", follow=True)) for _ in range(100)]
@@ -44,7 +64,7 @@ class Load(AsyncCase):
                 await anext(event async for event in stream if event.get("likes") == 20)
 
     async def test_1000_calls_share_100_connections(self) -> None:
-        likes = AsyncLikewise(self.server.url)
+        likes = AsyncLikewise(self.server.url, timeout=TIMEOUT)
         await asyncio.gather(*(likes.like("p", user) for user in range(1_000)))
         self.assertEqual((await likes.count("p"))["likes"], 1_000)
         self.assertEqual(len(connections_to(self.server.url)), 100)
@@ -52,19 +72,36 @@ class Load(AsyncCase):
     @patch("likewise.pools.CALLS_MAX", 1)
     async def test_a_call_waits_for_its_turn_only_while_the_node_answers(self) -> None:
         proxy = self.proxy(self.server)
-        proxy.delay = 0.1
         likes = AsyncLikewise(proxy.url, timeout=0.5, retry_for=0)
+        self.stop_clock()
+
+        def take_time() -> None:
+            self.now += 0.1
+
+        proxy.before_response = take_time
         await asyncio.gather(*(likes.count("p") for _ in range(8)))
+        proxy.before_response = lambda: None
         proxy.requests.clear()
         proxy.faults.extend(["hang"] * 8)
-        outcomes = await asyncio.gather(*(likes.count("p") for _ in range(8)), return_exceptions=True)
-        self.assertEqual({type(outcome) for outcome in outcomes}, {Unavailable})
+        calls = [asyncio.create_task(likes.count("p")) for _ in range(8)]
+        await until(lambda: len(proxy.requests) == 1)
+        self.now += 0.6
+        await until(lambda: all(call.done() for call in calls))
+        self.assertEqual({type(call.exception()) for call in calls}, {Unavailable})
         self.assertLessEqual(len(proxy.requests), 3)
 
 
-class ShortDeadline(BothClients):
+class ShortDeadline(Simulation):
+    def test_a_lost_version_is_forgotten_within_a_short_deadline(self) -> None:
+        behind = problem("behind")
+        likes = self.simulated_client(in_turn(behind, behind, behind, HEALTHY), deadline=1)
+        self.assertEqual(likes.like("p", "ann")["version"], 1)
+        self.assertLess(self.now, 0.5)
+
+
+class ReplacedCluster(BothClients):
     def test_versions_from_a_replaced_cluster_are_forgotten_within_the_call(self) -> None:
-        for deadline in (None, 1):
+        for deadline in (None, TIMEOUT):
             proxy = self.proxy(self.node("--durability", "never"))
             likes = self.client(proxy.url, deadline=deadline)
             likes.clear_post("cleared")

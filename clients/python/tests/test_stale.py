@@ -2,7 +2,6 @@
 
 import json
 import threading
-import time
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Literal
@@ -63,7 +62,7 @@ class Stale(BothClients):
             self.addCleanup(node.shutdown)
         self.skipped = 0
         clock = self.enterContext(patch("likewise.rotation.time"))
-        clock.monotonic = lambda: time.monotonic() + self.skipped
+        clock.monotonic = lambda: self.skipped
         return self.client(*(f"http://127.0.0.1:{node.server_port}" for node in self.nodes))
 
     def read(self, likes: Likewise, times: int) -> str:

@@ -1,6 +1,9 @@
-"""What a click has to know about the attempts of one request."""
+"""What a failed attempt means, and what a click has to know about the attempts of one request."""
 
-from urllib3.exceptions import ConnectTimeoutError
+from typing import NamedTuple
+
+from urllib3.exceptions import ConnectTimeoutError, NewConnectionError
+from urllib3.exceptions import TimeoutError as AttemptTimeout
 
 from .errors import Refused
 
@@ -8,12 +11,39 @@ from .errors import Refused
 NOTHING_WRITTEN = ("behind", "keys-unavailable", "memory-full", "not-ready", "overloaded", "shutting-down")
 
 
-class VersionLost(Exception):
-    """All nodes keep refusing a `seen` from the client's memory as too new, as after they were emptied or restored."""
-
-
 class Unconnected(Exception):
     """A driver could not resolve the name of a node, or could not connect to it."""
+
+
+class Meaning(NamedTuple):
+    retry: bool = True
+    change_node: bool = True
+    may_have_written: bool = True
+    # None if the failure says nothing about the node's load.
+    overloaded: bool | None = None
+
+
+def meaning_of(failure: Exception) -> Meaning:
+    """The TypeScript package has the same rules, and clients/failures.json tests both."""
+    if not isinstance(failure, Refused):
+        # In urllib3, every failure to resolve a name or to connect is a `ConnectTimeoutError`, even a refusal.
+        is_unconnected = isinstance(failure, (Unconnected, ConnectTimeoutError))
+        # The async driver wraps the timeout of a connect.
+        is_timeout = isinstance(failure, (TimeoutError, AttemptTimeout)) or isinstance(failure.__cause__, TimeoutError)
+        overloaded = True if is_timeout and not isinstance(failure, NewConnectionError) else None
+        return Meaning(may_have_written=not is_unconnected, overloaded=overloaded)
+    if failure.status < 500 and failure.status != 408:
+        # Each node has its own rate limits, so a change of node after a 429 would evade them.
+        return Meaning(retry=failure.status == 429, change_node=False, may_have_written=False, overloaded=False)
+    if str(failure.type).startswith("/problems/"):
+        problem = failure.type.removeprefix("/problems/")
+        return Meaning(may_have_written=problem not in NOTHING_WRITTEN, overloaded=problem == "overloaded")
+    # A proxy's 504 is a timeout. Its other errors are like a refused connection, which costs a node nothing.
+    return Meaning(overloaded=True if failure.status == 504 else None)
+
+
+class VersionLost(Exception):
+    """All nodes keep refusing a `seen` from the client's memory as too new, as after they were emptied or restored."""
 
 
 class Attempts:
@@ -23,21 +53,6 @@ class Attempts:
         # The attempts that have taken effect, or that still may.
         self.unrefused = 0
 
-    def began(self) -> None:
-        self.unrefused += 1
-
-    def failed(self, failure: Exception) -> None:
-        if not _may_have_written(failure):
-            self.unrefused -= 1
-
 
 def is_seen_too_new(failure: BaseException | None) -> bool:
     return isinstance(failure, Refused) and failure.type in ("/problems/behind", "/problems/seen-too-far")
-
-
-def _may_have_written(failure: BaseException) -> bool:
-    if isinstance(failure, Refused):
-        is_unexplained = failure.status == 408 or failure.status >= 500
-        return is_unexplained and str(failure.type).removeprefix("/problems/") not in NOTHING_WRITTEN
-    # In urllib3, every failure to resolve a name or to connect is a `ConnectTimeoutError`.
-    return not isinstance(failure, (Unconnected, ConnectTimeoutError))

@@ -3,12 +3,7 @@
 import threading
 from time import monotonic
 
-from urllib3.exceptions import NewConnectionError
-from urllib3.exceptions import TimeoutError as AttemptTimeout
-
-from .errors import Refused
 from .forks import PerProcess
-from .steps import Response
 
 # The retries in a full budget. Each second and each answer of the node add one retry.
 RETRIES_MAX = 10
@@ -32,13 +27,13 @@ class Budget:
         self._answers_in_a_row = 0
         self._lock = PerProcess(threading.Lock)
 
-    def note(self, outcome: Response | Exception) -> None:
-        """Other failures than timeouts don't count, because a refused connection costs a node nothing."""
+    def note(self, is_overloaded: bool | None) -> None:
+        """Notes what an attempt says about the node, if anything."""
         with self._lock.get():
-            if _shows_overload(outcome):
+            if is_overloaded:
                 self._overloaded_until = monotonic() + OVERLOADED_FOR
                 self._answers_in_a_row = 0
-            elif isinstance(outcome, Response):
+            elif is_overloaded is not None:
                 self._retries += 1
                 self._answers_in_a_row += 1
 
@@ -54,15 +49,3 @@ class Budget:
                 return False
             self._retries -= 1
             return True
-
-
-def _shows_overload(outcome: Response | Exception) -> bool:
-    if isinstance(outcome, Response):
-        if outcome.status not in (502, 503, 504):
-            return False
-        # A response without one of the node's problem types comes from a proxy.
-        problem = str(Refused(outcome.status, outcome.data).type)
-        return problem == "/problems/overloaded" or not problem.startswith("/problems/")
-    # In urllib3, a refused connection is a subclass of the timeouts. The async driver wraps the timeout of a connect.
-    is_timeout = isinstance(outcome, (TimeoutError, AttemptTimeout)) or isinstance(outcome.__cause__, TimeoutError)
-    return is_timeout and not isinstance(outcome, NewConnectionError)

@@ -6,14 +6,15 @@ import re
 import time
 from collections import deque
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
-from typing import Any
+from typing import Any, NoReturn
 from urllib.parse import quote, urlencode, urlsplit
 
-from urllib3.exceptions import TimeoutError as AttemptTimeout
+from urllib3 import Retry, exceptions
 
-from .attempts import Attempts, VersionLost, is_seen_too_new
+from .attempts import Attempts, VersionLost, is_seen_too_new, meaning_of
 from .budget import FEW_REQUESTS, Budget
 from .deadline import Deadline
 from .errors import Refused, Unavailable
@@ -31,6 +32,7 @@ WITHOUT_TOKEN = (
     "on a site's server, pass a `token` with the permission `read`"
 )
 
+# A call that keeps getting these statuses ends with `Unavailable`. After any other 5xx, programs expect `Refused`.
 TEMPORARY = (408, 429, 502, 503, 504)
 # Seconds between two rounds of attempts. The wait doubles with each round.
 BACKOFF_MIN = 0.1
@@ -50,26 +52,30 @@ ALONE = "Likewise-Alone"
 class _Progress:
     """What the attempts of one request have found out so far."""
 
+    request: Request
     attempts: Attempts
     is_repetition: Callable[[Response], bool] | None
     # Whether the retries of the request need the budget of their node.
     is_budgeted: bool
     has_begun: bool = False
     failure: Exception = field(default_factory=lambda: TimeoutError("the earlier requests have used up the time"))
-    # The last refusal with the status 429.
-    rate_limit: Refused | None = None
+    # The last refusal with each status.
+    refusals: dict[int, Refused] = field(default_factory=dict)
     # The node of the last outcome.
     node: int = 0
-    # The longest Retry-After of the current round, in seconds.
-    retry_after: int = 0
+    # The seconds that each node has asked for in the current round.
+    retry_after: dict[int, float] = field(default_factory=dict)
     # The nodes of the current round that have refused `seen` as too new, without those that say that they may lag.
     lacking: int = 0
 
-    def reason(self) -> str:
-        """Why the request has failed. A rate limit names a remedy, which the failure of a retry must not hide."""
-        if self.rate_limit is None or self.rate_limit is self.failure:
-            return str(self.failure)
-        return f"{self.failure}; an earlier attempt was refused: {self.rate_limit}"
+    def give_up(self, summary: str, hint: str = "") -> NoReturn:
+        for status, refusal in self.refusals.items():
+            if status >= 500 and status not in TEMPORARY:
+                raise refusal
+        # A rate limit names a remedy, which the failure of a retry must not hide.
+        if self.refusals.get(429) not in (None, self.failure):
+            hint = f"; an earlier attempt was refused: {self.refusals[429]}{hint}"
+        raise Unavailable(f"{self.request.method} {summary}: {self.failure}{hint}") from self.failure
 
 
 class Transport:
@@ -104,136 +110,150 @@ class Transport:
         """
         # Streams, exports and the change feed are few, and a busy client must not use up their retries.
         is_long_running = prefers_linked or request.idle is not None
-        progress = _Progress(attempts or Attempts(), is_repetition, is_budgeted=not is_long_running)
+        progress = _Progress(request, attempts or Attempts(), is_repetition, is_budgeted=not is_long_running)
         in_progress = self._in_progress.get()
         in_progress.add(progress)
         try:
-            response = yield from self._retry(request, progress)
+            response = yield from self._retry(progress)
         finally:
             in_progress.discard(progress)
         if prefers_linked and ALONE in response.headers:
-            return (yield from self._prefer_linked(request, response, progress.node))
+            return (yield from self._prefer_linked(response, progress))
         return response
 
-    def _retry(self, request: Request, progress: _Progress) -> Steps[Response]:
+    def _retry(self, progress: _Progress) -> Steps[Response]:
         """Makes rounds of attempts until one succeeds, or the time is over."""
-        deadline = request.deadline
+        deadline = progress.request.deadline
         # The time for which a node has held the request must not use up the time for retries.
-        retry_until = None if request.held else time.monotonic() + self._retry_for
+        retry_until = None if progress.request.held else time.monotonic() + self._retry_for
         backoff = BACKOFF_MIN
         lost_rounds = 0
-        while (response := (yield from self._try_each_node(request, progress))) is None:
+        while (response := (yield from self._try_each_node(progress))) is None:
             lost_rounds = lost_rounds + 1 if progress.lacking == len(self._urls) else 0
             if lost_rounds == LOST_ROUNDS:
                 raise VersionLost from progress.failure
+            shortest = LOST_PAUSE if lost_rounds else backoff * random.uniform(0.5, 1)
+            wait = max([shortest, *progress.retry_after.values()])
             if lost_rounds:
-                yield Pause(min(LOST_PAUSE, deadline.left() / 4) if deadline else LOST_PAUSE)
+                # A short deadline overrules Retry-After here, because the click could otherwise never succeed in time.
+                yield Pause(min(wait, deadline.left() / 4) if deadline else wait)
                 continue
-            wait = max(backoff * random.uniform(0.5, 1), progress.retry_after)
             if retry_until is None:
                 retry_until = time.monotonic() + self._retry_for
             if time.monotonic() + wait > retry_until or (deadline and wait >= deadline.left()):
-                url = self._urls[progress.node] + request.target
-                raise Unavailable(f"{request.method} {url} failed: {progress.reason()}") from progress.failure
+                progress.give_up(f"{self._urls[progress.node]}{progress.request.target} failed")
             yield Pause(wait)
             backoff = min(2 * backoff, BACKOFF_MAX)
         return response
 
-    def _try_each_node(self, request: Request, progress: _Progress) -> Steps[Response | None]:
+    def _try_each_node(self, progress: _Progress) -> Steps[Response | None]:
         """One round of attempts. Returns None if the round has failed, and a later round may succeed."""
-        deadline = request.deadline
+        deadline = progress.request.deadline
         first = self._rotation.in_use
         order = [(first + offset) % len(self._urls) for offset in range(len(self._urls))]
         untried = deque(order)
-        progress.retry_after = progress.lacking = 0
+        progress.retry_after.clear()
+        progress.lacking = 0
         # The attempts without an outcome, and their nodes. See `_wait` for why there can be several.
         running: dict[Attempt, int] = {}
         while untried or running:
             if untried:
                 if deadline and not deadline.left():
-                    raise self._miss_deadline(request, running, progress) from progress.failure
+                    self._miss_deadline(running, progress)
                 node = untried.popleft()
                 if progress.has_begun and not self._may_retry(progress, node):
                     # The request goes on, because the node may recover before a later round.
                     continue
                 progress.has_begun = True
-                progress.attempts.began()
-                started: Attempt = yield self._start(request, node)
+                progress.attempts.unrefused += 1
+                started: Attempt = yield self._start(progress.request, node)
                 running[started] = node
-            attempt = yield from self._wait(request, running, progress, has_next_node=bool(untried))
+            attempt = yield from self._wait(running, progress, has_next_node=bool(untried))
             if attempt is None:
                 continue
             progress.node = running.pop(attempt)
             outcome = attempt.result()
-            self._budgets[progress.node].note(outcome)
-            if isinstance(outcome, Exception):
-                progress.failure = outcome
-                progress.attempts.failed(outcome)
+            if isinstance(outcome, Response):
+                if running:
+                    # The next request avoids the nodes that this one has overtaken.
+                    for overtaken in order[: order.index(progress.node)]:
+                        self._rotation.failed(overtaken)
+                self._note_marks(outcome, progress.node)
+                if outcome.status < 300:
+                    self._budgets[progress.node].note(is_overloaded=False)
+                    return (yield from _prefer_original(outcome, list(running), progress))
+            if self._note_failure(outcome, progress):
                 self._rotation.failed(progress.node)
-                continue
-            if outcome.status not in TEMPORARY and running:
-                # The next request avoids the nodes that this one has overtaken.
-                for overtaken in order[: order.index(progress.node)]:
-                    self._rotation.failed(overtaken)
-            self._note_marks(outcome, progress.node)
-            if outcome.status < 300:
-                return (yield from _prefer_original(request, outcome, list(running), progress))
-            _note_refusal(outcome, progress)
-            if outcome.status == 429:
-                # Each node has its own limits, so moving on would evade them.
-                untried.clear()
             else:
-                self._rotation.failed(progress.node)
+                untried.clear()
         return None
 
-    def _may_retry(self, progress: _Progress, node: int) -> bool:
-        if not progress.is_budgeted or len(self._in_progress.get()) <= FEW_REQUESTS:
-            return True
-        return self._budgets[node].take_retry()
+    def _note_failure(self, outcome: Response | Exception, progress: _Progress) -> bool:
+        """Returns whether to ask the next node. Raises a refusal that no retry can change."""
+        is_lacking = False
+        if isinstance(outcome, Response):
+            refusal = Refused(outcome.status, outcome.data, outcome.headers.get("Location"))
+            progress.failure = progress.refusals[outcome.status] = refusal
+            is_lacking = progress.attempts.may_be_lost and is_seen_too_new(refusal) and STALE not in outcome.headers
+            with suppress(KeyError, ValueError, OverflowError, exceptions.InvalidHeader):
+                progress.retry_after[progress.node] = Retry().parse_retry_after(outcome.headers["Retry-After"])
+        else:
+            progress.failure = outcome
+        meaning = meaning_of(progress.failure)
+        self._budgets[progress.node].note(meaning.overloaded)
+        if not meaning.may_have_written:
+            progress.attempts.unrefused -= 1
+        if is_lacking:
+            progress.lacking += 1
+        elif not meaning.retry:
+            raise progress.failure
+        return is_lacking or meaning.change_node
 
-    def _wait(
-        self, request: Request, running: dict[Attempt, int], progress: _Progress, *, has_next_node: bool
-    ) -> Steps[Attempt | None]:
+    def _may_retry(self, progress: _Progress, node: int) -> bool:
+        is_free = not progress.is_budgeted or len(self._in_progress.get()) <= FEW_REQUESTS
+        return is_free or self._budgets[node].take_retry()
+
+    def _wait(self, running: dict[Attempt, int], progress: _Progress, *, has_next_node: bool) -> Steps[Attempt | None]:
         """Returns an attempt that is done, or None if the next node should be asked too.
 
         If the deadline reserves time, the next node is asked when an attempt has used half of the time left. That
         attempt keeps running, because its node may only be slow, and the other nodes may be just as slow.
         """
-        deadline = request.deadline
+        deadline = progress.request.deadline
         keeps_reserve = deadline is not None and deadline.reserves_time and has_next_node
         if deadline:
             yield Wait(list(running), deadline.left() / 2 if keeps_reserve else deadline.left())
         for attempt in running:
             if attempt.done():
                 return attempt
-        progress.failure = AttemptTimeout(f"no answer within {deadline}")
+        progress.failure = exceptions.TimeoutError(f"no answer within {deadline}")
         if not keeps_reserve:
-            raise self._miss_deadline(request, running, progress) from progress.failure
+            self._miss_deadline(running, progress)
         return None
 
-    def _miss_deadline(self, request: Request, running: dict[Attempt, int], progress: _Progress) -> Unavailable:
-        """Makes the next call avoid the nodes that have not answered, and returns the error for this call."""
+    def _miss_deadline(self, running: dict[Attempt, int], progress: _Progress) -> NoReturn:
+        """Makes the next call avoid the nodes that have not answered, and raises the error for this call."""
         for node in running.values():
-            self._budgets[node].note(TimeoutError())
+            self._budgets[node].note(is_overloaded=True)
             self._rotation.failed(node)
-        message = f"{request.method} {request.target} has missed {request.deadline}: {progress.reason()}"
-        if request.target.startswith("/v1/query") and not self._has_token:
-            message += f"; {WITHOUT_TOKEN}"
-        return Unavailable(message)
+        request = progress.request
+        hint = f"; {WITHOUT_TOKEN}" if request.target.startswith("/v1/query") and not self._has_token else ""
+        progress.give_up(f"{request.target} has missed {request.deadline}", hint)
 
-    def _prefer_linked(self, request: Request, response: Response, node: int) -> Steps[Response]:
+    def _prefer_linked(self, response: Response, progress: _Progress) -> Steps[Response]:
         """Follows the search with one read of the change feed, and returns the page of the node where it stops.
 
         A page of a node that is alone could say that the consumer has caught up, or could begin a replay.
         """
-        pages = {node: response}
+        pages = {progress.node: response}
         while (other := self._rotation.in_use) not in pages:
             pages[other] = response
-            attempt: Attempt = yield self._start(request, other)
-            page = attempt.result()
+            # A node that has just asked for a wait counts as failed.
+            attempt = None if progress.retry_after.get(other) else (yield self._start(progress.request, other))
+            page = attempt.result() if attempt else progress.failure
             if isinstance(page, Response):
                 self._note_marks(page, other)
-            if isinstance(page, Exception) or page.status >= 300:
+            if not isinstance(page, Response) or page.status >= 300:
                 self._rotation.failed(other)
             elif ALONE in page.headers:
                 pages[other] = page
@@ -252,14 +272,12 @@ class Transport:
             self._rotation.succeeded(node)
 
 
-def _prefer_original(
-    request: Request, response: Response, running: list[Attempt], progress: _Progress
-) -> Steps[Response]:
+def _prefer_original(response: Response, running: list[Attempt], progress: _Progress) -> Steps[Response]:
     """If a response says that another attempt may have done the work, waits briefly for the other attempts.
 
     Only the node that has made a change can report that change.
     """
-    deadline, is_repetition = request.deadline, progress.is_repetition
+    deadline, is_repetition = progress.request.deadline, progress.is_repetition
     if not (running and deadline and is_repetition and is_repetition(response)):
         return response
     # The caller may have a timeout of its own that equals the deadline, so half of the time stays unused.
@@ -272,21 +290,6 @@ def _prefer_original(
             if isinstance(other, Response) and other.status < 300 and not is_repetition(other):
                 return other
     return response
-
-
-def _note_refusal(response: Response, progress: _Progress) -> None:
-    """Raises the refusal, unless a retry may help."""
-    progress.failure = Refused(response.status, response.data, response.headers.get("Location"))
-    if response.status == 429:
-        progress.rate_limit = progress.failure
-    progress.attempts.failed(progress.failure)
-    if progress.attempts.may_be_lost and is_seen_too_new(progress.failure) and STALE not in response.headers:
-        progress.lacking += 1
-    elif response.status not in TEMPORARY:
-        raise progress.failure
-    retry_after = response.headers.get("Retry-After", "")
-    if retry_after.isdecimal():
-        progress.retry_after = max(progress.retry_after, int(retry_after))
 
 
 def json_of(response: Response) -> Any:

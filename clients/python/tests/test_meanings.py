@@ -1,0 +1,85 @@
+"""The rows of clients/failures.json, which also test the TypeScript package, and the header Retry-After."""
+
+import json
+import os
+import socket
+from email.utils import formatdate
+from pathlib import Path
+from typing import Any
+from unittest.mock import patch
+
+from likewise import Refused, Unavailable
+from likewise.attempts import meaning_of
+from likewise.steps import Response
+from simulation import DEAD, HEALTHY, HUNG, Outcome, Simulation, in_turn, problem
+from urllib3 import HTTPConnectionPool, exceptions
+from urllib3.connection import HTTPConnection
+
+CLIENTS = Path(os.environ.get("CLIENTS") or Path(__file__).parents[2])
+ROWS = json.loads((CLIENTS / "failures.json").read_text())["failures"]
+# These objects never connect. The exceptions only name them.
+CONNECTION = HTTPConnection("127.0.0.1")
+POOL = HTTPConnectionPool("127.0.0.1")
+NETWORK: dict[str, Exception] = {
+    "refused": exceptions.NewConnectionError(CONNECTION, ""),
+    "unresolved": exceptions.NameResolutionError("", CONNECTION, socket.gaierror()),
+    "connect-timeout": exceptions.ConnectTimeoutError(),
+    "reset": exceptions.ProtocolError(),
+    "timeout": exceptions.ReadTimeoutError(POOL, "", ""),
+}
+
+
+def outcome_of(row: dict[str, Any]) -> Outcome:
+    if "network" in row:
+        return NETWORK[row["network"]]
+    body = json.dumps({"type": row["type"]}) if "type" in row else "<html>"
+    return Response(row["status"], {}, body.encode())
+
+
+class Table(Simulation):
+    def test_each_failure_has_the_meaning_of_its_row(self) -> None:
+        for row in ROWS:
+            with self.subTest(row["name"]):
+                outcome = outcome_of(row)
+                failure = Refused(outcome.status, outcome.data) if isinstance(outcome, Response) else outcome
+                names = ("retry", "changeNode", "mayHaveWritten", "overloaded")
+                self.assertEqual(dict(zip(names, meaning_of(failure), strict=True)), row["meaning"])
+
+    def test_the_client_retries_as_each_row_says(self) -> None:
+        for row in ROWS:
+            with self.subTest(row["name"]):
+                likes = self.simulated_client(in_turn(outcome_of(row), HEALTHY), HEALTHY)
+                if row["meaning"]["retry"]:
+                    likes.count("p")
+                    self.assertEqual(self.log[1:], [(1, 0) if row["meaning"]["changeNode"] else (0, 0.05)])
+                else:
+                    self.assertRaises(Refused, likes.count, "p")
+                    self.assertEqual(self.requests, 1)
+
+    def test_a_call_that_fails_after_an_unusual_5xx_raises_that_refusal(self) -> None:
+        for second in Response(500, {}), Response(502, {}), DEAD, HUNG:
+            for deadline in None, 1:
+                likes = self.simulated_client(Response(521, {}), second, deadline=deadline)
+                self.assertRaisesRegex(Refused, "521", likes.count, "p")
+
+    def test_retries_end_after_retry_for(self) -> None:
+        self.assertRaises(Unavailable, self.simulated_client(Response(502, {}), retry_for=1).count, "p")
+        self.assertEqual(self.requests, 5)
+
+
+class RetryAfter(Simulation):
+    def test_seconds_and_dates_are_waited_for_and_other_values_are_ignored(self) -> None:
+        self.enterContext(patch("time.time", lambda: 1000))
+        for value, wait in ("25", 25), (formatdate(1025, usegmt=True), 25), ("soon", 0.05):
+            node = in_turn(Response(503, {"Retry-After": value}), HEALTHY)
+            self.simulated_client(node, DEAD, retry_for=60).count("p")
+            self.assertEqual(self.log, [(0, 0), (1, 0), (0, wait)])
+
+    def test_a_click_waits_for_a_node_that_is_behind(self) -> None:
+        self.simulated_client(in_turn(problem("behind"), HEALTHY)).like("p", "ann")
+        self.assertEqual(self.log, [(0, 0), (0, 1)])
+
+    def test_the_search_of_the_feed_skips_a_node_that_has_asked_for_a_wait(self) -> None:
+        self.connect(problem("overloaded"), Response(200, {"Likewise-Alone": "true"}))
+        self.assertEqual(self.call(1, is_feed=True), 1)
+        self.assertEqual(self.log, [(0, 0), (1, 0)])
