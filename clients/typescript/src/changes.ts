@@ -1,7 +1,8 @@
 // Reads the change feed page by page.
 
 import type { ChangesPage } from "./api.js";
-import { type Connection, Deadline, LikewiseError, pause } from "./embedded/connection.js";
+import { type Connection, isTemporary, pause, throwIfAborted } from "./embedded/connection.js";
+import { Refusals, type Rotation } from "./embedded/nodes.js";
 import type { ChangesOptions } from "./options.js";
 
 /** Many proxies end a request after 30 s, which is also the most that a node allows. */
@@ -12,8 +13,6 @@ const REPEAT_MS = 1000;
 /** The shortest and the longest wait after all attempts of a request have failed, before jitter. */
 const RESUME_MS_MIN = 1000;
 const RESUME_MS_MAX = 20_000;
-/** A timer with a longer delay fires at once. */
-const TIMER_MS_MAX = 2 ** 31 - 1;
 /** A later node may add others. */
 const TYPES = ["like", "removed", "count", "sweep"];
 
@@ -26,23 +25,27 @@ export async function* readChanges(connection: Connection, options: ChangesOptio
   // The first request doesn't wait, so that a wrong URL or an unavailable shard shows at once.
   let isFollowing = false;
   let failures = 0;
+  const refusals = new Refusals(connection);
   while (!signal?.aborted) {
     const began = performance.now();
     let page: ChangesPage;
     try {
-      const query = { after, limit, only, patience };
-      const attempt = (node: number) => requestPage(connection, node, query, isFollowing ? wait : 0, signal);
+      const held = isFollowing ? wait : 0;
+      const request = { method: "GET", path: "v1/changes", query: { after, limit, only, patience, wait: held ? `${held}ms` : null }, signal };
+      const attempt = (node: number) => connection.attempt({ ...request, node }, signal, { held, read: readPage });
+      const search = () => preferLinked(connection.rotation, (node) => refusals.ask(node, attempt));
       // Without the budget, so that a busy client does not use up the retries of its feed.
-      ({ page } = await connection.retry(() => connection.preferLinked(attempt), signal, false));
-      signal?.throwIfAborted();
+      page = await connection.retry(search, signal, { needsBudget: false, refusals });
+      throwIfAborted(signal);
     } catch (error) {
       if (signal?.aborted) break;
-      if (!(isFollowing && error instanceof LikewiseError && error.isTemporary)) throw error;
+      if (!(isFollowing && isTemporary(error))) throw error;
       onError?.(error);
-      await pause(connection.backoff(++failures, error, RESUME_MS_MIN, RESUME_MS_MAX), signal);
+      await pause(refusals.extend(connection.backoff(++failures, error, RESUME_MS_MIN, RESUME_MS_MAX)), signal);
       continue;
     }
     failures = 0;
+    page.changes = page.changes.filter(({ type }) => TYPES.includes(type));
     const hasMoved = page.next !== after;
     const isCaughtUp = !page.more && !page.replaying && !page.unavailable.length;
     after = page.next;
@@ -52,20 +55,30 @@ export async function* readChanges(connection: Connection, options: ChangesOptio
     else if (!hasMoved) await pause(Math.max(0, began + REPEAT_MS - performance.now()), signal);
   }
   // Without `follow`, an end would say that the consumer has caught up.
-  if (!follow) signal?.throwIfAborted();
+  if (!follow) throwIfAborted(signal);
 }
 
-/** One attempt, whose time limit is longer by `wait`. */
-async function requestPage(connection: Connection, node: number, query: object, wait: number, signal?: AbortSignal) {
-  const deadline = new Deadline(signal);
-  deadline.start(Math.min(connection.timeout + wait, TIMER_MS_MAX));
-  try {
-    const request = { method: "GET", path: "v1/changes", query: { ...query, wait: wait ? `${wait}ms` : null }, node, signal };
-    const { response, failed } = await connection.send(request, deadline.signal);
-    const page: ChangesPage = await response.json().catch((cause) => Promise.reject(failed(cause)));
-    const changes = page.changes.filter(({ type }) => TYPES.includes(type));
-    return { page: { ...page, changes }, isAlone: response.headers.has("Likewise-Alone") };
-  } finally {
-    deadline.release();
+async function readPage(response: Response) {
+  const page: ChangesPage = await response.json();
+  return { page, isAlone: response.headers.has("Likewise-Alone") };
+}
+
+/**
+ * Follows the search with one read of the change feed, and returns the page of the node where it stops.
+ * A page of a node that is alone could say that the consumer has caught up, or could begin a replay.
+ */
+async function preferLinked(rotation: Rotation, attempt: (node: number) => ReturnType<typeof readPage>) {
+  let node = rotation.inUse;
+  const first = await attempt(node);
+  if (!first.isAlone) return first.page;
+  const pages = new Map([[node, first.page]]);
+  while (!pages.has(rotation.inUse)) {
+    node = rotation.inUse;
+    const answer = await attempt(node).catch(() => null);
+    if (!answer) rotation.failed(node);
+    else if (!answer.isAlone) return answer.page;
+    pages.set(node, (answer ?? first).page);
   }
+  // The node may be the last one that runs, and then it has the best answer that there is.
+  return pages.get(rotation.inUse) ?? first.page;
 }

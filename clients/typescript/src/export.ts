@@ -10,20 +10,21 @@ const END_MARK = '{"end":true}';
 
 export async function* readExport(connection: Connection, signal?: AbortSignal): AsyncGenerator<ExportedLine, void, undefined> {
   let deadline = new Deadline(signal);
-  const open = () => {
+  const open = (node: number) => {
     deadline.release();
     deadline = new Deadline(signal);
     deadline.start(connection.timeout);
     const headers = { Accept: WITH_END_MARK };
-    return connection.send({ method: "GET", path: "v1/export", headers, cache: "no-store", signal }, deadline.signal);
+    return connection.send({ method: "GET", path: "v1/export", headers, cache: "no-store", node, signal }, deadline.signal);
   };
   try {
     // Like a stream, an export needs no budget for its retries.
-    const { response, failed } = await connection.retry(open, signal, false);
-    if (!response.body) throw failed("the response has no body");
+    const { response, failed } = await connection.retry(open, signal, { needsBudget: false });
+    // React Native has no streams, and delivers the whole body at once. Only complete lines count.
+    const lines = response.body ? readRecords(response.body, /\n/, deadline, failed) : (await response.text()).split("\n").slice(0, -1);
     // Nodes before release 0.5.0 send no mark.
     let awaitsMark = response.headers.get("Content-Type")?.startsWith(WITH_END_MARK);
-    for await (const line of readRecords(response.body, /\n/, deadline, failed)) {
+    for await (const line of lines) {
       if (line === END_MARK) awaitsMark = false;
       else yield JSON.parse(line) as ExportedLine;
     }

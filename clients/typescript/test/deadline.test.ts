@@ -1,77 +1,78 @@
-// One deadline for a whole call.
+// One deadline for a whole call. Tests in which time matters simulate the nodes and the clock.
 
 import { deepEqual, equal, ok, rejects, throws } from "node:assert/strict";
 import { test } from "node:test";
-import { setTimeout } from "node:timers/promises";
 
 import { Likewise } from "likewise";
 
-import { type Fault, collect, serve, startNode, startProxy } from "./nodes.js";
+import { collect, serve, startNode, startProxy } from "./nodes.js";
+import { type Behavior, URLS, dead, healthy, hung, json, proxyError, simulate } from "./simulation.js";
 
 const PATIENT = { timeout: 20_000, attempts: 100 };
+const TWO_URLS = URLS.slice(0, 2);
 
-/** Without a deadline, each call of these tests would succeed, or take at least 20 s. */
-async function givesUp(call: Promise<unknown>) {
-  const began = performance.now();
-  await rejects(call, { name: "LikewiseError", isTemporary: true, message: /missed the deadline of \d+ ms/ });
-  ok(performance.now() - began < 10_000);
+const sleep = (milliseconds: number) => new Promise((done) => setTimeout(done, milliseconds));
+const givesUp = (call: Promise<unknown>) => rejects(call, { name: "LikewiseError", isTemporary: true, message: /missed the deadline of \d+ ms/ });
+
+for (const [name, node] of Object.entries({ hung, dead, limited: proxyError(429), unavailable: proxyError(503) })) {
+  test(`the deadline ends every kind of waiting: ${name}`, async (t) => {
+    const world = simulate(t, node);
+    await givesUp(world.finish(new Likewise(URLS[0], { ...PATIENT, deadline: 200 }).likers("p").page()));
+    equal(world.now, 200);
+  });
 }
 
-test("the deadline ends every kind of waiting", async (t) => {
-  const node = await startNode(t);
-  const urls = [await serve(t, (_, response) => void response.writeHead(200).write(" "))];
-  for (const fault of ["hang", "lose", 429, 503] satisfies Fault[]) {
-    const proxy = await startProxy(t, node.url);
-    proxy.faults = Array<Fault>(100).fill(fault);
-    urls.push(proxy.url);
-  }
-  await Promise.all(urls.map((url) => givesUp(new Likewise(url, { ...PATIENT, deadline: 200 }).likers("p").page())));
+test("the deadline ends a response that never ends", { timeout: 60_000 }, async (t) => {
+  const url = await serve(t, (_, response) => void response.writeHead(200).write(" "));
+  await givesUp(new Likewise(url, { timeout: 600_000, deadline: 200 }).count("p"));
 });
 
 test("the requests of a call share the deadline", async (t) => {
-  const { url } = await startNode(t);
-  await new Likewise(url).unlike("unliked", "ann", { seen: 1 });
-  // Each of these calls takes two requests. The deadline has no room for the last one.
-  const token = () => setTimeout(200, "");
-  await givesUp(new Likewise(url, { deadline: 350, token }).like("unliked", "ann"));
-  await givesUp(new Likewise(url, { deadline: 350, token }).dualWrite("p", "ann", { liked: false }));
+  const world = simulate(t, () => json({ liked: false, version: 2, changed: false }));
+  // Each of these calls takes a second request, for which the deadline has no room.
+  const likes = new Likewise(URLS[0], { deadline: 350, token: () => sleep(200).then(() => "") });
+  await givesUp(world.finish(likes.like("unliked", "ann")));
+  await givesUp(world.finish(likes.dualWrite("p", "ann", { liked: false })));
+  deepEqual([world.requests, world.now], [2, 700]);
 });
 
 test("the next call has a new deadline, and avoids the silent node", async (t) => {
-  const { url } = await startNode(t);
-  const silent = await serve(t, () => {});
-  const likes = new Likewise([silent, url], { ...PATIENT, deadline: 2000 });
-  await givesUp(likes.count("p"));
-  equal((await likes.like("p", "ann")).likes, 1);
+  const world = simulate(t, hung, healthy);
+  const likes = new Likewise(TWO_URLS, { ...PATIENT, deadline: 2000 });
+  await givesUp(world.finish(likes.count("p")));
+  equal((await world.finish(likes.count("p"))).likes, 1);
 });
 
 test("a deadline without a timeout leaves time for a second node", async (t) => {
-  const urls = [await serve(t, () => {}), (await startNode(t)).url];
-  equal((await new Likewise(urls, { deadline: 4000 }).count("p")).likes, 0);
-  await givesUp(new Likewise(urls, { deadline: 1000 }).write([{ post: "p", user: "ann" }]));
+  const world = simulate(t, hung, healthy);
+  equal((await world.finish(new Likewise(TWO_URLS, { deadline: 4000 }).count("p"))).likes, 1);
+  await givesUp(world.finish(new Likewise(TWO_URLS, { deadline: 1000 }).write([{ post: "p", user: "ann" }])));
 });
 
 test("a node that needs more than half of the deadline is still heard", async (t) => {
-  const slow = () => serve(t, (_, response) => void setTimeout(2100).then(() => response.end('{"likes":7}')));
-  equal((await new Likewise([await slow(), await slow()], { deadline: 4000 }).count("p")).likes, 7);
+  const slow: Behavior = () => sleep(2100).then(() => json({ likes: 7 }));
+  const world = simulate(t);
+  for (const second of [hung, dead, proxyError(429)]) {
+    world.nodes = [slow, second];
+    equal((await world.finish(new Likewise(TWO_URLS, { deadline: 4000 }).count("p"))).likes, 7);
+  }
 });
 
 test("a call gets past silent and broken nodes in any order", async (t) => {
-  const { url } = await startNode(t);
-  const silent = await serve(t, () => {});
-  const broken = await serve(t, ({ socket }) => void socket.destroy());
-  const orders = [[silent, broken], [broken, silent], [silent, silent]];
-  await Promise.all(orders.map((urls) => new Likewise([...urls, url], { deadline: 4000 }).count("p")));
+  const world = simulate(t);
+  for (const nodes of [[hung, dead], [dead, hung], [hung, hung]]) {
+    world.nodes = [...nodes, healthy];
+    equal(await world.call(new Likewise(URLS, { deadline: 4000 }), 1), 1);
+  }
 });
 
 test("a request that can do harm when it runs late waits for its first node", async (t) => {
-  const silent = await serve(t, () => {});
-  const healthy = await serve(t, (_, response) => void response.end("{}"));
-  const client = () => new Likewise([silent, healthy], { deadline: 1000 });
+  const world = simulate(t, hung, healthy);
+  const client = () => new Likewise(TWO_URLS, { deadline: 1000 });
   const methods = ["clearPost", "deletePost", "reopenPost", "clearUser", "eraseUser", "reopenUser"] as const;
   const calls = [...methods.map((method) => client()[method]("a")), client().request("POST", "v1/likes")];
-  await Promise.all(calls.map(givesUp));
-  await new Likewise([silent, healthy], { deadline: 3000 }).request("GET", "v1/cluster");
+  await world.finish(Promise.all(calls.map(givesUp)));
+  await world.finish(client().request("GET", "v1/cluster"));
 });
 
 test("within the deadline, retries, refusals and signals work as without it", async (t) => {
@@ -86,7 +87,7 @@ test("within the deadline, retries, refusals and signals work as without it", as
 
 test("streams, exports and the feed have no deadline", async (t) => {
   const { url } = await startNode(t);
-  const likes = new Likewise(url, { deadline: 1, token: () => setTimeout(20, "") });
+  const likes = new Likewise(url, { deadline: 1, token: () => sleep(20).then(() => "") });
   await givesUp(likes.count("p"));
   deepEqual(await collect(likes.export()), []);
   ok((await collect(likes.changes())).length);

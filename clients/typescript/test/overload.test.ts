@@ -7,66 +7,9 @@ import { type TestContext, test } from "node:test";
 import { build } from "esbuild";
 import { Likewise } from "likewise";
 
-/** No request reaches these URLs, because each test replaces `fetch`. */
-const URLS = [1, 2, 3].map((port) => `http://127.0.0.1:${port}`);
-const STEP_MS = 50;
+import { type Behavior, URLS, badGateway, dead, dropping, gatewayTimeout, healthy, hung, json, overloaded, problem, proxyError, shuttingDown, simulate } from "./simulation.js";
 
-type Behavior = (request: RequestInit, url: URL) => Promise<Response>;
-
-const json = async (body: object, init?: ResponseInit) => new Response(JSON.stringify(body), init);
-const problem = (type: string, seconds = 1) => json({ type: `/problems/${type}` }, { status: 503, headers: { "Retry-After": `${seconds}` } });
-const healthy: Behavior = () => json({ likes: 1 });
-const overloaded: Behavior = () => problem("overloaded");
-const badGateway: Behavior = async () => new Response("", { status: 502 });
-const shuttingDown: Behavior = () => problem("shutting-down");
-const dead: Behavior = () => Promise.reject(new TypeError("fetch failed", { cause: new Error("connect ECONNREFUSED") }));
-const dropping: Behavior = () => Promise.reject(new TypeError("fetch failed", { cause: new Error("Connect Timeout Error") }));
-const hung: Behavior = ({ signal }) => new Promise((_, fail) => signal?.addEventListener("abort", () => fail(signal.reason)));
-
-/** Replaces the clock, and `fetch` by one behavior for each of `URLS`. */
-function simulate(t: TestContext, ...nodes: Behavior[]) {
-  const world = {
-    nodes,
-    now: 0,
-    requests: 0,
-    async pass(milliseconds: number) {
-      for (const end = world.now + milliseconds; ; ) {
-        await new Promise(setImmediate);
-        if (world.now >= end) return;
-        world.now += STEP_MS;
-        t.mock.timers.tick(STEP_MS);
-      }
-    },
-    /** Makes calls with `gap` milliseconds between them, waits for their end, and returns how many have succeeded. */
-    async call(likes: Likewise, calls: number, gap = 0) {
-      const outcomes: boolean[] = [];
-      const began = world.now;
-      world.requests = 0;
-      for (let call = 0; call < calls; call++) {
-        void likes.count(call).then(() => outcomes.push(true), () => outcomes.push(false));
-        const due = began + (call + 1) * gap;
-        if (due - world.now >= STEP_MS) await world.pass(due - world.now);
-      }
-      while (outcomes.length < calls) await world.pass(STEP_MS);
-      return outcomes.filter(Boolean).length;
-    },
-  };
-  const original = { fetch, now: performance.now };
-  t.after(() => {
-    globalThis.fetch = original.fetch;
-    performance.now = original.now;
-  });
-  t.mock.timers.enable({ apis: ["setTimeout"] });
-  performance.now = () => world.now;
-  globalThis.fetch = (address, request = {}) => {
-    const url = new URL(String(address));
-    world.requests++;
-    return world.nodes[URLS.indexOf(url.origin)](request, url);
-  };
-  return world;
-}
-
-for (const [name, node] of Object.entries({ overloaded, badGateway, dropping, hung })) {
+for (const [name, node] of Object.entries({ overloaded, gatewayTimeout, dropping, hung })) {
   test(`a busy client has few retries, and a quiet one has all: ${name}`, async (t) => {
     const world = simulate(t, node);
     const likes = new Likewise(URLS[0]);
@@ -95,10 +38,17 @@ for (const [name, node] of Object.entries({ overloaded, dead, hung })) {
   });
 }
 
-for (const [name, node] of Object.entries({ dead, shuttingDown, badGateway })) {
+for (const [name, node] of Object.entries({ dead, shuttingDown, badGateway, gatewayTimeout })) {
   test(`a burst of calls outlasts a restart of the only node: ${name}`, async (t) => {
     const world = simulate(t, (...request) => (world.now < 4000 ? node : healthy)(...request));
     equal(await world.call(new Likewise(URLS[0]), 200), 200);
+  });
+}
+
+for (const status of [502, 503, 521]) {
+  test(`a batch with few attempts outlasts a short restart behind a proxy: ${status}`, async (t) => {
+    const world = simulate(t, (...request) => (world.now < 600 ? proxyError(status) : healthy)(...request));
+    equal(await world.call(new Likewise(URLS[0], { attempts: 3 }), 100), 100);
   });
 }
 
@@ -113,7 +63,7 @@ test("answers pay for the retries behind a load balancer with a dead node", asyn
   const world = simulate(t, (request, url) => {
     const isFirst = !seen.has(url.pathname);
     seen.add(url.pathname);
-    return (isFirst && seen.size % 3 === 0 ? badGateway : healthy)(request, url);
+    return (isFirst && seen.size % 3 === 0 ? gatewayTimeout : healthy)(request, url);
   });
   const likes = new Likewise(URLS[0], { attempts: 2 });
   equal(await world.call(likes, 600, 10), 600);
@@ -183,6 +133,7 @@ async function openPage(t: TestContext, html: string, stream: Behavior) {
   const world = simulate(t, (request, url) => {
     if (url.pathname === "/v1/events") return stream(request, url);
     if (url.pathname === "/v1/query") return json({ kind: "like", posts: [post] });
+    if (request.method !== "PUT") return json({}, { status: 404 });
     Object.assign(post, { likes: post.likes + 1, liked: true, version: 1 });
     return json({ ...post, user: "ann", changed: true });
   });
@@ -221,6 +172,19 @@ for (const [name, html] of Object.entries(ELEMENTS)) {
     const waits = asked.slice(1).map((at, place) => at - asked[place]);
     ok(waits.every((wait) => wait >= 30_000 && wait <= 45_100), `${waits}`);
     ok(new Set(waits).size > 2, `${waits}`);
+  });
+
+  test(`<${name}> saves a click once the node answers, although the browser still seems offline`, async (t) => {
+    const { world, window, post, button, shown } = await openPage(t, html, hung);
+    Object.defineProperty(window.navigator, "onLine", { value: false });
+    const [node] = world.nodes;
+    world.nodes = [dead];
+    button.click();
+    await world.pass(120_000);
+    deepEqual([shown(), post.liked], ["8 true", false]);
+    world.nodes = [node];
+    await world.pass(3000);
+    deepEqual([shown(), post.liked], ["8 true", true]);
   });
 
   test(`a late count does not undo a click on <${name}>`, async (t) => {

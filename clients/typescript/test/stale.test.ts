@@ -26,9 +26,8 @@ async function start(t: TestContext, ...states: State[]) {
     }),
   );
   const likes = new Likewise(await Promise.all(urls));
-  const now = performance.now.bind(performance);
   let skipped = 0;
-  t.mock.method(performance, "now", () => now() + skipped);
+  t.mock.method(performance, "now", () => skipped);
   const repeat = (call: () => Promise<string>) => async (times: number) => {
     let names = "";
     for (let turn = 0; turn < times; turn++) names += await call();

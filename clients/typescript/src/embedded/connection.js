@@ -1,16 +1,19 @@
 // Requests to a cluster: tokens, time limits, retries and failover. Runs in browsers and on servers.
 /** @import { Problem, Token } from "../api.js" */
-import { Budget, Rotation } from "./nodes.js";
+import { meaningOf, rootCause } from "./failures.js";
+import { Budget, Refusals, Rotation } from "./nodes.js";
 
 const ATTEMPTS = 6;
 const TIMEOUT_MS = 10_000;
 /** The shortest and the longest wait between attempts, before jitter. */
 const RETRY_MS_MIN = 300;
 const RETRY_MS_MAX = 8000;
-/** A request fails at once if the node asks for a longer wait. */
-const RETRY_AFTER_MS_MAX = 30_000;
+/** A request fails at once if every node asks for a longer wait. */
+export const RETRY_AFTER_MS_MAX = 30_000;
 /** A client with at most this many requests in progress needs no budget. */
 const FEW_REQUESTS = 4;
+/** A timer with a longer delay fires at once. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
 const REDIRECTS_MAX = 10;
 /** Some servers have one of these two names. For example, Cloudflare Workers have `origin`. */
 const IS_BROWSER = "origin" in globalThis && "location" in globalThis;
@@ -19,6 +22,8 @@ const IS_BROWSER = "origin" in globalThis && "location" in globalThis;
  * Servers have no preflights, and there frameworks such as Next.js cache in spite of the headers.
  */
 const CACHE_MODE = IS_BROWSER ? undefined : "no-store";
+/** The `fetch` of React Native imitates "no-store" with a parameter in the URL, which a node refuses. */
+const HAS_CACHE_MODES = globalThis.navigator?.product !== "ReactNative";
 
 /**
  * @typedef {object} Request
@@ -53,8 +58,21 @@ export class LikewiseError extends Error {
     /** Whether the node has said that it may lag behind the others. */
     this.isStale = isStale;
     /** Whether the same request may succeed later. */
-    this.isTemporary = [0, 408, 429].includes(status) || status >= 500;
+    this.isTemporary = this.meaning.retry;
   }
+
+  /** @internal */
+  get meaning() {
+    return meaningOf(this);
+  }
+}
+
+/**
+ * @param {unknown} error
+ * @returns {error is LikewiseError}
+ */
+export function isTemporary(error) {
+  return error instanceof LikewiseError && error.isTemporary;
 }
 
 /** The nodes of a cluster. Requests stay with one node while it is well, so that a client reads its own writes. */
@@ -86,64 +104,39 @@ export class Connection {
    * @returns {Promise<T>}
    */
   request(request) {
-    return this.retry(() => this.attempt(request), request.signal);
+    return this.retry((node) => this.attempt({ ...request, node }), request.signal);
   }
 
   /**
    * Calls `attempt` until it succeeds, fails permanently, or has used all attempts. A retry without budget is not sent,
    * and fails as the previous attempt did. The request goes on, because the node may recover before a later attempt.
    * @template T
-   * @param {() => Promise<T>} attempt
+   * @param {(node: number) => Promise<T>} attempt
    * @param {AbortSignal} [signal]
-   * @param {boolean} [needsBudget]
+   * @param {object} [options]
+   * @param {boolean} [options.needsBudget]
+   * @param {Refusals} [options.refusals]
+   * @param {(latest: Promise<T>, node: number) => Promise<T>} [options.settle] waits for the outcome of each attempt
    * @returns {Promise<T>}
    */
-  async retry(attempt, signal, needsBudget = true) {
+  async retry(attempt, signal, { needsBudget = true, refusals = new Refusals(this), settle = (latest) => latest } = {}) {
     let failure;
     for (let failures = 1; ; failures++) {
+      throwIfAborted(signal);
       this.#inProgress++;
       try {
-        if (failure && needsBudget && !this.takeRetry()) throw failure;
-        return await attempt();
+        const node = refusals.nextNode();
+        const maySend = !failure || !needsBudget || this.#inProgress <= FEW_REQUESTS || this.#budgets[node]?.take();
+        return await settle(maySend ? refusals.ask(node, attempt) : Promise.reject(failure), node);
       } catch (error) {
-        signal?.throwIfAborted();
-        if (!(error instanceof LikewiseError && error.isTemporary)) throw error;
-        if (failures >= this.attempts || error.retryAfter > RETRY_AFTER_MS_MAX) throw error;
+        throwIfAborted(signal);
+        if (!isTemporary(error) || failures >= this.attempts || refusals.wait > RETRY_AFTER_MS_MAX) throw error;
         failure = error;
-        const wait = this.backoff(failures, error, RETRY_MS_MIN, RETRY_MS_MAX);
-        await pause(wait, signal);
+        await pause(refusals.extend(this.backoff(failures, error, RETRY_MS_MIN, RETRY_MS_MAX)), signal);
       } finally {
         this.#inProgress--;
       }
     }
-  }
-
-  /** Returns whether a retry may be sent to the node in use now. */
-  takeRetry() {
-    return this.#inProgress <= FEW_REQUESTS || this.#budgets[this.rotation.inUse]?.take();
-  }
-
-  /**
-   * Follows the search with one read of the change feed, and returns the page of the node where it stops.
-   * A page of a node that is alone could say that the consumer has caught up, or could begin a replay.
-   * @template {{ isAlone: boolean }} T
-   * @param {(node: number) => Promise<T>} attempt
-   * @returns {Promise<T>}
-   */
-  async preferLinked(attempt) {
-    let node = this.rotation.inUse;
-    const first = await attempt(node);
-    if (!first.isAlone) return first;
-    const pages = new Map([[node, first]]);
-    while (!pages.has(this.rotation.inUse)) {
-      node = this.rotation.inUse;
-      const page = await attempt(node).catch(() => null);
-      if (!page) this.rotation.failed(node);
-      else if (!page.isAlone) return page;
-      pages.set(node, page ?? first);
-    }
-    // The node may be the last one that runs, and then it has the best answer that there is.
-    return pages.get(this.rotation.inUse) ?? first;
   }
 
   /**
@@ -155,7 +148,7 @@ export class Connection {
    * @param {number} most
    */
   backoff(failures, error, least, most) {
-    if (failures < this.#urls.length && error && error.status !== 429) return 0;
+    if (failures < this.#urls.length && error?.meaning.changeNode) return 0;
     const doublings = Math.max(0, failures - this.#urls.length);
     return Math.min(most, Math.max(least, error?.retryAfter ?? 0) * 2 ** doublings) * (1 + Math.random() / 2);
   }
@@ -165,14 +158,17 @@ export class Connection {
    * @template T
    * @param {Request} request
    * @param {AbortSignal} [signal] ends the attempt. Unlike the request's own signal, it counts as a failure of the node
+   * @param {object} [options]
+   * @param {number} [options.held] the milliseconds for which the node may hold the request, in addition to the timeout
+   * @param {(response: Response) => Promise<T>} [options.read]
    * @returns {Promise<T>}
    */
-  async attempt(request, signal = request.signal) {
+  async attempt(request, signal = request.signal, { held = 0, read = (response) => response.json() } = {}) {
     const deadline = new Deadline(signal);
-    deadline.start(this.timeout);
+    deadline.start(this.timeout + held);
     try {
       const { response, failed } = await this.send(request, deadline.signal);
-      return await response.json().catch((cause) => Promise.reject(failed(cause)));
+      return await read(response).catch((cause) => Promise.reject(failed(cause)));
     } finally {
       deadline.release();
     }
@@ -192,35 +188,30 @@ export class Connection {
     if (body !== undefined) headers.set("Content-Type", "application/json");
     const node = request.node ?? this.rotation.inUse;
     const url = new URL(path + queryString(query), this.#urls[node]);
-    const budget = this.#budgets[node];
-    const failOver = () => {
-      if (!request.signal?.aborted) this.rotation.failed(node);
+    const noted = (/** @type {LikewiseError} */ error) => {
+      if (request.signal?.aborted) return error;
+      // `signal` is the client's own time limit.
+      this.#budgets[node]?.note(signal.aborted || error.meaning.overloaded);
+      if (error.meaning.changeNode) this.rotation.failed(node);
+      return error;
     };
-    const failed = (/** @type {unknown} */ cause) => {
-      failOver();
-      // Only timeouts count, because a refused connection costs a node nothing. A runtime may have its own time limit.
-      const isTimeout = signal.aborted || /time(d ?)?out/i.test(reasonOf(cause));
-      if (isTimeout && !request.signal?.aborted) budget?.note(true);
-      return new LikewiseError(`no answer from ${url.origin}: ${reasonOf(cause)}; check the URL and the node`, { cause });
-    };
+    const failed = (/** @type {unknown} */ cause) =>
+      noted(new LikewiseError(`no answer from ${url.origin}: ${rootCause(cause).message}; check the URL and the node`, { cause }));
     /** @type {RequestInit} */
-    const options = { method, headers, body: JSON.stringify(body), keepalive, signal, cache };
+    const options = { method, headers, body: JSON.stringify(body), keepalive, signal, cache: HAS_CACHE_MODES ? cache : undefined };
     const response = await fetchWithSameMethod(url, path, options).catch((cause) => {
       throw signal.aborted || this.isNetworkFailure(cause) ? failed(cause) : cause;
     });
     // Nodes of earlier releases have only the second header, and only on pages of the change feed.
     if (response.headers.has("Likewise-Stale") || response.headers.has("Likewise-Alone")) this.rotation.marked(node);
     else if (response.ok) this.rotation.succeeded(node);
-    const isMisled = response.redirected && !(await isIntendedResponse(response, method, url, path));
-    if (response.ok) budget?.note(false);
-    if (response.ok && !isMisled) return { response, failed };
-    const error = isMisled || isRedirect(response) ? redirectError(response, url) : await this.errorOf(response);
-    // A response without one of the node's problem types comes from a proxy.
-    const isFromProxy = [502, 503, 504].includes(error.status) && !error.problem?.type.startsWith("/problems/");
-    budget?.note(isFromProxy || error.type === "overloaded");
-    // A rate limit is no reason to spread the load over the other nodes.
-    if (error.isTemporary && error.status !== 429) failOver();
-    throw error;
+    // React Native follows every redirect, and reports only the final URL.
+    const isRedirected = response.redirected ?? (response.url && response.url !== url.href);
+    const isMisled = isRedirected && !(await isIntendedResponse(response, method, url, path));
+    if (isMisled || isRedirect(response)) throw redirectError(response, url, isMisled ? response.url : response.headers.get("Location"));
+    if (!response.ok) throw noted(await this.errorOf(response));
+    this.#budgets[node]?.note(false);
+    return { response, failed };
   }
 
   /** @param {Response} response */
@@ -242,10 +233,10 @@ export class Connection {
    */
   isNetworkFailure(exception) {
     if (isSignalOfNext(exception)) return false;
-    // The standard asks for a TypeError. Bun and node-fetch set `code`, and Cloudflare Workers throw a plain Error.
+    // The standard asks for a TypeError. Bun and node-fetch set `code`. Cloudflare Workers and Expo give only a text.
     const { name, code, message, retryable } = Object(exception);
     const hasKnownName = ["TypeError", "AbortError", "TimeoutError", "NetworkError"].includes(name);
-    return hasKnownName || typeof code === "string" || retryable === true || /network|connection|^internal error/i.test(message);
+    return hasKnownName || typeof code === "string" || retryable === true || /network|connection|^internal error|^fetch failed/i.test(message);
   }
 }
 
@@ -268,7 +259,7 @@ export class Deadline {
   /** @param {number} milliseconds */
   start(milliseconds) {
     this.stop();
-    this.#timer = setTimeout(() => this.abort(new Error(`timeout after ${milliseconds} ms`)), milliseconds);
+    this.#timer = setTimeout(() => this.abort(new Error(`timeout after ${milliseconds} ms`)), Math.min(milliseconds, TIMER_MS_MAX));
   }
 
   stop() {
@@ -284,6 +275,14 @@ export class Deadline {
     this.stop();
     this.#parent?.removeEventListener("abort", this.#follow);
   }
+}
+
+/**
+ * The signals of React Native have neither the method `throwIfAborted` nor a reason.
+ * @param {AbortSignal} [signal]
+ */
+export function throwIfAborted(signal) {
+  if (signal?.aborted) throw signal.reason ?? Object.assign(new Error("the call was aborted"), { name: "AbortError" });
 }
 
 /**
@@ -346,7 +345,7 @@ export function resolveToken(source, signal) {
   if (typeof source !== "function") return Promise.resolve(source);
   return new Promise((done, failed) => {
     const fail = (/** @type {unknown} */ cause) =>
-      failed(isSignalOfNext(cause) ? cause : new LikewiseError(`no token: ${reasonOf(cause)}`, { cause }));
+      failed(isSignalOfNext(cause) ? cause : new LikewiseError(`no token: ${rootCause(cause).message}`, { cause }));
     if (signal.aborted) fail(signal.reason);
     signal.addEventListener("abort", () => fail(signal.reason));
     Promise.resolve().then(source).then(done, fail);
@@ -393,7 +392,7 @@ async function fetchWithSameMethod(url, path, options) {
 function hasRoute(url, path) {
   // `unescape` gives one character for each byte. Unlike `decodeURIComponent`, it accepts any input.
   const segmentsOf = (/** @type {URL} */ { pathname }) => pathname.split("/").slice(1).map(unescape);
-  const route = segmentsOf(new URL(`/${path}`, url));
+  const route = segmentsOf(new URL(`/${path}`, url.origin));
   const end = segmentsOf(url).slice(-route.length);
   return route.every((name, place) => name === end[place]);
 }
@@ -455,22 +454,12 @@ function isRedirect({ type, status, headers }) {
  * The error for a redirect that was not followed, or that has changed the request.
  * @param {Response} response
  * @param {URL} url
+ * @param {string | null} location
  */
-function redirectError(response, url) {
-  const location = response.redirected ? response.url : response.headers.get("Location");
+function redirectError(response, url, location) {
   response.body?.cancel().catch(() => {});
   const message = `${url.origin} redirects to ${location ?? "another URL"}; give the client the final URL of the node`;
   const error = new LikewiseError(message, { status: response.status });
   error.isTemporary = false;
   return error;
-}
-
-/**
- * The innermost message: Node.js reports every network error as "fetch failed", with a cause.
- * @param {unknown} error
- * @returns {string}
- */
-function reasonOf(error) {
-  if (!(error instanceof Error)) return String(error);
-  return (error.cause ? reasonOf(error.cause) : "") || error.message;
 }

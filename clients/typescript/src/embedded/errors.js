@@ -1,8 +1,5 @@
 // What a failure means for the reader, and how it reaches the author of the page.
-import { LikewiseError } from "./connection.js";
-
-/** The longest `Retry-After` for which a reader is asked to try again. */
-const TRY_AGAIN_MS_MAX = 30_000;
+import { LikewiseError, RETRY_AFTER_MS_MAX } from "./connection.js";
 
 /** @type {Set<string>} */
 const loggedMistakes = new Set();
@@ -12,7 +9,7 @@ const loggedMistakes = new Set();
  * @param {Error} error
  */
 export function isWorthRetrying(error) {
-  if (error instanceof LikewiseError) return error.isTemporary && error.retryAfter <= TRY_AGAIN_MS_MAX;
+  if (error instanceof LikewiseError) return error.isTemporary && error.retryAfter <= RETRY_AFTER_MS_MAX;
   // An id that no URL can hold.
   return !(error instanceof TypeError);
 }

@@ -2,12 +2,13 @@
 /** @import { StreamEvent } from "../api.js" */
 /** @import { Connection, Request } from "./connection.js" */
 import { Deadline, LikewiseError, pause } from "./connection.js";
+import { Refusals } from "./nodes.js";
 import { readRecords } from "./records.js";
 
 /** The shortest and the longest wait before reconnecting, before jitter. */
 const RECONNECT_MS_MIN = 500;
 const RECONNECT_MS_MAX = 20_000;
-/** A node that has no room for a stream asks for a longer wait, and gets up to this one. */
+/** If every node asks for a longer wait, the stream counts as having used all its attempts. */
 const ASKED_MS_MAX = 120_000;
 
 /**
@@ -28,11 +29,12 @@ const ASKED_MS_MAX = 120_000;
 export async function* streamEvents(connection, { after, onBreak, parse = parseEvent, ...request }) {
   const { signal } = request;
   const position = { id: after };
+  const refusals = new Refusals(connection);
   let failures = 0;
   while (!signal?.aborted) {
     let error;
     try {
-      for await (const event of readEvents(connection, request, position, parse)) {
+      for await (const event of readEvents(connection, refusals, request, position, parse)) {
         if (event.type !== "open") failures = 0;
         yield event;
       }
@@ -41,34 +43,28 @@ export async function* streamEvents(connection, { after, onBreak, parse = parseE
       error = thrown;
     }
     if (signal?.aborted) return;
-    onBreak(error, ++failures);
-    const longest = Math.max(RECONNECT_MS_MAX, askedWait(error));
-    await pause(connection.backoff(failures, error, RECONNECT_MS_MIN, longest), signal);
+    failures += refusals.wait > ASKED_MS_MAX ? connection.attempts : 1;
+    onBreak(error, failures);
+    await pause(refusals.extend(connection.backoff(failures, error, RECONNECT_MS_MIN, RECONNECT_MS_MAX)), signal);
   }
-}
-
-/**
- * The milliseconds for which a node wants no new stream.
- * @param {LikewiseError | undefined} error
- */
-export function askedWait(error) {
-  return error?.status === 503 ? Math.min(error.retryAfter, ASKED_MS_MAX) : 0;
 }
 
 /**
  * The events of one connection.
  * @param {Connection} connection
+ * @param {Refusals} refusals
  * @param {Partial<Request>} request
  * @param {{ id?: string }} position is moved along, also by the node's heartbeats
  * @param {typeof parseEvent} parse
  * @returns {AsyncGenerator<StreamEvent, void, undefined>}
  */
-async function* readEvents(connection, request, position, parse) {
+async function* readEvents(connection, refusals, request, position, parse) {
   const deadline = new Deadline(request.signal);
   try {
     deadline.start(connection.timeout);
     const headers = position.id ? { "Last-Event-ID": position.id } : undefined;
-    const { response, failed } = await connection.send({ method: "GET", path: "v1/events", headers, ...request }, deadline.signal);
+    const open = (/** @type {number} */ node) => connection.send({ method: "GET", path: "v1/events", headers, node, ...request }, deadline.signal);
+    const { response, failed } = await refusals.ask(refusals.nextNode(), open);
     deadline.stop();
     const isStream = response.headers.get("Content-Type")?.startsWith("text/event-stream");
     if (!isStream || !response.body) throw failed("the response is not an event stream");

@@ -1,4 +1,4 @@
-// What a client remembers about its nodes: which one is in use, and how many retries each may get.
+// What a client remembers about its nodes: which one is in use, how many retries each may get, and when.
 
 /** The time between two searches for a node that is current. A search may take the timeouts of dead nodes. */
 const SEARCH_MS = 30_000;
@@ -67,8 +67,9 @@ export class Budget {
   /** The normal answers in a row. */
   #answers = 0;
 
-  /** @param {boolean} isOverloaded what an answer or a timeout says about the node */
+  /** @param {boolean | null} isOverloaded what an attempt says about the node, if anything */
   note(isOverloaded) {
+    if (isOverloaded === null) return;
     this.#answers = isOverloaded ? 0 : this.#answers + 1;
     if (isOverloaded) this.#overloadEnd = performance.now() + OVERLOADED_MS;
     else this.#retries++;
@@ -83,5 +84,67 @@ export class Budget {
     if (this.#retries < 1) return false;
     this.#retries--;
     return true;
+  }
+}
+
+/** Keeps one request away from each node until the `Retry-After` of that node has passed. */
+export class Refusals {
+  #rotation;
+  /** @type {number[]} */
+  #dueAt;
+  /** @type {unknown[]} */
+  #errors = [];
+
+  /** @param {{ rotation: Rotation, size: number }} connection */
+  constructor({ rotation, size }) {
+    this.#rotation = rotation;
+    this.#dueAt = Array(size).fill(0);
+  }
+
+  /** The milliseconds until any node may be asked. */
+  get wait() {
+    return Math.max(0, Math.min(...this.#dueAt) - performance.now());
+  }
+
+  /**
+   * Extends a pause until a node may be asked. The jitter keeps the refused clients from returning together.
+   * @param {number} milliseconds
+   */
+  extend(milliseconds) {
+    return milliseconds >= this.wait ? milliseconds : this.wait * (1 + Math.random() / 2);
+  }
+
+  /** Moves the rotation past the nodes that must not be asked yet, and returns the node in use. */
+  nextNode() {
+    while (!this.#isDue(this.#rotation.inUse)) this.#rotation.failed(this.#rotation.inUse);
+    return this.#rotation.inUse;
+  }
+
+  /**
+   * Makes an attempt, and notes its `Retry-After`. If the node must not be asked yet, throws the node's last error instead.
+   * @template T
+   * @param {number} node
+   * @param {(node: number) => Promise<T>} attempt
+   */
+  async ask(node, attempt) {
+    if (!this.#isDue(node)) throw this.#errors[node];
+    return attempt(node).catch((error) => {
+      const end = performance.now() + (error?.retryAfter ?? 0);
+      // If the request must not change its node, the wait holds for all nodes.
+      const isForAll = !error?.meaning?.changeNode;
+      this.#dueAt = this.#dueAt.map((due, other) => (isForAll || other === node ? Math.max(due, end) : due));
+      this.#errors[node] = error;
+      throw error;
+    });
+  }
+
+  clear() {
+    this.#dueAt.fill(0);
+  }
+
+  /** @param {number} node */
+  #isDue(node) {
+    // The caller has waited for the earliest node, so that node is due even if the timer has fired a little early.
+    return (this.#dueAt[node] ?? 0) <= Math.max(performance.now(), Math.min(...this.#dueAt));
   }
 }

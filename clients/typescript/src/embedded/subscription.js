@@ -4,7 +4,7 @@
 /** @import { Session } from "./session.js" */
 import { Deadline, LikewiseError, pause, queryString } from "./connection.js";
 import { logMistake } from "./errors.js";
-import { askedWait, streamEvents } from "./events.js";
+import { streamEvents } from "./events.js";
 import { selectorOf } from "./kind.js";
 import { PageConnection } from "./origin.js";
 import { isDenial } from "./session.js";
@@ -168,7 +168,7 @@ export class Subscription {
     const user = this.#streamedUser;
     const query = streamQuery([...this.#streamed], user);
     const onBreak = (/** @type {LikewiseError | undefined} */ error) => {
-      this.#nextStreamAt = performance.now() + askedWait(error) * (1 + Math.random() / 2);
+      this.#nextStreamAt = performance.now() + (error?.retryAfter ?? 0) * (1 + Math.random() / 2);
       this.#endConnection();
       this.#onFailure(session, user, error);
     };

@@ -1,5 +1,6 @@
 // Gets the tokens of logged-in users from the site's token URL, and keeps each token until shortly before it expires.
 import { Deadline, LikewiseError } from "./connection.js";
+import { meaningOf } from "./failures.js";
 
 const TOKEN_TIMEOUT_MS = 10_000;
 /** How long before its expiry a token is replaced. A short-lived token is replaced after half of its life. */
@@ -125,7 +126,7 @@ function tokenIn({ ok, status, redirected }, text, url) {
   // Many frameworks redirect a reader without a session to their login page.
   if (status === 401 || status === 403 || (ok && redirected && isHtml)) return null;
   if (!ok) {
-    const isTemporary = status >= 500 || status === 408 || status === 429;
+    const isTemporary = meaningOf({ status }).retry;
     throw new TokenError(`${url} responds with status ${status}; check LikeButton.tokenUrl and its route`, { isTemporary });
   }
   const body = parseOrKeep(text);

@@ -1,0 +1,98 @@
+// The rows of clients/failures.json, which also test the Python package, and the header Retry-After.
+
+import { deepEqual, equal, ok, rejects } from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+
+import { Likewise, type LikewiseError } from "likewise";
+
+import { collect } from "./nodes.js";
+import { type Behavior, STEP_MS, URLS, dead, healthy, json, problem, proxyError, simulate } from "./simulation.js";
+
+interface Row {
+  name: string;
+  network?: string;
+  status?: number;
+  type?: string;
+  meaning: LikewiseError["meaning"];
+}
+
+ok(process.env.CLIENTS, "CLIENTS is not set; set it to the folder `clients` of the checkout");
+const ROWS: Row[] = JSON.parse(readFileSync(join(process.env.CLIENTS, "failures.json"), "utf8")).failures;
+const TWO_URLS = URLS.slice(0, 2);
+/** The fields with which Node.js reports each failure. */
+const NETWORK: Record<string, object> = {
+  refused: { errors: [{ code: "ECONNREFUSED", syscall: "connect" }] },
+  unresolved: { code: "ENOTFOUND", syscall: "getaddrinfo" },
+  "connect-timeout": { code: "UND_ERR_CONNECT_TIMEOUT" },
+  reset: { code: "ECONNRESET", syscall: "read" },
+  timeout: { code: "UND_ERR_HEADERS_TIMEOUT" },
+};
+
+function behaviorOf({ network, status = 0, type }: Row): Behavior {
+  if (!network) return type ? () => json({ type }, { status }) : proxyError(status);
+  // The text must not matter if the error has a code.
+  const cause = Object.assign(new Error("timeout.example"), NETWORK[network]);
+  return () => Promise.reject(new TypeError("fetch failed", { cause }));
+}
+
+for (const row of ROWS) {
+  test(`the client follows the table: ${row.name}`, async (t) => {
+    const { meaning } = row;
+    const world = simulate(t, behaviorOf(row), behaviorOf(row));
+    await rejects(world.finish(new Likewise(TWO_URLS, { attempts: 2 }).count("p")), { meaning, isTemporary: meaning.retry });
+    const retries = world.log.slice(1).map(({ node, at }) => ({ node, isAtOnce: at <= STEP_MS }));
+    deepEqual(retries, meaning.retry ? [{ node: meaning.changeNode ? 1 : 0, isAtOnce: meaning.changeNode }] : []);
+    await world.call(new Likewise(URLS[0], { attempts: 2 }), 50);
+    equal(world.requests === 100, meaning.retry && !meaning.overloaded);
+  });
+}
+
+const CALLS: Record<string, (likes: Likewise) => Promise<unknown>> = {
+  count: (likes) => likes.count("p"),
+  like: (likes) => likes.like("p", "ann"),
+  events: (likes) => likes.events().next(),
+  changes: (likes) => likes.changes().next(),
+  export: (likes) => likes.export().next(),
+};
+
+for (const [name, call] of Object.entries(CALLS)) {
+  test(`no node is asked before its Retry-After: ${name}`, async (t) => {
+    const world = simulate(t);
+    for (const status of [429, 500, 503]) {
+      for (const others of [[], [dead], [() => problem("behind")]]) {
+        world.nodes = [proxyError(status, { "Retry-After": "25" }), ...others];
+        world.log = [];
+        await rejects(world.finish(call(new Likewise(URLS.slice(0, world.nodes.length), { attempts: 12 }))), { isTemporary: true });
+        const times = world.log.filter(({ node }) => node === 0).map(({ at }) => at);
+        ok(times.length > 1 && times.slice(1).every((at, place) => at - times[place] >= 25_000), `${status}: ${times}`);
+      }
+    }
+  });
+
+  test(`a call asks each node once, and fails, if all ask for an hour: ${name}`, async (t) => {
+    const closed = proxyError(503, { "Retry-After": "3600" });
+    const world = simulate(t, closed, closed);
+    await rejects(world.finish(call(new Likewise(TWO_URLS))), { status: 503 });
+    deepEqual(world.log, [{ node: 0, at: 0 }, { node: 1, at: STEP_MS }]);
+  });
+}
+
+test("a click waits for a node that is behind", async (t) => {
+  const world = simulate(t, (): Promise<Response> => (world.now ? json({ liked: true, version: 1, changed: true }) : problem("behind")));
+  await world.finish(new Likewise(URLS[0]).like("p", "ann"));
+  deepEqual(world.log.map(({ at }) => at), [0, 1000]);
+});
+
+test("the search of the feed skips a node that has asked for a wait", async (t) => {
+  const alone = () => json({ changes: [], next: "1", unavailable: [] }, { headers: { "Likewise-Alone": "true" } });
+  const world = simulate(t, () => problem("overloaded"), alone);
+  await world.finish(collect(new Likewise(TWO_URLS).changes()));
+  deepEqual(world.log.map(({ node }) => node), [0, 1]);
+});
+
+test("a network failure of Expo, which has only a text, leads to the next node", async (t) => {
+  const world = simulate(t, () => Promise.reject(new Error("fetch failed: Could not connect to the server.")), healthy);
+  equal(await world.call(new Likewise(TWO_URLS), 1), 1);
+});
