@@ -21,8 +21,11 @@ async function start(t: TestContext) {
   return { node, likes };
 }
 
-/** Opens a page with the bundled elements and a clock that stands still. Also returns what the page asks of its site. */
-async function openBundled(t: TestContext, tags: string, nodeBehindSite?: string) {
+/**
+ * Opens a page with the bundled elements and a clock that stands still. Also returns what the page asks of its site.
+ * The site passes these requests to the node with the given URL, or answers them with the given status.
+ */
+async function openBundled(t: TestContext, tags: string, nodeOrStatus: string | number) {
   const contents = 'import { LikeButton } from "likewise/elements"; Object.assign(window, { LikeButton });';
   const script = (await build({ stdin: { contents, resolveDir: process.cwd() }, bundle: true, write: false })).outputFiles[0].text;
   const asked: string[] = [];
@@ -30,8 +33,8 @@ async function openBundled(t: TestContext, tags: string, nodeBehindSite?: string
     if (url === "/") return void response.end(documentOf(`${tags}<script src="/app.js"></script>`));
     if (url === "/app.js") return void response.end(script);
     if (url !== "/favicon.ico") asked.push(url);
-    if (nodeBehindSite) response.writeHead(307, { Location: nodeBehindSite + url }).end();
-    else response.writeHead(404).end();
+    if (typeof nodeOrStatus === "string") response.writeHead(307, { Location: nodeOrStatus + url }).end();
+    else response.writeHead(nodeOrStatus, { "Content-Type": "text/html" }).end();
   });
   const page = await open(t, "about:blank");
   await page.clock.install({ time: 0 });
@@ -52,32 +55,52 @@ async function holdRequests(page: Page): Promise<() => void> {
   return release;
 }
 
-test("bundled elements wait for LikeButton.base, and ask nothing of the site", async (t) => {
-  const { node } = await start(t);
-  const { page, asked } = await openBundled(t, `${BUTTON}<like-button post="p" base="${node.url}"></like-button>`);
-  await page.clock.runFor(2900);
-  await hasCounts(page, "", "1");
-  await page.evaluate(`LikeButton.base = "${node.url}"`);
-  await page.clock.resume();
-  await hasCounts(page, "1", "1");
-  deepEqual(asked, []);
-});
+/** Lets the elements send their first query and open their stream, and waits until the site has got both requests. */
+async function readFirst({ page, asked }: { page: Page; asked: string[] }) {
+  await page.clock.runFor(100);
+  await eventually(() => equal(asked.length, 2));
+}
 
-test("without LikeButton.base, the elements use the page's own origin after three seconds, or at a click", async (t) => {
+test("without LikeButton.base, bundled elements use the page's own origin at once", async (t) => {
   const { node, likes } = await start(t);
   const { page } = await openBundled(t, BUTTON, node.url);
-  await page.clock.runFor(3000);
-  await page.clock.resume();
+  await page.clock.runFor(100);
   await hasCounts(page, "1");
-
-  const { page: clicked } = await openBundled(t, BUTTON, node.url);
-  await clicked.evaluate(() => document.querySelector("like-button")?.toggle());
-  await clicked.clock.runFor(500);
+  await page.evaluate(() => document.querySelector("like-button")?.toggle());
   await eventually(async () => equal((await likes.state("p", "ann")).liked, true));
+});
 
-  const { page: withoutNode } = await openBundled(t, BUTTON);
-  await withoutNode.clock.runFor(3100);
-  await logs(withoutNode, /status 404; if .* is not your node, set LikeButton.base/);
+for (const status of [200, 401, 404]) {
+  test(`bundled elements move to a late LikeButton.base, and report nothing about the site's status ${status}`, async (t) => {
+    const { node } = await start(t);
+    const tags = `<like-button post="p" count="7"></like-button><like-button post="p" base="${node.url}"></like-button>`;
+    const { page, asked } = await openBundled(t, tags, status);
+    await readFirst({ page, asked });
+    await hasCounts(page, "7", "1");
+    deepEqual(await page.locator("[part=message]").allTextContents(), ["", ""]);
+    await page.evaluate(`LikeButton.base = "${node.url}"`);
+    await page.clock.runFor(100);
+    await hasCounts(page, "1", "1");
+    equal(asked.length, 2);
+  });
+}
+
+test("a site without a node and without LikeButton.base learns the remedy at a click, and at the next query", async (t) => {
+  const { page, asked } = await openBundled(t, BUTTON, 404);
+  await readFirst({ page, asked });
+  await page.evaluate(() => document.querySelector("like-button")?.toggle());
+  await logs(page, /was not saved: status 404; if .* is not your node, set LikeButton.base/);
+  await page.clock.fastForward(30_000);
+  await logs(page, /can't read the counts: status 404; if .* is not your node, set LikeButton.base/);
+});
+
+test("the refusal of a node at the page's own origin is logged at the first read", async (t) => {
+  const node = await startNode(t, "--cors-origins", "*");
+  const { page } = await openBundled(t, `<like-button post="p" kind="${"x".repeat(600)}"></like-button>`, node.url);
+  // The stream would log a second refusal.
+  await page.route("**/v1/events*", () => {});
+  await page.clock.runFor(100);
+  await logs(page, /can't read the counts: .*kind/);
 });
 
 test("a rendered count shows until the node has answered", async (t) => {

@@ -36,9 +36,6 @@ button:disabled { opacity: .5; cursor: default }
   [aria-pressed=true] { border: 3px solid Highlight }
 }`;
 
-/** How long bundled elements wait for `LikeButton.base`. After that, or at a click, they look for a node at the page's own origin. */
-const BASE_WAIT_MS = 3000;
-
 /** A server has no HTMLElement, and must still be able to import the classes. */
 const BaseElement = globalThis.HTMLElement ?? /** @type {typeof HTMLElement} */ (/** @type {unknown} */ (Object));
 
@@ -48,8 +45,6 @@ const connectedElements = new Set();
 const sheets = new Map();
 let defaultBase = "/";
 let hasDefaultBase = false;
-/** @type {ReturnType<typeof setTimeout> | undefined} */
-let baseTimer;
 /** @type {Token} */
 let defaultToken = null;
 /** @type {string | null} */
@@ -65,12 +60,7 @@ export class LikeElement extends BaseElement {
   static set base(url) {
     checkCopy();
     defaultBase = typeof document === "undefined" ? url : (folderOf(url) ?? url);
-    LikeElement.#endWaitForBase();
-  }
-
-  static #endWaitForBase() {
     hasDefaultBase = true;
-    clearTimeout(baseTimer);
     for (const element of connectedElements) element.#attach();
   }
 
@@ -237,8 +227,6 @@ export class LikeElement extends BaseElement {
    * @param {boolean} [liked] by default, the opposite of the present state
    */
   choose(kind, liked) {
-    // A click that waited would be lost if the reader left the page.
-    if (this.#waitsForBase) LikeElement.#endWaitForBase();
     if (dependsOnPage(this)) checkPage();
     if (dependsOnPage(this) && !this.hasAttribute("href")) warnOfOtherLink();
     const choice = this.choiceOf(kind);
@@ -258,10 +246,6 @@ export class LikeElement extends BaseElement {
   loginHint() {
     const mustLogIn = this.#choices[0]?.session.mayWrite === false;
     return mustLogIn ? this.#loginLabel : "";
-  }
-
-  get #waitsForBase() {
-    return !hasDefaultBase && !this.hasAttribute("base");
   }
 
   get #loginLabel() {
@@ -309,8 +293,10 @@ export class LikeElement extends BaseElement {
       this.#message.textContent = "";
       this.onState("idle");
     }
-    if (this.#waitsForBase) baseTimer ??= setTimeout(LikeElement.#endWaitForBase, BASE_WAIT_MS);
-    else this.#choices.forEach(joinSubscription);
+    for (const choice of this.#choices) {
+      choice.session.isBaseGuessed = !hasDefaultBase && !this.hasAttribute("base");
+      joinSubscription(choice);
+    }
     this.#onVisitor();
   }
 

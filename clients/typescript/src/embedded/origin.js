@@ -11,6 +11,9 @@ const allowingNodes = new Set();
 
 /** A page's connection to one node. */
 export class PageConnection extends Connection {
+  /** Whether `base` is the page's own origin only because the page has not named its node so far. */
+  isBaseGuessed = false;
+
   /** @param {string} base */
   constructor(base) {
     super([base]);
