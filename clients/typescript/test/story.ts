@@ -29,6 +29,8 @@ export type Step =
   | { read: string }
   /** Another device, which knows the version, clicks, or likes and unlikes a number of times. Or the post is cleared. */
   | { elsewhere: "like" | "unlike" | "toggle" | "clear"; kind?: string; times?: number }
+  /** Another process of the application, which knows no version, gets the same click as the client: a like of this kind. */
+  | { twin: string }
   /** Releases the write of the call with this index among the steps. The end of the story releases all others. */
   | { release: number };
 
@@ -37,6 +39,8 @@ export interface Story {
   steps: Step[];
   /** The kind that is liked in the end. */
   ends?: string | null;
+  /** The version of that kind. It shows a needless change, also for a client whose results lack `changed`. */
+  version?: number;
   /** Whether the story uses the option `seen` or the unlike of a group, which pages don't have. */
   needsPackage?: boolean;
   /** Whether the node asks voters by default. */
@@ -92,6 +96,8 @@ export async function play(story: Story, player: Player, gate: Gate, nodes: Node
     } else if ("elsewhere" in step) {
       await actElsewhere(node, post, step);
       ending.choiceElsewhere = await choiceAt(node, post);
+    } else if ("twin" in step) {
+      await ask(node, "PUT", `${pathOf(post, step.twin)}&seen=0`);
     } else if ("release" in step) {
       await release(step.release);
     } else {
@@ -103,6 +109,10 @@ export async function play(story: Story, player: Player, gate: Gate, nodes: Node
   if (story.steps.some((step) => "call" in step && step.fault === "lagging")) await repair(nodes, post);
   ending.choice = await choiceAt(node, post);
   if (story.ends !== undefined) equal(ending.choice, story.ends, "the choice in the end");
+  if (story.ends && story.version !== undefined) {
+    const like = await ask<Like>(node, "GET", pathOf(post, story.ends));
+    equal(like.version, story.version, "the version in the end");
+  }
   for (const request of [...gate.requests].reverse()) await send(node, request);
   equal(await choiceAt(node, post), ending.choice, "the choice after all requests have arrived once more");
   return ending;
