@@ -253,12 +253,15 @@ export class Likewise {
   /** Saves the next click a request. Untouched likes are left out, because they would push the others out of the memory. */
   #rememberVersions(posts: api.FeedPost[], user: string, selector: string) {
     const isSeveral = selector === "*" || selector === groupOf(selector);
+    const likes = [];
     for (const post of posts) {
-      const kinds = isSeveral ? (post.kinds ?? {}) : { [selector]: post };
-      for (const [kind, { version }] of Object.entries(kinds)) {
-        if (version) this.#clicks.knowledgeOf([post.post, user], kind).confirm(kind, version);
+      const subject = [post.post, user];
+      const kinds = isSeveral ? Object.entries(post.kinds ?? {}) : [[selector, post] as const];
+      for (const [kind, { version }] of kinds) {
+        if (version) likes.push({ subject, kind, version });
       }
     }
+    this.#clicks.confirm(likes);
   }
 
   #list<Item>(path: string, field: "likes" | "posts", parameters: Query & { order?: string }): Pages<Item> {

@@ -9,7 +9,7 @@ clicks.js in the TypeScript package follows the same rule, and the stories in cl
 """
 
 from collections import OrderedDict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from threading import RLock
@@ -47,7 +47,7 @@ class Wish:
         return earlier.liked and self.kind in (earlier.kind, group(self.kind))
 
 
-@dataclass
+@dataclass(slots=True)
 class _Remembered:
     knowledge: Knowledge
     running: list["_Click"] = field(default_factory=list)
@@ -76,6 +76,15 @@ class Clicks:
             self._store(key, like)
             yield like.knowledge
 
+    def confirm(self, user: str, likes: Iterable[tuple[str, str, int]]) -> None:
+        """Takes the versions from one answer of a node. Each like is a post, a kind and a version."""
+        with self._lock:
+            for post, kind, version in likes:
+                key = (post, user, group(kind) or kind)
+                like = self._find(key)
+                self._store(key, like)
+                like.knowledge.confirm(kind, version)
+
     def save(self, post: str, user: str, wish: Wish, send: Sender) -> Steps[Written]:
         """Saves a click, and returns the state of the like afterwards. Clicks count in the order in which they begin."""
         key = (post, user, group(wish.kind) or wish.kind)
@@ -103,7 +112,7 @@ class Clicks:
                 self._store(key, like)
 
     def _find(self, key: _Key) -> _Remembered:
-        return self._busy.get(key) or self._idle.get(key) or _Remembered(Knowledge(key[2]))
+        return self._busy.get(key) or self._idle.get(key) or _Remembered(Knowledge())
 
     def _store(self, key: _Key, like: _Remembered) -> None:
         self._busy.pop(key, None)

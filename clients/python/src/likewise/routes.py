@@ -2,7 +2,7 @@
 
 import json
 import threading
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -208,10 +208,6 @@ class Routes:
 
         return send
 
-    def _remember(self, post: str, user: str, kind: str, version: int) -> None:
-        with self._clicks.get().knowledge_of(post, user, kind) as knowledge:
-            knowledge.confirm(kind, version)
-
     def begin_write(self) -> BulkWrite:
         return BulkWrite(partial(self._write_batch, self._begin_call(stays_with_node=True)))
 
@@ -233,10 +229,9 @@ class Routes:
         like: answers.Like = yield from self._client_request(
             "GET", "posts", post, "likes", user, kind=kind, consistency=consistency
         )
-        if "choice" in like:
-            self._remember(like["post"], like["user"], like["choice"], like["version"] - 1)
-        else:
-            self._remember(like["post"], like["user"], kind, like["version"])
+        # The version of a group is the even number after the version of its choice.
+        version = like["version"] - 1 if "choice" in like else like["version"]
+        self._clicks.get().confirm(like["user"], [(like["post"], like.get("choice", kind), version)])
         return like
 
     def count(self, post: Id, *, kind: str = "like", consistency: Consistency = None) -> Steps[answers.Count]:
@@ -267,13 +262,7 @@ class Routes:
             answer = yield from self._request(deadline, "POST", "query", body=batch, consistency=level)
             feed += answer["posts"]
         if user is not None:
-            is_several = kind in ("*", group(kind))
-            for post in feed:
-                kinds: dict[str, answers.FeedKind] = post.get("kinds", {}) if is_several else {kind: post}
-                for name, like in kinds.items():
-                    # Untouched likes would push the others out of the memory.
-                    if like.get("version"):
-                        self._remember(post["post"], user, name, like["version"])
+            self._clicks.get().confirm(user, _versions_in(feed, kind))
         return feed
 
     def likers(
@@ -414,6 +403,16 @@ class Routes:
     def reopen_user(self, user: Id, *, consistency: Consistency = None) -> Steps[None]:
         """Lets an erased user like posts again."""
         yield from self._client_request("PUT", "users", user, consistency=consistency)
+
+
+def _versions_in(feed: list[answers.FeedPost], selector: str) -> Iterator[tuple[str, str, int]]:
+    """The post, the kind and the version of each like. Untouched likes would push the others out of the memory."""
+    is_several = selector in ("*", group(selector))
+    for post in feed:
+        kinds: dict[str, answers.FeedKind] = post.get("kinds", {}) if is_several else {selector: post}
+        for kind, like in kinds.items():
+            if version := like.get("version"):
+                yield post["post"], kind, version
 
 
 def _level(consistency: Consistency, *, is_local: bool) -> Consistency:

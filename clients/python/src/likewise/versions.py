@@ -7,6 +7,7 @@ import re
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from functools import lru_cache
 from typing import NamedTuple
 
 GROUP = re.compile(r"[a-z0-9_-]{1,32}:")
@@ -18,6 +19,7 @@ CLICKS_AHEAD_MAX = 100
 KNOWN_FOR = 5.0
 
 
+@lru_cache
 def group(kind: str) -> str | None:
     """The group of an exclusive kind: "vote:" for "vote:up", and for "vote:" itself."""
     found = GROUP.match(kind)
@@ -42,7 +44,9 @@ class Version(NamedTuple):
 
     def beats(self, other: "Version") -> bool:
         """The order in which nodes merge: first the round, then the name of the kind, then the version."""
-        return self.version > 0 and (end_of_round(self.version), self) > (end_of_round(other.version), other)
+        if self.kind == other.kind or other.version == 0:
+            return self.version > other.version
+        return (end_of_round(self.version), self) > (end_of_round(other.version), other)
 
 
 def _result_of(kind: str, liked: bool, seen: int) -> Version:
@@ -59,14 +63,17 @@ class _Sent:
     group_seen: int = 0
 
 
+_NO_VERSION = Version("", 0)
+_NOTHING_SENT = _Sent(_NO_VERSION)
+
+
 class Knowledge:
     """The caller must keep other threads away."""
 
-    def __init__(self, kind: str) -> None:
-        self._nothing = Version(group(kind) or kind, 0)
+    def __init__(self) -> None:
         # The newest version that a node has reported.
-        self._confirmed = self._nothing
-        self._sent = _Sent(self._nothing)
+        self._confirmed = _NO_VERSION
+        self._sent = _NOTHING_SENT
         self._confirmed_at: float | None = None
 
     @property
@@ -87,8 +94,9 @@ class Knowledge:
     def confirm(self, kind: str, version: int) -> None:
         """Takes a version from a node, unless a newer one is known: nodes may lag, and answers may overtake each other."""
         self._confirmed_at = time.monotonic()
-        if Version(kind, version).beats(self._confirmed):
-            self._confirmed = Version(kind, version)
+        reported = Version(kind, version)
+        if reported.beats(self._confirmed):
+            self._confirmed = reported
 
     def is_known_to_change(self, kind: str, liked: bool, seen: int) -> bool:
         """Whether a node has just reported a version, and a write would change that version."""
@@ -149,6 +157,6 @@ class Knowledge:
         """Reacts to nodes that keep refusing a `seen` as too new, as a restored or emptied cluster would do forever."""
         # Nodes that only lack a choice still accept the unlike of that choice by name, so the choice becomes pending.
         lacks_only_choice = kind == group(kind) and seen <= CLICKS_VERSION_MAX and self.possible_choice is not None
-        self._sent = replace(self._sent, newest=self.newest) if lacks_only_choice else _Sent(self._nothing)
-        self._confirmed = self._nothing
+        self._sent = replace(self._sent, newest=self.newest) if lacks_only_choice else _NOTHING_SENT
+        self._confirmed = _NO_VERSION
         self._confirmed_at = None

@@ -36,7 +36,6 @@ const NOTHING_WRITTEN = ["behind", "keys-unavailable", "memory-full", "not-ready
  */
 
 /** @typedef {(request: ClickRequest) => Promise<Written>} Sender */
-/** @typedef {{ knowledge: Knowledge, running: Set<Click> }} Remembered */
 
 /** All nodes keep refusing a `seen` from the client's memory as too new, as they do after they were emptied or restored. */
 export class VersionLost extends Error {}
@@ -44,11 +43,11 @@ export class VersionLost extends Error {}
 /** The clicks of one client. `subject` lists the texts that name a like apart from its kind, such as post and user. */
 export class Clicks {
   /**
-   * In the order of use.
-   * @type {Map<string, Remembered>}
+   * The likes without a click in progress, in the order of use.
+   * @type {Map<string, Knowledge>}
    */
   #idle = new Map();
-  /** @type {Map<string, Remembered>} */
+  /** @type {Map<string, { knowledge: Knowledge, running: Set<Click> }>} */
   #busy = new Map();
 
   /**
@@ -57,10 +56,19 @@ export class Clicks {
    * @param {string} kind
    */
   knowledgeOf(subject, kind) {
-    const key = keyOfLike(subject, kind);
-    const like = this.#find(key, kind);
-    this.#store(key, like);
-    return like.knowledge;
+    const knowledge = this.#use(keyOfLike(subject, kind));
+    this.#dropOldest();
+    return knowledge;
+  }
+
+  /**
+   * Takes the versions from one response of a node.
+   * @param {{ subject: string[], kind: string, version: number }[]} likes
+   */
+  confirm(likes) {
+    const now = performance.now();
+    for (const { subject, kind, version } of likes) this.#use(keyOfLike(subject, kind)).confirm(kind, version, now);
+    this.#dropOldest();
   }
 
   /**
@@ -71,14 +79,15 @@ export class Clicks {
    */
   async save(subject, wish, send) {
     const key = keyOfLike(subject, wish.kind);
-    const like = this.#find(key, wish.kind);
+    const like = this.#busy.get(key) ?? { knowledge: this.#use(key), running: new Set() };
     const click = new Click(like.knowledge, wish, send);
     const earlier = [...like.running];
     for (const other of earlier) {
       if (!wish.replay && contradict(wish, other.wish)) other.isOutdated = true;
     }
     like.running.add(click);
-    this.#store(key, like);
+    this.#idle.delete(key);
+    this.#busy.set(key, like);
     try {
       const written = await click.save();
       // Earlier clicks with the same wish have nothing left to do.
@@ -89,30 +98,34 @@ export class Clicks {
       return written;
     } finally {
       like.running.delete(click);
-      this.#store(key, like);
+      if (!like.running.size) {
+        this.#busy.delete(key);
+        this.#idle.set(key, like.knowledge);
+        this.#dropOldest();
+      }
     }
   }
 
   /**
+   * Finds or adds a like, and makes it the most recently used one.
    * @param {string} key
-   * @param {string} kind
-   * @returns {Remembered}
    */
-  #find(key, kind) {
-    return this.#busy.get(key) ?? this.#idle.get(key) ?? { knowledge: new Knowledge(kind), running: new Set() };
+  #use(key) {
+    const busy = this.#busy.get(key);
+    if (busy) return busy.knowledge;
+    let knowledge = this.#idle.get(key);
+    if (knowledge) this.#idle.delete(key);
+    else knowledge = new Knowledge();
+    this.#idle.set(key, knowledge);
+    return knowledge;
   }
 
-  /**
-   * @param {string} key
-   * @param {Remembered} like
-   */
-  #store(key, like) {
-    this.#busy.delete(key);
-    this.#idle.delete(key);
-    (like.running.size ? this.#busy : this.#idle).set(key, like);
-    if (this.#idle.size > REMEMBERED_MAX) {
-      const [oldest = key] = this.#idle.keys();
-      this.#idle.delete(oldest);
+  /** To find its first key, a map steps over thousands of deleted entries. So call this once for all likes of a response. */
+  #dropOldest() {
+    if (this.#idle.size <= REMEMBERED_MAX) return;
+    for (const key of this.#idle.keys()) {
+      this.#idle.delete(key);
+      if (this.#idle.size === REMEMBERED_MAX) return;
     }
   }
 }
@@ -293,5 +306,8 @@ export function isSeenTooNew(error) {
  * @param {string} kind
  */
 function keyOfLike(subject, kind) {
-  return JSON.stringify([...subject, groupOf(kind) ?? kind]);
+  // The lengths keep the texts apart, whichever characters they contain. `JSON.stringify` is slower.
+  let key = groupOf(kind) ?? kind;
+  for (const text of subject) key = `${text.length} ${text}${key}`;
+  return key;
 }

@@ -17,31 +17,27 @@ const KNOWN_FOR_MS = 5000;
  * @property {number} groupSeen the highest `seen` of an unlike of the whole group
  */
 
+/** @type {Version} */
+const NO_VERSION = { kind: "", version: 0 };
+/** @type {Sent} */
+const NOTHING_SENT = { newest: NO_VERSION, groupSeen: 0 };
+
 export class Knowledge {
-  /** @type {Version} */
-  #nothing;
   /**
    * The newest version that a node has reported.
    * @type {Version | null}
    */
   #confirmed = null;
   #confirmedAt = 0;
-  /** @type {Sent} */
-  #sent;
-
-  /** @param {string} kind */
-  constructor(kind) {
-    this.#nothing = { kind: groupOf(kind) ?? kind, version: 0 };
-    this.#sent = { newest: this.#nothing, groupSeen: 0 };
-  }
+  #sent = NOTHING_SENT;
 
   /** Whether a write that was sent could still change what the nodes have reported. */
   get isPending() {
-    return beats(this.#sent.newest, this.#confirmed ?? this.#nothing);
+    return beats(this.#sent.newest, this.#confirmed ?? NO_VERSION);
   }
 
   get newest() {
-    return this.isPending ? this.#sent.newest : (this.#confirmed ?? this.#nothing);
+    return this.isPending ? this.#sent.newest : (this.#confirmed ?? NO_VERSION);
   }
 
   /** The kind that is liked, or that a pending write could leave liked. */
@@ -55,10 +51,11 @@ export class Knowledge {
    * Takes a version from a node, unless a newer one is known. Nodes may lag, and responses may overtake each other.
    * @param {string} kind
    * @param {number} version
+   * @param {number} [now]
    */
-  confirm(kind, version) {
-    this.#confirmed = newerOf(this.#confirmed ?? this.#nothing, { kind, version });
-    this.#confirmedAt = performance.now();
+  confirm(kind, version, now = performance.now()) {
+    this.#confirmed = newerOf(this.#confirmed ?? NO_VERSION, { kind, version });
+    this.#confirmedAt = now;
   }
 
   /**
@@ -136,7 +133,7 @@ export class Knowledge {
   forget(kind, seen) {
     // Nodes that only lack a choice still accept the unlike of that choice by name, so the choice becomes pending.
     const lacksOnlyChoice = kind === groupOf(kind) && seen <= CLICKS_VERSION_MAX && this.possibleChoice !== null;
-    this.#sent = lacksOnlyChoice ? { ...this.#sent, newest: this.newest } : { newest: this.#nothing, groupSeen: 0 };
+    this.#sent = lacksOnlyChoice ? { ...this.#sent, newest: this.newest } : NOTHING_SENT;
     this.#confirmed = null;
   }
 }
@@ -146,7 +143,7 @@ export class Knowledge {
  * @param {Version[]} versions
  */
 export function likedAmong(versions) {
-  const newest = versions.reduce(newerOf, { kind: "", version: 0 });
+  const newest = versions.reduce(newerOf, NO_VERSION);
   return newest.version % 2 === 1 ? newest.kind : null;
 }
 
