@@ -35,10 +35,9 @@ class Proxy(ThreadingHTTPServer):
         self.faults: deque[Fault | None] = deque()
         # Seconds by which each request is late.
         self.delay = 0.0
-        # Called when the node has answered a request.
-        self.before_response: Callable[[], object] = lambda: None
         self.requests: list[str] = []
         self.clients: list[socket.socket] = []
+        self.dripped_bytes = 0
         self.closed = threading.Event()
         threading.Thread(target=self.serve_forever, args=(0.02,)).start()
 
@@ -95,7 +94,6 @@ class Handler(BaseHTTPRequestHandler):
         with closing(HTTPConnection(self.server.node)) as node, suppress(OSError, HTTPException):
             node.request(self.command, self.path, body, dict(self.headers))
             response = node.getresponse()
-            self.server.before_response()
             if callable(fault):
                 fault()
             elif fault == "hang":
@@ -105,6 +103,7 @@ class Handler(BaseHTTPRequestHandler):
                 self.end_headers()
                 while not self.server.closed.wait(0.02):
                     self.wfile.write(b" ")
+                    self.server.dripped_bytes += 1
             elif fault == "shorten":
                 self.send_response(response.status)
                 self.send_header("Content-Type", response.headers["Content-Type"])

@@ -4,10 +4,11 @@ import asyncio
 import multiprocessing
 import subprocess
 import sys
+from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
 
 from likewise import AsyncLikewise, Unavailable
-from nodes import TIMEOUT, AsyncCase, Case
+from nodes import TIMEOUT, AsyncCase, Case, wait_for
 from sockets import connections_to, wait_for_connections
 
 
@@ -16,6 +17,13 @@ class InOneLoop(AsyncCase):
         self.server = self.node()
         self.url = self.server.url
         self.likes = AsyncLikewise(self.url)
+
+    async def cancel_when(self, call: Awaitable[object], condition: Callable[[], bool]) -> None:
+        task = asyncio.ensure_future(call)
+        await asyncio.to_thread(wait_for, "the moment to cancel the call", condition)
+        task.cancel()
+        with self.assertRaises(asyncio.CancelledError):
+            await task
 
     async def test_calls_that_are_cancelled_at_any_moment_leave_nothing_behind(self) -> None:
         for likes in [self.likes, AsyncLikewise(self.url, deadline=TIMEOUT)]:
@@ -37,10 +45,10 @@ class InOneLoop(AsyncCase):
 
     async def test_a_cancelled_like_loses_against_a_later_unlike(self) -> None:
         proxy = self.proxy(self.server)
-        proxy.faults.append(("read-only", 5))
-        likes = AsyncLikewise(proxy.url)
-        with self.assertRaises(TimeoutError):
-            await asyncio.wait_for(likes.like("p", "ann"), 0.5)
+        proxy.faults.extend([("read-only", 0)] * 100)
+        likes = AsyncLikewise(proxy.url, retry_for=TIMEOUT)
+        await self.cancel_when(likes.like("p", "ann"), lambda: len(proxy.requests) >= 2)
+        proxy.faults.clear()
         await likes.unlike("p", "ann")
         late_copy = await self.likes.like("p", "ann", seen=0, replay=True)
         self.assertFalse(late_copy["liked"])
@@ -49,8 +57,7 @@ class InOneLoop(AsyncCase):
         proxy = self.proxy(self.server)
         proxy.faults.append("drip")
         likes = AsyncLikewise(proxy.url)
-        with self.assertRaises(TimeoutError):
-            await asyncio.wait_for(likes.count("p"), 0.5)
+        await self.cancel_when(likes.count("p"), lambda: proxy.dripped_bytes >= 2)
         await wait_for_connections(proxy.url, 0)
 
     async def test_a_stream_in_a_block_keeps_its_connection_after_a_cancelled_read(self) -> None:

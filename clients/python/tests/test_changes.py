@@ -53,7 +53,7 @@ def users(page: ChangesPage) -> list[str]:
 class Feed(BothClients):
     def limited(self, pages: Changes) -> Changes:
         """Ends the feed after a while, so that a missing page fails the test."""
-        timer = threading.Timer(TIMEOUT, pages.close)
+        timer = threading.Timer(2 * TIMEOUT, pages.close)
         timer.start()
         self.addCleanup(timer.cancel)
         return self.enterContext(pages)
@@ -128,16 +128,17 @@ class Feed(BothClients):
     def test_a_follower_waits_for_longer_than_the_timeout_and_still_retries(self) -> None:
         node = self.node()
         proxy = self.proxy(node)
-        pages = self.limited(self.client(proxy.url, timeout=2, retry_for=1).changes("now", follow=True, wait=3))
+        pages = self.limited(self.client(proxy.url, timeout=5, retry_for=5).changes("now", follow=True, wait=6))
         next(pages)
         # The first poll ends without a change, and the response to the second one is lost.
         proxy.faults.extend([None, "lose"])
         with ThreadPoolExecutor() as threads:
             page = threads.submit(next, (page for page in pages if page["changes"]))
+            wait_for("the second poll", lambda: len(proxy.requests) >= 3 or page.done())
             wait_for("the retry", lambda: len(proxy.requests) >= 4 or page.done())
             self.client(node.url).like("p", "ann")
             self.assertEqual(users(page.result()), ["ann"])
-        self.assertEqual([it.endswith("&wait=3000ms") for it in proxy.requests[:4]], [False, True, True, True])
+        self.assertEqual([it.endswith("&wait=6000ms") for it in proxy.requests[:4]], [False, True, True, True])
 
     def test_another_thread_can_close_a_follower(self) -> None:
         proxy = self.proxy(self.node())

@@ -1,42 +1,40 @@
 """Clicks in situations that the stories of clients/stories.json can't play, such as several URLs."""
 
 import asyncio
+import math
 import socket
 import time
-from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from unittest.mock import patch
 
 import urllib3
 from likewise import AsyncLikewise, Unavailable
-from nodes import AsyncCase, BothClients, wait_for
+from nodes import AsyncCase, BothClients, Case, wait_for
 from proxy import Fault
+from simulated_time import in_simulated_time
 
 
-class Clicks(BothClients):
+class ClicksAtTwoNodes(Case):
+    """Both clients run these same steps."""
+
     def test_a_click_reports_its_change_although_a_second_node_has_answered_first(self) -> None:
         node = self.node()
-        slow, second = self.proxy(node), self.proxy(node)
         self.client(node.url).like("p", "ann", kind="vote:down")
-
-        def let_second_node_answer() -> None:
-            wait_for("a request to the second node", lambda: second.requests)
-            # This gives the answer of the second node a lead.
-            time.sleep(0.2)
-
-        slow.before_response = let_second_node_answer
-        vote = self.client(slow.url, second.url, deadline=3).like("p", "ann", kind="vote:up")
+        routes = self.client(node.url, self.proxy(node).url, deadline=3)._routes
+        # The client asks the second node after 1.5 seconds.
+        vote, _ = in_simulated_time(lambda: routes.like("p", "ann", kind="vote:up"), delays=[1.7, 0])
         self.assertEqual((vote["changed"], vote.get("replaced")), (True, "vote:down"))
 
     def test_a_click_that_changes_nothing_ends_before_the_deadline_although_a_node_never_answers(self) -> None:
         node = self.node()
-        silent = self.proxy(node)
-        silent.faults.append("hang")
-        likes = self.client(silent.url, node.url, deadline=4)
-        began = time.monotonic()
-        self.assertFalse(likes.unlike("p", "ann")["changed"])
-        self.assertLess(time.monotonic() - began, 3.8)
+        self.assertFalse(self.client(node.url).state("p", "ann")["liked"])
+        routes = self.client(node.url, self.proxy(node).url, deadline=4)._routes
+        written, took = in_simulated_time(lambda: routes.unlike("p", "ann"), delays=[math.inf, 0])
+        self.assertFalse(written["changed"])
+        self.assertLess(took, 3.8)
 
+
+class Clicks(BothClients):
     def test_a_version_that_a_node_has_reported_long_ago_is_a_guess(self) -> None:
         node = self.node()
         proxy = self.proxy(node)
@@ -126,13 +124,10 @@ class Clicks(BothClients):
     def test_a_click_in_progress_is_never_forgotten(self) -> None:
         node = self.node()
         proxy = self.proxy(node)
-        proxy.faults.append(("overloaded", 1))
         likes = self.client(proxy.url, versions_max=0)
-        with ThreadPoolExecutor(1) as thread:
-            like = thread.submit(likes.like, "p", "ann")
-            wait_for("the first attempt", lambda: not proxy.faults)
-            likes.unlike("p", "ann")
-            self.assertFalse(like.result()["liked"])
+        # The unlike runs between the first attempt of the like and its retry.
+        proxy.faults.append(lambda: likes.unlike("p", "ann"))
+        self.assertFalse(likes.like("p", "ann")["liked"])
 
 
 class CallsThatBeginTogether(AsyncCase):

@@ -8,7 +8,7 @@ from enum import Enum
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
-from uuid import uuid4
+from uuid import UUID
 
 from likewise import Likewise
 from nodes import BothClients
@@ -89,7 +89,7 @@ class Ids(BothClients):
 
     def test_strings_integers_and_uuids_are_the_same_id_in_every_method(self) -> None:
         likes = self.client(self.node().url)
-        uuid = uuid4()
+        uuid = UUID("5F0C3A9E-7B1D-4E62-9C48-D2A6B8E1F037")
         ids: list[tuple[Any, str]] = [(uuid, str(uuid)), (0, "0"), (2**70, str(2**70)), (Decimal(42), "42")]
         for id, text in ids:
             with self.subTest(id=id), warnings.catch_warnings(action="error", category=RuntimeWarning):

@@ -81,12 +81,15 @@ class Streams(BothClients):
         self.assertRaises(Unavailable, next, stream)
 
     def test_another_thread_can_close_a_stream(self) -> None:
-        stream = self.client(self.node().url).events(["p"])
+        node = self.node()
+        stream = self.client(node.url).events(["p"])
         with ThreadPoolExecutor() as threads:
             events = threads.submit(lambda: list(stream))
             wait_for("the first events", lambda: stream.last_id)
+            # Otherwise the next heartbeat of the node would wake up the reader too.
+            node.freeze()
             stream.close()
-            self.assertEqual(len(events.result(timeout=5)), 1)
+            self.assertEqual(len(events.result(timeout=TIMEOUT)), 1)
 
     def test_an_invalid_stream_fails_at_once(self) -> None:
         likes = self.client(self.node().url)

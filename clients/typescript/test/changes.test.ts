@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { type ChangesPage, type LikeChange, Likewise } from "likewise";
 
 import { collect, eventually, serve, startCluster, startNode, startProxy } from "./nodes.js";
+import { inSimulatedTime } from "./simulated-time.js";
 
 /** A consumer that keeps the likes. */
 class Mirror {
@@ -120,16 +121,21 @@ test("a follower waits for longer than the timeout, and outlasts failures", asyn
   t.after(() => stop.abort());
   const likes = new Likewise(proxy.url, { timeout: 2000, attempts: 1 });
   const pages = likes.changes({ after: "now", follow: true, wait: 3000, signal: stop.signal, onError: (it) => failures.push(it.status) });
-  await take(pages, 1);
-  proxy.faults = [503];
-  const news = (async () => {
+  const follow = async () => {
+    await take(pages, 1);
+    proxy.faults = [503];
     for await (const page of pages) if (page.changes.length) return [page];
     return [];
-  })();
-  // The start, the 503, a poll that ends without a change, and the next one.
-  await eventually(() => ok(proxy.requests.length >= 4));
-  await new Likewise(node.url).like("p", "ann");
-  deepEqual(users(await news), ["ann"]);
+  };
+  let requests = 0;
+  const delayOf = () => {
+    // The start, the 503, a poll that ends without a change, and the next one.
+    requests++;
+    if (requests === 4) void new Likewise(node.url).like("p", "ann");
+    return requests === 3 ? 3000 : 0;
+  };
+  const { result } = await inSimulatedTime(t, follow, delayOf);
+  deepEqual(users(result), ["ann"]);
   deepEqual(failures, [503]);
   deepEqual(proxy.requests.slice(0, 4).map((line) => line.endsWith("&wait=3000ms")), [false, true, true, true]);
 });

@@ -2,12 +2,12 @@
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { setTimeout } from "node:timers/promises";
 
 import { Likewise } from "likewise";
 
 import { send } from "./gate.js";
 import { serve, startNode, startProxy } from "./nodes.js";
+import { inSimulatedTime } from "./simulated-time.js";
 
 test("of calls that begin together, the last one wins", async (t) => {
   const likes = new Likewise((await startNode(t)).url);
@@ -20,24 +20,22 @@ test("of calls that begin together, the last one wins", async (t) => {
 test("a click reports its change, although a second node has answered first", async (t) => {
   const { url } = await startNode(t);
   const second = await startProxy(t, url);
-  const slow = await serve(t, async ({ method = "", url: path = "" }, response) => {
-    const asked = second.requests.length;
-    const { body } = await send(url, { method, path });
-    while (second.requests.length === asked) await setTimeout(10);
-    // This gives the answer of the second node a lead.
-    await setTimeout(200);
-    response.end(body);
-  });
   await new Likewise(url).like("p", "ann", { kind: "vote:down" });
-  const { changed, replaced } = await new Likewise([slow, second.url], { deadline: 3000 }).like("p", "ann", { kind: "vote:up" });
-  deepEqual([changed, replaced], [true, "vote:down"]);
+  const likes = new Likewise([url, second.url], { deadline: 3000 });
+  // The client asks the second node after 1,500 ms.
+  const delayOf = (asked: string) => (asked.startsWith(second.url) ? 0 : 1700);
+  const { result } = await inSimulatedTime(t, () => likes.like("p", "ann", { kind: "vote:up" }), delayOf);
+  deepEqual([result.changed, result.replaced], [true, "vote:down"]);
+  equal(second.requests.length, 1);
 });
 
 test("a click that changes nothing succeeds well before the deadline, although the first node never answers", async (t) => {
-  const likes = new Likewise([await serve(t, () => {}), (await startNode(t)).url], { deadline: 4000 });
-  const began = performance.now();
-  equal((await likes.unlike("p", "ann")).changed, false);
-  ok(performance.now() - began < 3800);
+  const { url } = await startNode(t);
+  const likes = new Likewise([`${url}/silent`, url], { deadline: 4000 });
+  const delayOf = (asked: string) => (asked.includes("/silent/") ? Infinity : 0);
+  const { result, took } = await inSimulatedTime(t, () => likes.unlike("p", "ann"), delayOf);
+  equal(result.changed, false);
+  ok(took < 3800, `${took} ms`);
 });
 
 test("a version that a node has reported long ago is a guess", async (t) => {
@@ -107,30 +105,25 @@ test("a failed read after a write with voters fails the click only if an earlier
 async function replaceCluster(t: TestContext, settings: { deadline?: number }) {
   const proxy = await startProxy(t, (await startNode(t, "--in-memory")).url);
   const likes = new Likewise(proxy.url, settings);
-  await likes.clearPost("cleared");
-  await likes.like("cleared", "ann");
-  await likes.like("p", "ann", { kind: "vote:up" });
-  for (const seen of [900, 1800]) await likes.like("toggled", "ann", { seen });
-  proxy.target = (await startNode(t, "--in-memory")).url;
-  equal((await likes.like("cleared", "ann")).version, 1);
-  equal((await likes.like("toggled", "ann")).version, 1);
-  // The choice may only be late, so this unlike still beats it.
-  equal((await likes.unlike("p", "ann", { kind: "vote:" })).version, 2);
-  await rejects(likes.like("toggled", "ann", { seen: 1800 }), { type: "seen-too-far" });
+  const replacement = await startNode(t, "--in-memory");
+  await inSimulatedTime(t, async () => {
+    await likes.clearPost("cleared");
+    await likes.like("cleared", "ann");
+    await likes.like("p", "ann", { kind: "vote:up" });
+    for (const seen of [900, 1800]) await likes.like("toggled", "ann", { seen });
+    proxy.target = replacement.url;
+    equal((await likes.like("cleared", "ann")).version, 1);
+    equal((await likes.like("toggled", "ann")).version, 1);
+    // The choice may only be late, so this unlike still beats it.
+    equal((await likes.unlike("p", "ann", { kind: "vote:" })).version, 2);
+    await rejects(likes.like("toggled", "ann", { seen: 1800 }), { type: "seen-too-far" });
+  });
 }
 
 test("versions from a replaced cluster are forgotten within the call", (t) => replaceCluster(t, {}));
 
-test("versions from a replaced cluster are forgotten within a short deadline", async (t) => {
-  // A client that takes its usual pauses always misses this deadline. A busy machine misses it only now and then.
-  for (let triesLeft = 5; ; triesLeft--) {
-    try {
-      return await replaceCluster(t, { deadline: 1000 });
-    } catch (error) {
-      if (triesLeft === 1 || !String(error).includes("missed the deadline")) throw error;
-    }
-  }
-});
+// A client that takes its usual pauses misses this deadline.
+test("versions from a replaced cluster are forgotten within a short deadline", (t) => replaceCluster(t, { deadline: 1000 }));
 
 test("a version is kept if a node only lags", async (t) => {
   const [current, lagging] = [await startNode(t, "--in-memory"), await startNode(t, "--in-memory")];

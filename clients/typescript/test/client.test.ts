@@ -6,6 +6,7 @@ import { type TestContext, test } from "node:test";
 import { type Id, Likewise, type StreamEvent } from "likewise";
 
 import { collect, eventually, serve, startCluster, startNode, startProxy } from "./nodes.js";
+import { inSimulatedTime } from "./simulated-time.js";
 
 async function start(t: TestContext, ...flags: string[]) {
   const node = await startNode(t, ...flags);
@@ -221,8 +222,9 @@ test("a write that lacks copies goes to the next node at once", async (t) => {
       response.writeHead(503, { "Retry-After": "5" }).end(JSON.stringify({ type: `/problems/${type}` }));
     });
   const likes = new Likewise([await refusing("read-only"), await refusing("outcome-unknown"), proxy.url]);
-  // Waiting twice for Retry-After would take longer.
-  equal((await likes.like("p", "ann", { seen: 0, signal: AbortSignal.timeout(9000) })).likes, 1);
+  const { result, took } = await inSimulatedTime(t, () => likes.like("p", "ann", { seen: 0 }));
+  equal(result.likes, 1);
+  ok(took < 5000, "the client has waited for Retry-After");
   deepEqual([...refused, ...proxy.requests], Array(3).fill("PUT /v1/posts/p/likes/ann?seen=0"));
 });
 
@@ -236,9 +238,10 @@ test("a rate limit is waited for", async (t) => {
 test("requests and streams fail over, and stay with the node that answers", async (t) => {
   const [first, second] = await startCluster(t);
   const silent = await startProxy(t, first.url);
-  silent.faults = ["hang"];
-  const likes = new Likewise([silent.url, first.url, second.url], { timeout: 1000 });
-  await likes.like("p", "ann");
+  const likes = new Likewise([silent.url, first.url, second.url], { timeout: 20_000 });
+  const delayOf = (url: string) => (url.startsWith(silent.url) ? Infinity : 0);
+  const { took } = await inSimulatedTime(t, () => likes.like("p", "ann"), delayOf);
+  equal(Math.round(took / 1000), 20, "the client waits once for the silent node");
   await eventually(async () => equal((await new Likewise(second.url).count("p")).likes, 1));
   const events = likes.events({ posts: ["p"] });
   t.after(() => events.return());
@@ -248,7 +251,7 @@ test("requests and streams fail over, and stay with the node that answers", asyn
   equal((await next(events, "count")).likes, 1);
   equal((await likes.like("p", "bob")).likes, 2);
   equal((await next(events, "change")).user, "bob");
-  equal(silent.requests.length, 1);
+  deepEqual(silent.requests, [], "the client has returned to the silent node");
   await rejects(new Likewise(first.url, { attempts: 2 }).events().next(), /no answer from .*ECONNREFUSED/);
 });
 

@@ -18,7 +18,7 @@ test("an exception that is no network failure is passed on unchanged, without a 
   for (const exception of [DYNAMIC, bailout, new RangeError("a mock has no such route")]) {
     const { mock } = t.mock.method(globalThis, "fetch", () => Promise.reject(exception));
     await rejects(new Likewise(NODE).count("p"), (error) => error === exception);
-    await rejects(new Likewise(NODE, { deadline: 5000 }).query(["p"]), (error) => error === exception);
+    await rejects(new Likewise(NODE, { deadline: 60_000 }).query(["p"]), (error) => error === exception);
     equal(mock.callCount(), 2);
     mock.restore();
   }

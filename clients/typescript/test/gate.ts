@@ -111,10 +111,16 @@ export class Gate {
 
 /** Sends one request. `fetch` would take several times as much CPU time. */
 export async function send(node: string, { method, path }: Write, body = ""): Promise<Required<Answer>> {
-  const outgoing = request(node + path, { method, agent, headers: body ? { "Content-Type": "application/json" } : {} }).end(body);
-  const [response]: IncomingMessage[] = await once(outgoing, "response");
+  const { response, text } = await exchange(node + path, method, body);
   const headers = { "Content-Type": response.headers["content-type"] ?? "text/plain" };
-  return { status: response.statusCode ?? 502, headers, body: await textOf(response) };
+  return { status: response.statusCode ?? 502, headers, body: text };
+}
+
+/** Sends one request, and returns the response with all its headers. */
+export async function exchange(url: string, method: string, body: string) {
+  const outgoing = request(url, { method, agent, headers: body ? { "Content-Type": "application/json" } : {} }).end(body);
+  const [response]: IncomingMessage[] = await once(outgoing, "response");
+  return { response, text: await textOf(response) };
 }
 
 async function textOf(message: IncomingMessage): Promise<string> {

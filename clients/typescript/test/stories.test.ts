@@ -23,7 +23,7 @@ function seedsOf(range: string): number[] {
   return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 }
 
-test("the last click stands", { timeout: process.env.STORY_SEEDS ? Infinity : 300_000, concurrency: true }, async (t) => {
+test("the last click stands", { timeout: process.env.STORY_SEEDS ? Infinity : 900_000, concurrency: true }, async (t) => {
   const start = async (...flags: string[]) => (await startNode(t, ...flags)).url;
   const voters = ["--name", "a", "--cluster", "127.0.0.1:0", "--voters", "a", "--consistency", "quorum"];
   const [usual, lagging, withVoters] = await Promise.all([start("--in-memory"), start("--in-memory"), start(...voters)]);

@@ -1,7 +1,7 @@
 // The elements on a site with a login: where they get a token, and what happens without one.
 
 import { deepEqual, equal } from "node:assert/strict";
-import { createHmac, randomBytes, randomUUID } from "node:crypto";
+import { createHmac } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import type { ServerResponse } from "node:http";
 import { tmpdir } from "node:os";
@@ -15,13 +15,16 @@ import type { Page } from "playwright-core";
 import { click, documentOf, logs, open, shows } from "./browser.js";
 import { serve, startNode, startProxy } from "./nodes.js";
 
-const KEY = randomBytes(32);
+const KEY = Buffer.alloc(32, "right");
+const WRONG_KEY = Buffer.alloc(32, "wrong");
 const LIFETIME_SECONDS = 3600;
 const TOKEN_URL = 'LikeButton.tokenUrl = "/token";';
 
+let issuedTokens = 0;
+
 function jwtOf(sub: string, claims = {}, key = KEY): string {
   const exp = Math.floor(Date.now() / 1000) + LIFETIME_SECONDS;
-  const parts = [{ alg: "HS256" }, { sub, exp, jti: randomUUID(), ...claims }];
+  const parts = [{ alg: "HS256" }, { sub, exp, jti: String(++issuedTokens), ...claims }];
   return sign(parts.map((part) => JSON.stringify(part)), key);
 }
 
@@ -101,7 +104,7 @@ test("readers log in, change accounts and log out without a reload, with one tok
 
 test("a token is renewed shortly before it expires, and once after the node has refused it", async (t) => {
   const { site, visit } = await start(t);
-  const tokens = [jwtOf("carl", {}, randomBytes(32))];
+  const tokens = [jwtOf("carl", {}, WRONG_KEY)];
   site.respond = (response) => response.end(`${tokens.shift() ?? jwtOf("carl")}\n`);
   const page = await visit(TOKEN_URL, 'user="carl"');
   await shows(page, "#p", "[🎉: 1]");
@@ -211,7 +214,7 @@ test("each mistake in the setup of tokens prints one line, and the counts still 
     [TOKEN_URL, 'user="ann"', (response) => response.end("<!doctype html>"), /responds with HTML; let LikeButton.tokenUrl return/],
     [TOKEN_URL, 'user="ann"', (response) => response.end('{ "jwt": "a" }'), /responds with no token/],
     [TOKEN_URL, 'user="ann"', (response) => response.writeHead(404).end(), /status 404; check LikeButton.tokenUrl/],
-    [TOKEN_URL, 'user="ann"', (response) => response.end(jwtOf("ann", {}, randomBytes(32))), /can't use the page's token: .*signature/],
+    [TOKEN_URL, 'user="ann"', (response) => response.end(jwtOf("ann", {}, WRONG_KEY)), /can't use the page's token: .*signature/],
     ['LikeButton.token = () => "a\\nb";', 'user="ann"', site.respond, /the token has a line break/],
     ['LikeButton.token = "a…";', 'user="ann"', site.respond, /the token has a line break or a character beyond ASCII/],
     ["", 'token-url="/token"', site.respond, /there is no attribute for tokens/],

@@ -1,0 +1,43 @@
+"""Runs the steps of a call against real nodes with a simulated clock, which stands still while a node works."""
+
+from collections.abc import Callable
+from concurrent.futures import Future
+from typing import TypeVar
+from unittest.mock import patch
+
+import urllib3
+from likewise.steps import Response, Start, Steps, Wait
+from nodes import TIMEOUT
+
+T = TypeVar("T")
+
+
+def in_simulated_time(call: Callable[[], Steps[T]], delays: list[float]) -> tuple[T, float]:
+    """Returns the result of the call, and the simulated seconds that the call has taken.
+
+    `delays` has one number for each request that the call must make: the seconds by which the response is late.
+    """
+    now = 0.0
+    arrivals: dict[Future[Response], float] = {}
+    responses: dict[Future[Response], Response] = {}
+    with patch("time.monotonic", lambda: now):
+        steps = call()
+        started: Future[Response] | None = None
+        while True:
+            try:
+                effect = steps.send(started)
+            except StopIteration as end:
+                assert len(arrivals) == len(delays), "the call has made too few requests"
+                return end.value, now
+            if isinstance(effect, Start):
+                answer = urllib3.request(effect.request.method, effect.url, retries=False, timeout=TIMEOUT)
+                started = Future()
+                arrivals[started] = now + delays[len(arrivals)]
+                responses[started] = Response(answer.status, answer.headers, answer.data)
+            else:
+                assert isinstance(effect, Wait), f"the simulation does not support {effect}"
+                started = None
+                now = min(now + effect.seconds, *(arrivals[attempt] for attempt in effect.attempts))
+                for attempt in effect.attempts:
+                    if arrivals[attempt] <= now:
+                        attempt.set_result(responses[attempt])
