@@ -1,0 +1,178 @@
+"""Plays seeded stories with each client. In a story, several workers of a back end call one empty node in turn."""
+
+import json
+import select
+import subprocess
+from collections.abc import Iterator
+from dataclasses import asdict, dataclass, replace
+from pathlib import Path
+from random import Random
+from typing import Any
+
+from differences import Observation
+from releases import TIMEOUT, Release
+from results import YEAR, comparable, export, unordered
+
+STORIES = 30
+CALLS_IN_STORY = 30
+# Each worker has a client object of its own, which remembers other versions.
+WORKERS = 3
+POSTS = ["blog/1", "blog/a b?ü#%", 7]
+USERS = ["ann", "zoë@mail.example", 42]
+VOTES = ["vote:up", "vote:down"]
+ODD_IDS: list[object] = ["", " ", ".", "..", "a\nb", "x" * 300, None, True, -1, 1.5, 2**53, [], {}]
+ODD_OPTIONS: list[dict[str, Any]] = [
+    {"kind": ""},
+    {"kind": "*"},
+    {"kind": "vote:"},
+    {"kind": None},
+    {"seen": -1},
+    {"seen": "0"},
+    {"seen": None},
+    {"replay": True},
+    {"consistency": "strong"},
+]
+
+
+@dataclass
+class Call:
+    worker: int
+    method: str
+    arguments: list[Any]
+    options: dict[str, Any]
+
+
+# Random stories reach this case only by chance: a worker that remembers the previous vote gets the second click.
+DOUBLE_CLICK = [
+    Call(0, "like", ["poll", "ann"], {"kind": "vote:down"}),
+    Call(1, "query", [["poll"]], {"user": "ann", "kind": "vote:"}),
+    Call(2, "like", ["poll", "ann"], {"kind": "vote:up"}),
+    Call(1, "like", ["poll", "ann"], {"kind": "vote:up"}),
+]
+
+
+def _call(random: Random, post: object, user: object) -> Call:
+    kind = random.choice(["like", "like", "🎉", *VOTES, *VOTES])
+    kind_or_group = random.choice([kind, kind, "vote:"])
+    selector = random.choice([kind, "vote:", "*"])
+    line = {"post": post, "user": user, "kind": kind}
+    # The time of a repeated vote follows from the vote's round, which is compared separately.
+    if kind not in VOTES:
+        line["at"] = f"{YEAR}-03-01T08:15:00Z"
+    click = random.choice(["like", "unlike"])
+    # The weight of each call, its method, its arguments and its options
+    calls: list[tuple[int, str, list[Any], dict[str, Any]]] = [
+        (30, "like", [post, user], {"kind": kind}),
+        (12, "unlike", [post, user], {"kind": kind_or_group}),
+        (4, click, [post, user], {}),
+        (4, click, [post, user], {"seen": random.randrange(4), "replay": random.random() < 0.5}),
+        (4, click, [post, user], random.choice(ODD_OPTIONS)),
+        (3, click, random.sample([post, random.choice(ODD_IDS)], 2), {}),
+        (3, "dual_write", [post, user], {"kind": kind, "liked": click == "like"}),
+        (3, "write", [[line, {"post": post, "user": random.choice(ODD_IDS)}]], {}),
+        (6, "state", [post, user], {"kind": kind_or_group}),
+        (6, "query", [random.sample(POSTS, len(POSTS))], {"user": user, "kind": selector}),
+        (2, "query", [[post, random.choice([post, *ODD_IDS])]], {"among": USERS}),
+        (4, random.choice(["count", "likers"]), [post], {"kind": selector}),
+        (4, random.choice(["user", "liked"]), [user], {"kind": selector}),
+        (4, random.choice(["total", "top", "received"]), [], {"prefix": "blog/", "kind": selector}),
+        (1, "export", [], {}),
+        (2, random.choice(["clear_post", "delete_post", "reopen_post", "reopen_post"]), [post], {}),
+        (2, random.choice(["clear_user", "erase_user", "reopen_user", "reopen_user"]), [user], {}),
+    ]
+    [(_, method, arguments, options)] = random.choices(calls, [call[0] for call in calls])
+    return Call(random.randrange(WORKERS), method, arguments, options)
+
+
+def _story(random: Random) -> list[Call]:
+    # With few posts and users, most calls meet a like that another worker has changed.
+    posts = random.sample(POSTS, random.randint(1, 2))
+    users = random.sample(USERS, random.randint(1, 2))
+    story: list[Call] = []
+    while len(story) < CALLS_IN_STORY:
+        call = _call(random, random.choice(posts), random.choice(users))
+        story.append(call)
+        is_double_click = random.random() < 0.2
+        if is_double_click:
+            story.append(replace(call, worker=random.randrange(WORKERS)))
+    return story
+
+
+def _ask(caller: subprocess.Popen[str], call: dict[str, Any]) -> Any:
+    assert caller.stdin and caller.stdout
+    print(json.dumps(call), file=caller.stdin, flush=True)
+    readable, _, _ = select.select([caller.stdout], [], [], TIMEOUT)
+    line = caller.stdout.readline() if readable else ""
+    if not line:
+        caller.kill()
+        raise RuntimeError(f"{caller.args!r} has exited, or has not answered within {TIMEOUT} s; the call was {call}")
+    return json.loads(line)
+
+
+def _likes_of(kind: object, stored: list[Any]) -> set[tuple[str, ...]]:
+    """The post and the user of each stored like of a kind."""
+    return {(line["post"], line["user"]) for line in stored if line.get("liked") and line.get("kind", "like") == kind}
+
+
+def _take_rounds(value: Any, kind: object) -> list[int]:
+    """Returns the rounds of all votes in a result, and leaves only the parity of their versions in the result."""
+    rounds = []
+    if isinstance(value, list):
+        for item in value:
+            rounds += _take_rounds(item, kind)
+    elif isinstance(value, dict):
+        kind = value.get("kind", kind)
+        for name, item in value.items():
+            if name in ("version", "seen") and kind in ("vote:", *VOTES):
+                rounds.append((item + 1) // 2)
+                value[name] = "odd" if item % 2 else "even"
+            else:
+                rounds += _take_rounds(item, name if name in VOTES else kind)
+    return rounds
+
+
+def _play(caller: subprocess.Popen[str], client: str, case: str, story: list[Call], url: str) -> Iterator[Observation]:
+    stored: list[Any] = []
+    history = []
+    downvotes: set[tuple[str, ...]] = set()
+    # Whether a user has voted a post up at any time after voting it down.
+    has_switched_up = False
+    for call in story:
+        history.append(f"  worker {call.worker}: {call.method} {call.arguments} {call.options}")
+        settings = {"url": url, "timeout": TIMEOUT, "client": f"{case}, worker {call.worker}"}
+        result = comparable(_ask(caller, asdict(call) | settings))
+        # Lists are in the order of the node's clock, and two likes may or may not get the same time.
+        if "items" in result and call.method != "top":
+            result["items"] = unordered(result["items"])
+        kind = call.options.get("kind", "like")
+        was_liked = tuple(map(str, call.arguments)) in _likes_of(kind, stored)
+        stored = comparable(export(url))
+        result["vote_rounds"] = _take_rounds(result, kind) + _take_rounds(stored, "like")
+        result["stored"] = stored
+        downvotes |= _likes_of("vote:down", stored)
+        if downvotes & _likes_of("vote:up", stored):
+            has_switched_up = True
+        facts = {
+            "client": client,
+            "method": call.method,
+            "kind": kind,
+            "was_liked": was_liked,
+            "has_switched_up": has_switched_up,
+        }
+        yield Observation(case, "\n".join(history), facts, result)
+
+
+def observe(release: Release, seed: int) -> Iterator[Observation]:
+    random = Random(seed)
+    stories = [DOUBLE_CLICK, *(_story(random) for _ in range(STORIES))]
+    python_caller = Path(__file__).with_name("caller.py")
+    commands: dict[str, list[str | Path]] = {
+        "TypeScript": ["node", release.folder / "application/caller.js"],
+        "Python": [release.python, python_caller, "sync"],
+        "async Python": [release.python, python_caller, "async"],
+    }
+    for client, command in commands.items():
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8") as caller:
+            for number, story in enumerate(stories):
+                with release.empty_node() as url:
+                    yield from _play(caller, client, f"story {number} in {client}", story, url)
