@@ -14,8 +14,6 @@ import { Knowledge } from "./knowledge.js";
 export const RESENDS_MAX = 3;
 /** The likes that a client remembers, besides those with a click in progress. The least recently used one goes first. */
 const REMEMBERED_MAX = 10_000;
-/** The temporary problems with which a node refuses a click before it writes anything. */
-const NOTHING_WRITTEN = ["behind", "keys-unavailable", "memory-full", "not-ready", "overloaded", "shutting-down"];
 
 /**
  * @typedef {object} Wish
@@ -200,7 +198,7 @@ class Click {
     const watch = (attempt) => {
       unrefused++;
       return attempt.catch((error) => {
-        if (!mayHaveWritten(error)) unrefused--;
+        if (error instanceof LikewiseError && !(error.isTemporary && error.meaning.mayHaveWritten)) unrefused--;
         throw error;
       });
     };
@@ -276,20 +274,6 @@ function isWorthResending(wish, { kind, seen, known, mayBeUndone }, written) {
 function contradict(later, earlier) {
   if (later.liked) return !earlier.liked || earlier.kind !== later.kind;
   return earlier.liked && (later.kind === earlier.kind || later.kind === groupOf(later.kind));
-}
-
-/**
- * Whether an attempt that has failed may take effect anyway.
- * @param {unknown} error
- */
-function mayHaveWritten(error) {
-  if (!(error instanceof LikewiseError)) return true;
-  // Node.js reports the reason of a network failure as the cause of its own error.
-  const reason = Object(Object(error.cause).cause);
-  // A name with several addresses has one error for each.
-  const { syscall, code } = reason.errors?.[0] ?? reason;
-  const isUnconnected = ["connect", "getaddrinfo"].includes(syscall) || ["ECONNREFUSED", "UND_ERR_CONNECT_TIMEOUT"].includes(code);
-  return error.isTemporary && error.status !== 429 && !isUnconnected && !NOTHING_WRITTEN.includes(error.type ?? "");
 }
 
 /**
