@@ -55,6 +55,8 @@ export class Subscription {
   #tokenRetryMs = TOKEN_WAIT_MS;
   /** The end of the wait that the node has asked for. The wait also holds if the subscription is closed and opened again. */
   #nextStreamAt = 0;
+  /** True until the first poll. A page that bundles the elements may name its node only after their first read. */
+  #isFirstRead = true;
 
   /** @param {Choice} choice */
   hasRoomFor(choice) {
@@ -136,6 +138,7 @@ export class Subscription {
     for (;;) {
       await pause(POLL_MS, signal);
       if (signal.aborted) return;
+      this.#isFirstRead = false;
       if ([...this.choices].some((choice) => !choice.isLive || choice.isInDoubt)) await this.#query(signal);
     }
   }
@@ -229,6 +232,8 @@ export class Subscription {
    */
   #onFailure(session, user, error) {
     if (!(error instanceof LikewiseError)) return;
+    const mayBeFromSite = !(error instanceof TokenError) && !error.problem?.type.startsWith("/problems/");
+    if (this.#isFirstRead && session.isBaseGuessed && mayBeFromSite) return;
     const isRefused = !error.isTemporary || error.status === 429;
     const isAboutToken = error instanceof TokenError || (isDenial(error) && isRefused);
     if (isAboutToken && session.hasToken) {
