@@ -5,7 +5,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use likewise_harness::client::{get, metric};
-use likewise_harness::node::{ANY_PORT, Node};
+use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::node::{ANY_PORT, Node, Setup};
 use likewise_harness::wait::{SetOnDrop, TIMEOUT, check, wait_until, wait_until_elapsed};
 use serde_json::{Value, json};
 
@@ -40,21 +41,26 @@ fn answer(stream: TcpStream) -> String {
     first_line(stream, TIMEOUT).unwrap()
 }
 
-/// Starts a node with a cluster port, because a node without a cluster never drops a click.
-fn start_node() -> Node {
-    let flags = ["--in-memory", "--cluster", ANY_PORT];
-    let node = Node::start("unused".as_ref(), &[&REDIS[..], &flags].concat());
+fn start_with(flags: &[&str]) -> Node {
+    let node = Node::start("unused".as_ref(), &[&REDIS[..], &["--in-memory"], flags].concat());
     // The node watches for pauses only once it serves requests.
     node.wait_until_ready();
     node
 }
 
-/// Starts a node, and lets its process stand still. The caller sends its requests, and then resumes the node.
-fn paused_node() -> Node {
-    let node = start_node();
+/// Starts a node and its peer. A node that knows of no other node never drops a click.
+fn start_with_peer() -> (Node, Node) {
+    let node = start_with(&["--cluster", ANY_PORT]);
+    let peer =
+        Setup::new("peer", "unused".as_ref()).with(&["--in-memory"]).join(&node.address).start();
+    wait_until_formed(&[&node, &peer]);
+    (node, peer)
+}
+
+/// Lets the process of a node stand still. The caller sends its requests, and then resumes the node.
+fn begin_pause(node: &Node) {
     node.pause();
     wait_until_elapsed(Instant::now(), PAUSE);
-    node
 }
 
 /// Waits until the node has answered this many likes over HTTP, also to clients that have gone.
@@ -80,7 +86,8 @@ fn users(node: &Node, post: &str) -> Value {
 
 #[test]
 fn after_a_pause_a_request_runs_only_if_its_client_waits_or_has_sent_seen() {
-    let node = paused_node();
+    let (mut node, _peer) = start_with_peer();
+    begin_pause(&node);
     drop(put(&node, "post", "gone"));
     drop(put(&node, "post", "gone-with-seen?seen=0"));
     let half_closing = half_closed(put(&node, "post", "half-closed"));
@@ -90,11 +97,35 @@ fn after_a_pause_a_request_runs_only_if_its_client_waits_or_has_sent_seen() {
     wait_for_http_likes(&node, 4);
     assert_eq!(users(&node, "post"), json!(["gone-with-seen", "waiting"]));
     assert_eq!(answers, ["HTTP/1.1 503 Service Unavailable", "HTTP/1.1 200 OK"]);
+    assert_eq!(metric(&node.url, "likewise_clicks_dropped_total"), Ok(2.0));
+    let warning = node.wait_for_log("has dropped the clicks");
+    assert!(warning.contains("WARN") && warning.contains("clicks=2"), "{warning}");
+}
+
+#[test]
+fn after_a_pause_a_node_without_a_peer_runs_every_click() {
+    for flags in [&[][..], &["--cluster", ANY_PORT]] {
+        let node = start_with(flags);
+        begin_pause(&node);
+        drop(put(&node, "post", "http-gone"));
+        drop(sadd(&node, "post", "redis-gone"));
+        let clients = [put(&node, "post", "http-half"), sadd(&node, "post", "redis-half")];
+        let half_closing = clients.map(half_closed);
+        node.resume();
+        assert_eq!(half_closing.map(answer), ["HTTP/1.1 200 OK", ":1"], "{flags:?}");
+        wait_for_http_likes(&node, 2);
+        wait_for_commands(&node, 2);
+        assert_eq!(
+            users(&node, "post"),
+            json!(["http-gone", "http-half", "redis-gone", "redis-half"])
+        );
+    }
 }
 
 #[test]
 fn after_a_pause_a_redis_command_runs_only_if_its_client_waits() {
-    let node = paused_node();
+    let (node, _peer) = start_with_peer();
+    begin_pause(&node);
     drop(sadd(&node, "post", "gone"));
     let half_closing = half_closed(sadd(&node, "post", "half-closed"));
     let waiting = sadd(&node, "post", "waiting");
@@ -112,7 +143,8 @@ fn after_a_pause_a_redis_command_runs_only_if_its_client_waits() {
 #[test]
 fn after_a_pause_no_click_in_a_long_queue_runs_if_its_client_has_gone() {
     const CLIENTS: u32 = 200;
-    let node = paused_node();
+    let (node, _peer) = start_with_peer();
+    begin_pause(&node);
     for number in 0..CLIENTS {
         drop(put(&node, "post", &format!("http-{number}")));
         drop(sadd(&node, "post", &format!("redis-{number}")));
@@ -150,7 +182,7 @@ fn with_longest_stall<T>(work: impl FnOnce() -> T) -> (T, Duration) {
 /// Lets this many clients of each port click at a new node, and close at once. The node is stopped meanwhile, so that each
 /// client has surely gone when the node reads its click. Returns the likes, and for how long the node was stopped.
 fn click_and_close(clients: u32) -> (Value, Duration) {
-    let node = start_node();
+    let (node, _peer) = start_with_peer();
     let began = Instant::now();
     node.pause();
     for number in 0..clients {

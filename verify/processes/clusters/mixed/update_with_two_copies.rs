@@ -1,7 +1,6 @@
 //! A rolling update of the production recipe and its way back, while clients like and unlike without `seen`.
 //!
-//! A node of the previous release does not learn of a click from its peer. So all clicks on a post go to one node, and
-//! whichever release runs there must get its copies from peers of either release.
+//! All clicks on a post go to one node, and whichever release runs there must get its copies from peers of either release.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;

@@ -87,7 +87,7 @@ impl Served {
             bound.send(listener.local_addr().unwrap()).unwrap();
             let (cluster, thread) = cluster(quorum);
             let api = Api::new(cluster, ApiConfig { limits, ..ApiConfig::default() });
-            http::serve(listener, api, &MiddlewareConfig::default(), Box::pin(stopped)).await;
+            http::serve(listener, api, &MiddlewareConfig::default(), stopped).await;
             tokio::task::spawn_blocking(|| thread.stop()).await.unwrap().unwrap();
         })
     }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use likewise::config::settings::Settings;
 use likewise_harness::binary;
-use likewise_harness::node::{ANY_PORT, Node};
+use likewise_harness::node::{ANY_PORT, Node, Setup};
 use likewise_harness::wait::{check, wait_until, wait_until_elapsed};
 
 use super::certificates::{Files, Pair, Secure};
@@ -225,8 +225,13 @@ fn after_a_pause_the_click_of_a_cancelled_http2_stream_does_not_run() {
     };
     let cancel = |stream: u8| frame(3, 0, stream, &[0, 0, 0, 8]);
     let folder = tempfile::tempdir().unwrap();
-    // A node without a cluster never drops a click.
+    // A node that knows of no other node never drops a click.
     let (node, pair, _) = node_with(folder.path(), "localhost", &["--cluster", ANY_PORT]);
+    let _peer = Setup::new("peer", folder.path()).join(&node.address).start();
+    wait_until("the node knows its peer", TIMEOUT, || {
+        let answer = Secure::connect(&node.url, &pair).unwrap().get("/v1/cluster").unwrap();
+        check(answer.contains(r#""name":"peer""#), || answer)
+    });
     wait_until("the node is ready", TIMEOUT, || {
         let answer = Secure::connect(&node.url, &pair).unwrap().get("/readyz").unwrap();
         check(answer.starts_with("HTTP/1.1 200"), || answer)
