@@ -9,7 +9,8 @@ change=(dependencies tidy lint build test examples clients drills simulator)
 # These stages take long, rarely break, need the binary of a release, or check outside tools.
 release=(
     smoke clusters long-clusters long-drills wheels npm nextjs mirror imports s3 browser history fuzz harness counts macos model
-    schedules manifests proxies generated-clients redis-clients http2-clients bench update package image kubernetes long-simulator
+    schedules manifests proxies generated-clients redis-clients http2-clients bench update compatibility package image kubernetes
+    long-simulator
 )
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
 computing=(lint counts simulator macos model schedules long-simulator)
@@ -21,7 +22,7 @@ build_ahead() {
         browser) use_optimized_binary && .ci/lab ;;
         proxies | generated-clients | redis-clients | http2-clients | bench | package | image) use_release_binary ;;
         update) use_release_binary && .ci/previous-release && .ci/previous-release 0.2.0 ;;
-        kubernetes) use_release_binary && .ci/previous-release ;;
+        compatibility | kubernetes) use_release_binary && .ci/previous-release ;;
     esac
 }
 
@@ -148,6 +149,8 @@ stage_update() {
     export LIKEWISE_PREVIOUS_BINARY LIKEWISE_0_2_BINARY
     test_workspace --features likewise-processes/update --test clusters mixed::update -- --test-threads 3
 }
+
+stage_compatibility() { use_release_binary; verify/applications/compatibility/run; }
 
 stage_browser() {
     install_for_nodes

@@ -35,11 +35,11 @@ jobs:
           - stages: smoke wheels npm nextjs history fuzz harness model schedules long-simulator counts
           - stages: long-clusters long-drills mirror imports s3 browser
           - stages: proxies generated-clients redis-clients http2-clients bench package image
-          - stages: update
+          - stages: update compatibility
     steps:
       - uses: actions/checkout@v6
         with:
-          # The stage `update` builds an earlier commit.
+          # The stages `update` and `compatibility` build an earlier commit.
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/prepare

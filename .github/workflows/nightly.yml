@@ -25,10 +25,12 @@ jobs:
       fail-fast: false
       matrix:
         # The parts of .ci/nightly.
-        part: [simulator-default, simulator-moving, simulator-copies, simulator-health, simulator-clicks, simulator-marks, properties, fuzzer, schedules, drills, mixed, advisories]
+        part: [simulator-default, simulator-moving, simulator-copies, simulator-health, simulator-clicks, simulator-marks, properties, clients, fuzzer, schedules, drills, mixed, advisories]
     steps:
       - uses: actions/checkout@v6
         with:
+          # The part `clients` installs the packages of earlier commits.
+          fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/prepare
       - run: .ci/nightly "$SEED" ${{ matrix.part }}
