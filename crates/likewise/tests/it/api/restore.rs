@@ -222,7 +222,13 @@ fn with_large_backup(limits: ServeLimits) -> Served {
 #[test]
 fn a_client_that_does_not_read_its_backup_is_disconnected() {
     let time = Duration::from_secs(1);
-    let limits = ServeLimits { backup_block_time: time, stall_time: NEVER, ..Default::default() };
+    let limits = ServeLimits {
+        backup_block_time: time,
+        stall_time: NEVER,
+        head_time: NEVER,
+        idle_time: NEVER,
+        ..Default::default()
+    };
     let served = with_large_backup(limits);
     let clock = served.stop_clock();
     let mut hanging: Vec<Client> =
@@ -232,17 +238,26 @@ fn a_client_that_does_not_read_its_backup_is_disconnected() {
         assert_eq!(client.status(), 200);
     }
     // Both slots are in use until the node disconnects the clients.
-    let detail = served.client().get("/v1/backup").problem(503, "overloaded");
-    assert!(detail.contains("limit of 2 backups"), "{detail}");
+    let begin_backup = |client: &mut Client| {
+        let mut answer = client.request_head("GET", "/v1/backup", &[]);
+        check(answer.status == 200, || {
+            answer.body = client.bytes(answer.header("content-length").unwrap().parse().unwrap());
+            answer.problem(503, "overloaded")
+        })
+    };
+    // All clients connect before the clock jumps. The listener could take a jump for overload, and pause for ever.
+    let [mut first, mut second] = [served.client(), served.client()];
+    for client in [&mut first, &mut second] {
+        let detail = begin_backup(client).unwrap_err();
+        assert!(detail.contains("limit of 2 backups"), "{detail}");
+    }
     let backup = wait_until("both slots are free", TIMEOUT, || {
         clock.advance(time);
-        let mut first = served.client();
-        let status = first.request_head("GET", "/v1/backup", &[]).status;
-        check(status == 200, || "no slot is free".to_owned())?;
+        begin_backup(&mut first)?;
         // The first client keeps its slot until it reads its backup.
-        let status = served.client().request_head("GET", "/v1/backup", &[]).status;
+        let second_slot = begin_backup(&mut second);
         let backup = first.chunks();
-        check(status == 200, || "only one slot is free".to_owned())?;
+        second_slot?;
         Ok(backup)
     });
     clock.resume();
