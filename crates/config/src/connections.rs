@@ -14,10 +14,13 @@ pub(super) fn limits(setting: Option<usize>, memory_max: u64, by_files: usize) -
     let connections_max = setting.unwrap_or_else(|| by_memory.min(by_files));
     // The rest is left to clicks and other requests.
     let share_of_streams = |connections: usize| connections - connections / 8;
+    // A Redis client needs little memory, and an idle one can't give way. So the server measures the memory for further
+    // Redis clients, and those may have the files that HTTP can't use.
+    let spare_files = by_files.saturating_sub(connections_max);
     ServeLimits {
         connections_max,
-        // A Redis client needs little memory, and an idle one can't give way. So the server measures the memory for these.
-        redis_connections_max: setting.unwrap_or_else(|| by_files.min(DEFAULT_MAX as usize)),
+        redis_connections_max: setting
+            .unwrap_or_else(|| spare_files.clamp(connections_max, DEFAULT_MAX as usize)),
         streaming_connections_max: share_of_streams(connections_max.min(by_files)),
         // A few connections of HTTP/2 can carry many streams, so a low limit of connections does not lower this one.
         count_streams_max: share_of_streams(connections_max.max(by_memory)),
@@ -43,6 +46,18 @@ mod tests {
             let it = limits(setting, mebibytes << 20, by_files);
             let found = [it.connections_max, it.streaming_connections_max, it.count_streams_max];
             assert_eq!(found, expected, "{setting:?}, {mebibytes} MiB, {by_files} files");
+        }
+    }
+
+    #[test]
+    fn further_redis_clients_leave_http_its_files() {
+        for (setting, by_files, expected) in [
+            (None, 500_000, 100_000),
+            (None, 8_000, 5_440),
+            (None, 800, 800),
+            (Some(80), 8_000, 80),
+        ] {
+            assert_eq!(limits(setting, 120 << 20, by_files).redis_connections_max, expected);
         }
     }
 }

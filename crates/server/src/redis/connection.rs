@@ -22,7 +22,8 @@ use crate::listener::close;
 use crate::metrics::redis::QueuedBytes;
 use crate::redis::commands::transaction::Queue;
 use crate::redis::limits::{
-    IDLE_BUFFER_BYTES_MAX, QUEUE_BYTES_MAX, READ_BYTES, REPLY_BYTES_MAX, queues_bytes_max,
+    CROWDED_BUFFER_BYTES_MAX, IDLE_BUFFER_BYTES_MAX, QUEUE_BYTES_MAX, READ_BYTES, REPLY_BYTES_MAX,
+    queues_bytes_max,
 };
 use crate::redis::lists::List;
 use crate::redis::protocol::request::{ProtocolError, Requests};
@@ -96,12 +97,19 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
     async fn receive(&mut self) -> io::Result<bool> {
         while self.wait(true).await? == Event::Took {
             if self.session.replies.queued().is_empty() {
-                self.session.replies.shrink_to(IDLE_BUFFER_BYTES_MAX);
+                self.session.replies.shrink_to(self.idle_bytes_max());
                 self.queued.set(0);
                 self.reply_lease = None;
             }
         }
         Ok(!self.has_ended)
+    }
+
+    /// The bytes that each buffer may keep between commands.
+    fn idle_bytes_max(&self) -> usize {
+        let api = &self.session.api;
+        let is_crowded = api.metrics.redis.connections.get() as usize > api.limits.connections_max;
+        if is_crowded { CROWDED_BUFFER_BYTES_MAX } else { IDLE_BUFFER_BYTES_MAX }
     }
 
     async fn send_all(&mut self) -> io::Result<()> {
@@ -151,7 +159,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
 
     /// Frees the memory of the commands that are done, and leases that of the rest.
     fn keep_incomplete_command(&mut self) -> Result<(), Exceeded> {
-        let is_large = self.input.capacity() > IDLE_BUFFER_BYTES_MAX;
+        let is_large = self.input.capacity() > self.idle_bytes_max();
         let done = self.requests.forget();
         self.input.advance(done);
         if is_large && done > 0 {
@@ -238,7 +246,14 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
     /// Waits until the client takes replies, or, if `may_read`, sends something. If replies are queued and it does
     /// neither for a time, it is disconnected.
     async fn wait(&mut self, may_read: bool) -> io::Result<Event> {
-        self.input.reserve(if may_read { READ_BYTES } else { 0 });
+        if may_read {
+            let is_between_commands = self.input.is_empty();
+            self.input.reserve(if is_between_commands {
+                READ_BYTES.min(self.idle_bytes_max())
+            } else {
+                READ_BYTES
+            });
+        }
         let queued = self.session.replies.queued().len();
         let is_idle = queued == 0 && self.is_flushed;
         let stall_time = self.session.api.limits.stall_time;

@@ -45,6 +45,10 @@ pub(crate) fn queues_bytes_max(memory_max: u64) -> i64 {
 /// Larger buffers are freed.
 pub(crate) const IDLE_BUFFER_BYTES_MAX: usize = 64 << 10;
 
+/// The same while the port has more clients than the limit of HTTP connections. The node has taken those clients for
+/// the little memory that they needed then, so their buffers must not stay large.
+pub(crate) const CROWDED_BUFFER_BYTES_MAX: usize = 512;
+
 /// Members of a long list that are written at once.
 pub(crate) const LIST_PIECE: usize = 1_000;
 

@@ -41,8 +41,15 @@ fn a_small_node_takes_clients_while_it_has_memory_and_keeps_room_for_their_likes
     assert_eq!(refusal, "-ERR max number of clients reached");
     // The HTTP port of this node takes 1,365 connections.
     assert!(clients.len() >= 1_500, "{} clients", clients.len());
+    // These would fill the memory if each connection kept its buffers.
+    let long = "x".repeat(12_000);
+    for client in &mut clients {
+        assert!(client.say(&format!("ECHO {long}")).contains(&long));
+    }
+    let bytes = |name| likewise_harness::client::metric(&node.url, name).unwrap();
+    assert!(bytes("likewise_memory_used_bytes") < bytes("likewise_memory_capacity_bytes"));
     for (user, client) in clients.iter_mut().enumerate() {
-        assert_eq!(client.say(&format!("SADD post {user}")), ":1");
+        assert_eq!(client.say(&format!("SADD post {user}")), "1");
     }
 }
 
