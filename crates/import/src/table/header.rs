@@ -1,6 +1,6 @@
 //! Finds the separator and the header. **The header is the first row that has a column for the post and one for the user.**
 //!
-//! Only a [title](super::title) that quotes the header is passed over. If the header looks like data, `plan/header.rs` says so.
+//! Only a [query or a title](super::title) that names the columns is passed over. If the header looks like data, `plan/header.rs` says so.
 
 use crate::Fault;
 use crate::names::{self, Names};
@@ -9,7 +9,7 @@ use crate::row::{Cell, Form, Row};
 use crate::source::Source;
 use crate::table::Table;
 use crate::table::fields::Dialect;
-use crate::table::title::quotes_header;
+use crate::table::title::{lines_of_query, quotes_header};
 use crate::template::Template;
 use crate::words::{has_digit, is_digits};
 
@@ -33,6 +33,12 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
     let has_single_quotes = first.starts_with(b"'") && reading.quoting != Some(Quoting::None);
     let quote = Some(if has_single_quotes && first.ends_with(b"'") { "'" } else { "\"" });
     let by_number = names::are_numbers(reading);
+    if !by_number
+        && let Some(query_lines) = lines_of_query(&String::from_utf8_lossy(&text.head))
+        && let Some(table) = directly_below(query_lines, source, reading)?
+    {
+        return Ok(table);
+    }
     let (mut closest, mut faults) = ((0, String::new()), Vec::new());
     let mut found = Vec::new();
     for separator in SEPARATORS {
@@ -73,6 +79,22 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
             "{problem}; without a header, give the numbers of the columns, as in --post 1 --user 2"
         ))),
     }
+}
+
+/// The table whose header is the first row below this many lines, if that row is a header.
+fn directly_below(lines: u64, source: &Source, reading: &Reading) -> Result<Option<Table>, Fault> {
+    for separator in SEPARATORS {
+        let dialect = Dialect { separator, quote: Some("\""), has_escapes: false };
+        let (rows, _) = first_rows(source, dialect)?;
+        let (above, below): (Vec<_>, Vec<_>) = rows.into_iter().partition(|(_, end)| *end <= lines);
+        let Some((header, end)) = below.first() else { continue };
+        let table = Table::with_header(dialect, header, *end);
+        if Names::new(&table.names).find_ids(reading, &|_| false).is_ok() {
+            let above = above.into_iter().map(|(row, _)| row).collect();
+            return Ok(Some(Table { above, ..table }));
+        }
+    }
+    Ok(None)
 }
 
 /// Whether the first of these rows, which has the columns of the `ids`, begins a title that quotes one of the later rows.

@@ -7,27 +7,35 @@
 
 use crate::row::Row;
 use crate::table::{name, texts};
+use crate::words::is_any;
 
-/// Whether the rows of `title` only quote the `header` that follows them.
+/// The number of lines of the query with which a text begins: from `SELECT` or `WITH` to a line that ends with `;`.
+pub(super) fn lines_of_query(text: &str) -> Option<u64> {
+    // The prompt of a shell, such as `sqlite>` or `shop=#`, may come first.
+    let keyword = text.split_whitespace().find(|word| !word.ends_with(['>', '#']))?;
+    if !is_any(keyword, &["select", "with"]) {
+        return None;
+    }
+    let last = text.lines().position(|line| line.trim_end().ends_with(';'))?;
+    Some(last as u64 + 1)
+}
+
+/// Whether the rows of `title` only quote the `header` that follows them, as a comment or a query without `;` does.
 ///
 /// The first row of `title` could be a header itself, with the post and the user in `id_columns`. Each condition keeps
 /// such a row from being taken for a title when it is the real header.
 pub(super) fn quotes_header(title: &[&Row], id_columns: &[usize], header: &Row) -> bool {
     let Some((first, further)) = title.split_first() else { return false };
     let is_name = |text: &str| texts(header).any(|name| name.eq_ignore_ascii_case(text));
-    let has_name_within_text =
-        |row: &Row| texts(row).any(|text| !is_name(text) && words(text).any(is_name));
     let is_in_title = |word: &str| {
         let mut words_of_title = title.iter().flat_map(|row| texts(row)).flat_map(words);
         words_of_title.any(|other| other.eq_ignore_ascii_case(word))
     };
-    let may_be_like = |row: &Row| {
-        let has_ids = id_columns.iter().all(|&column| row.cell(column).value().is_some());
-        has_ids && !has_name_within_text(row)
-    };
+    let may_be_like =
+        |row: &Row| id_columns.iter().all(|&column| row.cell(column).value().is_some());
 
     // A header that is only repeated has no text around its names.
-    has_name_within_text(first)
+    texts(first).any(|text| !is_name(text) && words(text).any(is_name))
         // A like can have values such as `Post` and `User`, but it also has values that no title mentions.
         && id_columns.iter().all(|&column| is_name(name(first.cell(column))))
         && texts(header).flat_map(words).all(is_in_title)

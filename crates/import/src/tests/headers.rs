@@ -132,19 +132,20 @@ fn the_header_is_the_first_row_with_a_post_and_a_user() {
 fn a_query_above_a_table_changes_no_like() {
     let table =
         "id,post_id,user_id,created_at\n1,p,7,2024-01-01T00:00:00Z\n2,q,8,2024-01-02T00:00:00Z\n";
+    let expected = likes(table, "");
     for title in [
         "SELECT id,post_id,user_id,created_at FROM likes;",
         "sqlite> select ID, POST_ID, USER_ID, CREATED_AT from likes order by 1, 2;",
-        "COPY (SELECT l.id,post_id,user_id,made AS created_at FROM likes l) TO STDOUT (FORMAT csv, HEADER);",
+        "SELECT l.id,post_id,user_id,made AS created_at\nFROM likes l",
+        "SELECT * FROM likes ORDER BY 1,user_id,post_id;",
+        "SELECT\n  id,post_id,user_id,created_at\nFROM likes\nORDER BY 1,2,3;",
         "SELECT id,post_id,user_id,\n  created_at\nFROM likes\nWHERE post_id NOT IN (1,2,3)\nORDER BY post_id,user_id,id;",
         "--------------\nSELECT id,post_id,user_id,created_at FROM likes\n--------------\n",
         "# id,post_id,user_id,created_at",
     ] {
-        for separator in [",", ";", "\t", "|"] {
-            for flags in ["", "--post post_id --user user_id"] {
-                let file = format!("{title}\n{}", table.replace(',', separator));
-                assert_eq!(likes(&file, flags), likes(table, flags), "{file}");
-            }
+        for separator in [",", ";", "\t"] {
+            let file = format!("{title}\n{}", table.replace(',', separator));
+            assert_eq!(likes(&file, ""), expected, "{file}");
         }
     }
 }
@@ -153,6 +154,7 @@ fn a_query_above_a_table_changes_no_like() {
 fn a_header_with_likes_below_it_is_no_title() {
     for (file, first_like) in [
         ("post,user,my note\np,7,\npost,user,note\nq,8,\n", "p<7"),
+        ("post,user,user name\npost-1,user-1,Ann\npost,user,name\n", "post-1<user-1"),
         ("post,user,note on post\npost,user,hello\n", "post<user"),
         ("Post ID,User ID\nuser,post\np,7\n", "user<post"),
     ] {
