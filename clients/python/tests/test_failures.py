@@ -10,7 +10,7 @@ from nodes import TIMEOUT, BothClients, binary, wait_for
 class Failures(BothClients):
     def test_a_like_counts_once_however_its_responses_fail(self) -> None:
         proxy = self.proxy(self.node())
-        proxy.faults.extend(["lose", "cut", 502, 500])
+        proxy.faults.extend(["lose", "cut", 502, 504])
         like = self.client(proxy.url, retry_for=TIMEOUT).like("p", "ann")
         self.assertEqual((like["version"], like["likes"], like["changed"]), (1, 1, False))
         self.assertEqual(proxy.requests, ["PUT /v1/posts/p/likes/ann?kind=like&seen=0"] * 5)

@@ -57,10 +57,21 @@ class Table(Simulation):
                     self.assertEqual(self.requests, 1)
 
     def test_a_call_that_fails_after_an_unusual_5xx_raises_that_refusal(self) -> None:
-        for second in Response(500, {}), Response(502, {}), DEAD, HUNG:
+        for second in Response(502, {}), DEAD, HUNG:
             for deadline in None, 1:
                 likes = self.simulated_client(Response(521, {}), second, deadline=deadline)
                 self.assertRaisesRegex(Refused, "521", likes.count, "p")
+
+    def test_a_call_ends_as_soon_as_each_url_has_given_an_unusual_5xx(self) -> None:
+        for status in 500, 521:
+            for size in 1, 3:
+                likes = self.simulated_client(*[Response(status, {})] * size)
+                self.assertRaisesRegex(Refused, str(status), likes.count, "p")
+                self.assertEqual((self.requests, self.now), (size, 0))
+
+    def test_an_unusual_5xx_of_one_url_does_not_end_the_retries_at_another(self) -> None:
+        self.simulated_client(Response(521, {}), in_turn(DEAD, DEAD, HEALTHY)).count("p")
+        self.assertEqual(self.requests, 6)
 
     def test_retries_end_after_retry_for(self) -> None:
         self.assertRaises(Unavailable, self.simulated_client(Response(502, {}), retry_for=1).count, "p")

@@ -61,6 +61,8 @@ class _Progress:
     failure: Exception = field(default_factory=lambda: TimeoutError("the earlier requests have used up the time"))
     # The last refusal with each status.
     refusals: dict[int, Refused] = field(default_factory=dict)
+    # The nodes that have responded with a 5xx outside of `TEMPORARY`, each with that refusal.
+    broken: dict[int, Refused] = field(default_factory=dict)
     # The node of the last outcome.
     node: int = 0
     # The seconds that each node has asked for in the current round.
@@ -69,9 +71,8 @@ class _Progress:
     lacking: int = 0
 
     def give_up(self, summary: str, hint: str = "") -> NoReturn:
-        for status, refusal in self.refusals.items():
-            if status >= 500 and status not in TEMPORARY:
-                raise refusal
+        if self.broken:
+            raise next(iter(self.broken.values()))
         # A rate limit names a remedy, which the failure of a retry must not hide.
         if self.refusals.get(429) not in (None, self.failure):
             hint = f"; an earlier attempt was refused: {self.refusals[429]}{hint}"
@@ -138,8 +139,7 @@ class Transport:
                 # A short deadline overrules Retry-After here, because the click could otherwise never succeed in time.
                 yield Pause(min(wait, deadline.left() / 4) if deadline else wait)
                 continue
-            if retry_until is None:
-                retry_until = time.monotonic() + self._retry_for
+            retry_until = retry_until or time.monotonic() + self._retry_for
             if time.monotonic() + wait > retry_until or (deadline and wait >= deadline.left()):
                 progress.give_up(f"{self._urls[progress.node]}{progress.request.target} failed")
             yield Pause(wait)
@@ -189,11 +189,13 @@ class Transport:
         return None
 
     def _note_failure(self, outcome: Response | Exception, progress: _Progress) -> bool:
-        """Returns whether to ask the next node. Raises a refusal that no retry can change."""
+        """Returns whether to ask the next node. Raises a refusal that is final, or if all nodes are broken."""
         is_lacking = False
         if isinstance(outcome, Response):
             refusal = Refused(outcome.status, outcome.data, outcome.headers.get("Location"))
             progress.failure = progress.refusals[outcome.status] = refusal
+            if outcome.status >= 500 and outcome.status not in TEMPORARY:
+                progress.broken[progress.node] = refusal
             is_lacking = progress.attempts.may_be_lost and is_seen_too_new(refusal) and STALE not in outcome.headers
             with suppress(KeyError, ValueError, OverflowError, exceptions.InvalidHeader):
                 progress.retry_after[progress.node] = Retry().parse_retry_after(outcome.headers["Retry-After"])
@@ -205,7 +207,7 @@ class Transport:
             progress.attempts.unrefused -= 1
         if is_lacking:
             progress.lacking += 1
-        elif not meaning.retry:
+        elif not meaning.retry or len(progress.broken) == len(self._urls):
             raise progress.failure
         return is_lacking or meaning.change_node
 
