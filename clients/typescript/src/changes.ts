@@ -41,7 +41,7 @@ export async function* readChanges(connection: Connection, options: ChangesOptio
       if (signal?.aborted) break;
       if (!(isFollowing && isTemporary(error))) throw error;
       onError?.(error);
-      await pause(refusals.extend(connection.backoff(++failures, error, RESUME_MS_MIN, RESUME_MS_MAX)), signal);
+      await pause(connection.retryDelay(refusals, ++failures, error, RESUME_MS_MIN, RESUME_MS_MAX), signal);
       continue;
     }
     failures = 0;

@@ -71,11 +71,41 @@ for (const [name, call] of Object.entries(CALLS)) {
     }
   });
 
+  test(`dead nodes don't use up the attempts while another node asks for a wait: ${name}`, async (t) => {
+    const world = simulate(t);
+    // A final refusal ends every kind of call, and shows that the call has come back.
+    const busy = () => (world.now < 20_000 ? problem("overloaded", 20) : json({}, { status: 410 }));
+    for (world.nodes of [[busy, dead], [dead, busy], [busy, dead, dead], [dead, busy, dead]]) {
+      world.now = 0;
+      await rejects(world.finish(call(new Likewise(URLS.slice(0, world.nodes.length), { deadline: 25_000 }))), { status: 410 });
+    }
+  });
+}
+
+for (const [name, call] of Object.entries(CALLS).filter(([name]) => name !== "events")) {
   test(`a call asks each node once, and fails, if all ask for an hour: ${name}`, async (t) => {
     const closed = proxyError(503, { "Retry-After": "3600" });
     const world = simulate(t, closed, closed);
     await rejects(world.finish(call(new Likewise(TWO_URLS))), { status: 503 });
     deepEqual(world.log, [{ node: 0, at: 0 }, { node: 1, at: STEP_MS }]);
+  });
+}
+
+const FOLLOWERS: Record<string, (likes: Likewise) => AsyncIterable<unknown>> = {
+  events: (likes) => likes.events(),
+  changes: (likes) => likes.changes({ follow: true }),
+};
+
+for (const [name, follow] of Object.entries(FOLLOWERS)) {
+  test(`a long Retry-After is waited for, with at most 15 s of jitter: ${name}`, async (t) => {
+    t.mock.method(Math, "random", () => 0.999);
+    const answers = [proxyError(429, { "Retry-After": "150" }), proxyError(503, { "Retry-After": "150" }), proxyError(410)];
+    // The feed follows only after its first page.
+    if (name === "changes") answers.unshift(() => json({ changes: [], next: "1", unavailable: [] }));
+    const world = simulate(t);
+    world.nodes = [(request, url) => answers[world.requests - 1](request, url)];
+    await rejects(world.finish(collect(follow(new Likewise(URLS[0])))), { status: 410 });
+    deepEqual(world.log.slice(-3).map(({ at }) => at), [0, 165_000, 330_000]);
   });
 }
 

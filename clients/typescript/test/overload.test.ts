@@ -187,6 +187,23 @@ for (const [name, html] of Object.entries(ELEMENTS)) {
     deepEqual([shown(), post.liked], ["8 true", true]);
   });
 
+  for (const [fate, probe] of Object.entries({ fails: dead, hangs: hung })) {
+    test(`<${name}> saves a click right after the event "online", while the check of the network ${fate}`, async (t) => {
+      const { world, window, post, button } = await openPage(t, html, hung);
+      Object.defineProperty(window.navigator, "onLine", { value: false, writable: true });
+      const [node] = world.nodes;
+      world.nodes = [(request, url) => (request.method === "HEAD" ? probe : dead)(request, url)];
+      button.click();
+      await world.pass(500);
+      equal(post.liked, false);
+      world.nodes = [node];
+      window.navigator.onLine = true;
+      window.dispatchEvent(new window.Event("online"));
+      await world.pass(500);
+      equal(post.liked, true);
+    });
+  }
+
   test(`a late count does not undo a click on <${name}>`, async (t) => {
     const { readable, writable } = new TransformStream<string, string>();
     const writer = writable.getWriter();

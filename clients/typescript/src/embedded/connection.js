@@ -75,6 +75,14 @@ export function isTemporary(error) {
   return error instanceof LikewiseError && error.isTemporary;
 }
 
+/**
+ * Adds up to half of a wait, so that clients don't return together. A long wait gets no more jitter than one of 30 s.
+ * @param {number} milliseconds
+ */
+export function withJitter(milliseconds) {
+  return milliseconds + (Math.random() * Math.min(milliseconds, RETRY_AFTER_MS_MAX)) / 2;
+}
+
 /** The nodes of a cluster. Requests stay with one node while it is well, so that a client reads its own writes. */
 export class Connection {
   #urls;
@@ -130,13 +138,30 @@ export class Connection {
         return await settle(maySend ? refusals.ask(node, attempt) : Promise.reject(failure), node);
       } catch (error) {
         throwIfAborted(signal);
-        if (!isTemporary(error) || failures >= this.attempts || refusals.wait > RETRY_AFTER_MS_MAX) throw error;
+        if (!isTemporary(error) || failures >= this.attempts || Math.min(...refusals.waits) > RETRY_AFTER_MS_MAX) throw error;
         failure = error;
-        await pause(refusals.extend(this.backoff(failures, error, RETRY_MS_MIN, RETRY_MS_MAX)), signal);
+        await pause(this.retryDelay(refusals, failures, error, RETRY_MS_MIN, RETRY_MS_MAX), signal);
       } finally {
         this.#inProgress--;
       }
     }
+  }
+
+  /**
+   * Extends the backoff until a node may be asked. The last round through the nodes waits for all of them, because dead
+   * nodes would otherwise use up the attempts before a busy node is asked again.
+   * @param {Refusals} refusals
+   * @param {number} failures
+   * @param {LikewiseError | undefined} error
+   * @param {number} least
+   * @param {number} most
+   */
+  retryDelay({ waits }, failures, error, least, most) {
+    const beginsLastRound = failures === Math.max(this.size, this.attempts - this.size);
+    const awaited = beginsLastRound ? waits.filter((wait) => wait <= RETRY_AFTER_MS_MAX) : [];
+    const untilFirstNode = withJitter(Math.min(...waits));
+    // `least` is a margin for a timer that fires early.
+    return Math.max(this.backoff(failures, error, least, most), untilFirstNode, ...awaited.map((wait) => wait + least));
   }
 
   /**
@@ -150,7 +175,7 @@ export class Connection {
   backoff(failures, error, least, most) {
     if (failures < this.#urls.length && error?.meaning.changeNode) return 0;
     const doublings = Math.max(0, failures - this.#urls.length);
-    return Math.min(most, Math.max(least, error?.retryAfter ?? 0) * 2 ** doublings) * (1 + Math.random() / 2);
+    return withJitter(Math.min(most, Math.max(least, error?.retryAfter ?? 0) * 2 ** doublings));
   }
 
   /**

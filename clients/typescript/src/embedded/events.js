@@ -8,8 +8,6 @@ import { readRecords } from "./records.js";
 /** The shortest and the longest wait before reconnecting, before jitter. */
 const RECONNECT_MS_MIN = 500;
 const RECONNECT_MS_MAX = 20_000;
-/** If every node asks for a longer wait, the stream counts as having used all its attempts. */
-const ASKED_MS_MAX = 120_000;
 
 /**
  * The events of `GET /v1/events`, until `signal` aborts. After each connection the stream reconnects, and resumes after
@@ -43,9 +41,8 @@ export async function* streamEvents(connection, { after, onBreak, parse = parseE
       error = thrown;
     }
     if (signal?.aborted) return;
-    failures += refusals.wait > ASKED_MS_MAX ? connection.attempts : 1;
-    onBreak(error, failures);
-    await pause(refusals.extend(connection.backoff(failures, error, RECONNECT_MS_MIN, RECONNECT_MS_MAX)), signal);
+    onBreak(error, ++failures);
+    await pause(connection.retryDelay(refusals, failures, error, RECONNECT_MS_MIN, RECONNECT_MS_MAX), signal);
   }
 }
 

@@ -101,17 +101,9 @@ export class Refusals {
     this.#dueAt = Array(size).fill(0);
   }
 
-  /** The milliseconds until any node may be asked. */
-  get wait() {
-    return Math.max(0, Math.min(...this.#dueAt) - performance.now());
-  }
-
-  /**
-   * Extends a pause until a node may be asked. The jitter keeps the refused clients from returning together.
-   * @param {number} milliseconds
-   */
-  extend(milliseconds) {
-    return milliseconds >= this.wait ? milliseconds : this.wait * (1 + Math.random() / 2);
+  /** For each node, the milliseconds until the node may be asked. */
+  get waits() {
+    return this.#dueAt.map((due) => Math.max(0, due - performance.now()));
   }
 
   /** Moves the rotation past the nodes that must not be asked yet, and returns the node in use. */

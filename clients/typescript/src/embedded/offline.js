@@ -1,6 +1,6 @@
 // Lets a click wait while the browser has no network.
 /** @import { PageConnection } from "./origin.js" */
-import { isTemporary, pause } from "./connection.js";
+import { Deadline, isTemporary, pause } from "./connection.js";
 
 /** The time between two checks of the network. */
 const OFFLINE_CHECK_MS = 2000;
@@ -14,19 +14,25 @@ const OFFLINE_CHECK_MS = 2000;
  */
 export function retryWhenOnline(connection, attempt, signal) {
   const awaitNetwork = async (/** @type {unknown} */ error) => {
-    const isUnanswered = isTemporary(error) && error.status === 0;
-    while (isUnanswered && !signal.aborted && (await isOffline(connection))) await pause(OFFLINE_CHECK_MS, signal);
+    if (isTemporary(error) && error.status === 0 && navigator.onLine === false) await untilOnline(connection, signal);
     throw error;
   };
   return connection.retry(() => attempt().catch(awaitNetwork), signal);
 }
 
 /**
- * A browser can call itself offline although it reaches the node, as on a kiosk or with a VPN. Any response proves that.
+ * Waits for the event `online`, or for any response of the node. A browser can call itself offline although it reaches
+ * the node, as on a kiosk or with a VPN.
  * @param {PageConnection} connection
+ * @param {AbortSignal} signal
  */
-async function isOffline({ base, timeout }) {
-  if (navigator.onLine !== false) return false;
-  const probe = fetch(`${base}v1/`, { method: "HEAD", cache: "no-store", signal: AbortSignal.timeout?.(timeout) });
-  return probe.then(() => false, () => true);
+async function untilOnline({ base, timeout }, signal) {
+  const waiting = new Deadline(signal);
+  const end = () => waiting.abort();
+  addEventListener("online", end, { signal: waiting.signal });
+  while (!waiting.signal.aborted) {
+    fetch(`${base}v1/`, { method: "HEAD", cache: "no-store", signal: AbortSignal.timeout?.(timeout) }).then(end, () => {});
+    await pause(OFFLINE_CHECK_MS, waiting.signal);
+  }
+  waiting.release();
 }

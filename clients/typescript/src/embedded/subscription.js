@@ -2,7 +2,7 @@
 /** @import { CountEvent, Feed } from "../api.js" */
 /** @import { Choice } from "./choice.js" */
 /** @import { Session } from "./session.js" */
-import { Deadline, LikewiseError, pause, queryString } from "./connection.js";
+import { Deadline, LikewiseError, pause, queryString, withJitter } from "./connection.js";
 import { logMistake } from "./errors.js";
 import { streamEvents } from "./events.js";
 import { selectorOf } from "./kind.js";
@@ -171,7 +171,7 @@ export class Subscription {
     const user = this.#streamedUser;
     const query = streamQuery([...this.#streamed], user);
     const onBreak = (/** @type {LikewiseError | undefined} */ error) => {
-      this.#nextStreamAt = performance.now() + (error?.retryAfter ?? 0) * (1 + Math.random() / 2);
+      this.#nextStreamAt = performance.now() + withJitter(error?.retryAfter ?? 0);
       this.#endConnection();
       this.#onFailure(session, user, error);
     };
