@@ -25,6 +25,16 @@ class ClicksAtTwoNodes(Case):
         vote, _ = in_simulated_time(lambda: routes.like("p", "ann", kind="vote:up"), delays=[1.7, 0])
         self.assertEqual((vote["changed"], vote.get("replaced")), (True, "vote:down"))
 
+    def test_a_switch_avoids_the_node_that_has_not_answered_its_read(self) -> None:
+        node = self.node()
+        second = self.proxy(node)
+        likes = self.client(node.url, second.url, deadline=40)
+        likes.like("p", "ann", kind="vote:down")
+        likes.state("p", "ann", kind="vote:")
+        vote, took = in_simulated_time(lambda: likes._routes.like("p", "ann", kind="vote:up"), delays=[math.inf, 0])
+        self.assertEqual((vote["version"], len(second.requests)), (3, 1))
+        self.assertLess(took, 11)
+
     def test_a_click_that_changes_nothing_ends_before_the_deadline_although_a_node_never_answers(self) -> None:
         node = self.node()
         self.assertFalse(self.client(node.url).state("p", "ann")["liked"])
@@ -35,6 +45,18 @@ class ClicksAtTwoNodes(Case):
 
 
 class Clicks(BothClients):
+    def test_the_read_before_a_switch_has_one_attempt_and_may_fail(self) -> None:
+        proxy = self.proxy(self.node())
+        likes = self.client(proxy.url)
+        faults: list[Fault] = [403, 502, "hang"]
+        for post, fault in enumerate(faults):
+            likes.like(post, "ann", kind="vote:down")
+            likes.state(post, "ann", kind="vote:")
+            proxy.requests.clear()
+            proxy.faults.append(fault)
+            self.assertEqual(likes.like(post, "ann", kind="vote:up")["version"], 3)
+            self.assertEqual([line.split()[0] for line in proxy.requests], ["GET", "PUT"])
+
     def test_a_version_that_a_node_has_reported_long_ago_is_a_guess(self) -> None:
         node = self.node()
         proxy = self.proxy(node)

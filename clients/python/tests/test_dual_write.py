@@ -69,6 +69,23 @@ class DualWrites(BothClients):
             likes.unlike(kept, "ann", kind=kind)
             self.assertEqual(likes.state(kept, "ann", kind="vote:").get("choice"), kept)
 
+    def test_a_second_import_does_not_undo_a_switch(self) -> None:
+        likes = self.client(self.node().url)
+        likes.write([{"post": "p", "user": "ann", "kind": "vote:a", "seen": 0}])
+        likes.state("p", "ann", kind="vote:")
+        likes.dual_write("p", "ann", liked=True, kind="vote:b")
+        likes.write([{"post": "p", "user": "ann", "kind": "vote:c", "seen": 0}])
+        self.assertEqual(likes.state("p", "ann", kind="vote:")["choice"], "vote:b")
+
+    def test_the_next_click_beats_a_line_that_arrives_after_its_500(self) -> None:
+        proxy = self.proxy(self.node())
+        likes = self.client(proxy.url, retry_for=0)
+        proxy.faults.append(500)
+        self.assertRaises(Refused, likes.dual_write, "p", "ann", liked=False)
+        likes.like("p", "ann")
+        likes.write([{"post": "p", "user": "ann", "liked": False, "seen": 1}])
+        self.assertTrue(likes.state("p", "ann")["liked"])
+
     def test_errors_say_what_is_wrong(self) -> None:
         likes = self.client(self.node().url)
         self.assertRaisesRegex(ValueError, "is a group", likes.dual_write, "p", "ann", liked=False, kind="vote:")

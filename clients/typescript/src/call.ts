@@ -9,6 +9,8 @@ const ORIGINAL_WAIT_MS = 1000;
 /** A version is lost if each node has refused it this often. The pause between the rounds lets a node catch up. */
 const LOST_ROUNDS = 3;
 const LOST_PAUSE_MS = 500;
+/** The share of the timeout, and of the time left, that an optional read may use. */
+const PEEK_SHARE = 0.25;
 /** A node delays the costly reads of a visitor before it refuses them. So a deadline can pass before the node has said why. */
 const WITHOUT_TOKEN =
   "this client has no token, and a node with --public slows such a client down like one visitor; on a site's server, pass a `token` with the permission `read`";
@@ -73,6 +75,20 @@ export class Call {
       // An abort takes CPU time, and a single attempt has ended by now.
       if (begun.length > 1) own.abort();
       own.release();
+      deadline.release();
+    }
+  }
+
+  /** Makes one short attempt at an optional read, and returns null if it fails. The next request avoids a silent node. */
+  async peek<T>(request: Request): Promise<T | null> {
+    const deadline = new Deadline(request.signal);
+    deadline.start(PEEK_SHARE * Math.min(this.#connection.timeout, this.#timeLeft()));
+    try {
+      return await this.#connection.attempt<T>(request, deadline.signal);
+    } catch (error) {
+      if (error instanceof LikewiseError) return null;
+      throw error;
+    } finally {
       deadline.release();
     }
   }

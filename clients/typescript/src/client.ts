@@ -112,7 +112,7 @@ export class Likewise {
     const kind = like.choice ?? options.kind ?? "like";
     // The version of a group is the even number after the version of its choice.
     const version = like.choice === undefined ? like.version : like.version - 1;
-    this.#clicks.knowledgeOf([idText(post), idText(user)], kind).confirm(kind, version);
+    this.#clicks.confirm([{ subject: [idText(post), idText(user)], kind, version }]);
     return like;
   }
 
@@ -241,13 +241,15 @@ export class Likewise {
   async #write(post: IdValue, user: IdValue, liked: boolean, options: options.WriteOptions, call = this.#beginCall()) {
     const { seen: given, replay, signal, ...query } = options;
     if (replay && given === undefined) throw new TypeError("`replay` needs `seen`; store the version with the write");
-    const send = sender(call, likePath(post, user), query, signal);
+    const path = likePath(post, user);
+    const send = sender(call, path, query, signal);
     const kind = query.kind ?? "like";
     // A program without types may pass null, or the text of a form's field.
     let seen = given === undefined || given === null ? undefined : Number(given);
     // A replay is never sent again. Its version may be that of the previous choice, which only a later round is sure to beat.
     if (replay && liked && seen !== undefined && groupOf(kind)) seen = endOfRound(seen);
-    return this.#clicks.save([idText(post), idText(user)], { kind, liked, seen, replay }, send);
+    const peek = () => call.peek<api.Written>({ method: "GET", path, query, signal });
+    return this.#clicks.save([idText(post), idText(user)], { kind, liked, seen, replay }, send, peek);
   }
 
   /** Saves the next click a request. Untouched likes are left out, because they would push the others out of the memory. */

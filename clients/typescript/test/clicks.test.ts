@@ -17,6 +17,28 @@ test("of calls that begin together, the last one wins", async (t) => {
   deepEqual((await likes.query(["a", "b", "c"])).map((post) => post.likes), [0, 1, 1]);
 });
 
+test("a click that begins during the read before a switch wins", async (t) => {
+  const likes = new Likewise((await startNode(t)).url);
+  for (const [method, kind, choice] of [["like", "vote:down", "vote:down"], ["unlike", "vote:up"], ["unlike", "vote:"]] as const) {
+    await likes.like(kind, "ann", { kind: "vote:down" });
+    await likes.state(kind, "ann", { kind: "vote:" });
+    await Promise.all([likes.like(kind, "ann", { kind: "vote:up" }), likes[method](kind, "ann", { kind })]);
+    equal((await likes.state(kind, "ann", { kind: "vote:" })).choice, choice);
+  }
+});
+
+test("the read before a switch has one attempt, and may fail", async (t) => {
+  const proxy = await startProxy(t, (await startNode(t)).url);
+  const likes = new Likewise(proxy.url);
+  for (const fault of [403, 502, "hang"] as const) {
+    await likes.like(fault, "ann", { kind: "vote:down" });
+    await likes.state(fault, "ann", { kind: "vote:" });
+    Object.assign(proxy, { requests: [], faults: [fault] });
+    equal((await likes.like(fault, "ann", { kind: "vote:up" })).version, 3);
+    deepEqual(proxy.requests.map((line) => line.split(" ")[0]), ["GET", "PUT"]);
+  }
+});
+
 test("a click reports its change, although a second node has answered first", async (t) => {
   const { url } = await startNode(t);
   const second = await startProxy(t, url);

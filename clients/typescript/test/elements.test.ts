@@ -110,26 +110,6 @@ test("the last click wins, also if responses are lost and no event arrives", asy
   }
 });
 
-test("a switch to the later name shows without a stream, and a query from before the switch does not undo it", async (t) => {
-  const { likes, proxy, visit } = await start(t, VOTES);
-  await likes.like("p", "ann", { kind: "vote:down" });
-  Object.assign(proxy, { faulty: /events/, faults: Array(100).fill("hang") });
-  const page = await visit();
-  const events = await recordEvents(page);
-  await shows(page, "#a", "Upvote: 0 [Downvote: 1]");
-  await likes.like("p", "bob", { kind: "vote:down" });
-  const posts = await likes.query(["p"], { user: "ann", kind: "vote:" });
-  await click(page, "#a", "Upvote");
-  await events("vote:down false here", "vote:up true here");
-  await page.route("**/v1/query*", (route) => route.fulfill({ json: { posts }, headers: { "Access-Control-Allow-Origin": "*" } }));
-  // A new element causes a query for all elements.
-  await page.locator("#a").evaluate((votes) => votes.after(Object.assign(votes.cloneNode(), { id: "b" })));
-  await shows(page, "#a", "[Upvote: 1] Downvote: 1");
-  await click(page, "#a", "Upvote");
-  await events("vote:up false here");
-  await shows(page, "#a", "Upvote: 0 Downvote: 1");
-});
-
 test("separate buttons for the kinds of a group release each other", async (t) => {
   const button = (kind: string) => `<like-button id="${kind}" post="p" user="ann" kind="vote:${kind}" label="${kind}"></like-button>`;
   const page = await (await start(t, button("up") + button("down"))).visit();

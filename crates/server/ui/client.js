@@ -3,6 +3,6 @@
 
 import { Connection, LikewiseError } from "../../../clients/typescript/src/embedded/connection.js";
 import { fieldOf, streamEvents } from "../../../clients/typescript/src/embedded/events.js";
-import { groupOf } from "../../../clients/typescript/src/embedded/kind.js";
+import { endOfRound, groupOf } from "../../../clients/typescript/src/embedded/kind.js";
 
-export { Connection, LikewiseError, fieldOf, groupOf, streamEvents };
+export { Connection, LikewiseError, endOfRound, fieldOf, groupOf, streamEvents };

@@ -1,8 +1,8 @@
 // The likes of one user on one post: their versions, and the writes that build on them.
 
 import { del, get, node, post as send, put, segment } from "./api.js";
-import { Clicks, likedAmong } from "./clicks.js";
-import { groupOf } from "./client.js";
+import { Clicks } from "./clicks.js";
+import { endOfRound, groupOf } from "./client.js";
 import { query } from "./subject.js";
 
 const clicks = new Clicks();
@@ -26,14 +26,17 @@ export function ownLikes(post, user) {
   /** Versions that have arrived since the latest request was sent, whose answer may be older. */
   let late = new Map();
 
-  /** The known versions of a kind, and of the other kinds of its group. @param {string} kind */
-  function versionsAround(kind) {
-    const all = [...versions].map(([kind, version]) => ({ kind, version }));
-    return all.filter((other) => (groupOf(other.kind) ?? other.kind) === (groupOf(kind) ?? kind));
-  }
+  /** The even version that ends the latest round of a group, from which any choice wins. @param {string} group */
+  const roundEnd = (group) =>
+    Math.max(0, ...[...versions].map(([kind, version]) => (groupOf(kind) === group ? endOfRound(version) : 0)));
 
-  /** The answer to a switch has no version of the previous choice, so the whole group decides. @param {string} kind */
-  const likes = (kind) => likedAmong(versionsAround(kind)) === kind;
+  /** @param {string} kind */
+  function likes(kind) {
+    const version = versions.get(kind) ?? 0;
+    const group = groupOf(kind);
+    // The answer to a switch does not mention the previous choice.
+    return version % 2 === 1 && (!group || roundEnd(group) === version + 1);
+  }
 
   /** Applies a version unless a newer one is known: answers and events may arrive out of order. */
   function update({ kind = "like", version }) {
@@ -59,8 +62,11 @@ export function ownLikes(post, user) {
    */
   async function write(kind, liked, onRetry) {
     const knowledge = clicks.knowledgeOf([post, user], kind);
-    if (base !== null) knowledge.confirm(groupOf(kind) ?? kind, base);
-    for (const other of versionsAround(kind)) knowledge.confirm(other.kind, other.version);
+    const name = groupOf(kind) ?? kind;
+    if (base !== null) knowledge.confirm(name, base);
+    for (const [other, version] of versions) {
+      if ((groupOf(other) ?? other) === name) knowledge.confirm(other, version);
+    }
     const path = `v1/posts/${segment(post)}/likes/${segment(user)}`;
     const saved = await clicks.save([post, user], { kind, liked }, ({ method, kind, seen = "", watch }) => {
       const request = { GET: get, PUT: put, DELETE: del }[method];

@@ -23,16 +23,13 @@ class Difference:
     reason: str
     when: dict[str, list[Any]]
     expect: dict[str, Any] = field(default_factory=dict)
-    lower: str | None = None
     uses: int = 0
 
-    def apply(self, facts: dict[str, Any], previous: dict[str, Any], today: dict[str, Any]) -> dict[str, Any]:
+    def apply(self, facts: dict[str, Any], previous: dict[str, Any]) -> dict[str, Any]:
         """Turns a result of the previous release into the result that today's release must give."""
         if not all(facts[name] in values for name, values in self.when.items()):
             return previous
         expected = previous | self.expect
-        if self.lower and len(previous[self.lower]) == len(today[self.lower]):
-            expected[self.lower] = [min(pair) for pair in zip(previous[self.lower], today[self.lower], strict=True)]
         if expected != previous:
             self.uses += 1
         return expected
@@ -45,7 +42,7 @@ def compare(part: str, previous: list[Observation], today: list[Observation]) ->
     for old, new in zip(previous, today, strict=True):
         expected = old.result
         for difference in differences:
-            expected = difference.apply(old.facts, expected, new.result)
+            expected = difference.apply(old.facts, expected)
         if mismatches := _mismatches(old.result, expected, new.result):
             problems.setdefault(old.case, "\n".join([old.case, old.given, f"  facts: {old.facts}", *mismatches]))
     print(f"{len(today)} results; intended differences: {sum(difference.uses for difference in differences)}")

@@ -42,7 +42,7 @@ class Call:
     options: dict[str, Any]
 
 
-# Random stories reach this case only by chance: a worker that remembers the previous vote gets the second click.
+# A worker that has read the previous vote gets the second click.
 DOUBLE_CLICK = [
     Call(0, "like", ["poll", "ann"], {"kind": "vote:down"}),
     Call(1, "query", [["poll"]], {"user": "ann", "kind": "vote:"}),
@@ -55,10 +55,7 @@ def _call(random: Random, post: object, user: object) -> Call:
     kind = random.choice(["like", "like", "🎉", *VOTES, *VOTES])
     kind_or_group = random.choice([kind, kind, "vote:"])
     selector = random.choice([kind, "vote:", "*"])
-    line = {"post": post, "user": user, "kind": kind}
-    # The time of a repeated vote follows from the vote's round, which is compared separately.
-    if kind not in VOTES:
-        line["at"] = f"{YEAR}-03-01T08:15:00Z"
+    line = {"post": post, "user": user, "kind": kind, "at": f"{YEAR}-03-01T08:15:00Z"}
     click = random.choice(["like", "unlike"])
     # The weight of each call, its method, its arguments and its options
     calls: list[tuple[int, str, list[Any], dict[str, Any]]] = [
@@ -114,50 +111,30 @@ def _likes_of(kind: object, stored: list[Any]) -> set[tuple[str, ...]]:
     return {(line["post"], line["user"]) for line in stored if line.get("liked") and line.get("kind", "like") == kind}
 
 
-def _take_rounds(value: Any, kind: object) -> list[int]:
-    """Returns the rounds of all votes in a result, and leaves only the parity of their versions in the result."""
-    rounds = []
-    if isinstance(value, list):
-        for item in value:
-            rounds += _take_rounds(item, kind)
-    elif isinstance(value, dict):
-        kind = value.get("kind", kind)
-        for name, item in value.items():
-            if name in ("version", "seen") and kind in ("vote:", *VOTES):
-                rounds.append((item + 1) // 2)
-                value[name] = "odd" if item % 2 else "even"
-            else:
-                rounds += _take_rounds(item, name if name in VOTES else kind)
-    return rounds
-
-
 def _play(caller: subprocess.Popen[str], client: str, case: str, story: list[Call], url: str) -> Iterator[Observation]:
     stored: list[Any] = []
     history = []
-    downvotes: set[tuple[str, ...]] = set()
-    # Whether a user has voted a post up at any time after voting it down.
-    has_switched_up = False
     for call in story:
-        history.append(f"  worker {call.worker}: {call.method} {call.arguments} {call.options}")
         settings = {"url": url, "timeout": TIMEOUT, "client": f"{case}, worker {call.worker}"}
+        kind = call.options.get("kind", "like")
+        was_liked = tuple(map(str, call.arguments)) in _likes_of(kind, stored)
+        if story is not DOUBLE_CLICK and was_liked and (call.method, kind) == ("like", "vote:up"):
+            # Without this read, the releases could differ as in DOUBLE_CLICK, and then in all later versions.
+            history.append(f"  worker {call.worker}: state {call.arguments} {call.options}")
+            _ask(caller, asdict(replace(call, method="state")) | settings)
+        history.append(f"  worker {call.worker}: {call.method} {call.arguments} {call.options}")
         result = comparable(_ask(caller, asdict(call) | settings))
         # Lists are in the order of the node's clock, and two likes may or may not get the same time.
         if "items" in result and call.method != "top":
             result["items"] = unordered(result["items"])
-        kind = call.options.get("kind", "like")
-        was_liked = tuple(map(str, call.arguments)) in _likes_of(kind, stored)
         stored = comparable(export(url))
-        result["vote_rounds"] = _take_rounds(result, kind) + _take_rounds(stored, "like")
         result["stored"] = stored
-        downvotes |= _likes_of("vote:down", stored)
-        if downvotes & _likes_of("vote:up", stored):
-            has_switched_up = True
         facts = {
             "client": client,
             "method": call.method,
             "kind": kind,
             "was_liked": was_liked,
-            "has_switched_up": has_switched_up,
+            "is_double_click_story": story is DOUBLE_CLICK,
         }
         yield Observation(case, "\n".join(history), facts, result)
 

@@ -26,6 +26,8 @@ RESENDS_MAX = 3
 # Sends a request to the route of the like, with retries. The arguments are the method, `kind`, `seen`, and a record of
 # the attempts.
 Sender = Callable[[str, str, int | None, Attempts], Steps[Written]]
+# Reads the like with one short attempt, and returns None after a failure.
+Peek = Callable[[], Steps[Written | None]]
 # The post, the user, and the kind or its group.
 _Key = tuple[str, str, str]
 
@@ -77,20 +79,22 @@ class Clicks:
             yield like.knowledge
 
     def confirm(self, user: str, likes: Iterable[tuple[str, str, int]]) -> None:
-        """Takes the versions from one answer of a node. Each like is a post, a kind and a version."""
+        """Takes the versions from one read of the application. Each like is a post, a kind and a version."""
         with self._lock:
             for post, kind, version in likes:
                 key = (post, user, group(kind) or kind)
                 like = self._find(key)
                 self._store(key, like)
                 like.knowledge.confirm(kind, version)
+                like.knowledge.was_read = True
 
-    def save(self, post: str, user: str, wish: Wish, send: Sender) -> Steps[Written]:
+    def save(self, post: str, user: str, wish: Wish, send: Sender, peek: Peek | None = None) -> Steps[Written]:
         """Saves a click, and returns the state of the like afterwards. Clicks count in the order in which they begin."""
         key = (post, user, group(wish.kind) or wish.kind)
         with self._lock:
             like = self._find(key)
             click = _Click(like.knowledge, self._lock, wish, send)
+            may_repeat_switch = wish.liked and wish.seen is None and like.knowledge.may_have_switched_to(wish.kind)
             # This is under the same lock, so that the next click of another thread builds on this write.
             first = click.prepare(wish.kind, wish.seen)
             earlier = list(like.running)
@@ -99,6 +103,8 @@ class Clicks:
             like.running.append(click)
             self._store(key, like)
         try:
+            if peek and may_repeat_switch:
+                first = yield from click.check_switch(first, peek)
             written = yield from click.save(first)
             with self._lock:
                 # Earlier clicks with the same wish have nothing left to do.
@@ -158,6 +164,20 @@ class _Click:
         retract = self._knowledge.expect(kind, liked, seen)
         attempts = Attempts(may_be_lost=self.wish.seen is None and not is_last)
         return _Write(kind, seen, known, self._knowledge.is_known_to_change(kind, liked, seen), retract, attempts)
+
+    def check_switch(self, switch: _Write, peek: Peek) -> Steps[_Write]:
+        """Returns the write to send for a switch, which normally begins a new round.
+
+        If another client has already made the switch, a new round would be a second change, so this click only repeats
+        that client's write. The read never raises `seen`, because a click that begins meanwhile must beat this one.
+        """
+        like = yield from peek()
+        if like is None or like.get("version") != switch.seen - 1:
+            return switch
+        with self._lock:
+            switch.retract()
+            self._knowledge.confirm(switch.kind, like["version"])
+            return self.prepare(switch.kind, like["version"])
 
     def save(self, first: _Write) -> Steps[Written]:
         written = yield from self._save_kind(first)

@@ -21,6 +21,7 @@ from .forks import PerProcess
 from .ids import Id, id_text, id_texts
 from .listing import Page, Pages
 from .overrides import Client, call_request
+from .peek import peek
 from .steps import Request, Response, Steps
 from .stream import EventReader
 from .transport import Transport, json_of, target
@@ -94,10 +95,13 @@ class Routes:
         self, deadline: Deadline | None, method: str, /, *path: Id, body: object = None, **query: object
     ) -> Steps[Any]:
         request = Request(method, target(path, query), deadline=deadline)
+        return (yield from self._send_json(request, body))
+
+    def _send_json(self, request: Request, body: object, attempts: Attempts | None = None) -> Steps[Any]:
         if body is not None:
             data = json.dumps(body, ensure_ascii=False, separators=(",", ":")).encode()
             request = replace(request, body=data, headers={"Content-Type": "application/json"})
-        response = yield from self._transport.send(request)
+        response = yield from self._transport.send(request, attempts=attempts)
         return json_of(response)
 
     def like(
@@ -164,13 +168,16 @@ class Routes:
                 with self._clicks.get().knowledge_of(post, user, kind):
                     retract()
 
+            line_attempts = Attempts()
             try:
                 # With `anew`, the version counts from the last clear, like that of `likewise import --anew`.
                 # If the node rejects the line, it also refuses the click, and with a more exact error.
-                yield from self._write_batch(deadline, [lines.pop()], anew="all")
+                yield from self._write_batch(deadline, [lines.pop()], anew="all", attempts=line_attempts)
                 written = yield from send(method, kind, seen, attempts)
             except Refused:
-                forget_line()
+                # After a refusal such as a 500, a node may still have the line, and the next click has to beat it.
+                if line_attempts.unrefused == 0:
+                    forget_line()
                 raise
             # This answer shows what has become of the line.
             forget_line()
@@ -193,7 +200,12 @@ class Routes:
             raise ValueError("replay=True needs `seen`; store the version together with the request")
         post, user = id_text(post), id_text(user)
         send = self._sender(deadline, post, user, consistency)
-        return (yield from self._clicks.get().save(post, user, Wish(kind, liked, seen, replay), send))
+
+        def peek_like() -> Steps[answers.Written | None]:
+            query = {"kind": kind, "consistency": consistency}
+            return peek(self._transport, target(["posts", post, "likes", user], query), deadline)
+
+        return (yield from self._clicks.get().save(post, user, Wish(kind, liked, seen, replay), send, peek_like))
 
     def _sender(self, deadline: Deadline | None, post: str, user: str, consistency: Consistency) -> Sender:
         def send(method: str, kind: str, seen: int | None, attempts: Attempts) -> Steps[answers.Written]:
@@ -211,10 +223,17 @@ class Routes:
     def begin_write(self) -> BulkWrite:
         return BulkWrite(partial(self._write_batch, self._begin_call(stays_with_node=True)))
 
-    def _write_batch(self, deadline: Deadline | None, lines: Sequence[object], anew: str | None = None) -> Steps[Any]:
+    def _write_batch(
+        self,
+        deadline: Deadline | None,
+        lines: Sequence[object],
+        anew: str | None = None,
+        attempts: Attempts | None = None,
+    ) -> Steps[Any]:
         """Returns the node's report, also if the node has rejected every line."""
+        request = Request("POST", target(["likes"], {"anew": anew}), deadline=deadline)
         try:
-            return (yield from self._request(deadline, "POST", "likes", body=lines, anew=anew))
+            return (yield from self._send_json(request, lines, attempts))
         except Refused as error:
             if error.type != "/problems/nothing-accepted":
                 raise

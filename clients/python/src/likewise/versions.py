@@ -75,6 +75,8 @@ class Knowledge:
         self._confirmed = _NO_VERSION
         self._sent = _NOTHING_SENT
         self._confirmed_at: float | None = None
+        # Whether the application has read the like since this client's last write began.
+        self.was_read = False
 
     @property
     def _is_pending(self) -> bool:
@@ -111,33 +113,30 @@ class Knowledge:
         known = self.newest
         group_seen = self._sent.group_seen
         if liked:
-            # An unlike of the group may remove every like of the known round.
-            is_round_open = known.version % 2 == 1 and known.version > group_seen
-            stays_in_round = is_round_open and (known.kind == kind or self._wins_by_name(kind))
-            return known.version - 1 if stays_in_round else max(end_of_round(known.version), group_seen)
+            # The same wish repeats the known like, unless an unlike of the group may remove that like.
+            is_repeat = known.kind == kind and known.version % 2 == 1 and known.version > group_seen
+            return known.version - 1 if is_repeat else max(end_of_round(known.version), group_seen)
         # A node refuses to remove a choice that it has not heard of, so a pending choice does not count here.
         if kind == group(kind):
             return end_of_round(self._confirmed.version)
         if kind == known.kind:
             return known.version
-        # The unlike of another kind must not remove the known choice.
-        if not self._is_pending:
-            return 0
-        # A pending choice may never arrive, so the unlike has to remove what that choice would replace.
-        confirmed = self._confirmed.version if self._confirmed.kind == kind else 0
-        return max(end_of_round(known.version) - 2, confirmed)
+        # The unlike of another kind must not remove the known choice. If that choice is pending, it may never arrive,
+        # so the unlike has to end the round before it.
+        return end_of_round(known.version) - 2 if self._is_pending else 0
 
-    def _wins_by_name(self, kind: str) -> bool:
-        """Whether a choice replaces the confirmed one without a new round.
+    def may_have_switched_to(self, kind: str) -> bool:
+        """Whether another client may have switched to this choice within the round that the application has read.
 
-        A client that knows nothing makes such a switch within the round. If this client began a new round for the same
-        switch, a double click would count as two changes.
+        A client that knows no version does that if the new name sorts after the old one.
         """
-        chosen = self.newest.kind
-        return not self._is_pending and chosen != group(chosen) and kind > chosen
+        choice = self.possible_choice
+        is_settled = not self._is_pending and self.newest.version > self._sent.group_seen
+        return self.was_read and is_settled and choice is not None and kind > choice
 
     def expect(self, kind: str, liked: bool, seen: int) -> Callable[[], None]:
         """Counts what a write would produce as known. Returns a function to call if the write has had no effect."""
+        self.was_read = False
         before = self._sent
         if kind == group(kind):
             after = replace(before, group_seen=max(before.group_seen, seen))

@@ -120,9 +120,7 @@ export class Choice {
       if (isNewest) this.#tally.resetCounts();
       const counts = Object.entries(post.kinds ?? { [kind]: post }).filter(([name]) => this.#tally.covers(name));
       for (const [name, count] of counts) this.#tally.add(this.#withUser({ ...count, kind: name }), { isNewest });
-      if (!post.kinds || post.version === undefined) return;
-      const hasChoice = counts.some(([, count]) => count.liked);
-      this.#tally.addOtherVersion(post.version, counts.map(([name]) => name), hasChoice);
+      if (post.kinds && post.version !== undefined) this.#tally.addOtherVersion(post.version, counts.map(([name]) => name));
     });
   }
 

@@ -35,6 +35,8 @@ const REMEMBERED_MAX = 10_000;
 
 /** @typedef {(request: ClickRequest) => Promise<Written>} Sender */
 
+/** @typedef {() => Promise<Written | null>} Peek reads the like with one short attempt, and returns null after a failure */
+
 /** All nodes keep refusing a `seen` from the client's memory as too new, as they do after they were emptied or restored. */
 export class VersionLost extends Error {}
 
@@ -60,12 +62,16 @@ export class Clicks {
   }
 
   /**
-   * Takes the versions from one response of a node.
+   * Takes the versions from one read of the application.
    * @param {{ subject: string[], kind: string, version: number }[]} likes
    */
   confirm(likes) {
     const now = performance.now();
-    for (const { subject, kind, version } of likes) this.#use(keyOfLike(subject, kind)).confirm(kind, version, now);
+    for (const { subject, kind, version } of likes) {
+      const knowledge = this.#use(keyOfLike(subject, kind));
+      knowledge.confirm(kind, version, now);
+      knowledge.wasRead = true;
+    }
     this.#dropOldest();
   }
 
@@ -74,8 +80,9 @@ export class Clicks {
    * @param {string[]} subject
    * @param {Wish} wish
    * @param {Sender} send
+   * @param {Peek} [peek] for a client that may get only the second click of a double click
    */
-  async save(subject, wish, send) {
+  async save(subject, wish, send, peek) {
     const key = keyOfLike(subject, wish.kind);
     const like = this.#busy.get(key) ?? { knowledge: this.#use(key), running: new Set() };
     const click = new Click(like.knowledge, wish, send);
@@ -87,7 +94,7 @@ export class Clicks {
     this.#idle.delete(key);
     this.#busy.set(key, like);
     try {
-      const written = await click.save();
+      const written = await click.save(peek);
       // Earlier clicks with the same wish have nothing left to do.
       for (const other of earlier) {
         const isSame = other.wish.kind === wish.kind && other.wish.liked === wish.liked;
@@ -148,10 +155,15 @@ class Click {
     this.#send = send;
   }
 
-  /** @returns {Promise<Written>} */
-  async save() {
+  /**
+   * @param {Peek} [peek]
+   * @returns {Promise<Written>}
+   */
+  async save(peek) {
     const { kind, seen } = this.wish;
-    const written = await this.#saveKind(kind);
+    const mayRepeatSwitch = this.wish.liked && seen === undefined && this.#knowledge.mayHaveSwitchedTo(kind);
+    const firstSeen = peek && mayRepeatSwitch ? await this.#seenForSwitch(peek) : seen;
+    const written = await this.#saveKind(kind, firstSeen);
     // The unlike of a group removes only a choice that the node has. A choice that is still on its way needs an unlike
     // by name, which a node accepts in advance.
     const choice = this.#knowledge.possibleChoice;
@@ -160,10 +172,29 @@ class Click {
     return { ...written, liked, version: Math.max(written.version, endOfRound(version)) };
   }
 
-  /** @param {string} kind */
-  async #saveKind(kind) {
+  /**
+   * A switch begins a new round. If another client has already made the switch, a new round would be a second change,
+   * so this click only repeats that client's write.
+   * @param {Peek} peek
+   */
+  async #seenForSwitch(peek) {
+    const { kind } = this.wish;
+    const seen = this.#knowledge.seenFor(kind, true);
+    // A click that begins during the read must beat this one. For the same reason, the read never raises `seen`.
+    const retract = this.#knowledge.expect(kind, true, seen);
+    const like = await peek().finally(retract);
+    if (like?.version !== seen - 1) return seen;
+    this.#knowledge.confirm(kind, like.version);
+    return like.version - 1;
+  }
+
+  /**
+   * @param {string} kind
+   * @param {number} [firstSeen]
+   */
+  async #saveKind(kind, firstSeen) {
     const { liked } = this.wish;
-    let version = this.wish.seen ?? this.#knowledge.seenFor(kind, liked);
+    let version = firstSeen ?? this.#knowledge.seenFor(kind, liked);
     for (let resends = 0; ; resends++) {
       // A like with an odd `seen` has the same effect as one with the even number below, but would get no time.
       const seen = liked && version % 2 === 1 ? version - 1 : version;

@@ -30,6 +30,8 @@ export class Knowledge {
   #confirmed = null;
   #confirmedAt = 0;
   #sent = NOTHING_SENT;
+  /** Whether the application has read the like since this client's last write began. */
+  wasRead = false;
 
   /** Whether a write that was sent could still change what the nodes have reported. */
   get isPending() {
@@ -79,29 +81,28 @@ export class Knowledge {
     const known = this.newest;
     const { groupSeen } = this.#sent;
     if (liked) {
-      // An unlike of the group may remove every like of the known round.
-      const isRoundOpen = known.version % 2 === 1 && known.version > groupSeen;
-      const staysInRound = isRoundOpen && (known.kind === kind || this.#winsByName(kind));
-      return staysInRound ? known.version - 1 : Math.max(endOfRound(known.version), groupSeen);
+      // The same wish repeats the known like, unless an unlike of the group may remove that like.
+      const isRepeat = known.kind === kind && known.version % 2 === 1 && known.version > groupSeen;
+      return isRepeat ? known.version - 1 : Math.max(endOfRound(known.version), groupSeen);
     }
     // A node refuses to remove a choice that it has not heard of, so a pending choice does not count here.
     if (kind === groupOf(kind)) return endOfRound(this.#confirmed?.version ?? 0);
     if (kind === known.kind) return known.version;
-    // The unlike of another kind must not remove the known choice.
-    if (!this.isPending) return 0;
-    // A pending choice may never arrive, so the unlike has to remove what that choice would replace.
-    const confirmed = this.#confirmed?.kind === kind ? this.#confirmed.version : 0;
-    return Math.max(endOfRound(known.version) - 2, confirmed);
+    // The unlike of another kind must not remove the known choice. If that choice is pending, it may never arrive, so
+    // the unlike has to end the round before it.
+    return this.isPending ? endOfRound(known.version) - 2 : 0;
   }
 
   /**
-   * Whether a choice replaces the confirmed one without a new round. A client that knows nothing makes such a switch within
-   * the round. If this client began a new round for the same switch, a double click would count as two changes.
+   * Whether another client may have switched to this choice within the round that the application has read.
+   * A client that knows no version does that if the new name sorts after the old one.
    * @param {string} kind
    */
-  #winsByName(kind) {
-    const chosen = this.newest.kind;
-    return !this.isPending && chosen !== groupOf(chosen) && sortsAfter(kind, chosen);
+  mayHaveSwitchedTo(kind) {
+    const known = this.newest;
+    const choice = this.possibleChoice;
+    const isSettled = !this.isPending && known.version > this.#sent.groupSeen;
+    return this.wasRead && isSettled && choice !== null && sortsAfter(kind, choice);
   }
 
   /**
@@ -111,6 +112,7 @@ export class Knowledge {
    * @param {number} seen
    */
   expect(kind, liked, seen) {
+    this.wasRead = false;
     const before = this.#sent;
     const after = { ...before };
     if (kind === groupOf(kind)) {
@@ -136,15 +138,6 @@ export class Knowledge {
     this.#sent = lacksOnlyChoice ? { ...this.#sent, newest: this.newest } : NOTHING_SENT;
     this.#confirmed = null;
   }
-}
-
-/**
- * The kind that is liked, given the versions of one kind or of the kinds of one group. Returns null if none is liked.
- * @param {Version[]} versions
- */
-export function likedAmong(versions) {
-  const newest = versions.reduce(newerOf, NO_VERSION);
-  return newest.version % 2 === 1 ? newest.kind : null;
 }
 
 /**

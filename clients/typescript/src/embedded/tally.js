@@ -1,6 +1,5 @@
 // What the node has said about one kind of a post, or about the kinds of one exclusive group.
 import { endOfRound, groupOf, plainKind } from "./kind.js";
-import { likedAmong } from "./knowledge.js";
 
 /**
  * @typedef {object} Report a part of a response or of an event
@@ -48,11 +47,13 @@ export class Tally {
     return known.length ? Math.max(...known) : undefined;
   }
 
-  /** The kind that the user likes, in the element's spelling. */
+  /** The kind that the user likes, in the element's spelling. A like from an earlier round has been displaced. */
   get chosen() {
-    const liked = likedAmong([...this.#entries.values()].map(({ name, version = 0 }) => ({ kind: name, version })));
-    if (liked === null) return null;
-    return this.#kinds.find((kind) => plainKind(kind) === plainKind(liked)) ?? liked;
+    const highest = Math.max(0, ...[...this.#entries.values()].map(({ version = 0 }) => version));
+    for (const [key, { name, version = 0 }] of this.#entries) {
+      if (version % 2 === 1 && version + 1 >= highest) return this.#kinds.find((kind) => plainKind(kind) === key) ?? name;
+    }
+    return null;
   }
 
   /** Whether the node's count lacks the user's like. Either the node lags, or the like was removed elsewhere. */
@@ -130,12 +131,9 @@ export class Tally {
    * Takes a query's version for the kinds that it does not list. An older like of such a kind was cleared or displaced.
    * @param {number} version
    * @param {string[]} listed
-   * @param {boolean} [hasChoice] whether the query says that the user likes one of the listed kinds
    */
-  addOtherVersion(version, listed, hasChoice = false) {
+  addOtherVersion(version, listed) {
     this.#wasQueried = true;
-    // That choice displaces all older likes by itself. A like that beats the choice is newer than the query, and must stay.
-    if (hasChoice) return;
     if (!listed.length) this.#otherVersion = Math.max(version, this.#otherVersion ?? 0);
     for (const entry of this.#entries.values()) {
       const isOlder = entry.version !== undefined && entry.version < version;
