@@ -88,22 +88,6 @@ fn claim_rules(settings: &Settings) -> Result<ClaimRules, ConfigError> {
     Ok(rules)
 }
 
-/// Reads a setting that is a string, or a list of strings.
-pub(super) fn one_or_many<'de, D: serde::Deserializer<'de>>(
-    from: D,
-) -> Result<Option<Vec<String>>, D::Error> {
-    #[derive(serde::Deserialize)]
-    #[serde(untagged, expecting = "expected a string or a list of strings")]
-    enum Texts {
-        One(String),
-        Many(Vec<String>),
-    }
-    Ok(Some(match serde::Deserialize::deserialize(from)? {
-        Texts::One(text) => vec![text],
-        Texts::Many(texts) => texts,
-    }))
-}
-
 /// The warning for an address that other machines can reach and that needs no token.
 pub(super) fn open_access(http: SocketAddr, access: &AccessSettings) -> Option<String> {
     let is_near = http.ip().to_canonical().is_loopback();

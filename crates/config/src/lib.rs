@@ -30,7 +30,6 @@ use crate::settings::Settings;
 
 pub mod settings;
 pub mod error;
-mod syntax;
 mod home;
 mod size;
 mod access;

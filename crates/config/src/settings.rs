@@ -1,7 +1,7 @@
 //! The settings of `likewise serve` as typed: flags, environment variables and keys of the settings file.
 //!
 //! Each setting is one field of [`Settings`], which defines its flag, variable, key and help text.
-//! [`crate::config`] validates the values.
+//! [`Config::new`](crate::Config::new) validates the values.
 
 use std::path::{Path, PathBuf};
 
@@ -12,7 +12,8 @@ use likewise_server::limits::VisitorLimits;
 use serde::{Deserialize, Serialize};
 
 use crate::error::ConfigError;
-use crate::syntax;
+
+mod syntax;
 
 /// The settings of `likewise serve` as typed. Any of them can be missing, and none is validated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args, Serialize, Deserialize)]
@@ -177,7 +178,7 @@ pub struct Settings {
     /// Audience (`aud`) that JWTs must have. If you repeat the flag, a JWT needs one of the audiences. By default, the
     /// node refuses JWTs that have an audience
     #[arg(long, env = "LIKEWISE_JWT_AUDIENCE", value_name = "TEXT", value_delimiter = ',')]
-    #[serde(default, deserialize_with = "crate::access::one_or_many")]
+    #[serde(default, deserialize_with = "one_or_many")]
     pub jwt_audience: Option<Vec<String>>,
 
     /// Claim that holds the audience, if it is not `aud`. Use `client_id` for the access tokens of Amazon Cognito
@@ -437,4 +438,18 @@ fn host_name() -> String {
         Ok(name) if !name.is_empty() => name.to_owned(),
         _ => "likewise".to_owned(),
     }
+}
+
+/// Reads a setting that is a string, or a list of strings.
+fn one_or_many<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Option<Vec<String>>, D::Error> {
+    #[derive(serde::Deserialize)]
+    #[serde(untagged, expecting = "expected a string or a list of strings")]
+    enum Texts {
+        One(String),
+        Many(Vec<String>),
+    }
+    Ok(Some(match serde::Deserialize::deserialize(from)? {
+        Texts::One(text) => vec![text],
+        Texts::Many(texts) => texts,
+    }))
 }
