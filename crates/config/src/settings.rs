@@ -442,13 +442,13 @@ fn host_name() -> String {
 
 /// Reads a setting that is a string, or a list of strings.
 fn one_or_many<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Option<Vec<String>>, D::Error> {
-    #[derive(serde::Deserialize)]
+    #[derive(Deserialize)]
     #[serde(untagged, expecting = "expected a string or a list of strings")]
     enum Texts {
         One(String),
         Many(Vec<String>),
     }
-    Ok(Some(match serde::Deserialize::deserialize(from)? {
+    Ok(Some(match Deserialize::deserialize(from)? {
         Texts::One(text) => vec![text],
         Texts::Many(texts) => texts,
     }))
