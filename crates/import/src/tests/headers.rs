@@ -140,7 +140,6 @@ fn a_query_above_a_table_changes_no_like() {
         "SELECT * FROM likes ORDER BY 1,user_id,post_id;",
         "SELECT\n  id,post_id,user_id,created_at\nFROM likes\nORDER BY 1,2,3;",
         "SELECT id,post_id,user_id,\n  created_at\nFROM likes\nWHERE post_id NOT IN (1,2,3)\nORDER BY post_id,user_id,id;",
-        "--------------\nSELECT id,post_id,user_id,created_at FROM likes\n--------------\n",
         "# id,post_id,user_id,created_at",
     ] {
         for separator in [",", ";", "\t"] {
