@@ -35,6 +35,8 @@ class Proxy(ThreadingHTTPServer):
         self.faults: deque[Fault | None] = deque()
         # Seconds by which each request is late.
         self.delay = 0.0
+        # Called when the node has answered a request.
+        self.before_response: Callable[[], object] = lambda: None
         self.requests: list[str] = []
         self.clients: list[socket.socket] = []
         self.dripped_bytes = 0
@@ -94,6 +96,7 @@ class Handler(BaseHTTPRequestHandler):
         with closing(HTTPConnection(self.server.node)) as node, suppress(OSError, HTTPException):
             node.request(self.command, self.path, body, dict(self.headers))
             response = node.getresponse()
+            self.server.before_response()
             if callable(fault):
                 fault()
             elif fault == "hang":
