@@ -105,11 +105,15 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         Ok(!self.has_ended)
     }
 
+    /// Whether the port has more clients than the limit of HTTP connections.
+    fn is_crowded(&self) -> bool {
+        let api = &self.session.api;
+        api.metrics.redis.connections.get() as usize > api.limits.connections_max
+    }
+
     /// The bytes that each buffer may keep between commands.
     fn idle_bytes_max(&self) -> usize {
-        let api = &self.session.api;
-        let is_crowded = api.metrics.redis.connections.get() as usize > api.limits.connections_max;
-        if is_crowded { CROWDED_BUFFER_BYTES_MAX } else { IDLE_BUFFER_BYTES_MAX }
+        if self.is_crowded() { CROWDED_BUFFER_BYTES_MAX } else { IDLE_BUFFER_BYTES_MAX }
     }
 
     async fn send_all(&mut self) -> io::Result<()> {
@@ -170,6 +174,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         if !self.input.is_empty() {
             let bytes = self.input.len() + self.requests.parsed_bytes();
             self.input_lease = Some(self.session.lease(bytes)?);
+        } else if self.is_crowded() {
+            self.requests = Requests::default();
+            self.session.free_batches();
         }
         Ok(())
     }

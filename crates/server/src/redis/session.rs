@@ -184,6 +184,12 @@ impl Session {
         self.flush_writes().await;
     }
 
+    /// Frees the memory of the batches of reads and writes. Call [`Self::flush`] first.
+    pub(crate) fn free_batches(&mut self) {
+        self.pending = Pending::default();
+        self.reads = PendingReads::default();
+    }
+
     /// Replies with an error.
     pub(crate) async fn fail(&mut self, error: &str) -> Next {
         self.flush().await;
