@@ -9,7 +9,7 @@ use crate::row::{Cell, Form, Row};
 use crate::source::Source;
 use crate::table::Table;
 use crate::table::fields::Dialect;
-use crate::table::title::{lines_of_query, quotes_header};
+use crate::table::title::{lines_of_query, may_be_like, quotes_header};
 use crate::template::Template;
 use crate::words::{has_digit, is_digits};
 
@@ -81,26 +81,43 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
     }
 }
 
-/// The table whose header is the first row below this many lines, if that row is a header.
+/// The table whose header is the first row below a query of this many lines, if that row is a header.
 fn directly_below(lines: u64, source: &Source, reading: &Reading) -> Result<Option<Table>, Fault> {
+    let mut found = None;
     for separator in SEPARATORS {
         let dialect = Dialect { separator, quote: Some("\""), has_escapes: false };
+        let as_header = |(row, end): &Located| {
+            let table = Table::with_header(dialect, row, *end);
+            let ids = Names::new(&table.names).find_ids(reading, &|_| false).ok()?;
+            Some((table, columns_of(&ids)))
+        };
         let (rows, _) = first_rows(source, dialect)?;
         let (above, below): (Vec<_>, Vec<_>) = rows.into_iter().partition(|(_, end)| *end <= lines);
-        let Some((header, end)) = below.first() else { continue };
-        let table = Table::with_header(dialect, header, *end);
-        if Names::new(&table.names).find_ids(reading, &|_| false).is_ok() {
+        // If a query lacks its semicolon, the supposed query may take in the table below its first line.
+        let has_table = above.windows(2).skip(1).any(|pair| {
+            as_header(&pair[0]).is_some_and(|(_, id_columns)| may_be_like(&pair[1].0, &id_columns))
+        });
+        if has_table {
+            return Ok(None);
+        }
+        if found.is_none()
+            && let Some((table, _)) = below.first().and_then(as_header)
+        {
             let above = above.into_iter().map(|(row, _)| row).collect();
-            return Ok(Some(Table { above, ..table }));
+            found = Some(Table { above, ..table });
         }
     }
-    Ok(None)
+    Ok(found)
+}
+
+fn columns_of(ids: &[Template]) -> Vec<usize> {
+    ids.iter().flat_map(Template::indexes).collect()
 }
 
 /// Whether the first of these rows, which has the columns of the `ids`, begins a title that quotes one of the later rows.
 fn begins_title(rows: &[Located], ids: &[Template]) -> bool {
     let rows: Vec<&Row> = rows.iter().map(|(row, _)| row).collect();
-    let id_columns: Vec<usize> = ids.iter().flat_map(Template::indexes).collect();
+    let id_columns = columns_of(ids);
     (1..rows.len()).any(|header| quotes_header(&rows[..header], &id_columns, rows[header]))
 }
 

@@ -7,13 +7,12 @@
 
 use crate::row::Row;
 use crate::table::{name, texts};
-use crate::words::is_any;
 
-/// The number of lines of the query with which a text begins: from `SELECT` or `WITH` to a line that ends with `;`.
+/// The number of lines of the query with which a text begins: from `SELECT` to a line that ends with `;`.
 pub(super) fn lines_of_query(text: &str) -> Option<u64> {
     // The prompt of a shell, such as `sqlite>` or `shop=#`, may come first.
     let keyword = text.split_whitespace().find(|word| !word.ends_with(['>', '#']))?;
-    if !is_any(keyword, &["select", "with"]) {
+    if !keyword.eq_ignore_ascii_case("select") {
         return None;
     }
     let last = text.lines().position(|line| line.trim_end().ends_with(';'))?;
@@ -31,8 +30,6 @@ pub(super) fn quotes_header(title: &[&Row], id_columns: &[usize], header: &Row) 
         let mut words_of_title = title.iter().flat_map(|row| texts(row)).flat_map(words);
         words_of_title.any(|other| other.eq_ignore_ascii_case(word))
     };
-    let may_be_like =
-        |row: &Row| id_columns.iter().all(|&column| row.cell(column).value().is_some());
 
     // A header that is only repeated has no text around its names.
     texts(first).any(|text| !is_name(text) && words(text).any(is_name))
@@ -40,7 +37,12 @@ pub(super) fn quotes_header(title: &[&Row], id_columns: &[usize], header: &Row) 
         && id_columns.iter().all(|&column| is_name(name(first.cell(column))))
         && texts(header).flat_map(words).all(is_in_title)
         // A header below likes begins the second of two joined exports.
-        && !further.iter().any(|row| may_be_like(row))
+        && !further.iter().any(|row| may_be_like(row, id_columns))
+}
+
+/// Whether a row has a value in each column of the post and the user.
+pub(super) fn may_be_like(row: &Row, id_columns: &[usize]) -> bool {
+    id_columns.iter().all(|&column| row.cell(column).value().is_some())
 }
 
 /// The words of a text. As in SQL, a word can have digits and underscores.

@@ -154,6 +154,8 @@ fn a_header_with_likes_below_it_is_no_title() {
     for (file, first_like) in [
         ("post,user,my note\np,7,\npost,user,note\nq,8,\n", "p<7"),
         ("post,user,user name\npost-1,user-1,Ann\npost,user,name\n", "post-1<user-1"),
+        ("SELECT * FROM a\npost;user;note\np;7;\npost;user;note\nq;8;\n", "p<7"),
+        ("SELECT * FROM a\npost,user\np,7\nSELECT * FROM b;\npost,user\nq,8\n", "p<7"),
         ("post,user,note on post\npost,user,hello\n", "post<user"),
         ("Post ID,User ID\nuser,post\np,7\n", "user<post"),
     ] {
