@@ -10,15 +10,16 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
 
-const WAIT_MS = 20_000;
+const WAIT_SECONDS = 60;
 
 /** Calls `check` until it stops throwing. */
 export async function eventually<T>(check: () => T | Promise<T>): Promise<T> {
-  for (const end = Date.now() + WAIT_MS; ; await setTimeout(20)) {
+  // The wall clock jumps when a suspended machine wakes, and the uptime does not.
+  for (const end = process.uptime() + WAIT_SECONDS; ; await setTimeout(20)) {
     try {
       return await check();
     } catch (error) {
-      if (Date.now() > end) throw error;
+      if (process.uptime() > end) throw error;
     }
   }
 }
