@@ -8,7 +8,8 @@ use likewise_harness::node::Node;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
 
-use crate::api::client::{Answer, Client};
+use crate::api::client::{Answer, Client, Served};
+use crate::api::clock::stoppable_runtime;
 use crate::sharded::{self, address};
 
 /// A consumer as docs/building/changes.md describes it.
@@ -251,12 +252,15 @@ fn a_request_waits_for_a_change_in_any_shard() {
 
 #[test]
 fn consumers_that_have_gone_keep_no_other_one_from_the_feed() {
-    let node = Node::start("unused".as_ref(), &["--in-memory"]);
-    let cursor = text(&client(&node).get("/v1/changes?after=now").json()["next"]);
+    let served = Served::start_on(stoppable_runtime(), likewise::Config::for_tests(None));
+    // A waiting request looks for changes now and then, and counts as a reading one for that moment. After a stall of
+    // the machine, all of them would look at once.
+    let _clock = served.stop_clock();
+    let cursor = text(&served.client().get("/v1/changes?after=now").json()["next"]);
     let poll = format!("GET /v1/changes?after={cursor}&wait=30s HTTP/1.1\r\nhost: test\r\n\r\n");
     for _ in 0..100 {
-        client(&node).send(poll.as_bytes());
-        assert_eq!(client(&node).get("/v1/changes?after=now").status, 200);
+        served.client().send(poll.as_bytes());
+        assert_eq!(served.client().get("/v1/changes?after=now").status, 200);
     }
 }
 
