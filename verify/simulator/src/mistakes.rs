@@ -176,7 +176,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "an entry does not prove its generations",
-        run: (Default, 199),
+        run: (Default, 39),
         found_by: &[DELETED, ERASED],
     },
     Mistake {

@@ -37,4 +37,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "a write without copies is acknowledged at its deadline",
         "--without drift,troubles,votes,machines-without-a-vote",
     ),
+    ("an entry does not prove its generations", "--without loss,padding"),
+    ("readers join a round that has started", "--without tail,posts-at-once"),
 ];
