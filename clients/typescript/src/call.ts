@@ -43,54 +43,43 @@ export class Call {
     const connection = this.#connection;
     const refusals = new Refusals(connection);
     // This signal ends the attempts that have lost. As the request's own signal, it does not count against their nodes.
-    const own = new Deadline(request.signal);
-    const deadline = new Deadline(own.signal);
-    let failure: Error | undefined;
-    let rateLimit: Error | undefined;
-    const ask = (node: number) =>
-      watch(connection.attempt<T>({ ...request, node, signal: own.signal }, deadline.signal)).catch((error) => {
-        failure = error;
-        if (error?.status === 429) rateLimit = error;
-        throw error;
-      });
-    const attempt = mayBeLost ? (node: number) => this.#askAround(node, ask, refusals, deadline.signal) : ask;
+    // Signals take CPU time, and a call without a deadline needs neither of the two.
+    const own = this.#milliseconds === undefined ? null : new Deadline(request.signal);
+    const deadline = own && new Deadline(own.signal);
+    const { signal } = deadline ?? request;
+    const ask = (node: number) => watch(connection.attempt<T>({ ...request, node, signal: (own ?? request).signal }, signal));
+    const attempt = mayBeLost ? (node: number) => this.#askAround(node, ask, refusals, signal) : ask;
     const begun: Promise<T>[] = [];
-    if (this.#timeLeft() <= 0) deadline.abort();
-    else if (this.#milliseconds !== undefined) deadline.start(this.#timeLeft());
+    if (this.#timeLeft() <= 0) deadline?.abort();
+    else deadline?.start(this.#timeLeft());
     try {
-      const answer = await connection.retry(attempt, deadline.signal, { refusals, settle: (latest, node) => this.#race(begun, latest, node) });
+      const answer = await connection.retry(attempt, signal, { refusals, settle: (latest, node) => this.#race(begun, latest, node) });
       if (begun.length < 2 || !isRepetition?.(answer)) return answer;
       // The caller may have a timeout of its own that equals the deadline, so half of the time stays unused.
-      deadline.start(Math.min(ORIGINAL_WAIT_MS, this.#timeLeft() / 2));
+      deadline?.start(Math.min(ORIGINAL_WAIT_MS, this.#timeLeft() / 2));
       const originals = begun.map(async (other) => (isRepetition(await other) ? Promise.reject() : other));
       return await Promise.any(originals).catch(() => answer);
     } catch (thrown) {
-      const error = deadline.signal.aborted && !request.signal?.aborted ? this.#missedDeadline(request, failure) : thrown;
+      const error = signal?.aborted && !request.signal?.aborted ? this.#missedDeadline(request, refusals.latest) : thrown;
       // A rate limit names a remedy, which the failure of a retry must not hide.
+      const { rateLimit } = refusals;
       if (rateLimit && isTemporary(error) && !error.message.includes(rateLimit.message)) {
         error.message += `; an earlier attempt was refused: ${rateLimit.message}`;
       }
       throw error;
     } finally {
       // An abort takes CPU time, and a single attempt has ended by now.
-      if (begun.length > 1) own.abort();
-      own.release();
-      deadline.release();
+      if (begun.length > 1) own?.abort();
+      own?.release();
+      deadline?.release();
     }
   }
 
   /** Makes one short attempt at an optional read, and returns null if it fails. The next request avoids a silent node. */
-  async peek<T>(request: Request): Promise<T | null> {
-    const deadline = new Deadline(request.signal);
-    deadline.start(PEEK_SHARE * Math.min(this.#connection.timeout, this.#timeLeft()));
-    try {
-      return await this.#connection.attempt<T>(request, deadline.signal);
-    } catch (error) {
-      if (error instanceof LikewiseError) return null;
-      throw error;
-    } finally {
-      deadline.release();
-    }
+  peek<T>(request: Request): Promise<T | null> {
+    const timeout = PEEK_SHARE * Math.min(this.#connection.timeout, this.#timeLeft());
+    const answer = this.#connection.attempt<T>(request, request.signal, { timeout });
+    return answer.catch((error) => (error instanceof LikewiseError ? null : Promise.reject(error)));
   }
 
   /**
@@ -118,7 +107,7 @@ export class Call {
    * One attempt of a click: if the node refuses `seen` as too new, the other nodes are asked in turn. Any other failure
    * ends the attempt, as does the refusal of a node that may lag, because the version may then still exist.
    */
-  async #askAround<T>(first: number, ask: (node: number) => Promise<T>, refusals: Refusals, signal: AbortSignal): Promise<T> {
+  async #askAround<T>(first: number, ask: (node: number) => Promise<T>, refusals: Refusals, signal?: AbortSignal): Promise<T> {
     const { size } = this.#connection;
     for (let asked = 1; ; asked++) {
       try {

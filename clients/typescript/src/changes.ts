@@ -32,7 +32,7 @@ export async function* readChanges(connection: Connection, options: ChangesOptio
     try {
       const held = isFollowing ? wait : 0;
       const request = { method: "GET", path: "v1/changes", query: { after, limit, only, patience, wait: held ? `${held}ms` : null }, signal };
-      const attempt = (node: number) => connection.attempt({ ...request, node }, signal, { held, read: readPage });
+      const attempt = (node: number) => connection.attempt({ ...request, node }, signal, { timeout: connection.timeout + held, read: readPage });
       const search = () => preferLinked(connection.rotation, (node) => refusals.ask(node, attempt));
       // Without the budget, so that a busy client does not use up the retries of its feed.
       page = await connection.retry(search, signal, { needsBudget: false, refusals });

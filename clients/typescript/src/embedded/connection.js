@@ -128,18 +128,16 @@ export class Connection {
    * @returns {Promise<T>}
    */
   async retry(attempt, signal, { needsBudget = true, refusals = new Refusals(this), settle = (latest) => latest } = {}) {
-    let failure;
     for (let failures = 1; ; failures++) {
       throwIfAborted(signal);
       this.#inProgress++;
       try {
         const node = refusals.nextNode();
-        const maySend = !failure || !needsBudget || this.#inProgress <= FEW_REQUESTS || this.#budgets[node]?.take();
-        return await settle(maySend ? refusals.ask(node, attempt) : Promise.reject(failure), node);
+        const maySend = failures === 1 || !needsBudget || this.#inProgress <= FEW_REQUESTS || this.#budgets[node]?.take();
+        return await settle(maySend ? refusals.ask(node, attempt) : Promise.reject(refusals.latest ?? new LikewiseError("no budget for a retry")), node);
       } catch (error) {
         throwIfAborted(signal);
         if (!isTemporary(error) || failures >= this.attempts || Math.min(...refusals.waits) > RETRY_AFTER_MS_MAX) throw error;
-        failure = error;
         await pause(this.retryDelay(refusals, failures, error, RETRY_MS_MIN, RETRY_MS_MAX), signal);
       } finally {
         this.#inProgress--;
@@ -184,13 +182,13 @@ export class Connection {
    * @param {Request} request
    * @param {AbortSignal} [signal] ends the attempt. Unlike the request's own signal, it counts as a failure of the node
    * @param {object} [options]
-   * @param {number} [options.held] the milliseconds for which the node may hold the request, in addition to the timeout
+   * @param {number} [options.timeout] replaces the timeout of the connection
    * @param {(response: Response) => Promise<T>} [options.read]
    * @returns {Promise<T>}
    */
-  async attempt(request, signal = request.signal, { held = 0, read = (response) => response.json() } = {}) {
+  async attempt(request, signal = request.signal, { timeout = this.timeout, read = (response) => response.json() } = {}) {
     const deadline = new Deadline(signal);
-    deadline.start(this.timeout + held);
+    deadline.start(timeout);
     try {
       const { response, failed } = await this.send(request, deadline.signal);
       return await read(response).catch((cause) => Promise.reject(failed(cause)));

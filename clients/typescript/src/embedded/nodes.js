@@ -94,6 +94,16 @@ export class Refusals {
   #dueAt;
   /** @type {unknown[]} */
   #errors = [];
+  /**
+   * The error of the attempt that has failed last.
+   * @type {Error | undefined}
+   */
+  latest;
+  /**
+   * The last error with the status 429.
+   * @type {Error | undefined}
+   */
+  rateLimit;
 
   /** @param {{ rotation: Rotation, size: number }} connection */
   constructor({ rotation, size }) {
@@ -126,6 +136,8 @@ export class Refusals {
       const isForAll = !error?.meaning?.changeNode;
       this.#dueAt = this.#dueAt.map((due, other) => (isForAll || other === node ? Math.max(due, end) : due));
       this.#errors[node] = error;
+      this.latest = error;
+      if (error?.status === 429) this.rateLimit = error;
       throw error;
     });
   }
