@@ -64,7 +64,8 @@ class Load(AsyncCase):
                 await anext(event async for event in stream if event.get("likes") == 20)
 
     async def test_1000_calls_share_100_connections(self) -> None:
-        likes = AsyncLikewise(self.server.url, timeout=TIMEOUT)
+        # The first call can read its answer only after all others have begun, which is slow on a busy machine.
+        likes = AsyncLikewise(self.server.url, timeout=10 * TIMEOUT)
         await asyncio.gather(*(likes.like("p", user) for user in range(1_000)))
         self.assertEqual((await likes.count("p"))["likes"], 1_000)
         self.assertEqual(len(connections_to(self.server.url)), 100)
