@@ -85,6 +85,17 @@ pub fn generate() -> Result<String, getrandom::Error> {
 }
 
 impl Keys {
+    /// The id and the bytes of each key, which don't depend on the layout of the file.
+    pub(crate) fn contents(&self) -> impl Iterator<Item = Vec<u8>> {
+        self.keys.iter().map(|key| {
+            let id = key.id.as_deref().unwrap_or_default().as_bytes();
+            match key.verifying.kind() {
+                DecodingKeyKind::SecretOrDer(bytes) => [id, bytes].join(&0),
+                DecodingKeyKind::RsaModulusExponent { n, e } => [id, n, e].join(&0),
+            }
+        })
+    }
+
     /// Parses a JWK Set. `file` is only for errors.
     pub fn parse(file: &Path, bytes: &[u8]) -> Result<Self, AccessFileError> {
         Self::of_kind(FileKind::Jwks, file, bytes)

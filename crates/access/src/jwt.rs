@@ -73,6 +73,19 @@ impl ClaimRules {
 }
 
 impl Verifier {
+    /// The rules for the claims, as texts to compare.
+    pub(crate) fn rules(&self) -> Vec<String> {
+        let ClaimRules { issuer, audiences, audience_claim, user_claim } = &self.rules;
+        let claim = audience_claim.as_deref().unwrap_or("aud");
+        // The last audience is the whole list as it was typed, whose order must not matter here.
+        let audiences = audiences.iter().flat_map(|audience| audience.split(','));
+        let mut rules: Vec<String> =
+            audiences.map(|audience| format!("{claim} {audience}")).collect();
+        rules.push(format!("issuer {}", issuer.as_deref().unwrap_or_default()));
+        rules.push(format!("user {}", user_claim.as_deref().unwrap_or("sub")));
+        rules
+    }
+
     /// Accepts JWTs signed with one of `keys`, from `issuer` and for `audience` if they are set.
     pub fn new(keys: Keys, issuer: Option<&str>, audience: Option<&str>) -> Self {
         let issuer = issuer.map(str::to_owned);

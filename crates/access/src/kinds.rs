@@ -57,6 +57,11 @@ pub struct UnlistedKind {
 }
 
 impl KindList {
+    /// The listed kinds and groups.
+    pub fn entries(&self) -> impl Iterator<Item = &String> {
+        self.spellings.values()
+    }
+
     /// A list of kinds, and of groups with all their choices.
     ///
     /// # Errors

@@ -154,6 +154,21 @@ impl Access {
         self.anonymous.as_ref().map(Reloaded::now)
     }
 
+    /// A set that is equal for nodes which accept the same tokens. Only a keyed digest of it may leave the node.
+    #[must_use]
+    pub fn accepted_tokens(&self) -> Vec<Vec<u8>> {
+        self.tokens.as_ref().map(|tokens| tokens.now().grants()).unwrap_or_default()
+    }
+
+    /// The same for JWTs. This set may contain secret keys. It lacks the keys from a URL, because each node fetches those
+    /// at its own times.
+    #[must_use]
+    pub fn accepted_jwts(&self) -> Vec<Vec<u8>> {
+        let Some(verifier) = self.jwts.as_ref().map(Reloaded::now) else { return Vec::new() };
+        let keys = verifier.keys.contents().filter(|_| self.provider.is_none());
+        verifier.rules().into_iter().map(String::into_bytes).chain(keys).collect()
+    }
+
     /// What visitors may see and like.
     #[must_use]
     pub const fn visitors(&self) -> &VisitorRules {

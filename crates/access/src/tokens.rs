@@ -114,6 +114,14 @@ impl Tokens {
         Ok(Self(found.into_iter().map(|(_, entry)| entry).collect()))
     }
 
+    /// The hash of each token with its permission. Names and comments don't decide who gets in, and are left out.
+    pub(crate) fn grants(&self) -> Vec<Vec<u8>> {
+        self.0
+            .iter()
+            .map(|entry| [&entry.hash, entry.permission.as_str().as_bytes()].concat())
+            .collect()
+    }
+
     /// Returns the caller with this token. Always compares all hashes, so that the time taken
     /// reveals nothing about them.
     pub fn find(&self, token: &str) -> Option<Caller> {

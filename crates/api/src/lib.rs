@@ -16,5 +16,6 @@ pub mod users;
 pub mod events;
 pub mod changes;
 pub mod cluster;
+pub mod check;
 pub mod shards;
 pub mod wording;

@@ -1,5 +1,8 @@
 //! How the commands show the counts and the ids of responses and files to people.
 
+/// The maximum number of names in a list. Further ones are only counted.
+pub const NAMES_MAX: usize = 3;
+
 /// A count with its noun: "1 like", "2 likes".
 #[must_use]
 pub fn counted(count: u64, noun: &str) -> String {
@@ -18,6 +21,17 @@ pub fn count(count: u64) -> String {
         text.push(digit);
     }
     text
+}
+
+/// "a", "a and b", "a, b and c", or "a, b, c and 5 more".
+pub fn listed(all: impl ExactSizeIterator<Item = String>) -> String {
+    let more = all.len().saturating_sub(NAMES_MAX);
+    let mut names: Vec<String> = all.take(NAMES_MAX).collect();
+    if more > 0 {
+        names.push(format!("{more} more"));
+    }
+    let last = names.pop().unwrap_or_default();
+    if names.is_empty() { last } else { format!("{} and {last}", names.join(", ")) }
 }
 
 /// Makes untrusted text safe for a terminal: replaces control characters and those that change the text direction.

@@ -6,6 +6,8 @@
 use std::path::PathBuf;
 
 use clap::Subcommand;
+use clap::builder::PossibleValuesParser;
+use likewise_api::check::names::Name;
 
 pub mod backup;
 pub mod consumers;
@@ -66,6 +68,11 @@ pub enum Command {
     Restore(RestoreArgs),
     /// Measure the throughput and latency of a node, by liking posts named `bench-…`
     Bench(BenchArgs),
+    /// Check whether a node or a cluster is set up safely, and say what to mend
+    ///
+    /// The command asks one node, which answers for the whole cluster. It exits with code 0 if there are no findings, and
+    /// with code 1 otherwise. If the node requires a token, the token needs the permission `admin`.
+    Check(CheckArgs),
     /// Check whether a node is ready for requests, and exit with code 0 if it is
     Health(NodeArgs),
     /// List the nodes of a cluster, and show whether they are up and in sync
@@ -220,6 +227,25 @@ pub struct ListArgs {
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,
+}
+
+/// `likewise check`
+#[derive(Debug, clap::Args)]
+pub struct CheckArgs {
+    /// Name of a finding that you have decided to live with, such as `no-backup`. The command still shows the finding, but
+    /// does not fail because of it. Repeat the flag, or separate several names by commas
+    #[arg(long, value_name = "NAME", value_delimiter = ',', hide_possible_values = true, value_parser = finding_names())]
+    pub accept: Vec<String>,
+    /// Print the result as JSON
+    #[arg(long)]
+    pub json: bool,
+    /// The node.
+    #[command(flatten)]
+    pub node: NodeArgs,
+}
+
+fn finding_names() -> PossibleValuesParser {
+    PossibleValuesParser::new(Name::ALL.iter().map(|name| name.as_str()))
 }
 
 /// `likewise forget`

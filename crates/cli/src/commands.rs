@@ -16,6 +16,7 @@ mod delete;
 mod erase;
 mod watch;
 pub(crate) mod members;
+mod check;
 mod shards;
 
 /// Runs a client command.
@@ -44,6 +45,7 @@ pub fn run(command: &Command) -> Result<(), ClientError> {
         Command::Backup(args) => backup::take::run(args),
         Command::Restore(args) => backup::restore::run(args),
         Command::Bench(args) => load::bench::run(args),
+        Command::Check(args) => check::run(args),
         Command::Health(args) => health(args),
         Command::Members(args) => members::show(args),
         Command::Leave(args) => members::leave(args),

@@ -55,6 +55,17 @@ pub enum ClientError {
         /// The answer.
         answer: String,
     },
+    /// A check has so many findings that the operator has not accepted.
+    #[error("{}; follow each remedy, or live with a finding by --accept NAME", counted(*.0, "finding"))]
+    Findings(u64),
+    /// The node does not know the route of the check.
+    #[error(
+        "{url} has no route /v1/cluster/check; set --url to the --http address of a node with release 0.7.0 or later"
+    )]
+    NoCheck {
+        /// The URL of the node.
+        url: String,
+    },
     /// A node leaves with likes that no peer is known to have. The text is the node's.
     #[error("{0}")]
     OnlyCopy(String),

@@ -1,6 +1,5 @@
 //! Validates the settings for access control.
 
-use std::net::SocketAddr;
 use std::path::Path;
 
 use likewise_access::AccessSettings;
@@ -88,17 +87,6 @@ fn claim_rules(settings: &Settings) -> Result<ClaimRules, ConfigError> {
     Ok(rules)
 }
 
-/// The warning for an address that other machines can reach and that needs no token.
-pub(super) fn open_access(http: SocketAddr, access: &AccessSettings) -> Option<String> {
-    let is_near = http.ip().to_canonical().is_loopback();
-    (!is_near && access.is_open()).then(|| {
-        format!(
-            "{http} needs no token, so anyone who reaches it can change all likes and stop this node; set tokens-file, \
-             jwks-file, jwks-url or public, or restrict access to trusted machines"
-        )
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -124,32 +112,6 @@ mod tests {
         ] {
             let error = with_keys(line).unwrap_err().to_string();
             assert!(error.contains(remedy), "{error}");
-        }
-    }
-
-    #[test]
-    fn open_access_is_a_warning_only_on_addresses_that_other_machines_reach() {
-        let open = AccessSettings::default();
-        let file = Some("file".into());
-        let with_tokens = AccessSettings { tokens_file: file.clone(), ..open.clone() };
-        let with_keys = AccessSettings { jwks_file: file, ..open.clone() };
-        for (address, is_far) in [
-            ("127.0.0.1:80", false),
-            ("127.1.2.3:80", false),
-            ("[::1]:80", false),
-            ("[::ffff:127.0.0.1]:80", false),
-            ("0.0.0.0:80", true),
-            ("[::]:80", true),
-            ("10.0.0.1:80", true),
-        ] {
-            let http = address.parse().unwrap();
-            let warning = open_access(http, &open);
-            assert_eq!(warning.is_some(), is_far, "{address}");
-            assert!(
-                warning.is_none_or(|text| text.contains(address) && text.contains("tokens-file"))
-            );
-            assert_eq!(open_access(http, &with_tokens), None);
-            assert_eq!(open_access(http, &with_keys), None);
         }
     }
 }

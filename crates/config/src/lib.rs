@@ -232,9 +232,7 @@ impl Config {
     /// Warnings for the operator about risky settings.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
-        let addresses = [Some(self.http), self.redis].into_iter().flatten();
-        let open = addresses.filter_map(|address| access::open_access(address, &self.access));
-        open.chain(visitors::shared_prefix(&self.access, self.middleware.cors.as_ref())).collect()
+        visitors::shared_prefix(&self.access, self.middleware.cors.as_ref()).into_iter().collect()
     }
 
     /// Redis clients always get local consistency, so the port would break the promise of a stricter default.

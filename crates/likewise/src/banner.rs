@@ -14,7 +14,7 @@ use crate::{Config, Server};
 
 /// What a node of a cluster says about its default.
 const ONE_COPY: &str =
-    "a write is acknowledged before a peer has it; --min-copies 2 makes it wait for a second disk";
+    "one copy: unlikes can be lost, and likes with a disk; set --min-copies 2 on three nodes";
 
 /// The banner; printed by its `Display`.
 pub struct Banner<'a> {

@@ -4,16 +4,12 @@ use std::net::SocketAddr;
 
 use crate::Config;
 
-/// The warnings for a node whose data folder exists.
-#[must_use]
-pub fn warnings(config: &Config) -> Vec<String> {
-    let data = config.data.as_deref().and_then(mounts::warning);
-    data.into_iter().chain(other_port(config)).collect()
-}
+pub(crate) use mounts::short_lived_folder;
 
 /// A host that sets `PORT` sends its requests there. On a developer's machine the variable is meant for another program, and
 /// the node listens on the loopback address.
-fn other_port(config: &Config) -> Option<String> {
+#[must_use]
+pub fn other_port(config: &Config) -> Option<String> {
     let port: u16 = std::env::var("PORT").ok()?.parse().ok()?;
     let addresses = [Some(config.http), config.redis, config.monitoring];
     let is_served = addresses.iter().flatten().map(SocketAddr::port).any(|served| served == port);
@@ -28,7 +24,7 @@ fn other_port(config: &Config) -> Option<String> {
 
 #[cfg(not(target_os = "linux"))]
 mod mounts {
-    pub(super) const fn warning(_folder: &std::path::Path) -> Option<String> {
+    pub(crate) const fn short_lived_folder(_folder: &std::path::Path) -> Option<String> {
         None
     }
 }
@@ -39,14 +35,11 @@ mod mounts {
 
     use procfs::process::{MountInfo, Process};
 
-    /// The warning about a folder that will not outlive its container or a restart of the machine.
-    pub(super) fn warning(folder: &Path) -> Option<String> {
+    /// A folder with the reason, if the folder will not outlive its container or a restart of the machine.
+    pub(crate) fn short_lived_folder(folder: &Path) -> Option<String> {
         let mounts = Process::myself().ok()?.mountinfo().ok()?;
         let cause = why_lost(&folder.canonicalize().ok()?, &mounts.0)?;
-        Some(format!(
-            "the data folder {} {cause}; to keep the likes, mount a lasting volume there, or set --data to a folder on one",
-            folder.display()
-        ))
+        Some(format!("{} {cause}", folder.display()))
     }
 
     fn why_lost(folder: &Path, mounts: &[MountInfo]) -> Option<&'static str> {
@@ -61,8 +54,6 @@ mod mounts {
         let mount = above.max_by_key(|mount| mount.mount_point.components().count())?;
         // Docker and Podman give a volume without a name 64 random digits.
         let volume = mount.root.strip_suffix("/_data").and_then(|path| path.rsplit('/').next());
-        let is_random =
-            |name: &str| name.len() == 64 && name.bytes().all(|byte| byte.is_ascii_hexdigit());
         match mount.fs_type.as_str() {
             "tmpfs" | "ramfs" => {
                 Some("is in memory (tmpfs), and is lost when the container or the machine stops")
@@ -73,11 +64,27 @@ mod mounts {
             _ if mount.root.contains("kubernetes.io~empty-dir") => {
                 Some("is an emptyDir, and is lost when the pod is replaced")
             }
+            _ if is_of_one_container(&mount.root) => Some(
+                "is a volume that only the image asks for, and is lost when the container is replaced",
+            ),
             _ if volume.is_some_and(is_random) => {
                 Some("is a volume without a name, which a new container may not get")
             }
             _ => None,
         }
+    }
+
+    /// For the line `VOLUME` of an image, containerd and CRI-O mount a folder from their own files about the container.
+    fn is_of_one_container(source: &str) -> bool {
+        let folders: Vec<&str> = source.split('/').collect();
+        folders.windows(3).any(|folders| match folders {
+            ["containers", id, "volumes"] | ["overlay-containers", id, "userdata"] => is_random(id),
+            _ => false,
+        })
+    }
+
+    fn is_random(name: &str) -> bool {
+        name.len() == 64 && name.bytes().all(|byte| byte.is_ascii_hexdigit())
     }
 
     #[cfg(test)]
@@ -87,6 +94,8 @@ mod mounts {
         #[test]
         fn the_innermost_mount_decides() {
             let unnamed = format!("/var/lib/docker/volumes/{}/_data", "3f".repeat(32));
+            let of_image =
+                format!("/io.containerd.grpc.v1.cri/containers/{0}/volumes/{0}", "3f".repeat(32));
             let mounts = [
                 ("/", "/", "overlay"),
                 ("/", "/run", "tmpfs"),
@@ -96,6 +105,8 @@ mod mounts {
                 ("/", "/hidden", "ext4"),
                 ("/", "/hidden", "tmpfs"),
                 ("/var/lib/docker/volumes/likes/_data", "/named", "ext4"),
+                (&of_image, "/image", "ext4"),
+                ("/var/lib/containers/storage/volumes/likes/_data", "/podman", "ext4"),
                 (&unnamed, "/unnamed", "ext4"),
                 ("/var/lib/kubelet/pods/1/volumes/kubernetes.io~empty-dir/data", "/empty", "xfs"),
             ];
@@ -112,6 +123,8 @@ mod mounts {
                 ("/my data", None),
                 ("/my\ttab", None),
                 ("/named", None),
+                ("/podman", None),
+                ("/image", Some("only the image")),
                 ("/unnamed", Some("without a name")),
                 ("/empty", Some("emptyDir")),
             ] {

@@ -80,7 +80,7 @@ async fn run(
     let (reading, faults) = standard_input(args);
     let mut shutdown = Box::pin(signals::shutdown_or_end_of_input(reading)?);
     // A new node may copy an image for minutes. It has acknowledged nothing by then, so it can stop at any moment.
-    let server = tokio::select! {
+    let mut server = tokio::select! {
         biased;
         server = Server::bind_with(config.clone(), faults) => match server {
             Err(left @ StartError::Left) => {
@@ -91,7 +91,9 @@ async fn run(
         },
         () = &mut shutdown => return Ok(()),
     };
-    let warnings = [config.warnings(), hosting::warnings(&config)].concat();
+    let mut warnings = server.take_warnings();
+    warnings.extend(config.warnings());
+    warnings.extend(hosting::other_port(&config));
     let banner = Banner::of(&server, &config, &warnings, started.elapsed());
     match config.log_format {
         LogFormat::Human => log.push(banner.to_string()),

@@ -37,6 +37,7 @@ use likewise_state::state::State;
 
 use crate::config::{ClusterConfig, Config};
 use crate::server::advertise::{advertised, advertised_http};
+use crate::server::checking::Checker;
 use crate::server::copying::Data;
 use crate::server::error::StartError;
 use crate::server::ports::{Ports, bind_error};
@@ -46,6 +47,7 @@ use crate::server::stand_in::StandIn;
 pub mod error;
 mod advertise;
 mod anonymous_secret;
+mod checking;
 mod copying;
 mod early_timer;
 mod ports;
@@ -65,6 +67,7 @@ pub struct Server {
     thread: NodeThread,
     api: ApiConfig,
     reloader: Reloader,
+    checker: Checker,
 }
 
 impl Server {
@@ -89,7 +92,6 @@ impl Server {
         let address = ports.http_address;
         let mut access = Access::load(&config.access, &mut reloader).map_err(StartError::Access)?;
         let secret = Arc::new(secret(&config)?);
-        warn_of_open_cluster(&config, &secret);
         let bound = match &config.cluster {
             Some(cluster) => Some(bind_cluster(cluster).await?),
             None => None,
@@ -138,7 +140,7 @@ impl Server {
                     // believe that it is the first node of a new cluster, and it would serve wrong counts.
                     join_timeout: if has_met_donor { NEVER } else { settings.join_timeout },
                     data: config.data.as_deref(),
-                    secret,
+                    secret: secret.clone(),
                     versions: settings.versions,
                     voters: config.voters.clone(),
                     visitor_settings,
@@ -149,7 +151,13 @@ impl Server {
             }
             None => Cluster::standalone(name, me, node),
         };
-        Ok(Self { config, ports, recovery, cluster, thread, api, reloader })
+        let checker = Checker::start(config.clone(), api.clone(), secret, cluster.clone());
+        Ok(Self { config, ports, recovery, cluster, thread, api, reloader, checker })
+    }
+
+    /// The warnings of the check so far, for the banner. The log does not repeat them.
+    pub fn take_warnings(&mut self) -> Vec<String> {
+        self.checker.new_findings().iter().map(ToString::to_string).collect()
     }
 
     /// The HTTP address. If the settings have port 0, this is the port that the system chose.
@@ -200,7 +208,8 @@ impl Server {
     /// # Errors
     /// If the journal can't write everything at the end.
     pub async fn run(self, shutdown: impl Future<Output = ()> + Send) -> Result<(), StartError> {
-        let Self { config, ports, cluster, thread, api, reloader, .. } = self;
+        let Self { config, ports, cluster, thread, api, reloader, checker, .. } = self;
+        let checking = tokio::spawn(checker.run());
         let reloading = tokio::spawn(reloader.run());
         let ticking = tokio::spawn(early_timer::tick());
         let leaving = cluster.clone();
@@ -218,6 +227,7 @@ impl Server {
         ports.serve(Api::new(cluster.clone(), api), &config.middleware, shutdown).await;
         // The ports have stopped, so no client adds a change while the node waits for its peers.
         cluster.leave().await;
+        checking.abort();
         reloading.abort();
         ticking.abort();
         let stopped = tokio::task::spawn_blocking(move || {
@@ -386,17 +396,6 @@ fn visitor_settings(settings: &AccessSettings, access: &Access) -> VisitorSettin
     VisitorSettings {
         private_kinds: has_visitors.then(|| settings.visitors.private.digest()),
         anonymous_secrets: fixed_secrets.map(|secrets| secrets.digest()),
-    }
-}
-
-fn warn_of_open_cluster(config: &Config, secret: &Secret) {
-    let bind = config.cluster.as_ref().map(|cluster| cluster.bind);
-    if let Some(bind) = bind.filter(|bind| !bind.ip().is_loopback() && !secret.is_secret()) {
-        tracing::warn!(
-            cluster = %bind,
-            "the cluster has no secret: anyone who reaches its port can join and change all likes; set \
-             --cluster-key-file"
-        );
     }
 }
 

@@ -24,7 +24,8 @@
 //! | [`handshake`], [`stream`] | open an encrypted link, and frame the messages on it |
 //! | [`moves`] | opening and closing a shard |
 //! | [`verdict`] | whether the cluster is in sync |
-//! | [`copies`] | whether enough zones can store writes, and what an operator should know about that |
+//! | `copies` | how many copies a write can get |
+//! | `facts`, `survey` | what nodes tell each other about their setup, and the check of that setup |
 //!
 //! Each node opens a link to each member, so two nodes have two links. A node sends its changes only over the link
 //! that it has opened, from an outbox. Without a link, the outbox is a bounded backlog that waits for the next one:
@@ -65,6 +66,7 @@ use parking_lot::Mutex;
 use tokio::net::{TcpListener, UdpSocket};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
+use crate::cluster::facts::KnownFacts;
 use crate::cluster::faults::Faults;
 use crate::cluster::gossip::{Command, Gossip};
 use crate::cluster::handshake::Versions;
@@ -75,6 +77,7 @@ use crate::cluster::metadata::{NodeMetadata, PeerMetadata};
 use crate::cluster::metrics::ClusterMetrics;
 use crate::cluster::secret::Secret;
 use crate::cluster::seeds::Seeds;
+use crate::cluster::survey::Contacts;
 use crate::cluster::verdict::SyncState;
 use crate::cluster::visitor_settings::VisitorSettings;
 use crate::node::{ClusterView, Node, clock};
@@ -99,7 +102,9 @@ mod link;
 pub mod metrics;
 pub mod moves;
 pub mod verdict;
-pub mod copies;
+mod copies;
+mod facts;
+mod survey;
 pub mod visitor_settings;
 mod log_limiter;
 pub mod faults;
@@ -129,6 +134,8 @@ pub(crate) struct Shared {
     began: Instant,
     members: Mutex<Vec<Member>>,
     peer_metadata: PeerMetadata,
+    facts: KnownFacts,
+    contacts: Contacts,
     newcomers: Newcomers,
     visitor_settings: VisitorSettings,
     targets: watch::Sender<LinkTargets>,
@@ -459,6 +466,8 @@ impl Shared {
             began: Instant::now(),
             members: Mutex::default(),
             peer_metadata: PeerMetadata::default(),
+            facts: KnownFacts::default(),
+            contacts: Contacts::default(),
             newcomers: Newcomers::default(),
             visitor_settings: VisitorSettings::default(),
             targets: watch::Sender::new(LinkTargets::new()),
@@ -485,18 +494,17 @@ impl Shared {
             copies: Some(self.me.copies.clone()),
             visitor_settings: self.visitor_settings.clone(),
             wants_image: false,
+            takes_facts: true,
         }
     }
 
     /// Keeps the metadata that a node sent when a link to it opened.
     fn keep_metadata(&self, peer: &Peer, metadata: NodeMetadata) {
         let node = peer.node;
-        // Links open often, and settings change seldom.
-        if self.peer_metadata.of(node).visitor_settings != metadata.visitor_settings {
-            self.visitor_settings.log_differences(&peer.name, &metadata.visitor_settings);
-        }
         let members = self.members.lock().clone();
         let is_member = |id| members.iter().any(|member| member.identity.node == id);
+        // A node that has gone back to release 0.6.0 would never replace its facts.
+        self.facts.retain(|id| if id == node { metadata.takes_facts } else { is_member(id) });
         self.peer_metadata.keep(node, metadata, is_member);
     }
 

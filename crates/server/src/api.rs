@@ -11,7 +11,6 @@ use likewise_node::cluster::Cluster;
 use likewise_node::node::Node;
 use percent_encoding::{CONTROLS, utf8_percent_encode};
 use prometheus_client::metrics::gauge::Gauge;
-use rustls::ServerConfig;
 use tokio::sync::Semaphore;
 
 use crate::budgets::Budgets;
@@ -20,6 +19,7 @@ use crate::limits::{BACKUPS_MAX, CONSUMERS_MAX, EXPORTS_MAX, ServeLimits, WAITIN
 use crate::metrics::Metrics;
 use crate::overload::Overload;
 use crate::presence::Writer;
+use crate::tls::Identity;
 
 /// How a node serves its clients. The default has no access control and no TLS.
 #[derive(Clone, Default)]
@@ -33,7 +33,7 @@ pub struct ApiConfig {
     /// The kinds that clients may write.
     pub kinds: KindList,
     /// TLS settings with the current certificate.
-    pub tls: Option<Reloaded<ServerConfig>>,
+    pub tls: Option<Reloaded<Identity>>,
     /// How many files could not be reloaded after their last change.
     pub stale_files: Gauge,
 }
@@ -48,7 +48,7 @@ pub struct Shared {
     pub(crate) writer: Writer,
     pub(crate) cluster: Cluster,
     pub(crate) consistency: Consistency,
-    pub(crate) tls: Option<Reloaded<ServerConfig>>,
+    pub(crate) tls: Option<Reloaded<Identity>>,
     pub(crate) access: Access,
     pub(crate) kinds: KindList,
     pub(crate) limits: ServeLimits,

@@ -99,7 +99,8 @@ fn prepare(stream: &TcpStream, clients: &Clients, number: u64) -> io::Result<Con
 async fn reject(stream: TcpStream, api: Api) -> io::Result<()> {
     let reason = b"-ERR max number of clients reached\r\n";
     let Some(tls) = &api.tls else { return close(stream, reason).await };
-    let stream = tls::handshake(stream, tls.now(), api.limits.handshake_time).await?;
+    let stream =
+        tls::handshake(stream, tls.now().config.clone(), api.limits.handshake_time).await?;
     Box::pin(close(stream, reason)).await
 }
 
@@ -117,7 +118,8 @@ async fn serve_client(
         (Err(error), _) => Err(error),
         (Ok(client), None) => serve_stream(stream, api, client, presence, stopped).await,
         (Ok(client), Some(tls)) => {
-            let handshake = tls::handshake(stream, tls.now(), api.limits.handshake_time);
+            let handshake =
+                tls::handshake(stream, tls.now().config.clone(), api.limits.handshake_time);
             match handshake.await {
                 // The TLS state is large. Boxing it keeps the futures of plain connections small.
                 Ok(stream) => Box::pin(serve_stream(stream, api, client, presence, stopped)).await,

@@ -6,7 +6,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use likewise_access::reload::{self, Reloaded, Reloader};
 pub use rustls::ServerConfig;
@@ -17,6 +17,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
+use x509_cert::der::Decode;
 
 /// The name of HTTP/2 in the handshake.
 pub(crate) const HTTP_2: &[u8] = b"h2";
@@ -31,6 +32,14 @@ pub struct TlsFiles {
     pub certificate: PathBuf,
     /// The private key of the certificate.
     pub key: PathBuf,
+}
+
+/// A loaded certificate with its key.
+#[derive(Debug)]
+pub struct Identity {
+    pub(crate) config: Arc<ServerConfig>,
+    /// When the certificate ends. `None` if that can't be read, which does not keep the node from using the certificate.
+    pub end: Option<SystemTime>,
 }
 
 /// Why TLS can't be set up. The message never includes the contents of the files.
@@ -86,13 +95,15 @@ pub enum TlsError {
 ///
 /// # Errors
 /// If one of the files is invalid, or they don't match.
-pub fn watch(files: TlsFiles, reloader: &mut Reloader) -> Result<Reloaded<ServerConfig>, TlsError> {
+pub fn watch(files: TlsFiles, reloader: &mut Reloader) -> Result<Reloaded<Identity>, TlsError> {
     let paths = vec![files.certificate.clone(), files.key.clone()];
     reloader.add("the certificate", paths, move || load(&files))
 }
 
-fn load(files: &TlsFiles) -> Result<ServerConfig, TlsError> {
+fn load(files: &TlsFiles) -> Result<Identity, TlsError> {
     let certificates = certificates(&files.certificate)?;
+    let own = x509_cert::Certificate::from_der(&certificates[0]).ok();
+    let end = own.map(|own| own.tbs_certificate.validity.not_after.to_system_time());
     let key = key(&files.key)?;
     let pair = |source| TlsError::Pair { files: files.clone(), source };
     let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
@@ -102,7 +113,7 @@ fn load(files: &TlsFiles) -> Result<ServerConfig, TlsError> {
         .with_single_cert(certificates, key)
         .map_err(pair)?;
     config.alpn_protocols = vec![HTTP_2.to_vec(), HTTP_1_1.to_vec()];
-    Ok(config)
+    Ok(Identity { config: Arc::new(config), end })
 }
 
 fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {

@@ -104,7 +104,7 @@ const COLUMN_CHARS_MAX: usize = 64;
 pub(super) fn table(rows: &[Vec<String>]) -> String {
     let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max();
     let width = |column| width(column).unwrap_or_default().min(COLUMN_CHARS_MAX);
-    let widths: Vec<usize> = (0..rows[0].len()).map(width).collect();
+    let widths: Vec<usize> = (0..rows.first().map_or(0, Vec::len)).map(width).collect();
     let line = |row: &Vec<String>| {
         let cells = row.iter().zip(&widths).map(|(cell, &width)| format!("{cell:width$}  "));
         format!("{}\n", cells.collect::<String>().trim_end())

@@ -14,7 +14,7 @@ const COMMAND_GROUPS: [(&str, &[&str]); 7] = [
     ("Back up and recover", &["backup", "restore", "data"]),
     (
         "Monitor and manage nodes",
-        &["health", "top", "members", "leave", "forget", "shard", "bench"],
+        &["check", "health", "top", "members", "leave", "forget", "shard", "bench"],
     ),
     ("Set up", &["token", "keygen", "completions"]),
 ];

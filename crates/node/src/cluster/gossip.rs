@@ -173,6 +173,7 @@ impl Gossip {
             Err(refused) => (refused.reason(), refused.to_string()),
         };
         metrics.packets_refused.count(reason);
+        self.shared.contacts.note_failure(from, &why);
         if self.rejected_log.allows(from.ip(), reason, Instant::now()) {
             tracing::warn!(%from, reason, "gossip packet rejected: {why}");
         }
@@ -340,10 +341,12 @@ impl Gossip {
         }
         let (seeds, commands) = (self.seeds.clone(), commands.clone());
         let resolving = self.resolving.clone();
+        let shared = self.shared.clone();
         tokio::spawn(async move {
-            let found = seeds.resolve().await;
+            let found = seeds.resolve(shared.address).await;
+            *shared.contacts.other_seeds.lock() = found.other_names;
             resolving.store(false, Ordering::Relaxed);
-            let _ = commands.send(Command::Seeds(found)).await;
+            let _ = commands.send(Command::Seeds(found.addresses)).await;
         });
     }
 

@@ -56,6 +56,9 @@ pub(crate) struct Hello {
     /// Whether it opens no link, but asks for an [image](super::image).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     wants_image: bool,
+    /// Whether it takes [facts](super::facts). A node of release 0.6.0 would close the link.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    takes_facts: bool,
     /// Whether the node takes write sets, and reports newer entries. A node of release 0.6.0 sends write sets only to
     /// peers that say so.
     #[serde(default)]
@@ -125,6 +128,7 @@ impl Hello {
             can_move: me.can_move,
             started_empty: me.started_empty,
             wants_image: metadata.wants_image,
+            takes_facts: metadata.takes_facts,
             reports_newer: true,
             tells_standing: true,
             is_learner: me.is_learner,
@@ -198,6 +202,7 @@ impl Hello {
             copies: Some(copies.clone()),
             visitor_settings: self.visitors,
             wants_image: self.wants_image,
+            takes_facts: self.takes_facts,
         };
         let Self { name, http, incarnation, takes_contexts, can_move, started_empty, .. } = self;
         let peer = Peer {
@@ -297,6 +302,7 @@ mod tests {
                 copies: Some(CopySettings::default()),
                 visitor_settings,
                 wants_image: true,
+                takes_facts: true,
             };
             let hello = Hello::new(&peer(1, "a"), metadata.clone(), &key(), &OwnShard::default());
             (read(&hello.encode()).unwrap().1, metadata)

@@ -1,32 +1,35 @@
 //! Carries messages over one open link, in both directions, until it ends.
 //!
-//! Each message on the link is one of three things:
+//! Each message on the link is one of four things:
 //!
 //! | first byte | meaning |
 //! |---|---|
 //! | none, it is empty | keep-alive, sent when there is nothing else to send |
 //! | 0 | a notice for the membership; it begins with the next byte |
+//! | 255 | the [facts](super::facts) of the sender; they begin with the next byte |
 //! | any other | a message for the replica; this byte is its kind |
 //!
 //! Back pressure differs by direction. If this node is busy, it stops reading, and TCP slows the peer down. If the
 //! peer does not read, messages for it collect in a queue, and when that is full the node closes the link: the event
 //! loop must never wait for a peer.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_replica::cluster::member::{Direction, Peer};
+use likewise_replica::cluster::member::{Direction, NodeId, Peer};
 use tokio::io::{ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio::time::{interval, timeout};
 use tokio_util::io::{InspectReader, InspectWriter};
 
+use crate::cluster::Shared;
+use crate::cluster::facts::FactsToSend;
 use crate::cluster::faults::PeerFaults;
 use crate::cluster::gossip::Command;
 use crate::cluster::handshake::SecureChannel;
 use crate::cluster::link_error::LinkError;
 use crate::cluster::stream::{FrameReader, FrameWriter};
-use crate::node::Node;
 
 /// Replica messages in the queue of a link. When it is full, the link is closed, and repair finds what the peer lacks
 /// when the next one opens. Of these messages at most 32 are frames of likes. The rest is room for quorum messages:
@@ -49,6 +52,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(6);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
 const NOTICE: u8 = 0;
+const FACTS: u8 = 255;
 
 /// A connection whose bytes are counted in both directions.
 pub(crate) type Connection = InspectReader<InspectWriter<TcpStream, CountBytes>, CountBytes>;
@@ -61,22 +65,22 @@ pub(crate) type LinkStream = SecureChannel<Connection>;
 
 /// Tells the node that the link is closed when it is dropped, also if the task is aborted.
 struct LinkGuard<'a> {
-    node: &'a Node,
+    shared: &'a Shared,
+    peer: NodeId,
     link: likewise_replica::cluster::member::LinkId,
 }
 
 impl Drop for LinkGuard<'_> {
     fn drop(&mut self) {
-        self.node.link_closed(self.link);
+        self.shared.node.link_closed(self.link);
     }
 }
 
-/// Carries messages between `node` and `peer` until the link breaks or the node closes it. `faults` is given only if
-/// faults can be injected.
+/// Carries messages between this node and `peer` until the link breaks or the node closes it.
 pub(crate) async fn carry(
-    node: &Node,
+    shared: &Arc<Shared>,
     commands: &mpsc::Sender<Command>,
-    (stream, faults): (LinkStream, Option<PeerFaults>),
+    stream: LinkStream,
     peer: Peer,
     direction: Direction,
 ) -> Result<(), LinkError> {
@@ -86,11 +90,18 @@ pub(crate) async fn carry(
     let _ = commands.send(Command::LinkOpened { peer: peer.clone(), notices: notify }).await;
     let SecureChannel { reader, writer, version, .. } = stream;
     tracing::debug!(peer = peer.name, ?direction, version, "link opened");
-    let link = node.link_opened(peer, direction, outgoing);
-    let guard = LinkGuard { node, link };
+    let faults = PeerFaults::new(shared, peer.node);
+    let sends_facts =
+        direction == Direction::Outgoing && shared.peer_metadata.of(peer.node).takes_facts;
+    let facts = sends_facts.then(|| shared.facts.to_send());
+    let guard = LinkGuard {
+        shared,
+        peer: peer.node,
+        link: shared.node.link_opened(peer, direction, outgoing),
+    };
     tokio::select! {
         ended = receive(&guard, commands, reader, faults.clone()) => ended,
-        ended = send(writer, messages, notices, faults) => ended,
+        ended = send(writer, messages, notices, facts, faults) => ended,
     }
 }
 
@@ -107,8 +118,11 @@ async fn receive(
         match frame.first() {
             None => {}
             Some(&NOTICE) => _ = commands.send(Command::Notice(frame[1..].to_vec())).await,
+            Some(&FACTS) => guard.shared.facts.receive(guard.peer, &frame[1..]),
             // Waits while the node is busy. Nothing is read from the socket meanwhile, so the peer waits too.
-            Some(_) => guard.node.link_received(guard.link, frame, !reader.has_buffered()).await,
+            Some(_) => {
+                guard.shared.node.link_received(guard.link, frame, !reader.has_buffered()).await
+            }
         }
     }
 }
@@ -133,6 +147,7 @@ async fn send(
     mut writer: FrameWriter<WriteHalf<Connection>>,
     mut messages: mpsc::Receiver<Vec<u8>>,
     mut notices: mpsc::Receiver<Vec<u8>>,
+    mut facts: Option<FactsToSend>,
     mut faults: Option<PeerFaults>,
 ) -> Result<(), LinkError> {
     // The first tick is at once. The accepter of a link waits for that frame before it uses the link.
@@ -152,6 +167,9 @@ async fn send(
             }
             Some(notice) = notices.recv() => {
                 writer.write(&[&[NOTICE], &*notice].concat())?;
+            }
+            Some(facts) = async { facts.as_mut()?.next().await } => {
+                writer.write(&[&[FACTS], &*facts].concat())?;
             }
             _ = keep_alive.tick() => writer.write(&[])?,
         }

@@ -26,7 +26,6 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_util::io::{InspectReader, InspectWriter};
 
-use crate::cluster::faults::PeerFaults;
 use crate::cluster::gossip::Command;
 use crate::cluster::handshake::Versions;
 use crate::cluster::handshake_limit::{HandshakeLimit, HandshakePermit};
@@ -300,8 +299,7 @@ impl Links {
         peer: Peer,
         direction: Direction,
     ) -> Result<(), LinkError> {
-        let faults = PeerFaults::new(&self.shared, peer.node);
-        link::carry(&self.shared.node, &self.commands, (stream, faults), peer, direction).await
+        link::carry(&self.shared, &self.commands, stream, peer, direction).await
     }
 
     /// How this node introduces itself.
@@ -330,6 +328,7 @@ impl Links {
             Direction::Outgoing => "can't open a link to a member",
             Direction::Incoming => "rejected an incoming link",
         };
+        self.shared.contacts.note_failure(address, &error.to_string());
         self.shared.metrics.links_refused.count(error.reason());
         self.warn(direction, address, error.reason(), &format!("{what}: {error}"));
     }

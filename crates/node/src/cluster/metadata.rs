@@ -25,6 +25,8 @@ pub(crate) struct NodeMetadata {
     pub(crate) visitor_settings: VisitorSettings,
     /// Whether it is no member yet, and asks for an image.
     pub(crate) wants_image: bool,
+    /// Whether it takes and sends [facts](super::facts).
+    pub(crate) takes_facts: bool,
 }
 
 /// What the peers have reported, and when.

@@ -10,6 +10,7 @@
 //! Source: H. Krawczyk and P. Eronen, "HMAC-based Extract-and-Expand Key Derivation Function (HKDF)",
 //! RFC 5869.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::path::Path;
 
@@ -31,6 +32,7 @@ pub(crate) struct Tag(pub(crate) [u8; TAG_BYTES]);
 pub struct Secret {
     cluster: Tag,
     digests: DigestKey,
+    settings: [u8; 32],
     anonymous: Option<[u8; 32]>,
     first: Keys,
     others: Vec<Keys>,
@@ -69,11 +71,14 @@ impl Secret {
     pub(crate) fn from_keys(cluster_name: &str, file: &KeyFile) -> Self {
         let mut digests = [0; 16];
         derive(cluster_name, &file.digests, b"likewise digests", &mut digests);
+        let mut settings = [0; 32];
+        derive(cluster_name, &file.digests, b"likewise settings", &mut settings);
         let mut anonymous = [0; 32];
         derive(cluster_name, &file.digests, b"likewise anonymous visitors", &mut anonymous);
         Self {
             cluster: cluster_tag(cluster_name),
             digests: DigestKey::new(digests),
+            settings,
             anonymous: Some(anonymous),
             first: Keys::new(cluster_name, &file.first),
             others: file.others.iter().map(|key| Keys::new(cluster_name, key)).collect(),
@@ -86,6 +91,7 @@ impl Secret {
         Self {
             cluster: cluster_tag(cluster_name),
             digests: DigestKey::of_cluster(cluster_name),
+            settings: [0; 32],
             anonymous: None,
             first: Keys::new(cluster_name, b"no secret"),
             others: Vec::new(),
@@ -110,6 +116,21 @@ impl Secret {
     #[must_use]
     pub const fn anonymous_key(&self) -> Option<&[u8; 32]> {
         self.anonymous.as_ref()
+    }
+
+    /// A keyed digest of a set, with which peers compare a setting. The order of the items and repeated items don't matter.
+    pub fn digest_of(&self, items: impl IntoIterator<Item: AsRef<[u8]>>) -> u64 {
+        let hashes: BTreeSet<_> = items.into_iter().map(Sha256::digest).collect();
+        let hashes: Vec<u8> = hashes.into_iter().flatten().collect();
+        let (digest, _) = Hkdf::<Sha256>::extract(Some(&self.settings), &hashes);
+        u64::from_le_bytes(*digest.first_chunk().expect("it has 32 bytes"))
+    }
+
+    /// A digest of the `key` lines, and of which line is the first.
+    #[must_use]
+    pub fn digest_of_keys(&self) -> u64 {
+        let all = std::iter::once(&self.first).chain(&self.others);
+        self.digest_of(all.map(|keys| [self.first.tag.0, keys.tag.0].concat()))
     }
 
     /// Identifies the cluster on the wire.

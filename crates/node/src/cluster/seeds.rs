@@ -37,6 +37,13 @@ pub(crate) struct Seeds {
     warned: Mutex<BTreeMap<String, Instant>>,
 }
 
+/// What the seeds stand for at one moment.
+pub(crate) struct Resolved {
+    pub(crate) addresses: Vec<SocketAddr>,
+    /// The names from the settings, without those that stand only for this node.
+    pub(crate) other_names: Vec<String>,
+}
+
 impl Seeds {
     /// The seeds from the settings, and those that were saved in the data folder.
     pub(crate) fn new(names: Vec<String>, folder: Option<&std::path::Path>) -> Self {
@@ -54,17 +61,27 @@ impl Seeds {
         self.names.is_empty() && self.saved.is_empty()
     }
 
-    /// Resolves all seeds.
-    pub(crate) async fn resolve(&self) -> Vec<SocketAddr> {
+    /// Resolves all seeds. `own` is the address of this node.
+    pub(crate) async fn resolve(&self, own: Option<SocketAddr>) -> Resolved {
         let mut found: BTreeSet<SocketAddr> = self.saved.iter().copied().collect();
+        let mut other_names = Vec::new();
         for name in &self.names {
-            match timeout(LOOKUP_TIMEOUT, tokio::net::lookup_host(name.as_str())).await {
-                Ok(Ok(addresses)) => found.extend(addresses.map(canonical).take(ADDRESSES_MAX)),
-                Ok(Err(error)) => self.warn(name, &error.to_string()),
-                Err(_) => self.warn(name, "timed out"),
+            let addresses = self.look_up(name).await;
+            if addresses.is_empty() || addresses.iter().any(|&address| Some(address) != own) {
+                other_names.push(name.clone());
             }
+            found.extend(addresses);
         }
-        found.into_iter().take(ADDRESSES_MAX).collect()
+        Resolved { addresses: found.into_iter().take(ADDRESSES_MAX).collect(), other_names }
+    }
+
+    async fn look_up(&self, name: &str) -> Vec<SocketAddr> {
+        match timeout(LOOKUP_TIMEOUT, tokio::net::lookup_host(name)).await {
+            Ok(Ok(addresses)) => return addresses.map(canonical).take(ADDRESSES_MAX).collect(),
+            Ok(Err(error)) => self.warn(name, &error.to_string()),
+            Err(_) => self.warn(name, "timed out"),
+        }
+        Vec::new()
     }
 
     fn warn(&self, name: &str, error: &str) {
@@ -108,9 +125,16 @@ mod tests {
         assert!(empty.is_empty());
         std::fs::write(folder.path().join(PEERS_NAME), "127.0.0.1:2\n").unwrap();
         let seeds = Seeds::new(vec!["127.0.0.1:1".to_owned()], Some(folder.path()));
-        let found: Vec<String> =
-            seeds.resolve().await.into_iter().map(|found| found.to_string()).collect();
+        let found: Vec<String> = seeds
+            .resolve(None)
+            .await
+            .addresses
+            .into_iter()
+            .map(|found| found.to_string())
+            .collect();
         assert_eq!(found, ["127.0.0.1:1", "127.0.0.1:2"]);
+        assert_eq!(seeds.resolve(None).await.other_names, ["127.0.0.1:1"]);
+        assert!(seeds.resolve("127.0.0.1:1".parse().ok()).await.other_names.is_empty());
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
+use likewise_api::wording::{NAMES_MAX, count, listed};
 use likewise_replica::cluster::health::{Health, HealthReport, STALLED};
 use likewise_replica::cluster::shard::Shard;
 use likewise_replica::membership::MemberState;
@@ -14,9 +15,6 @@ mod sharded;
 
 /// How long it may take until there are links in both directions with a member that has just appeared.
 const LINK_TIME: Duration = Duration::from_secs(5);
-
-/// The maximum number of names in a list. Further ones are only counted.
-const NAMES_MAX: usize = 3;
 
 /// How the likes of a member compare with those of this node. The worst state of a member is that of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -216,7 +214,7 @@ fn sick(members: &[&MemberView]) -> Vec<String> {
     told.iter().filter_map(sentence).chain(more).collect()
 }
 
-fn name(member: &MemberView) -> String {
+pub(super) fn name(member: &MemberView) -> String {
     member.name.clone().unwrap_or_else(|| match member.address {
         Some(address) => address.to_string(),
         None => member.node.to_string(),
@@ -225,17 +223,6 @@ fn name(member: &MemberView) -> String {
 
 pub(super) fn names(members: &[&MemberView]) -> String {
     listed(members.iter().map(|member| name(member)))
-}
-
-/// "a", "a and b", "a, b and c", or "a, b, c and 5 more".
-fn listed(all: impl ExactSizeIterator<Item = String>) -> String {
-    let more = all.len().saturating_sub(NAMES_MAX);
-    let mut names: Vec<String> = all.take(NAMES_MAX).collect();
-    if more > 0 {
-        names.push(format!("{more} more"));
-    }
-    let last = names.pop().expect("there are some");
-    if names.is_empty() { last } else { format!("{} and {last}", names.join(", ")) }
 }
 
 /// How far the last of these members is behind, between `before` and `after`; empty if that is unknown.
@@ -250,9 +237,7 @@ fn behind(members: &[&MemberView], before: &str, after: &str) -> String {
 /// Two digits of a number, with thousands separators: a sentence that changes with each like can't be read.
 fn rounded(number: u64) -> String {
     let unit = 10_u64.pow(number.max(1).ilog10().saturating_sub(1));
-    let digits = (number / unit * unit).to_string();
-    let separated = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy);
-    separated.collect::<Vec<_>>().join(",")
+    count(number / unit * unit)
 }
 
 /// How long a member has been in its state.

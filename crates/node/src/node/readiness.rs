@@ -185,17 +185,12 @@ impl Node {
         let (report, copies) = (self.health_report(), self.copy_status());
         let draining = self.is_draining().then(|| "shutting down".to_owned());
         let readable = draining.is_none() && report.health.is_readable();
-        let read_only = self.read_only();
-        let writable = read_only.is_none();
-        // A slow disk makes the node unready only with `--min-copies` above 1. Such writes have a deadline, and would
-        // fail. Other writes have none, and only take longer.
-        let slow = (writable && copies.wanted > 1)
-            .then(|| self.0.persisting.slowness(self.uptime()))
-            .flatten();
+        let writable = self.read_only().is_none();
+        let disk_problem = self.disk_problem();
         let shortage = copies.shortage().map(|shortage| shortage.to_string());
-        let ready_for_writes = readable && writable && slow.is_none() && shortage.is_none();
+        let ready_for_writes = readable && disk_problem.is_none() && shortage.is_none();
         let full = self.memory().and_then(|(level, usage)| memory::problem(level, usage));
-        let problems = [draining.or_else(|| self.explain(report)), read_only, slow, shortage, full];
+        let problems = [draining.or_else(|| self.explain(report)), disk_problem, shortage, full];
         let problems: Vec<String> = problems.into_iter().flatten().collect();
         let detail = if problems.is_empty() {
             "recovered and writable".to_owned()
@@ -203,6 +198,15 @@ impl Node {
             problems.join("; ")
         };
         Status { health: report.health, ready_for_writes, readable, writable, detail }
+    }
+
+    /// Why the disk of this node makes writes fail, if it does.
+    pub(crate) fn disk_problem(&self) -> Option<String> {
+        // A slow disk counts only with `--min-copies` above 1. Such writes have a deadline, and would fail. Other writes
+        // have none, and only take longer.
+        let has_deadline = self.copy_status().wanted > 1;
+        self.read_only()
+            .or_else(|| self.0.persisting.slowness(self.uptime()).filter(|_| has_deadline))
     }
 
     /// Why this node is not current, if it is not.

@@ -79,6 +79,7 @@ routes! {
     "/ui/{file}", AlwaysServed: GET Public => pages::file;
     "/like-button.js", AlwaysServed: GET Public => pages::like_button;
     "/v1/cluster", AlwaysServed: GET Read => cluster::read;
+    "/v1/cluster/check", AlwaysServed, Polled: GET Admin => cluster::check;
     "/v1/cluster/events", ShedsOverload, EventStream: GET Read => cluster_events::stream;
     "/v1/cluster/leave", AlwaysServed: POST Admin => cluster::leave;
     "/v1/cluster/members/{name}", AlwaysServed: DELETE Admin => cluster::forget;

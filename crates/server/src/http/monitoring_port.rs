@@ -11,7 +11,6 @@ use axum::response::IntoResponse;
 use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
-use likewise_access::reload::Reloaded;
 use tokio::net::TcpListener;
 use tokio::time::sleep;
 
@@ -53,7 +52,7 @@ async fn answer_requests(listener: TcpListener, api: Api) -> Infallible {
             }
             router.answer(request, peer.ip(), &Presence::Assumed).await
         };
-        let tls = router.api.tls.as_ref().map(Reloaded::now);
+        let tls = router.api.tls.as_ref().map(|tls| tls.now().config.clone());
         connections.push(one_request::serve(stream, tls, answer));
     }
 }

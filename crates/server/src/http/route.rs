@@ -44,6 +44,8 @@ pub(crate) enum Property {
     EventStream,
     /// The parameter `after` continues the change feed. The audit log has only the first request of a consumer.
     ChangeFeed,
+    /// An open dashboard reads the route every few seconds, and gets no likes from it. The audit log leaves the route out.
+    Polled,
 }
 
 /// A method of a route.

@@ -180,7 +180,7 @@ impl Router {
         let _lease = visitor.as_ref().map(|visitor| budgets::admit(api, visitor)).transpose()?;
         exchange.visitor = visitor;
         let is_later_page = route.has(Property::ChangeFeed) && audit::has_cursor(head);
-        if audit::is_audited(method.required) && !is_later_page {
+        if audit::is_audited(method.required) && !is_later_page && !route.has(Property::Polled) {
             audit::log_request(route.template, head, caller.as_ref());
         }
         let requester = Requester::new(api, caller, exchange.presence.clone());

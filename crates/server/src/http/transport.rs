@@ -15,7 +15,6 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::HeaderName;
 use likewise_access::reload::Reloaded;
-use rustls::ServerConfig;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -29,6 +28,7 @@ use crate::http::transport::idle::IdleConnections;
 use crate::metrics::Shed;
 use crate::metrics::open::OpenGuard;
 use crate::presence::{Presence, SharedSocket};
+use crate::tls::Identity;
 use crate::{listener, readers, tls};
 
 pub(crate) mod http1;
@@ -127,14 +127,14 @@ async fn serve(stream: TcpStream, arrival: Arrival, port: Arc<Port>, stopped: wa
 /// Performs the TLS handshake, then serves the connection.
 async fn serve_tls(
     stream: SharedSocket,
-    tls: Reloaded<ServerConfig>,
+    tls: Reloaded<Identity>,
     arrival: Arrival,
     port: &Arc<Port>,
     mut stopped: watch::Receiver<()>,
 ) {
     let api = &port.router.api;
     let presence = stream.presence();
-    let handshake = tls::handshake(stream, tls.now(), api.limits.handshake_time);
+    let handshake = tls::handshake(stream, tls.now().config.clone(), api.limits.handshake_time);
     let result = tokio::select! {
         result = handshake => result,
         // There is no request yet that could be lost.

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use likewise_node::cluster::copies::CopiesView;
+use likewise_api::check::names::Name;
+use likewise_check::report::Report;
 use likewise_node::cluster::verdict::{SyncState, Verdict};
 use likewise_node::cluster::{Cluster, MemberView};
 use likewise_replica::membership::MemberState;
@@ -20,7 +21,9 @@ pub(super) fn encode(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
     shards::encode(lines, &shards)?;
     let moves = cluster.node().move_status().filter(|_| !shards.is_empty());
     moves.iter().try_for_each(|moves| shards::of_moves(lines, moves))?;
-    of_copies(lines, &CopiesView::of(cluster.node().copy_status(), &members, &shards))?;
+    let report = cluster.check();
+    of_check(lines, &report)?;
+    of_copies(lines, cluster, &report)?;
     of_peers(lines, &members)?;
     of_gossip(lines, cluster)?;
     of_links(lines, cluster)?;
@@ -43,13 +46,20 @@ fn of_members(lines: &mut Lines<'_>, members: &[MemberView], worst: SyncState) -
     lines.gauges("cluster_missing_entries", help, None, "peer", missing)
 }
 
-fn of_copies(lines: &mut Lines<'_>, copies: &CopiesView) -> fmt::Result {
+/// The metrics need no token. So all nodes report the findings of the whole cluster, and neither name nor count the nodes.
+fn of_check(lines: &mut Lines<'_>, report: &Report) -> fmt::Result {
+    let findings = Name::ALL.iter().map(|&name| (name.as_str(), u64::from(report.alerts(name))));
+    let help = "1 while `likewise check` has this finding for any node. `no-backup` stays 0 until all nodes have run for 26 hours";
+    lines.gauges("check_finding", help, None, "finding", findings)
+}
+
+fn of_copies(lines: &mut Lines<'_>, cluster: &Cluster, report: &Report) -> fmt::Result {
     let help = "Zones that must have a write on disk before this node acknowledges it";
-    lines.gauge("copies_min", help, copies.min as u64)?;
+    lines.gauge("copies_min", help, cluster.node().copy_status().wanted as u64)?;
     let help = "Zones of this node's shard that can store a write now, its own included";
-    lines.gauge("copies_zones", help, copies.zones as u64)?;
+    lines.gauge("copies_zones", help, cluster.usable_zones() as u64)?;
     let help = "1 while members differ in --min-copies. Also 1 if several copies are required, but only some members set --zone";
-    lines.gauge("copies_settings_differ", help, copies.settings_differ.into())
+    lines.gauge("copies_settings_differ", help, report.copy_settings_differ().into())
 }
 
 fn of_peers(lines: &mut Lines<'_>, members: &[MemberView]) -> fmt::Result {

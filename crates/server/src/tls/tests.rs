@@ -17,7 +17,9 @@ fn loaded(certificate: &[u8], key: &[u8]) -> Result<ServerConfig, String> {
     std::fs::write(&files.certificate, certificate).unwrap();
     std::fs::write(&files.key, key).unwrap();
     let shown = folder.path().display().to_string();
-    load(&files).map_err(|error| error.to_string().replace(&shown, ""))
+    load(&files)
+        .map(|identity| Arc::unwrap_or_clone(identity.config))
+        .map_err(|error| error.to_string().replace(&shown, ""))
 }
 
 #[test]

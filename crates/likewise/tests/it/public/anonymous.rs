@@ -78,7 +78,7 @@ fn tokens_outlive_the_growth_into_a_cluster_and_a_node_without_their_secret_is_n
     early.expect(&a, 200, &[OWN_LIKE]);
     let mut b = setup("b").join(&a.address).start();
     Caller::anonymous(&a).expect(&b, 200, &[OWN_LIKE]);
-    b.wait_for_log("This node and a differ in their secrets for anonymous visitors");
+    b.wait_for_log("differ in their secrets for anonymous visitors: compare b with a");
     b.kill();
     std::fs::copy(folder.path().join("a/anonymous.key"), folder.path().join("b/anonymous.key"))
         .unwrap();

@@ -168,9 +168,9 @@ fn nodes_with_different_lists_link_and_warn() {
         Setup::new("a", folder.path()).with(&["--public=likers", "--private-kinds=vote:"]).start();
     let open = Setup::new("b", folder.path()).join(&hiding.address).start();
     open.wait_until_ready();
-    hiding.wait_for_log("This node and b differ in private-kinds");
+    hiding.wait_for_log("differ in private-kinds: compare b with a");
     assert!(
         output(&open.url, &["members"])
-            .contains("warning: This node and a differ in private-kinds")
+            .contains("warning: The nodes differ in private-kinds: compare b with a")
     );
 }

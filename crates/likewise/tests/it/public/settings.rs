@@ -42,7 +42,7 @@ fn a_setting_that_would_not_protect_is_refused_with_a_remedy() {
 
 #[test]
 fn a_public_node_is_not_an_open_one() {
-    let warnings = |line: &str| config(&format!("http = '0.0.0.0:80'\n{line}")).unwrap().warnings();
-    assert_eq!(warnings("kinds = ['like']").len(), 1);
-    assert!(warnings("public = 'counts'").is_empty() && warnings("anonymous = true").is_empty());
+    let is_open = |line: &str| config(line).unwrap().access.is_open();
+    assert!(is_open("kinds = ['like']"));
+    assert!(!is_open("public = 'counts'") && !is_open("anonymous = true"));
 }

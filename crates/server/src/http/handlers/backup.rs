@@ -83,6 +83,9 @@ async fn page<const N: usize>(
     let header = Header { cluster, node, begun: now_millis(), ..Header::default() };
     let (page, unavailable, _permit) =
         pages::read(api, parameters, &[question::WantedItems::Entries]).await?;
+    if unavailable.is_empty() {
+        api.cluster.note_served_backup();
+    }
     let unavailable = Some(unavailable.join(",")).filter(|names| !names.is_empty());
     let fields = [
         ("content-type", Some(MEDIA_TYPE.to_owned())),
@@ -157,5 +160,7 @@ fn produce(
             writer.push_all(&page).try_for_each(send)?;
         }
     }
-    send(writer.finish(now_millis()))
+    send(writer.finish(now_millis()))?;
+    api.cluster.note_served_backup();
+    Ok(())
 }

@@ -2,14 +2,14 @@
 
 use axum::http::StatusCode;
 use axum::response::Response;
+use likewise_api::check::CheckAnswer;
 use likewise_api::cluster::{
     ClusterAnswer, CopiesAnswer, LeaveAnswer, MemberAnswer, ShardAnswer, VoterAnswer,
 };
+use likewise_check::report::Report;
 use likewise_node::cluster::MemberView;
 use likewise_node::cluster::ShardView;
-use likewise_node::cluster::copies::CopiesView;
 use likewise_node::cluster::verdict::{SyncState, Verdict};
-use likewise_node::cluster::visitor_settings;
 use likewise_replica::cluster::health::Health;
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::request::majority::ReplyStatus;
@@ -46,9 +46,16 @@ fn shard_answer(shard: ShardView) -> ShardAnswer {
     ShardAnswer { name: shard.name, reachable: shard.is_reachable, slots: shard.slots }
 }
 
-fn copies_answer(copies: CopiesView) -> CopiesAnswer {
-    let CopiesView { min, zones, settings_differ, warnings } = copies;
-    CopiesAnswer { min, zones, spare_zones: zones.saturating_sub(min), settings_differ, warnings }
+fn copies_answer(api: &Api, report: &Report) -> CopiesAnswer {
+    let min = api.node.copy_status().wanted;
+    let zones = api.cluster.usable_zones();
+    CopiesAnswer {
+        min,
+        zones,
+        spare_zones: zones.saturating_sub(min),
+        settings_differ: report.copy_settings_differ(),
+        warnings: report.copy_warnings(),
+    }
 }
 
 fn member_answer(member: MemberView) -> MemberAnswer<'static> {
@@ -97,8 +104,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     let members = api.cluster.members();
     let shards = api.cluster.shards();
     let verdict = Verdict::of(&members, &shards);
-    let copies = CopiesView::of(api.node.copy_status(), &members, &shards);
-    let warnings = visitor_settings::warnings(&members);
+    let report = api.cluster.check();
     let members: Vec<_> = members.into_iter().map(member_answer).collect();
     let quorum = api.node.quorum();
     let is_of_other =
@@ -115,12 +121,28 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
         may_write: requester.may_write(),
         members,
         shards: shards.into_iter().map(shard_answer).collect(),
-        copies: copies_answer(copies),
-        warnings,
+        copies: copies_answer(api, &report),
+        warnings: report.visitor_warnings(),
         majority: quorum.as_ref().map(|quorum| quorum.majority),
         standing: quorum.as_ref().and_then(|quorum| quorum.status).map(VoterStatus::as_str),
         voters: quorum.into_iter().flat_map(|view| view.voters).map(voter_answer).collect(),
     }))
+}
+
+/// Checks whether the setup of all nodes is safe.
+///
+/// This is the route of `likewise check`. The status is 200 with and without findings. What the node knows about its peers
+/// is usually less than two seconds old.
+#[utoipa::path(
+    get, path = "/v1/cluster/check", operation_id = "checkSetup", tag = "operation",
+    responses((status = 200, description = "The findings", body = CheckAnswer)),
+)]
+pub(crate) async fn check(call: Call<'_>) -> Result<Response, ApiError> {
+    let Call { api, uri, .. } = call;
+    Parameters::parse(uri, &[])?;
+    check_knows_cluster(api)?;
+    let report = api.cluster.check();
+    Ok(json(&report.into_answer(api.cluster.name().to_owned(), api.node.name().to_owned())))
 }
 
 /// Makes the node leave the cluster and stop, like SIGTERM.

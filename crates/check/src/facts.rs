@@ -1,0 +1,115 @@
+//! What a node tells its peers about itself.
+//!
+//! The facts travel as JSON, and a node ignores the fields that it does not know. A later release may add a field, whose
+//! default must then cause no finding.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+/// How long a served backup counts: a day, and two hours for a daily job that is late.
+pub const BACKUP_AGE_MAX: Duration = Duration::from_hours(26);
+
+/// All facts of one node.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Facts {
+    /// How the node is set up.
+    pub setup: Setup,
+    /// The health of the node with its cause, as in "unsure: …", unless the node is current.
+    pub not_current: Option<String>,
+    /// Why the disk of the node takes no writes.
+    pub not_writable: Option<String>,
+    /// The zones that would get a write of the node now.
+    pub zones: usize,
+    /// Whether posts are moving to or from the node.
+    pub is_moving: bool,
+    /// Whether the node has served a backup or a follower within [`BACKUP_AGE_MAX`].
+    pub has_served_backup: bool,
+    /// The share of its memory for likes that the node has used, if its system tells that.
+    pub memory_percent: Option<u64>,
+    /// The size of the newest snapshot, in MiB.
+    pub snapshot_mib: u64,
+}
+
+/// The settings of a node, and what it has found in its files and on its machine.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Setup {
+    /// The setting `expect-nodes`.
+    pub expect_nodes: usize,
+    /// Whether the node has no access control.
+    pub is_open: bool,
+    /// Whether the node listens for clients on an address that other machines can reach.
+    pub has_exposed_client_port: bool,
+    /// Whether the node listens for peers on such an address.
+    pub has_exposed_cluster_port: bool,
+    /// Whether the node listens for peers, and has no cluster key.
+    pub lacks_cluster_key: bool,
+    /// The data folder and why it will not last, as in "/data is an emptyDir, …".
+    pub short_lived_folder: Option<String>,
+    /// The free space of the data folder's disk, in MiB.
+    pub disk_free_mib: Option<u64>,
+    /// The whole days for which the node's certificate is still valid. The number is negative after its end.
+    pub certificate_days: Option<i64>,
+    /// Whether the last attempt to load the tokens, the keys or the certificate has failed.
+    pub has_unloaded_file: bool,
+    /// The settings that must be the same on all nodes.
+    pub digests: Digests,
+}
+
+/// A digest for each setting that concerns a node. The digest of a secret is keyed, and does not reveal the secret.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Digests(BTreeMap<String, u64>);
+
+/// A setting that must be the same on all nodes, because a load balancer sends a client to any of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "`Shared::key` names the settings")]
+pub enum Shared {
+    Tokens,
+    JwtKeys,
+    ClusterKeys,
+    AnonymousSecrets,
+    PrivateKinds,
+    Anonymous,
+    Public,
+    VisitorPrefixes,
+    CorsOrigins,
+    Kinds,
+    Voters,
+}
+
+impl Shared {
+    /// The name of the setting. Peers know a digest by this name, so the name must not change.
+    pub(crate) const fn key(self) -> &'static str {
+        match self {
+            Self::Tokens => "tokens-file",
+            Self::JwtKeys => "jwks-file",
+            Self::ClusterKeys => "cluster-key-file",
+            Self::AnonymousSecrets => "anonymous-secret-file",
+            Self::PrivateKinds => "private-kinds",
+            Self::Anonymous => "anonymous",
+            Self::Public => "public",
+            Self::VisitorPrefixes => "visitor-prefixes",
+            Self::CorsOrigins => "cors-origins",
+            Self::Kinds => "kinds",
+            Self::Voters => "voters",
+        }
+    }
+}
+
+impl Digests {
+    /// The digest of a setting, if the setting concerns the node.
+    #[must_use]
+    pub fn get(&self, setting: Shared) -> Option<u64> {
+        self.0.get(setting.key()).copied()
+    }
+}
+
+impl FromIterator<(Shared, u64)> for Digests {
+    fn from_iter<T: IntoIterator<Item = (Shared, u64)>>(digests: T) -> Self {
+        let named = digests.into_iter().map(|(setting, digest)| (setting.key().to_owned(), digest));
+        Self(named.collect())
+    }
+}

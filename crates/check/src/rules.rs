@@ -1,0 +1,74 @@
+//! The rules, in one module for each question, and the wording that they share.
+
+use likewise_api::check::names::{Name, Question};
+use likewise_api::wording::listed;
+
+use crate::report::{Finding, Report};
+use crate::survey::{Member, Survey};
+
+pub(crate) mod nodes;
+pub(crate) mod clicks;
+pub(crate) mod failover;
+pub(crate) mod access;
+pub(crate) mod backup;
+pub(crate) mod room;
+
+/// The texts of a finding. In the problem and the remedy, `NODES` stands for the names of the finding's nodes.
+struct Texts<'a> {
+    problem: &'a str,
+    harm: &'static str,
+    remedy: &'a str,
+}
+
+impl Report {
+    /// Adds a finding about these members, unless there are none.
+    fn find(&mut self, name: Name, members: &[&Member], texts: Texts<'_>) {
+        if members.is_empty() {
+            return;
+        }
+        let with_names = |text: &str| text.replace("NODES", &names(members));
+        self.findings.push(Finding {
+            name,
+            nodes: members.iter().map(|member| member.name.clone()).collect(),
+            problem: with_names(texts.problem),
+            harm: texts.harm,
+            remedy: with_names(texts.remedy),
+        });
+    }
+
+    /// Sets the answer that holds if the question has no finding.
+    fn answer(&mut self, question: Question, answer: impl Into<String>) {
+        self.answers.insert(question, Some(answer.into()));
+    }
+}
+
+/// Takes back the answers that a member without facts could prove wrong. One served backup is enough, whoever is silent.
+pub(crate) fn note_silent_members(survey: &Survey, report: &mut Report) {
+    let silent: Vec<&Member> =
+        survey.members.iter().filter(|member| member.facts.is_none()).collect();
+    if silent.is_empty() {
+        return;
+    }
+    for (question, answer) in &mut report.answers {
+        if *question != Question::Backup {
+            *answer = None;
+        }
+    }
+    let text = format!(
+        "The state and most settings of {}. A node tells them only while it can be reached, and only from release 0.7.0 on.",
+        names(&silent)
+    );
+    report.unknown.insert(0, (Question::Nodes, text));
+}
+
+fn names(members: &[&Member]) -> String {
+    listed(members.iter().map(|member| member.name.clone()))
+}
+
+/// Each value with its members, as in "1 on a; 2 on b and c".
+fn values_on<'a, T: std::fmt::Display>(
+    groups: impl IntoIterator<Item = (T, &'a Vec<&'a Member>)>,
+) -> String {
+    let parts = groups.into_iter().map(|(value, members)| format!("{value} on {}", names(members)));
+    parts.collect::<Vec<_>>().join("; ")
+}

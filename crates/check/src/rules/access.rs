@@ -1,0 +1,171 @@
+//! Who can get in?
+
+use std::cmp::Reverse;
+
+use likewise_api::check::names::{Name, Question};
+use likewise_api::wording::counted;
+
+use super::{Texts, names};
+use crate::facts::Shared;
+use crate::report::Report;
+use crate::survey::Survey;
+
+/// A certificate with fewer days left is a finding. The usual tools renew a certificate before that.
+const CERTIFICATE_DAYS_MIN: i64 = 14;
+
+/// A setting, and what to say if nodes differ in it.
+struct Comparison<'a> {
+    setting: Shared,
+    name: Name,
+    what: &'a str,
+    harm: &'static str,
+    remedy: &'a str,
+}
+
+const COMPARISONS: [Comparison<'_>; 5] = [
+    Comparison {
+        setting: Shared::Tokens,
+        name: Name::TokensDiffer,
+        what: "their tokens",
+        harm: "A new token fails at some nodes, and a revoked token still works at others.",
+        remedy: "Copy the right --tokens-file to all nodes. The nodes load the file within seconds.",
+    },
+    Comparison {
+        setting: Shared::JwtKeys,
+        name: Name::JwtKeysDiffer,
+        what: "their keys or rules for JWTs",
+        harm: "Some nodes refuse users whom other nodes accept.",
+        remedy: "Give all nodes the same --jwks-file or --jwks-url, and the same settings that begin with --jwt.",
+    },
+    Comparison {
+        setting: Shared::ClusterKeys,
+        name: Name::ClusterKeysDiffer,
+        what: "the `key` lines of their cluster key",
+        harm: "An old key still works at some nodes, and the next change of the key can split the cluster.",
+        remedy: "Copy the right --cluster-key-file to all nodes, and restart the nodes one by one.",
+    },
+    Comparison {
+        setting: Shared::AnonymousSecrets,
+        name: Name::AnonymousSecretsDiffer,
+        what: "their secrets for anonymous visitors",
+        harm: "A visitor whose token a node rejects gets a new id.",
+        remedy: "Give all nodes the same --anonymous-secret-file. If you don't use that setting, copy the file \
+                 anonymous.key from the data folder of the oldest node into all data folders, and restart the nodes.",
+    },
+    Comparison {
+        setting: Shared::PrivateKinds,
+        name: Name::PrivateKindsDiffer,
+        what: "private-kinds",
+        harm: "A node that lacks a kind in this list shows visitors who gave such likes.",
+        remedy: "Restart the nodes with the same --private-kinds.",
+    },
+];
+
+/// The settings that need no texts of their own.
+const PLAIN_SETTINGS: [Shared; 6] = [
+    Shared::Anonymous,
+    Shared::Public,
+    Shared::VisitorPrefixes,
+    Shared::CorsOrigins,
+    Shared::Kinds,
+    Shared::Voters,
+];
+
+pub(crate) fn judge(survey: &Survey, report: &mut Report) {
+    // Without any access control and on loopback, the nodes are a first try, or serve only a back end on their machine.
+    let is_guarded = survey.facts().any(|(_, facts)| !facts.setup.is_open);
+    find_open_ports(survey, is_guarded, report);
+    for comparison in &COMPARISONS {
+        compare(survey, comparison, report);
+    }
+    for setting in PLAIN_SETTINGS {
+        let comparison = Comparison {
+            setting,
+            name: Name::SettingsDiffer,
+            what: setting.key(),
+            harm: "The same request works at one node, and fails at another.",
+            remedy: &format!("Restart the nodes with the same --{}.", setting.key()),
+        };
+        compare(survey, &comparison, report);
+    }
+    find_outdated_files(survey, report);
+    if is_guarded {
+        report.answer(Question::Access, "Only those whom you have allowed.");
+    } else {
+        report.answer(Question::Access, "Any program on the same machine.");
+    }
+    let text = "What a proxy in front lets through, and when its certificate ends.";
+    report.unknown.push((Question::Access, text.to_owned()));
+}
+
+fn find_open_ports(survey: &Survey, is_guarded: bool, report: &mut Report) {
+    let open = survey
+        .with(|facts| facts.setup.is_open && (is_guarded || facts.setup.has_exposed_client_port));
+    let texts = Texts {
+        problem: "A client needs no token at NODES.",
+        harm: "Anyone who reaches such a node can change and delete all likes, and stop the node.",
+        remedy: if is_guarded {
+            "Restart NODES with the --tokens-file and the other settings for access that the other nodes have."
+        } else {
+            "Create a token with `likewise token admin --add-to FILE`, and one for each client. Then restart NODES with \
+             --tokens-file FILE."
+        },
+    };
+    report.find(Name::OpenNode, &open, texts);
+
+    let keyless = survey.with(|facts| {
+        facts.setup.lacks_cluster_key && (is_guarded || facts.setup.has_exposed_cluster_port)
+    });
+    let texts = Texts {
+        problem: "There is no cluster key on NODES.",
+        harm: "Anyone who reaches the cluster port can join, and read and change all likes.",
+        remedy: if survey.open_shards.is_empty() {
+            "Create a key with `likewise keygen FILE`. Stop all nodes, and start them with --cluster-key-file FILE."
+        } else {
+            "The key decides which shard has a post. So start a new cluster with --cluster-key-file, and move the likes \
+             there with `likewise backup` and `likewise restore`."
+        },
+    };
+    report.find(Name::NoClusterKey, &keyless, texts);
+}
+
+/// Finds the nodes that differ from the largest group of equal nodes.
+fn compare(survey: &Survey, comparison: &Comparison<'_>, report: &mut Report) {
+    let by_digest = survey.grouped_by(|member| member.digest(comparison.setting));
+    let mut groups: Vec<_> = by_digest.into_values().collect();
+    groups.sort_by_key(|group| (Reverse(group.len()), group[0].name.clone()));
+    let Some((largest, others)) = groups.split_first() else { return };
+    let texts = Texts {
+        problem: &format!(
+            "The nodes differ in {}: compare NODES with {}.",
+            comparison.what,
+            names(largest)
+        ),
+        harm: comparison.harm,
+        remedy: comparison.remedy,
+    };
+    report.find(comparison.name, &others.concat(), texts);
+}
+
+fn find_outdated_files(survey: &Survey, report: &mut Report) {
+    let texts = Texts {
+        problem: "NODES could not load the newest tokens, keys or certificate.",
+        harm: "The previous version stays in use, so a revoked token may still work.",
+        remedy: "Mend the file or the URL that the log of NODES names.",
+    };
+    report.find(Name::FileNotLoaded, &survey.with(|facts| facts.setup.has_unloaded_file), texts);
+
+    let by_days = survey.grouped_by(|member| member.facts.as_ref()?.setup.certificate_days);
+    for (&days, members) in by_days.range(..CERTIFICATE_DAYS_MIN) {
+        let end = match u64::try_from(days) {
+            Ok(days) => format!("ends within {}", counted(days + 1, "day")),
+            Err(_) => "has ended".to_owned(),
+        };
+        let texts = Texts {
+            problem: &format!("The certificate of NODES {end}."),
+            harm: "Clients refuse to connect after the end.",
+            remedy: "Replace the --tls-certificate-file and its key. A node loads the new files within seconds.",
+        };
+        report.find(Name::CertificateEnds, members, texts);
+    }
+}

@@ -1,0 +1,103 @@
+//! Does an acknowledged click stand?
+
+use likewise_api::check::names::{Name, Question};
+use likewise_replica::cluster::copies::Storage;
+
+use super::{Texts, values_on};
+use crate::report::Report;
+use crate::survey::{Member, Shard, Survey};
+
+pub(crate) fn judge(survey: &Survey, report: &mut Report) {
+    find_too_few_copies(survey, report);
+    for shard in survey.shards() {
+        find_too_many_nodes(&shard, report);
+    }
+    let texts = Texts {
+        problem: "Posts are moving between shards, on NODES.",
+        harm: "While a post moves, a click without `seen` can lose against the user's previous click.",
+        remedy: "Wait until the move is over. `likewise shard list` shows the progress, and what holds the move up.",
+    };
+    report.find(Name::MoveInProgress, &survey.with(|facts| facts.is_moving), texts);
+    find_unsafe_storage(survey, report);
+    let answer = match survey.running().filter_map(Member::min_copies).min() {
+        Some(copies @ 2..) => format!("Yes, {copies} zones store it first."),
+        _ => "Yes, as long as the disk lasts.".to_owned(),
+    };
+    report.answer(Question::Clicks, answer);
+}
+
+fn find_too_few_copies(survey: &Survey, report: &mut Report) {
+    let by_copies = survey.grouped_by(Member::min_copies);
+    let Some((&fewest, members)) = by_copies.first_key_value() else { return };
+    if by_copies.len() > 1 {
+        let texts = Texts {
+            problem: &format!("The nodes differ in min-copies: {}.", values_on(&by_copies)),
+            harm: "A click may have only the lowest number of copies, and can then be lost.",
+            remedy: "Restart the nodes one by one with the same --min-copies. For three nodes, use 2.",
+        };
+        report.find(Name::CopiesDiffer, members, texts);
+    } else if fewest == 1 && !survey.is_single_node() {
+        let texts = Texts {
+            problem: "A click is acknowledged with only one copy, on NODES.",
+            harm: "Unlikes can be lost whenever a node lags, and likes can be lost with a disk.",
+            remedy: "Run three nodes, or three in each shard, and restart them one by one with --min-copies 2.",
+        };
+        report.find(Name::OneCopy, members, texts);
+    }
+}
+
+/// A click learns of the previous one only if the two have a node in common. So the copies must be a majority.
+fn find_too_many_nodes(shard: &Shard<'_>, report: &mut Report) {
+    let copies = shard.min_copies();
+    let nodes_max = copies.saturating_mul(2) - 1;
+    if copies == 1 || shard.members.len() <= nodes_max {
+        return;
+    }
+    let texts = Texts {
+        problem: &format!(
+            "{} has {} nodes (NODES), but with min-copies {copies}, a click stands only on up to {nodes_max} nodes.",
+            shard.subject(),
+            shard.members.len()
+        ),
+        harm: "An unlike can be lost if the nodes that store it have all missed the like.",
+        remedy: "Remove the extra nodes with `likewise leave`, or with `likewise forget` if they are down. To grow, add \
+                 shards of three nodes.",
+    };
+    report.find(Name::TooManyNodes, &shard.members, texts);
+}
+
+fn find_unsafe_storage(survey: &Survey, report: &mut Report) {
+    for (storage, members) in survey.grouped_by(|member| Some(member.copies.as_ref()?.storage)) {
+        match storage {
+            Storage::SyncedDisk => {}
+            Storage::Disk => {
+                let texts = Texts {
+                    problem: "A click is acknowledged before it is synced to disk, on NODES.",
+                    harm: "A power failure loses the latest clicks.",
+                    remedy: "Restart NODES with --durability always.",
+                };
+                report.find(Name::NoSyncs, &members, texts);
+            }
+            Storage::Memory => {
+                let texts = Texts {
+                    problem: "The likes are only in memory on NODES.",
+                    harm: "A node loses them when it stops.",
+                    remedy: "Save the likes with `likewise backup`, restart NODES without --in-memory, and run \
+                             `likewise restore`.",
+                };
+                report.find(Name::InMemory, &members, texts);
+            }
+        }
+    }
+    let folders =
+        survey.grouped_by(|member| member.facts.as_ref()?.setup.short_lived_folder.as_ref());
+    for (folder, members) in folders {
+        let texts = Texts {
+            problem: &format!("On NODES, the data folder {folder}."),
+            harm: "The node's likes are lost with the folder.",
+            remedy: "Save the likes with `likewise backup`. Then mount a lasting volume there, or set --data to a folder \
+                     on one, and run `likewise restore`.",
+        };
+        report.find(Name::FolderNotLasting, &members, texts);
+    }
+}

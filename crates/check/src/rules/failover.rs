@@ -1,0 +1,109 @@
+//! Can a node fail?
+
+use likewise_api::check::names::{Name, Question};
+use likewise_replica::cluster::copies::count_zones;
+
+use super::Texts;
+use crate::report::Report;
+use crate::survey::{Member, Shard, Survey};
+
+/// The `--expect-nodes` that a larger shard needs at least.
+const EXPECTED_NODES: usize = 3;
+
+pub(crate) fn judge(survey: &Survey, report: &mut Report) {
+    let shards = survey.shards();
+    for shard in &shards {
+        match common_zone(shard) {
+            Some(zone) => find_one_zone(shard, zone, report),
+            None => find_no_spare_zone(shard, report),
+        }
+        find_too_few_expected(shard, report);
+    }
+    find_missing_zones(survey, report);
+    let answer = if survey.is_single_node() {
+        "A single node has no stand-in."
+    } else if shards.iter().any(|shard| shard.running().count() < 2) {
+        "Not the only node of a shard."
+    } else {
+        "Yes, the other nodes go on."
+    };
+    report.answer(Question::Failover, answer);
+    if !survey.is_single_node() {
+        let text = "Whether the machines of the nodes can fail together.";
+        report.unknown.push((Question::Failover, text.to_owned()));
+    }
+}
+
+/// The zone of all members, if the shard has several members and only one zone.
+fn common_zone<'a>(shard: &Shard<'a>) -> Option<&'a str> {
+    let (first, others) = shard.members.split_first()?;
+    let is_common = !others.is_empty() && others.iter().all(|other| other.zone() == first.zone());
+    first.zone().filter(|_| is_common)
+}
+
+fn find_one_zone(shard: &Shard<'_>, zone: &str, report: &mut Report) {
+    let texts = Texts {
+        problem: &format!("NODES have the same zone, {zone}."),
+        harm: "The nodes of one zone count as one copy, so with --min-copies 2 all writes are refused.",
+        remedy: "Restart the nodes with a different --zone each. If the machines are in one place, leave --zone out.",
+    };
+    report.find(Name::OneZone, &shard.members, texts);
+}
+
+fn find_no_spare_zone(shard: &Shard<'_>, report: &mut Report) {
+    let wanted = shard.min_copies();
+    let storing = shard.running().filter(|member| !member.is_stalled);
+    let existing = count_zones(storing.clone().filter_map(|member| member.copies.as_ref()));
+    // A node may reach fewer zones than exist, for example if only the line between two other nodes is cut.
+    let facts = storing.filter_map(|member| member.facts.as_ref());
+    let zones = facts.map(|facts| facts.zones).fold(existing, usize::min);
+    if wanted == 1 || zones > wanted {
+        return;
+    }
+    let (reached, harm) = if zones == wanted {
+        (format!("the {wanted}"), "The loss of one more zone would stop writes.")
+    } else {
+        (format!("{zones} of the {wanted}"), "Writes are refused.")
+    };
+    let texts = Texts {
+        problem: &format!(
+            "{} (NODES) can use only {reached} zones that min-copies asks for.",
+            shard.subject()
+        ),
+        harm,
+        remedy: "Start, reconnect or repair the nodes that are not well. Three nodes need three different values of \
+                 --zone, or none, and --min-copies 2.",
+    };
+    report.find(Name::NoSpareZone, &shard.members, texts);
+}
+
+fn find_too_few_expected(shard: &Shard<'_>, report: &mut Report) {
+    let needed = shard.members.len().min(EXPECTED_NODES);
+    let expects_too_few =
+        |member: &&Member| member.expect_nodes().is_some_and(|nodes| nodes < needed);
+    let texts = Texts {
+        problem: &format!("--expect-nodes is missing or below {needed} on NODES."),
+        harm: "A node that has lost its disk may serve before it has all likes again.",
+        remedy: &format!("Restart NODES with --expect-nodes {needed}."),
+    };
+    report.find(
+        Name::NoExpectNodes,
+        &shard.running().filter(expects_too_few).collect::<Vec<_>>(),
+        texts,
+    );
+}
+
+fn find_missing_zones(survey: &Survey, report: &mut Report) {
+    let known = survey.running().filter(|member| member.copies.is_some());
+    let (with_zone, without_zone): (Vec<_>, Vec<_>) =
+        known.partition(|member| member.zone().is_some());
+    if with_zone.is_empty() || survey.running().all(|member| member.min_copies() <= Some(1)) {
+        return;
+    }
+    let texts = Texts {
+        problem: "Only some nodes have a zone.",
+        harm: "Two copies of a write may be in the same place.",
+        remedy: "Set --zone on NODES.",
+    };
+    report.find(Name::ZoneMissing, &without_zone, texts);
+}

@@ -1,0 +1,178 @@
+//! Are all nodes well?
+
+use likewise_api::check::names::{Name, Question};
+use likewise_api::wording::counted;
+
+use super::{Texts, values_on};
+use crate::report::{Finding, Report};
+use crate::survey::{Member, Shard, Survey};
+
+/// The seconds by which clocks may differ. A clock seems late by the time that its message has taken, so a lower limit
+/// would cause false findings on a busy link.
+const CLOCK_DIFFERENCE_MAX: u64 = 10;
+
+/// What keeps running nodes apart.
+const CHECK_NETWORK: &str = "check that the cluster port is open for TCP and UDP, and that the nodes have the same \
+                             cluster key, the same --cluster-name and the right time";
+
+pub(crate) fn judge(survey: &Survey, report: &mut Report) {
+    find_unreachable(survey, report);
+    if survey.silent_seeds.is_empty() {
+        for shard in survey.shards() {
+            find_missing(&shard, survey, report);
+        }
+    } else {
+        find_silent_seeds(survey, report);
+    }
+    find_sick(survey, report);
+    find_same_names(survey, report);
+    find_mixed_releases(survey, report);
+    find_wrong_clocks(survey, report);
+    let answer = match survey.members.len() {
+        1 => "Yes, the only node is.".to_owned(),
+        nodes => format!("Yes, all {nodes} nodes are."),
+    };
+    report.answer(Question::Nodes, answer);
+}
+
+/// A further sentence for a finding about absent nodes. Anyone can send a packet, so a failed contact is no finding itself.
+fn likely_cause(survey: &Survey) -> String {
+    let sentence = |failure| format!(" The last contact that failed was with {failure}.");
+    survey.failed_contact.as_ref().map(sentence).unwrap_or_default()
+}
+
+fn find_unreachable(survey: &Survey, report: &mut Report) {
+    for member in survey.members.iter().filter(|member| member.is_unreachable) {
+        let texts = Texts {
+            problem: &format!("NODES is down, or can't be reached.{}", likely_cause(survey)),
+            harm: "New likes have one copy less.",
+            remedy: &format!(
+                "Start NODES. If it runs, {CHECK_NETWORK}. If it will not return, run `likewise forget {}`.",
+                member.id
+            ),
+        };
+        report.find(Name::NodeDown, &[member], texts);
+    }
+}
+
+/// A node that has stopped cleanly is no member any more, so only `--expect-nodes` shows that it is missing.
+fn find_missing(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
+    if shard.members.is_empty() {
+        report.findings.push(Finding {
+            name: Name::NodesMissing,
+            nodes: Vec::new(),
+            problem: format!("{} has posts, but no node.{}", shard.subject(), likely_cause(survey)),
+            harm: "Nobody can read or like these posts.",
+            remedy: "Start the nodes of the shard with their data folders.".to_owned(),
+        });
+    }
+    let expected = shard.running().filter_map(Member::expect_nodes).max().unwrap_or(0);
+    if shard.members.len() >= expected {
+        return;
+    }
+    let texts = Texts {
+        problem: &format!(
+            "{} has only {} (NODES), but --expect-nodes is {expected}.{}",
+            shard.subject(),
+            counted(shard.members.len() as u64, "node"),
+            likely_cause(survey)
+        ),
+        harm: "A new node serves no likes until the missing nodes are there.",
+        remedy: &format!(
+            "Start the missing nodes with --join. If they run, {CHECK_NETWORK}. If you want fewer nodes, lower --expect-nodes."
+        ),
+    };
+    report.find(Name::NodesMissing, &shard.members, texts);
+}
+
+fn find_silent_seeds(survey: &Survey, report: &mut Report) {
+    let seeds = survey.silent_seeds.join(",");
+    let texts = Texts {
+        problem: &format!("NODES has found no peer at --join {seeds}.{}", likely_cause(survey)),
+        harm: "The node gets no likes from the cluster, and gives none to it.",
+        remedy: &format!(
+            "Start the other nodes, and put their --cluster addresses into --join. If that is done, {CHECK_NETWORK}."
+        ),
+    };
+    report.find(Name::JoinUnanswered, &survey.running().collect::<Vec<_>>(), texts);
+}
+
+fn find_sick(survey: &Survey, report: &mut Report) {
+    let cause_of = |member: &Member| match &member.facts {
+        Some(facts) => facts.not_writable.clone(),
+        None => member.is_stalled.then(|| "the disk or the memory takes no likes".to_owned()),
+    };
+    for (cause, members) in survey.grouped_by(cause_of) {
+        let texts = Texts {
+            problem: &format!("NODES can't store likes: {cause}."),
+            harm: "Clicks fail there.",
+            remedy: "Make room on the disk, or repair the disk and restart the node. Keep the data folder, because it \
+                     may have the only copy of some likes.",
+        };
+        report.find(Name::NotWritable, &members, texts);
+    }
+    // A node that can't write falls behind, which is no second finding.
+    let health_of = |member: &Member| {
+        member.facts.as_ref().filter(|facts| facts.not_writable.is_none())?.not_current.clone()
+    };
+    for (health, members) in survey.grouped_by(health_of) {
+        let texts = Texts {
+            problem: &format!("The state of NODES is {health}."),
+            harm: "Reads fail there, or may be old.",
+            remedy: "Mend the other findings about nodes and room, and wait. `likewise members` shows the progress.",
+        };
+        report.find(Name::NotCurrent, &members, texts);
+    }
+}
+
+fn find_same_names(survey: &Survey, report: &mut Report) {
+    let by_name = survey.grouped_by(|member| Some(&member.name));
+    for (name, members) in by_name.iter().filter(|(_, members)| members.len() > 1) {
+        let texts = Texts {
+            problem: &format!("{} running nodes have the name {name}.", members.len()),
+            harm: "The cluster can mistake one of them for the replacement of the other.",
+            remedy: "A data folder keeps its name. So stop one of these nodes with `likewise leave`, and start it with \
+                     another --name and a new data folder.",
+        };
+        report.find(Name::SameName, members, texts);
+    }
+}
+
+fn find_mixed_releases(survey: &Survey, report: &mut Report) {
+    let by_release = survey.grouped_by(|member| member.release.as_ref());
+    if by_release.len() > 1 {
+        let texts = Texts {
+            problem: &format!("The nodes run different releases: {}.", values_on(&by_release)),
+            harm: "The older nodes lack corrections, and the next release will refuse to link with them.",
+            remedy: "Finish the update: restart the older nodes with the newer release, one by one.",
+        };
+        report.find(
+            Name::MixedReleases,
+            &by_release.into_values().flatten().collect::<Vec<_>>(),
+            texts,
+        );
+    }
+}
+
+/// The median clock counts as right, so that a node with a wrong clock does not blame its peers.
+fn find_wrong_clocks(survey: &Survey, report: &mut Report) {
+    let mut clocks: Vec<(i64, &Member)> =
+        survey.running().filter_map(|member| Some((member.clock_lead?, member))).collect();
+    clocks.sort_by_key(|&(lead, _)| lead);
+    let Some(&(median, _)) = clocks.get(clocks.len() / 2) else { return };
+    for (lead, member) in clocks {
+        let difference = lead.abs_diff(median);
+        if difference <= CLOCK_DIFFERENCE_MAX {
+            continue;
+        }
+        let direction = if lead > median { "ahead of" } else { "behind" };
+        let texts = Texts {
+            problem: &format!(
+                "The clock of NODES is {difference} s {direction} the rest of the cluster."
+            ),
+            harm: "Likes get wrong times, and from 60 s on, nodes with a cluster key can't find each other.",
+            remedy: "Synchronize the clocks of all machines, for example with NTP.",
+        };
+        report.find(Name::ClocksDiffer, &[member], texts);
+    }
+}

@@ -1,0 +1,49 @@
+//! Is there room?
+
+use likewise_api::check::names::{Name, Question};
+
+use super::{Texts, names};
+use crate::report::Report;
+use crate::survey::Survey;
+
+/// The share of its memory for likes that a node may use. The alert `LikewiseMemoryHigh` has the same limit.
+const MEMORY_PERCENT_MAX: u64 = 80;
+
+/// By how much the journal can grow before the next snapshot, in MiB.
+const JOURNAL_MIB: u64 = 256;
+
+/// A node keeps two snapshots and writes a third. A young folder has only one so far.
+const SNAPSHOTS_TO_COME: u64 = 2;
+
+pub(crate) fn judge(survey: &Survey, report: &mut Report) {
+    let by_percent = survey.grouped_by(|member| member.facts.as_ref()?.memory_percent);
+    for (percent, members) in by_percent.range(MEMORY_PERCENT_MAX + 1..) {
+        let texts = Texts {
+            problem: &format!("{percent}% of the memory for likes is used on NODES."),
+            harm: "At 100%, a node refuses new likes.",
+            remedy: "Restart NODES with more memory, and raise --memory-max if you have set it.",
+        };
+        report.find(Name::MemoryLow, members, texts);
+    }
+    for (member, facts) in survey.facts() {
+        let needed =
+            facts.snapshot_mib.saturating_mul(SNAPSHOTS_TO_COME).saturating_add(JOURNAL_MIB);
+        let Some(free) = facts.setup.disk_free_mib.filter(|&free| free < needed) else { continue };
+        let texts = Texts {
+            problem: &format!(
+                "The disk of NODES has {free} MiB free, and the node may soon need {needed} MiB."
+            ),
+            harm: "A node with a full disk refuses all writes.",
+            remedy: "Enlarge the disk, or delete files outside the data folder.",
+        };
+        report.find(Name::DiskLow, &[member], texts);
+    }
+    let unmeasured = survey.with(|facts| facts.memory_percent.is_none());
+    if unmeasured.is_empty() {
+        report.answer(Question::Room, "Yes.");
+    } else {
+        report.answers.insert(Question::Room, None);
+        let text = format!("The memory in use on {}. Only Linux tells that.", names(&unmeasured));
+        report.unknown.push((Question::Room, text));
+    }
+}

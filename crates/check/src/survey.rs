@@ -1,0 +1,137 @@
+//! All that one node knows about its cluster. This is the input of the rules.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use likewise_replica::cluster::copies::CopySettings;
+
+use crate::facts::{Digests, Facts, Shared};
+
+/// The members of a cluster, or a single node.
+#[derive(Clone, Debug, Default)]
+pub struct Survey {
+    /// The members that have not left, with the node itself. They are sorted by name, so that all nodes word a finding alike.
+    pub members: Vec<Member>,
+    /// The shards that own posts. The list is empty if the cluster has no shards.
+    pub open_shards: Vec<String>,
+    /// The addresses in `--join`, if the node has looked for a peer there for a while, and knows none.
+    pub silent_seeds: Vec<String>,
+    /// The address of a peer that the node has just refused or could not link to, and the cause.
+    pub failed_contact: Option<String>,
+}
+
+/// One node.
+#[derive(Clone, Debug, Default)]
+pub struct Member {
+    /// Its name, or its address while the name is unknown.
+    pub name: String,
+    /// Its id.
+    pub id: String,
+    /// Its shard, if the cluster has shards and the member has told its own.
+    pub shard: Option<String>,
+    /// Whether it is down, or has no links with the node that makes the survey.
+    pub is_unreachable: bool,
+    /// Whether its disk or its memory takes no likes of peers.
+    pub is_stalled: bool,
+    /// Its release.
+    pub release: Option<String>,
+    /// How long it has been running.
+    pub uptime: Option<Duration>,
+    /// Its zone, its `min-copies` and its storage.
+    pub copies: Option<CopySettings>,
+    /// The digests that it has told when its link opened. Release 0.6.0 tells no others.
+    pub first_digests: Digests,
+    /// Its facts. A member with release 0.6.0 has none, and neither has an unreachable member.
+    pub facts: Option<Facts>,
+    /// The seconds by which its clock is ahead of the clock of the node that makes the survey.
+    pub clock_lead: Option<i64>,
+}
+
+/// The members of one shard. A cluster without shards counts as one shard.
+pub(crate) struct Shard<'a> {
+    name: Option<&'a str>,
+    pub(crate) members: Vec<&'a Member>,
+}
+
+impl Survey {
+    /// The members that can be reached. Only their settings count, because a node may return with other settings.
+    pub(crate) fn running(&self) -> impl Iterator<Item = &Member> + Clone {
+        self.members.iter().filter(|member| !member.is_unreachable)
+    }
+
+    /// The members that have told their facts.
+    pub(crate) fn facts(&self) -> impl Iterator<Item = (&Member, &Facts)> {
+        self.running().filter_map(|member| Some((member, member.facts.as_ref()?)))
+    }
+
+    /// The members whose facts meet a condition.
+    pub(crate) fn with(&self, condition: impl Fn(&Facts) -> bool) -> Vec<&Member> {
+        self.facts().filter(|(_, facts)| condition(facts)).map(|(member, _)| member).collect()
+    }
+
+    /// The running members, grouped by a value. Members without the value are left out.
+    pub(crate) fn grouped_by<'a, T: Ord>(
+        &'a self,
+        value_of: impl Fn(&'a Member) -> Option<T>,
+    ) -> BTreeMap<T, Vec<&'a Member>> {
+        let mut groups: BTreeMap<T, Vec<&Member>> = BTreeMap::new();
+        for member in self.running() {
+            if let Some(value) = value_of(member) {
+                groups.entry(value).or_default().push(member);
+            }
+        }
+        groups
+    }
+
+    /// The shards that have members or posts.
+    pub(crate) fn shards(&self) -> Vec<Shard<'_>> {
+        let mut shards: BTreeMap<Option<&str>, Vec<&Member>> =
+            self.open_shards.iter().map(|name| (Some(name.as_str()), Vec::new())).collect();
+        for member in &self.members {
+            let has_known_shard = member.shard.is_some() || self.open_shards.is_empty();
+            if has_known_shard {
+                shards.entry(member.shard.as_deref()).or_default().push(member);
+            }
+        }
+        shards.into_iter().map(|(name, members)| Shard { name, members }).collect()
+    }
+
+    pub(crate) const fn is_single_node(&self) -> bool {
+        self.members.len() == 1
+    }
+}
+
+impl Member {
+    pub(crate) fn min_copies(&self) -> Option<usize> {
+        self.copies.as_ref().map(|copies| copies.min_copies)
+    }
+
+    pub(crate) fn zone(&self) -> Option<&str> {
+        self.copies.as_ref()?.zone.as_deref()
+    }
+
+    pub(crate) fn expect_nodes(&self) -> Option<usize> {
+        self.facts.as_ref().map(|facts| facts.setup.expect_nodes)
+    }
+
+    pub(crate) fn digest(&self, setting: Shared) -> Option<u64> {
+        let current = self.facts.as_ref().and_then(|facts| facts.setup.digests.get(setting));
+        current.or_else(|| self.first_digests.get(setting))
+    }
+}
+
+impl<'a> Shard<'a> {
+    /// The shard as the subject of a sentence.
+    pub(crate) fn subject(&self) -> String {
+        self.name.map_or_else(|| "The cluster".to_owned(), |name| format!("Shard {name}"))
+    }
+
+    pub(crate) fn running(&self) -> impl Iterator<Item = &'a Member> + Clone {
+        self.members.iter().copied().filter(|member| !member.is_unreachable)
+    }
+
+    /// The highest `min-copies` of the running members.
+    pub(crate) fn min_copies(&self) -> usize {
+        self.running().filter_map(Member::min_copies).max().unwrap_or(1)
+    }
+}

@@ -1,0 +1,159 @@
+//! The rules at their limits, and in cases that real nodes take too long to reach. `verify/processes` has the table of slips.
+
+use std::time::Duration;
+
+use likewise_api::check::names::Name::{self, *};
+use likewise_replica::cluster::copies::{CopySettings, Storage};
+
+use crate::check;
+use crate::facts::{BACKUP_AGE_MAX, Facts, Setup, Shared};
+use crate::survey::{Member, Survey};
+
+/// Nodes with the settings of the production recipe.
+fn cluster(nodes: usize) -> Survey {
+    let member = |number| Member {
+        name: format!("n{number}"),
+        release: Some("0.7.0".to_owned()),
+        uptime: Some(BACKUP_AGE_MAX),
+        copies: Some(CopySettings { zone: None, min_copies: 2, storage: Storage::SyncedDisk }),
+        clock_lead: Some(0),
+        facts: Some(Facts {
+            setup: Setup { expect_nodes: 3, ..Setup::default() },
+            zones: nodes,
+            has_served_backup: number == 0,
+            memory_percent: Some(10),
+            ..Facts::default()
+        }),
+        ..Member::default()
+    };
+    Survey { members: (0..nodes).map(member).collect(), ..Survey::default() }
+}
+
+fn facts(member: &mut Member) -> &mut Facts {
+    member.facts.as_mut().unwrap()
+}
+
+fn found(survey: &Survey) -> Vec<Name> {
+    check(survey).findings.iter().map(|finding| finding.name).collect()
+}
+
+/// The findings of three nodes after a change to the first one.
+fn found_after(change: impl FnOnce(&mut Member)) -> Vec<Name> {
+    let mut survey = cluster(3);
+    change(&mut survey.members[0]);
+    found(&survey)
+}
+
+fn states(survey: &Survey) -> Vec<String> {
+    let answer = check(survey).into_answer(String::new(), String::new());
+    answer.questions.into_iter().map(|question| question.state).collect()
+}
+
+#[test]
+fn each_limit_is_where_the_manual_says() {
+    let memory = |percent| found_after(|node| facts(node).memory_percent = Some(percent));
+    assert_eq!([memory(80), memory(81)], [vec![], vec![MemoryLow]]);
+    let certificate = |days| found_after(|node| facts(node).setup.certificate_days = Some(days));
+    assert_eq!(
+        [14, 13, -1].map(certificate),
+        [vec![], vec![CertificateEnds], vec![CertificateEnds]]
+    );
+    let clock = |lead| found_after(|node| node.clock_lead = Some(lead));
+    assert_eq!([10, 11, -11].map(clock), [vec![], vec![ClocksDiffer], vec![ClocksDiffer]]);
+    let disk = |free| {
+        found_after(|node| {
+            facts(node).snapshot_mib = 100;
+            facts(node).setup.disk_free_mib = Some(free);
+        })
+    };
+    assert_eq!([disk(456), disk(455)], [vec![], vec![DiskLow]]);
+}
+
+#[test]
+fn the_copies_must_be_a_majority_with_a_zone_to_spare() {
+    for (nodes, copies, expected) in [
+        (3, 1, vec![OneCopy]),
+        (3, 2, vec![]),
+        (3, 3, vec![NoSpareZone]),
+        (4, 2, vec![TooManyNodes]),
+        (5, 3, vec![]),
+        (6, 3, vec![TooManyNodes]),
+    ] {
+        let mut survey = cluster(nodes);
+        for member in &mut survey.members {
+            member.copies.as_mut().unwrap().min_copies = copies;
+        }
+        assert_eq!(found(&survey), expected, "{nodes} nodes with {copies} copies");
+    }
+}
+
+#[test]
+fn a_zone_is_no_spare_if_it_is_stalled_or_cut_off_from_one_node() {
+    assert_eq!(found_after(|node| node.is_stalled = true), [NoSpareZone]);
+    assert_eq!(found_after(|node| facts(node).zones = 2), [NoSpareZone]);
+}
+
+#[test]
+fn the_alert_for_the_backup_waits_until_no_node_can_have_forgotten_one() {
+    let mut survey = cluster(3);
+    facts(&mut survey.members[0]).has_served_backup = false;
+    assert!(check(&survey).alerts(NoBackup));
+    survey.members[2].uptime = Some(BACKUP_AGE_MAX - Duration::from_secs(1));
+    assert!(check(&survey).has(NoBackup));
+    assert!(!check(&survey).alerts(NoBackup));
+}
+
+#[test]
+fn what_a_peer_does_not_tell_is_unknown_and_no_finding() {
+    let mut survey = cluster(3);
+    assert_eq!(states(&survey), ["ok"; 6]);
+    survey.members[0].facts = None;
+    assert_eq!(found(&survey), []);
+    assert_eq!(states(&survey), ["unknown"; 6]);
+    survey.members[0].release = Some("0.6.0".to_owned());
+    assert_eq!(found(&survey), [MixedReleases]);
+}
+
+#[test]
+fn the_settings_of_a_node_that_is_down_are_not_compared() {
+    let mut survey = cluster(3);
+    for (member, digest) in survey.members.iter_mut().zip([1, 1, 2]) {
+        member.first_digests = [(Shared::PrivateKinds, digest)].into_iter().collect();
+    }
+    survey.members[2].copies = Some(CopySettings::default());
+    assert_eq!(found(&survey), [CopiesDiffer, NoSyncs, NoSpareZone, PrivateKindsDiffer]);
+    survey.members[2].is_unreachable = true;
+    assert_eq!(found(&survey), [NodeDown, NoSpareZone]);
+}
+
+#[test]
+fn open_nodes_are_a_finding_only_if_other_machines_reach_them() {
+    let mut survey = cluster(3);
+    for member in &mut survey.members {
+        facts(member).setup.is_open = true;
+        facts(member).setup.lacks_cluster_key = true;
+    }
+    assert_eq!(found(&survey), []);
+    facts(&mut survey.members[0]).setup.has_exposed_client_port = true;
+    assert_eq!(found(&survey), [OpenNode]);
+    facts(&mut survey.members[0]).setup.has_exposed_cluster_port = true;
+    assert_eq!(found(&survey), [OpenNode, NoClusterKey]);
+}
+
+#[test]
+fn a_shard_whose_nodes_have_all_left_is_missed() {
+    let mut survey = cluster(3);
+    survey.open_shards = vec!["a".to_owned(), "b".to_owned()];
+    for member in &mut survey.members {
+        member.shard = Some("a".to_owned());
+    }
+    assert_eq!(found(&survey), [NodesMissing]);
+}
+
+#[test]
+fn the_manual_explains_each_name() {
+    let manual = include_str!("../../../docs/operating/check.md");
+    for name in Name::ALL {
+        assert!(manual.contains(&format!("| `{}` |", name.as_str())), "{name:?}");
+    }
+}

@@ -1,0 +1,174 @@
+//! Tells the cluster how this node is set up, and warns in the log of new findings of the check.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use likewise_api::check::names::Name;
+use likewise_check::facts::{Digests, Setup, Shared};
+use likewise_check::report::Finding;
+use likewise_node::cluster::Cluster;
+use likewise_node::cluster::secret::Secret;
+use likewise_server::api::ApiConfig;
+use likewise_server::http::middleware::cors::CorsOrigins;
+use tokio::task::spawn_blocking;
+use tokio::time::sleep;
+
+use crate::config::Config;
+use crate::hosting;
+
+/// The time between two looks at the setup.
+const INTERVAL: Duration = Duration::from_secs(1);
+
+const DAY_SECONDS: i64 = 86_400;
+
+/// Watches the setup of one node.
+pub(super) struct Checker {
+    config: Config,
+    api: ApiConfig,
+    secret: Arc<Secret>,
+    cluster: Cluster,
+    short_lived_folder: Option<String>,
+    /// The current findings that the operator has been warned of, each with its nodes.
+    warned: BTreeSet<(Name, Vec<String>)>,
+}
+
+impl Checker {
+    /// Tells the cluster the first setup. The data folder must exist.
+    pub(super) fn start(
+        config: Config,
+        api: ApiConfig,
+        secret: Arc<Secret>,
+        cluster: Cluster,
+    ) -> Self {
+        let short_lived_folder = config.data.as_deref().and_then(hosting::short_lived_folder);
+        let checker =
+            Self { config, api, secret, cluster, short_lived_folder, warned: BTreeSet::new() };
+        checker.publish(checker.config.data.as_deref().and_then(free_mib));
+        checker
+    }
+
+    /// The findings for the log that have appeared since the last call.
+    pub(super) fn new_findings(&mut self) -> Vec<Finding> {
+        let mut findings = self.cluster.check().findings;
+        findings.retain(Finding::is_logged);
+        let key = |finding: &Finding| (finding.name, finding.nodes.clone());
+        let warned = std::mem::replace(&mut self.warned, findings.iter().map(key).collect());
+        findings.retain(|finding| !warned.contains(&key(finding)));
+        findings
+    }
+
+    /// Keeps the setup current, and logs new findings.
+    pub(super) async fn run(mut self) {
+        let folder = self.config.data.clone();
+        let measure_disk = || {
+            let folder = folder.clone();
+            spawn_blocking(move || free_mib(&folder?))
+        };
+        let mut measuring = measure_disk();
+        let mut disk_free_mib = None;
+        loop {
+            sleep(INTERVAL).await;
+            // A disk that hangs must not keep the peers from hearing of it, so the last measurement then stays in use.
+            if measuring.is_finished() {
+                disk_free_mib = measuring.await.ok().flatten();
+                measuring = measure_disk();
+            }
+            self.publish(disk_free_mib);
+            for finding in self.new_findings() {
+                tracing::warn!(finding = finding.name.as_str(), "{finding}");
+            }
+        }
+    }
+
+    fn publish(&self, disk_free_mib: Option<u64>) {
+        let config = &self.config;
+        let certificate_end = self.api.tls.as_ref().and_then(|tls| tls.now().end);
+        self.cluster.publish_facts(Setup {
+            expect_nodes: config.expect_nodes,
+            is_open: config.access.is_open(),
+            has_exposed_client_port: is_exposed(config.http)
+                || config.redis.is_some_and(is_exposed),
+            has_exposed_cluster_port: config
+                .cluster
+                .as_ref()
+                .is_some_and(|cluster| is_exposed(cluster.bind)),
+            lacks_cluster_key: config.cluster.is_some() && !self.secret.is_secret(),
+            short_lived_folder: self.short_lived_folder.clone(),
+            disk_free_mib,
+            certificate_days: certificate_end.map(days_until),
+            has_unloaded_file: self.api.stale_files.get() > 0,
+            digests: self.digests(),
+        });
+    }
+
+    fn digests(&self) -> Digests {
+        let Self { config, secret, .. } = self;
+        let access = &self.api.access;
+        let origins = match &config.middleware.cors {
+            None => Vec::new(),
+            Some(CorsOrigins::Any) => vec![b"*".as_slice()],
+            Some(CorsOrigins::Listed(origins)) => origins.iter().map(AsRef::as_ref).collect(),
+        };
+        let voters = config.voters.iter().flat_map(|voters| voters.names());
+        let mut digests = vec![
+            (Shared::ClusterKeys, secret.digest_of_keys()),
+            (Shared::CorsOrigins, secret.digest_of(origins)),
+            (Shared::Kinds, secret.digest_of(config.kinds.entries())),
+            (Shared::Voters, secret.digest_of(voters)),
+        ];
+        // An open node has its own finding, and would differ in all of these.
+        if !access.is_open() {
+            let visitors = access.visitors();
+            let mut jwts = access.accepted_jwts();
+            jwts.extend(config.access.jwks_url.as_ref().map(|url| url.to_string().into_bytes()));
+            digests.extend([
+                (Shared::Tokens, secret.digest_of(access.accepted_tokens())),
+                (Shared::JwtKeys, secret.digest_of(jwts)),
+                (Shared::Anonymous, config.access.anonymous.into()),
+                (Shared::Public, secret.digest_of(visitors.public.map(|reads| reads.as_str()))),
+                (Shared::VisitorPrefixes, secret.digest_of(&visitors.prefixes)),
+            ]);
+        }
+        digests.extend(
+            access.anonymous_secrets().map(|secrets| (Shared::AnonymousSecrets, secrets.digest())),
+        );
+        digests.into_iter().collect()
+    }
+}
+
+/// Whether other machines can reach an address.
+fn is_exposed(address: SocketAddr) -> bool {
+    !address.ip().to_canonical().is_loopback()
+}
+
+/// The whole days until a time. The number is negative for a time in the past.
+fn days_until(time: SystemTime) -> i64 {
+    match time.duration_since(SystemTime::now()) {
+        Ok(left) => left.as_secs().cast_signed() / DAY_SECONDS,
+        Err(_) => -1,
+    }
+}
+
+/// Some file systems in a network report no size at all.
+fn free_mib(folder: &Path) -> Option<u64> {
+    let space = rustix::fs::statvfs(folder).ok().filter(|space| space.f_blocks > 0)?;
+    Some(space.f_bavail.saturating_mul(space.f_frsize) >> 20)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_loopback_addresses_are_not_exposed() {
+        for address in ["127.0.0.1:80", "127.1.2.3:80", "[::1]:80", "[::ffff:127.0.0.1]:80"] {
+            assert!(!is_exposed(address.parse().unwrap()), "{address}");
+        }
+        for address in ["0.0.0.0:80", "[::]:80", "10.0.0.1:80"] {
+            assert!(is_exposed(address.parse().unwrap()), "{address}");
+        }
+    }
+}

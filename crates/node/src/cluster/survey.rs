@@ -1,0 +1,84 @@
+//! Collects what this node knows about all members, for the rules of [`likewise_check`].
+
+use std::net::SocketAddr;
+use std::time::{Duration, Instant};
+
+use likewise_check::report::Report;
+use likewise_check::survey::{Member, Survey};
+use likewise_replica::limits::JOIN_TIMEOUT;
+use likewise_replica::membership::MemberState;
+use parking_lot::Mutex;
+
+use super::verdict::{self, SyncState};
+use super::{Cluster, MemberView};
+
+/// For this long, a failed contact may explain why a node is missing. A node that is alone tries again sooner.
+const FAILURE_AGE_MAX: Duration = Duration::from_secs(60);
+
+/// What explains why this node does not find a peer.
+#[derive(Default)]
+pub(crate) struct Contacts {
+    /// The entries of `--join` that lead to another address than that of this node.
+    pub(super) other_seeds: Mutex<Vec<String>>,
+    last_failure: Mutex<Option<(String, Instant)>>,
+}
+
+impl Contacts {
+    pub(super) fn note_failure(&self, address: SocketAddr, cause: &str) {
+        *self.last_failure.lock() = Some((format!("{address}: {cause}"), Instant::now()));
+    }
+
+    fn recent_failure(&self) -> Option<String> {
+        let (failure, at) = self.last_failure.lock().clone()?;
+        (at.elapsed() < FAILURE_AGE_MAX).then_some(failure)
+    }
+}
+
+impl Cluster {
+    /// Judges the setup of all nodes. This sends no message, so it also works while peers hang.
+    #[must_use]
+    pub fn check(&self) -> Report {
+        let views = self.members();
+        let has_searched_in_vain = views.len() == 1 && self.0.began.elapsed() >= JOIN_TIMEOUT;
+        let staying = views.into_iter().filter(|view| view.state != MemberState::Left);
+        let mut members: Vec<Member> = staying.map(|view| self.describe(view)).collect();
+        members.sort_by(|one, other| (&one.name, &one.id).cmp(&(&other.name, &other.id)));
+        let open_shards = self.shards().into_iter().filter(|shard| shard.slots > 0);
+        let contacts = &self.0.contacts;
+        let silent_seeds =
+            if has_searched_in_vain { contacts.other_seeds.lock().clone() } else { Vec::new() };
+        likewise_check::check(&Survey {
+            members,
+            open_shards: open_shards.map(|shard| shard.name).collect(),
+            silent_seeds,
+            failed_contact: contacts.recent_failure(),
+        })
+    }
+
+    fn describe(&self, view: MemberView) -> Member {
+        // A member gets some seconds for its first links. One that has told facts has had links, and has lost them.
+        let told = self.0.facts.of_peer(view.node);
+        let has_lost_links = view.sync.is_some() && view.link.is_none() && told.is_some();
+        let is_unreachable = view.state == MemberState::Down
+            || view.sync == Some(SyncState::Unreachable)
+            || has_lost_links;
+        let (facts, clock_lead) = if view.is_self {
+            (self.0.own_facts(), Some(0))
+        } else {
+            told.filter(|_| !is_unreachable && view.link.is_some()).unzip()
+        };
+        Member {
+            name: verdict::name(&view),
+            id: view.node.to_string(),
+            shard: view.shard,
+            is_unreachable,
+            is_stalled: view.is_stalled,
+            release: view.version,
+            uptime: view.uptime,
+            copies: view.copies,
+            first_digests: view.visitor_settings.digests(),
+            facts,
+            clock_lead,
+        }
+    }
+}
