@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::http::header::{
-    CONNECTION, HOST, HeaderName, PROXY_AUTHENTICATE, PROXY_AUTHORIZATION, TE, TRAILER,
+    CONNECTION, HOST, HeaderName, ORIGIN, PROXY_AUTHENTICATE, PROXY_AUTHORIZATION, TE, TRAILER,
     TRANSFER_ENCODING, UPGRADE,
 };
 use axum::http::{HeaderMap, Request, Response, StatusCode, Uri};
@@ -67,6 +67,8 @@ pub(crate) async fn forward(
     remove_hop_by_hop(request.headers_mut());
     // The client sets the host of the node instead.
     request.headers_mut().remove(HOST);
+    // The front has checked the origin, which the node would take for that of another site.
+    request.headers_mut().remove(ORIGIN);
     let answered = match timeout(HEADER_TIMEOUT, client.request(request)).await {
         Ok(Ok(answer)) => answer,
         Ok(Err(error)) => return unavailable(format!("can't reach {name}: {error}")),

@@ -12,6 +12,7 @@ use crate::tls::TlsFiles;
 
 pub(crate) mod access_log;
 pub mod cors;
+pub(crate) mod other_origins;
 pub(crate) mod admission;
 pub(crate) mod unread_body;
 pub mod rates;

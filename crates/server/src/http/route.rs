@@ -114,6 +114,11 @@ impl Route {
         self.properties.contains(&property)
     }
 
+    /// Whether a request with this method changes nothing.
+    pub(crate) fn only_reads(&self, method: &Method) -> bool {
+        method.is_safe() || self.has(Property::OnlyReads)
+    }
+
     pub(crate) fn endpoints(&self) -> impl Iterator<Item = Endpoint> {
         self.methods.iter().map(|known| Endpoint {
             method: known.method.clone(),

@@ -28,7 +28,9 @@ use crate::client_key::ClientKey;
 use crate::http::handlers;
 use crate::http::middleware::client_address::client_key;
 use crate::http::middleware::shared_limits::SharedLimits;
-use crate::http::middleware::{Middleware, access, access_log, admission, budgets, unread_body};
+use crate::http::middleware::{
+    Middleware, access, access_log, admission, budgets, other_origins, unread_body,
+};
 use crate::http::request::call::Call;
 use crate::http::request::requester::Requester;
 use crate::http::response::error::{ApiError, excerpt};
@@ -106,7 +108,7 @@ impl Router {
         let head = &exchange.head;
         // The boxes keep the future of a common request small.
         if route.shedding == Shedding::Sheds && budgets::is_large(&response) {
-            let is_read = head.method.is_safe() || route.has(Property::OnlyReads);
+            let is_read = route.only_reads(&head.method);
             let visitor = exchange.visitor.as_ref();
             response = Box::pin(budgets::hold(api, visitor, response, is_read)).await;
         }
@@ -175,6 +177,9 @@ impl Router {
     async fn call_handler(&self, exchange: &mut Exchange<'_>) -> Result<Response, ApiError> {
         let (api, route, head) = (&self.api, exchange.route, &exchange.head);
         let method = route.method(&head.method).ok_or_else(|| no_handler(route, head))?;
+        if api.access.is_open() && !route.only_reads(&head.method) {
+            other_origins::check(self.middleware.cors.as_ref(), head)?;
+        }
         let caller = access::authorize(api, method.required, &head.headers).await?;
         let visitor = budgets::visitor(api, method.required, caller.as_ref(), exchange.client);
         let _lease = visitor.as_ref().map(|visitor| budgets::admit(api, visitor)).transpose()?;

@@ -156,3 +156,42 @@ fn there_are_no_cors_headers_by_default() {
         assert_eq!(answer.header("access-control-allow-origin"), None);
     }
 }
+
+#[test]
+fn an_open_node_refuses_every_change_from_a_page_of_another_origin() {
+    let served = served(with_origins(&[SHOP]));
+    for (path, methods) in routes() {
+        for method in methods.iter().filter(|method| *method != "GET" && path != "/v1/query") {
+            for origin in ["https://other.example", "null"] {
+                let answer = from(&mut served.client(), origin, method, &path);
+                answer.problem(403, "forbidden");
+                assert!(answer.json()["detail"].as_str().unwrap().contains("--cors-origins"));
+            }
+        }
+    }
+    let mut client = served.client();
+    let other = ("origin", "https://other.example");
+    let query = client.request("POST", "/v1/query", &[other], br#"{"posts":["post"]}"#);
+    assert_eq!(query.json()["posts"][0]["likes"], 0);
+    assert_eq!(client.get("/readyz").status, 200);
+}
+
+#[test]
+fn an_open_node_takes_changes_from_its_own_pages_and_through_a_proxy() {
+    let served = served(with_origins(&[SHOP]));
+    let own = format!("http://{}", served.address);
+    let other = ("origin", "https://other.example");
+    for headers in [
+        &[("origin", SHOP)][..],
+        &[("origin", &own)],
+        &[other, ("sec-fetch-site", "same-origin")],
+        &[other, ("x-forwarded-for", "203.0.113.7")],
+        &[other, ("forwarded", "for=203.0.113.7")],
+    ] {
+        let mut request = ureq::put(format!("{own}/v1/posts/p/likes/ann"));
+        for &(name, value) in headers {
+            request = request.header(name, value);
+        }
+        assert!(request.send_empty().is_ok(), "{headers:?}");
+    }
+}

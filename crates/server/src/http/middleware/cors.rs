@@ -37,7 +37,7 @@ pub enum CorsOrigins {
 
 impl CorsOrigins {
     /// The value of `Access-Control-Allow-Origin` for `origin`, if it is allowed.
-    fn allowed(&self, origin: Option<&HeaderValue>) -> Option<HeaderValue> {
+    pub(super) fn allowed(&self, origin: Option<&HeaderValue>) -> Option<HeaderValue> {
         match (self, origin) {
             (Self::Any, _) => Some(HeaderValue::from_static("*")),
             (Self::Listed(list), Some(origin)) if list.contains(origin) => Some(origin.clone()),

@@ -46,7 +46,8 @@ static BODIES: Group = Group {
 
 static TOKENS: Group = Group {
     name: "tokens",
-    about: "These errors occur only on a node with access control. Only visitors have budgets.",
+    about: "These errors occur only on a node with access control, except `forbidden` for a page of another origin. \
+        Only visitors have budgets.",
     problems: &[
         &problem::MISSING_TOKEN,
         &problem::INVALID_TOKEN,

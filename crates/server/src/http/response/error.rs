@@ -112,6 +112,10 @@ pub(crate) enum ApiError {
     Shards(ChangeError),
     #[error(transparent)]
     Denied(Denial),
+    #[error(
+        "a page of the origin {0:?} may not change this node; to allow that, add the origin to --cors-origins"
+    )]
+    OtherOrigin(String),
     #[error("invalid backup: {0}; send the header of a backup, then its blocks, unchanged")]
     Backup(BackupError),
     #[error(
@@ -217,6 +221,7 @@ impl ApiError {
                 | Denial::Private { .. }
                 | Denial::Post { .. },
             ) => &problem::FORBIDDEN,
+            Self::OtherOrigin(_) => &problem::FORBIDDEN,
             Self::Denied(Denial::KeysUnavailable) => &problem::KEYS_UNAVAILABLE,
             Self::Denied(_) => &problem::INVALID_TOKEN,
             Self::Backup(_) => &problem::INVALID_BACKUP,
