@@ -34,14 +34,17 @@ pub fn listed(all: impl ExactSizeIterator<Item = String>) -> String {
     if names.is_empty() { last } else { format!("{} and {last}", names.join(", ")) }
 }
 
-/// Makes untrusted text safe for a terminal: replaces control characters and those that change the text direction.
-/// The joiner U+200D stays, because emoji contain it.
+/// Whether a character controls a terminal, or changes the direction of text. The joiner U+200D does not count, because
+/// emoji contain it.
+#[must_use]
+pub fn is_hidden(c: char) -> bool {
+    c.is_control()
+        || matches!(c, '\u{200b}' | '\u{200c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+}
+
+/// Makes untrusted text safe for a terminal, by replacing its [hidden](is_hidden) characters.
 #[must_use]
 pub fn sanitized(text: &str) -> String {
-    let is_hidden = |c: char| {
-        c.is_control()
-            || matches!(c, '\u{200b}' | '\u{200c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-    };
     text.chars().map(|c| if is_hidden(c) { '\u{fffd}' } else { c }).collect()
 }
 

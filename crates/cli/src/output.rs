@@ -1,6 +1,12 @@
 //! What commands print. Standard output gets only the result, and standard error gets everything else.
+//!
+//! Visitors choose ids, and an id may contain codes that control a terminal. So a terminal gets each such character as an
+//! escape like `\u001b`, which also keeps the meaning of JSON. Pipes and files get all bytes as they are.
 
+use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
+
+use likewise_api::wording::is_hidden;
 
 use crate::error::ClientError;
 
@@ -24,7 +30,7 @@ pub fn print_and_go_on(text: impl AsRef<[u8]>) -> Result<(), ClientError> {
 /// Writes lines to standard error. If that is closed, the command goes on.
 pub fn note(text: &str) {
     let lines: String = text.split_terminator('\n').flat_map(|line| [line, "\n"]).collect();
-    let _ = io::stderr().write_all(lines.as_bytes());
+    let _ = io::stderr().write_all(&safe_for(&io::stderr(), lines.as_bytes()));
 }
 
 /// Whether to explain the result of a command that has gone well. Only a person at a terminal reads such a remark: cron
@@ -37,8 +43,37 @@ pub fn wants_remarks(json: bool) -> bool {
 /// Writes to standard output. `false` if its reader has stopped.
 fn is_printed(text: &[u8]) -> Result<bool, ClientError> {
     let mut output = io::stdout().lock();
-    match output.write_all(text).and_then(|()| output.flush()) {
+    let text = safe_for(&output, text);
+    match output.write_all(&text).and_then(|()| output.flush()) {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
         result => result.map(|()| true).map_err(ClientError::file("write to standard output")),
     }
+}
+
+/// Joins lines for standard output. At a terminal, an id with a line break must not look like two lines.
+pub(crate) fn joined_lines(lines: impl IntoIterator<Item = String>) -> String {
+    let is_terminal = io::stdout().is_terminal();
+    let shown = |line: String| if is_terminal { escaped(&line) } else { line };
+    lines.into_iter().map(|line| shown(line) + "\n").collect()
+}
+
+/// The bytes to write to an output. The text must not end within a character.
+pub(crate) fn safe_for<'a>(output: &impl IsTerminal, text: &'a [u8]) -> Cow<'a, [u8]> {
+    if !output.is_terminal() {
+        return Cow::Borrowed(text);
+    }
+    let lines: Vec<String> = String::from_utf8_lossy(text).split('\n').map(escaped).collect();
+    Cow::Owned(lines.join("\n").into_bytes())
+}
+
+fn escaped(line: &str) -> String {
+    let mut shown = String::with_capacity(line.len());
+    for character in line.chars() {
+        if is_hidden(character) && character != '\t' {
+            shown += &format!("\\u{:04x}", u32::from(character));
+        } else {
+            shown.push(character);
+        }
+    }
+    shown
 }

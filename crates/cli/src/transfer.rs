@@ -5,7 +5,7 @@
 //! order.
 
 use std::fs::File;
-use std::io::{self, Read, Write};
+use std::io::{self, BufRead, BufReader, IsTerminal, Read, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -26,6 +26,13 @@ pub(crate) const BLOCK_BYTES: usize = 256 << 10;
 pub(crate) fn export(args: &ExportArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let input = client.export()?;
+    if is_dash(&args.file) && io::stdout().is_terminal() {
+        // A block may end within a character, which `print` could not check.
+        for line in BufReader::new(input).lines() {
+            print(line.map_err(|error| client.disconnected(error))? + "\n")?;
+        }
+        return Ok(());
+    }
     if is_dash(&args.file) {
         return copy(&client, input, |block| print(block));
     }

@@ -1,6 +1,5 @@
 //! The `likewise` program: parses the command line, runs the command and returns its exit code.
 
-use std::io::{self, Write};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -14,7 +13,7 @@ use likewise::{
 };
 use likewise_cli::commands;
 use likewise_cli::error::ClientError;
-use likewise_cli::output::print;
+use likewise_cli::output::{note, print};
 use likewise_node::cluster::faults::Faults;
 
 /// How long background tasks, such as saving the members, may run after the node has stopped. Then they are
@@ -39,8 +38,7 @@ fn main() -> ExitCode {
         Command::Demo(args) => outcome(demo::run(&args)),
     };
     let Some(error) = error else { return ExitCode::SUCCESS };
-    // If standard error is closed, the error can't be reported.
-    let _ = writeln!(io::stderr(), "error: {error}");
+    note(&format!("error: {error}"));
     ExitCode::from(code)
 }
 

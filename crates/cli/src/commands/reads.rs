@@ -19,7 +19,7 @@ use super::{consistency, parameters};
 use crate::client::answer::Answer;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
-use crate::output::print;
+use crate::output::{joined_lines, print};
 
 /// Posts in one query: the node's limit.
 const QUERY_POSTS_MAX: usize = 1_000;
@@ -170,7 +170,7 @@ fn times(args: &TimeArgs) -> String {
 /// One line for each item: its JSON, or its `text`.
 fn lines<T: Serialize>(items: &[T], as_json: bool, text: impl Fn(&T) -> String) -> String {
     let line = |item| if as_json { json!(item).to_string() } else { text(item) };
-    items.iter().map(|item| line(item) + "\n").collect()
+    joined_lines(items.iter().map(line))
 }
 
 /// The time of a like, its ids, and its kind in a list of several.

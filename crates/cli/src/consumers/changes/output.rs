@@ -8,6 +8,8 @@ use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{ioctl_fionread, retry_on_intr};
 
+use crate::output::safe_for;
+
 /// How often to look whether a pipe is empty. The system has no event for that.
 const PIPE_INTERVAL: Timespec = Timespec { tv_sec: 0, tv_nsec: 2_000_000 };
 
@@ -61,7 +63,7 @@ impl Output {
             self.file.write_all(first.as_bytes())?;
             lines = rest;
         }
-        self.file.write_all(lines.as_bytes())
+        self.file.write_all(&safe_for(&self.file, lines.as_bytes()))
     }
 
     /// A write to a pipe succeeds as long as the pipe has room, even if the reader then ends without reading.
