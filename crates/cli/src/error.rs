@@ -213,6 +213,10 @@ impl ClientError {
 fn connection_remedy(url: &str, error: &ureq::Error) -> &'static str {
     if matches!(error, ureq::Error::Io(error) if error.kind() == io::ErrorKind::UnexpectedEof) {
         "check that the node and its shards are running, and try again"
+    } else if error.to_string().contains("CaUsedAsEndEntity") {
+        // rustls passes this cause on without a type of its own.
+        "the node's certificate is marked as that of a CA, as a plain self-signed certificate is; create it again with \
+         `openssl req -x509 -addext basicConstraints=critical,CA:FALSE …`, and give the new file to the node and to --ca-file"
     } else if url.starts_with("https://") {
         "check --url, which must begin with http:// if the node has no TLS; add --ca-file if the node has a \
          certificate of a private CA"

@@ -14,6 +14,7 @@ pub mod banner;
 pub mod logging;
 pub mod open_files;
 pub mod hosting;
+pub mod variables;
 
 pub use likewise_config::{self as config, Config};
 pub use likewise_demo as demo;

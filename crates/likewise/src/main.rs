@@ -9,7 +9,7 @@ use likewise::config::LogFormat;
 use likewise::logging::LogQueue;
 use likewise::signals::{self, Reading};
 use likewise::{
-    Config, Server, StartError, data, demo, hosting, keygen, logging, open_files, token,
+    Config, Server, StartError, data, demo, hosting, keygen, logging, open_files, token, variables,
 };
 use likewise_cli::commands;
 use likewise_cli::error::ClientError;
@@ -92,6 +92,7 @@ async fn run(
     let mut warnings = server.take_warnings();
     warnings.extend(config.warnings());
     warnings.extend(hosting::other_port(&config));
+    warnings.extend(variables::warnings(&config));
     let banner = Banner::of(&server, &config, &warnings, started.elapsed());
     match config.log_format {
         LogFormat::Human => log.push(banner.to_string()),

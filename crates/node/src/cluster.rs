@@ -109,6 +109,8 @@ pub mod visitor_settings;
 mod log_limiter;
 pub mod faults;
 
+pub use members_file::MEMBERS_NAME;
+
 /// Commands in the queue of the gossip task. When it is full, senders wait.
 const COMMANDS_MAX: usize = 256;
 

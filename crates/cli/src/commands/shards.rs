@@ -17,6 +17,8 @@ use crate::output::{note, print};
 
 const PATH: &str = "/v1/cluster/shards";
 
+const PROMISE_PAUSES: &str = "While a post moves, the promise that the last click stands pauses for clicks without `seen`.\n";
+
 /// The time between two polls of a move: a tenth of its age, within these bounds. Each poll asks all nodes.
 const POLL_INTERVAL_MIN: Duration = Duration::from_millis(250);
 const POLL_INTERVAL_MAX: Duration = Duration::from_secs(3);
@@ -67,13 +69,14 @@ fn change(
     let overrule = if args.ignore_memory { "&ignore_memory=true" } else { "" };
     let path = format!("{PATH}/{}?dry_run={}{overrule}", encoded(&args.name), args.dry_run);
     let shards: ShardsAnswer = send(&client, path)?.read()?;
+    let pause = if shards.settled { "" } else { PROMISE_PAUSES };
     if args.dry_run {
         return print(format!(
-            "If shard {name} were {state}:\n\n{}\nNothing was changed.\n",
+            "If shard {name} were {state}:\n\n{}{pause}\nNothing was changed.\n",
             listing(&shards)
         ));
     }
-    print(format!("Shard {name} is {state}.\n{}", moves(&shards.moves)))?;
+    print(format!("Shard {name} is {state}.\n{}{pause}", moves(&shards.moves)))?;
     match args.wait {
         true => print(listing(&wait(&client, shards)?)),
         false if shards.settled => Ok(()),

@@ -11,6 +11,7 @@ use std::path::Path;
 use likewise_access::Access;
 use likewise_access::anonymous::{self, Secrets};
 use likewise_journal::disk::replace::{Readers, replace_file};
+use likewise_node::cluster::MEMBERS_NAME;
 use likewise_node::cluster::secret::Secret;
 
 use crate::config::Config;
@@ -36,6 +37,7 @@ pub(super) fn provide(
             None => shared,
         }
     } else if let Some(folder) = &config.data {
+        warn_of_time_in_cluster(folder);
         of_folder(folder)?
     } else {
         let mut secret = [0; 32];
@@ -66,6 +68,19 @@ fn from_time_alone(folder: &Path) -> Option<Secrets> {
             tracing::warn!("anonymous visitors from before the cluster lose their ids: {error}");
             None
         }
+    }
+}
+
+/// Only the key file has the secret with which a cluster has signed its tokens.
+fn warn_of_time_in_cluster(folder: &Path) {
+    let members = folder.join(MEMBERS_NAME);
+    if members.exists() {
+        tracing::warn!(
+            "this node was in a cluster, and now lacks that cluster's secret for anonymous visitors, so they can't unlike \
+             and can like again. To keep their ids, restart with --cluster 127.0.0.1:9293 and the cluster's \
+             --cluster-key-file. To end this warning without that, delete {}",
+            members.display()
+        );
     }
 }
 

@@ -19,7 +19,8 @@ use tokio::sync::watch;
 use super::seeds::PEERS_NAME;
 use crate::node::clock::since_1970;
 
-const MEMBERS_NAME: &str = "members";
+/// The file in which a node of a cluster remembers the other members.
+pub const MEMBERS_NAME: &str = "members";
 
 const VERSION: u32 = 1;
 

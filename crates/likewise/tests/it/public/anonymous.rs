@@ -151,3 +151,25 @@ fn an_identity_provider_can_not_issue_the_id_of_an_anonymous_visitor() {
     let (without_anonymous, _folder) = start(&[]);
     impostor.expect(&without_anonymous, 200, &["PUT /v1/posts/p/likes/<ME>"]);
 }
+
+#[test]
+fn the_last_node_of_a_cluster_warns_without_the_key_and_keeps_its_visitors_with_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let (_, key) = written(folder.path(), "cluster.key", &key_file::generate().unwrap());
+    let setup =
+        |name| Setup::new(name, folder.path()).with(&["--anonymous", "--cluster-key-file", &key]);
+    let mut a = setup("a").start();
+    let mut b = setup("b").join(&a.address).start();
+    b.wait_until_ready();
+    let visitor = Caller::anonymous(&b);
+    wait_until("a has saved its members", TIMEOUT, || {
+        check(a.setup.data.join("members").exists(), String::new)
+    });
+    b.stop();
+    a.stop();
+
+    let alone = Setup { cluster: None, ..Setup::new("a", folder.path()) };
+    let warning = alone.with(&["--anonymous"]).start().expect_log("this node was in a cluster");
+    assert!(warning.contains("--cluster-key-file"), "{warning}");
+    visitor.expect(&setup("a").start(), 200, &[OWN_LIKE]);
+}
