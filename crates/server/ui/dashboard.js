@@ -1,6 +1,7 @@
 // The dashboard: the likes of all posts, and the cluster as the node that serves this page sees it.
 
 import { base, get, text } from "./api.js";
+import { watchSetup } from "./check.js";
 import { connection, labelSample } from "./connection.js";
 import { byId, copy, find, h, list, mark, say } from "./dom.js";
 import { latestLikes } from "./latest.js";
@@ -78,7 +79,7 @@ function showFacts(cluster) {
 
 function showWarnings({ copies, warnings: ofSettings = [] }, isFull, isOverloaded) {
   const ofMemory = isFull ? ["The memory of this node is full, so it refuses new likes."] : [];
-  const ofLoad = isOverloaded ? ["This node is overloaded, so some clients can’t connect. Add CPU or nodes."] : [];
+  const ofLoad = isOverloaded ? ["This node is overloaded, so some clients can’t connect. Add CPU, or a shard of three nodes."] : [];
   const warnings = [...copies.warnings, ...ofSettings, ...ofMemory, ...ofLoad];
   list(find("copies"), warnings, { key: (words) => words, make: () => h("p", { class: "notice warn" }), fill: say });
 }
@@ -222,14 +223,28 @@ function begin({ members }) {
     },
   });
   overview(latestLikes());
+  watchSetup();
 }
 
 /* Polling. */
 
+let areMetricsBlocked = false;
+
+/** The text of /metrics, or null. A proxy should block that route, and the rest of the page works without it. */
+async function loadMetrics() {
+  try {
+    return areMetricsBlocked ? null : await text("metrics");
+  } catch (error) {
+    areMetricsBlocked = !error.isTemporary;
+    return null;
+  }
+}
+
 const polling = poll(
   async () => {
-    const [cluster, page] = await Promise.all([get("v1/cluster"), text("metrics")]);
-    metrics.update(page, cluster.members[0].shard);
+    const [cluster, page] = await Promise.all([get("v1/cluster"), loadMetrics()]);
+    byId("main").classList.toggle("no-metrics", page === null);
+    if (page !== null) metrics.update(page, cluster.members[0].shard);
     labelSample(cluster);
     showVerdict(cluster);
     showFacts(cluster);

@@ -136,7 +136,8 @@ impl Model {
                 }
             }
             let time = snapshot.at.saturating_duration_since(before.at);
-            self.rates = Rates::between(&before.metrics, &snapshot.metrics, time);
+            let samples = before.metrics.as_ref().zip(snapshot.metrics.as_ref());
+            self.rates = samples.and_then(|(before, after)| Rates::between(before, after, time));
             self.history.extend(self.rates.clone());
             while self.history.len() > HISTORY_MAX {
                 self.history.pop_front();

@@ -72,8 +72,8 @@ pub(super) struct Snapshot {
     pub(super) posts: Vec<(String, u64)>,
     /// The post that the user has opened.
     pub(super) opened: Option<Opened>,
-    /// The metrics of the node.
-    pub(super) metrics: Metrics,
+    /// The metrics of the node, unless a proxy blocks them.
+    pub(super) metrics: Option<Metrics>,
 }
 
 /// A post with its newest likes.
@@ -184,7 +184,10 @@ impl Sampler {
         let top = self.json(&path)?;
         let opened = self.opened.as_ref().map(|post| self.open(post)).transpose()?;
         let at = Instant::now();
-        let metrics = Metrics::parse(&self.client.within(ANSWER_TIMEOUT, "/metrics")?);
+        let metrics = match self.client.within(ANSWER_TIMEOUT, "/metrics") {
+            Err(ClientError::Refused { .. }) => None,
+            text => Some(Metrics::parse(&text?)),
+        };
         let ClusterAnswer { node, cluster, sync, verdict, members, .. } = cluster.read()?;
         let posts = top.read::<TopAnswer<'_>>()?.posts.into_iter().take(self.limit as usize);
         let mut snapshot = Snapshot {
@@ -223,7 +226,7 @@ impl Sampler {
 
     /// Requests the number of likes from the other members.
     fn ask_peers(&mut self, snapshot: &mut Snapshot) {
-        let own = snapshot.metrics.likes;
+        let own = snapshot.metrics.as_ref().map(|metrics| metrics.likes as u64);
         let scheme = if self.client.url().starts_with("https") { "https" } else { "http" };
         let alive =
             snapshot.members.iter().filter(|member| !member.is_self && member.state == "alive");
@@ -248,7 +251,7 @@ impl Sampler {
         for member in &mut snapshot.members {
             let of = |address: &String| likes.get(address).copied().flatten();
             let of_other = || member.http.as_ref().and_then(of);
-            member.likes = if member.is_self { Some(own as u64) } else { of_other() };
+            member.likes = if member.is_self { own } else { of_other() };
         }
     }
 }

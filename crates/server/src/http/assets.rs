@@ -53,6 +53,7 @@ assets! {
     "button.css"
     "button.html"
     "button.js"
+    "check.js"
     "choice.js"
     "clicks.js"
     "client.js"

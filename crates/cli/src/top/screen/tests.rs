@@ -63,7 +63,7 @@ fn snapshot(at: Instant, operations: u32, hello: u64) -> Snapshot {
             ("a".repeat(300), 5),
         ],
         opened: None,
-        metrics: Metrics::parse(&metrics),
+        metrics: Some(Metrics::parse(&metrics)),
     }
 }
 
