@@ -21,6 +21,8 @@ mod shards;
 mod moving;
 mod zones;
 #[cfg(target_os = "linux")]
+mod slips;
+#[cfg(target_os = "linux")]
 mod partition;
 mod cut_links;
 mod choices;

@@ -15,6 +15,7 @@ mod middleware;
 mod redis;
 mod config;
 mod hosting;
+mod check;
 mod cli;
 mod behind_proxy;
 mod remarks;

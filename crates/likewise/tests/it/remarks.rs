@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
 use likewise_harness::binary;
 use likewise_harness::command::{output, run, run_with_input};
@@ -24,6 +24,16 @@ fn in_memory() -> Node {
 /// Runs a command that must succeed, with a terminal as its standard error. Returns what the terminal shows.
 #[track_caller]
 fn remark(node: &Node, command: &str) -> String {
+    at_terminal(node, command, Command::stderr)
+}
+
+/// The same for the output that `attach` sets.
+#[track_caller]
+fn at_terminal(
+    node: &Node,
+    command: &str,
+    attach: fn(&mut Command, File) -> &mut Command,
+) -> String {
     let controller = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
     grantpt(&controller).unwrap();
     unlockpt(&controller).unwrap();
@@ -32,7 +42,7 @@ fn remark(node: &Node, command: &str) -> String {
     let mut terminal = File::from(open(name.as_c_str(), flags, Mode::empty()).unwrap());
     let mut program = binary::command();
     program.args(command.split(' ')).env("LIKEWISE_URL", &node.url);
-    let ended = program.stderr(terminal.try_clone().unwrap()).output().unwrap();
+    let ended = attach(&mut program, terminal.try_clone().unwrap()).output().unwrap();
     // A terminal has no end of file, so a zero byte marks the end of the command's text.
     terminal.write_all(&[0]).unwrap();
     let shown = BufReader::new(File::from(controller)).split(0).next().unwrap().unwrap();
@@ -174,5 +184,27 @@ fn an_import_proposes_a_command_only_if_one_meaning_is_very_likely() {
         let ended = run_with_input(&node.url, &["import", "-"], table);
         assert!(ended.code == Some(1) && ended.stderr.contains("nothing was written"), "{ended:?}");
         assert_eq!(ended.stderr.contains("likewise import -"), proposes, "{ended:?}");
+    }
+}
+
+#[test]
+fn a_terminal_gets_the_control_characters_of_ids_as_text_and_a_pipe_gets_them_unchanged() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(folder.path(), &[]);
+    let id = "a\x1b[31m\u{9b}2J\nforged";
+    output(&node.url, &["like", id, id]);
+    for command in ["top --once", "received", &format!("likes {id}"), &format!("users {id}")] {
+        let shown = at_terminal(&node, command, Command::stdout);
+        assert!(shown.ends_with("a\\u001b[31m\\u009b2J\\u000aforged\n"), "{command}: {shown:?}");
+        assert!(
+            output(&node.url, &command.split(' ').collect::<Vec<_>>()).contains(id),
+            "{command}"
+        );
+    }
+    for command in ["received --json", "export -", "changes"] {
+        let shown = at_terminal(&node, command, Command::stdout);
+        assert!(!shown.contains(['\x1b', '\u{9b}']), "{command}: {shown:?}");
+        let mut lines = shown.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+        assert!(lines.any(|line| line["post"] == id), "{command}: {shown}");
     }
 }

@@ -268,9 +268,11 @@ fn the_dashboard_asks_for_a_token_if_required() {
                 let invalid = browser.attribute(&at("token"), "aria-invalid")?;
                 check(invalid == "true", || invalid)
             });
+            browser.console.expect("v1/cluster/check");
             browser.fill(&at("token"), token.as_str());
             browser.press(ENTER);
             wait_until_equal(browser);
+            browser.wait_for_text(&at("check-note"), "the permission “admin”");
             assert!(!browser.is_visible(&at("token")).unwrap(), "the token field is still visible");
             let address = browser.script("return location.href", vec![]).unwrap();
             assert!(

@@ -13,6 +13,7 @@ mod screenshots;
 mod site;
 mod accessibility;
 mod dashboard;
+mod setup;
 mod post;
 mod user;
 mod kinds;

@@ -1,5 +1,5 @@
 //! A relay between a browser and a node that can drop responses, so that the outcome of a write is unknown to the
-//! browser.
+//! browser. Like the proxies of our recipes, the relay blocks the metrics.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -65,6 +65,11 @@ fn forward(
         if !line.to_ascii_lowercase().starts_with("connection:") {
             head += &line;
         }
+    }
+    if head.starts_with("GET /metrics ") {
+        return client.write_all(
+            b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n",
+        );
     }
     let mut upstream = TcpStream::connect(node)?;
     upstream.write_all(format!("{head}Connection: close\r\n\r\n").as_bytes())?;

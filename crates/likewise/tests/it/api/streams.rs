@@ -467,3 +467,19 @@ fn a_stream_reports_the_choice_that_a_switch_displaces() {
     group.expect_gap("has removed likes");
     group.expect("count", of("vote:down", count("p", 0)));
 }
+
+/// A stream's token is checked only at its start, so the stream must not outlive a revoked token for longer.
+#[test]
+fn every_stream_ends_after_an_hour() {
+    let served = Served::with_stoppable_clock(ServeLimits::default());
+    let routes =
+        likewise_server::http::endpoints().into_iter().filter(|endpoint| endpoint.is_stream);
+    let paths = routes.map(|endpoint| endpoint.template.replace("{post}", "p"));
+    let streams: Vec<_> = paths.map(|path| (Stream::open(&served, &path), path)).collect();
+    assert!(streams.len() >= 3);
+    served.stop_clock().advance(Duration::from_hours(1));
+    for (Stream(events), path) in streams {
+        let end = std::iter::repeat_with(|| events.recv_timeout(TIMEOUT)).find_map(Result::err);
+        assert_eq!(end, Some(mpsc::RecvTimeoutError::Disconnected), "{path}");
+    }
+}

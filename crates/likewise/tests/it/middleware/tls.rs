@@ -257,3 +257,20 @@ fn after_a_pause_the_click_of_a_cancelled_http2_stream_does_not_run() {
     });
     assert!(!users.contains("gone"), "{users}");
 }
+
+#[test]
+fn a_command_says_how_to_mend_a_plain_self_signed_certificate() {
+    let folder = tempfile::tempdir().unwrap();
+    // `openssl req -x509` marks its certificate like this.
+    let mut parameters = rcgen::CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
+    parameters.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+    let key = rcgen::KeyPair::generate().unwrap();
+    let certificate = parameters.self_signed(&key).unwrap().pem();
+    Pair { certificate, key: key.serialize_pem() }.write(folder.path());
+    let files = Files::in_folder(folder.path());
+    let node =
+        Node::start(&folder.path().join("data"), &files.flags().each_ref().map(String::as_str));
+    let error =
+        String::from_utf8(run(&node.url, Some(&files.certificate), &["health"]).stderr).unwrap();
+    assert!(error.contains("self-signed") && error.contains("CA:FALSE"), "{error}");
+}

@@ -1,0 +1,106 @@
+//! `likewise check` at one or two nodes. `verify/processes` has the table of slips in whole clusters.
+
+use std::path::Path;
+
+use likewise_harness::binary;
+use likewise_harness::client::fetch;
+use likewise_harness::command::{output, run};
+use likewise_harness::node::{Node, Setup};
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
+use serde_json::Value;
+
+/// These findings depend on where the machine keeps its temporary files.
+const OF_MACHINE: &str = "--accept=folder-not-lasting,disk-low";
+
+/// The names of the findings that are not accepted. Checks that the exit code fits them.
+fn findings(node: &Node, more: &[&str]) -> Vec<String> {
+    let ended = run(&node.url, &[&["check", "--json", OF_MACHINE], more].concat());
+    let report: Value = serde_json::from_str(&ended.stdout).unwrap();
+    let open = report["findings"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|finding| finding["accepted"] == false);
+    let names: Vec<String> =
+        open.map(|finding| finding["name"].as_str().unwrap().to_owned()).collect();
+    assert_eq!(ended.code, Some(i32::from(!names.is_empty())), "{ended:?}");
+    names
+}
+
+fn path(folder: &Path, name: &str) -> String {
+    folder.join(name).to_str().unwrap().to_owned()
+}
+
+fn finding_metrics(node: &Node) -> String {
+    let (_, text) = fetch(&format!("{}/metrics", node.url)).unwrap();
+    text.split_inclusive('\n').filter(|line| line.starts_with("likewise_check_finding")).collect()
+}
+
+#[test]
+fn a_first_try_lacks_only_a_backup_and_raises_no_alert_for_that() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(&folder.path().join("data"), &[]);
+    assert_eq!(findings(&node, &[]), ["no-backup"]);
+    assert!(finding_metrics(&node).contains("{finding=\"no-backup\"} 0"));
+    let text = run(&node.url, &["check"]).stdout;
+    assert!(text.lines().take(6).all(|line| line.contains('?')), "{text}");
+    assert!(text.contains("\nno-backup\n  No backup was taken from tested"), "{text}");
+
+    assert!(findings(&node, &["--accept", "no-backup"]).is_empty());
+    let misspelled = run(&node.url, &["check", "--accept", "no-backups"]);
+    assert!(
+        misspelled.code == Some(2) && misspelled.stderr.contains("'no-backup'"),
+        "{misspelled:?}"
+    );
+
+    output(&node.url, &["export", "-"]);
+    assert_eq!(findings(&node, &[]), ["no-backup"], "an export is no backup");
+    output(&node.url, &["backup", &path(folder.path(), "backup")]);
+    assert!(findings(&node, &[]).is_empty());
+}
+
+#[test]
+fn a_page_for_a_follower_counts_as_a_backup_and_unsafe_storage_is_found() {
+    for (flag, expected) in [("--durability=never", "no-syncs"), ("--in-memory", "in-memory")] {
+        let folder = tempfile::tempdir().unwrap();
+        let node = Node::start(folder.path(), &[flag]);
+        ureq::get(format!("{}/v1/backup?after=start", node.url)).call().unwrap();
+        assert_eq!(findings(&node, &[]), [expected]);
+    }
+}
+
+#[test]
+fn only_admins_and_the_log_learn_which_node_is_open() {
+    let folder = tempfile::tempdir().unwrap();
+    let tokens = path(folder.path(), "tokens");
+    let [admin, reader] = ["admin", "read"].map(|permission| {
+        let file = path(folder.path(), permission);
+        std::fs::write(&file, binary::run(&["token", permission, "--add-to", &tokens]).stdout)
+            .unwrap();
+        format!("--token-file={file}")
+    });
+    let mut guarded =
+        Setup::new("guarded", folder.path()).with(&["--tokens-file", &tokens]).start();
+    let open = Setup::new("forgotten", folder.path()).join(&guarded.address).start();
+    guarded.wait_for_log("A client needs no token at forgotten.");
+    assert!(findings(&guarded, &[&admin]).contains(&"open-node".to_owned()));
+
+    assert!(run(&guarded.url, &["check", &reader]).stderr.contains("status 403"));
+    assert!(!output(&guarded.url, &["members", &reader]).contains("token"));
+    wait_until("both nodes have the same metric", TIMEOUT, || {
+        let metrics = finding_metrics(&guarded);
+        assert!(!metrics.contains("forgotten"), "{metrics}");
+        check(metrics.contains("\"open-node\"} 1") && metrics == finding_metrics(&open), || metrics)
+    });
+}
+
+#[test]
+fn a_misspelled_variable_is_named_without_its_value() {
+    let setup = Setup::single(Path::new("unused")).with(&["--in-memory"]);
+    let warning =
+        setup.under(&["env", "LIKEWISE_CLUSTER_KEY=secret"]).start().wait_for_log("WARNING");
+    assert!(
+        warning.ends_with("LIKEWISE_CLUSTER_KEY; did you mean LIKEWISE_CLUSTER_KEY_FILE?"),
+        "{warning}"
+    );
+}
