@@ -52,11 +52,7 @@ fn find_one_zone(shard: &Shard<'_>, zone: &str, report: &mut Report) {
 
 fn find_no_spare_zone(shard: &Shard<'_>, report: &mut Report) {
     let wanted = shard.min_copies();
-    let storing = shard.running().filter(|member| !member.is_stalled);
-    let existing = count_zones(storing.clone().filter_map(|member| member.copies.as_ref()));
-    // A node may reach fewer zones than exist, for example if only the line between two other nodes is cut.
-    let facts = storing.filter_map(|member| member.facts.as_ref());
-    let zones = facts.map(|facts| facts.zones).fold(existing, usize::min);
+    let zones = usable_zones(shard, wanted);
     if wanted == 1 || zones > wanted {
         return;
     }
@@ -75,6 +71,18 @@ fn find_no_spare_zone(shard: &Shard<'_>, report: &mut Report) {
                  --zone, or none, and --min-copies 2.",
     };
     report.find(Name::NoSpareZone, &shard.members, texts);
+}
+
+/// The zones that can store the writes of a shard. The result is below `wanted` only if no node takes writes.
+fn usable_zones(shard: &Shard<'_>, wanted: usize) -> usize {
+    let storing = shard.running().filter(|member| !member.is_stalled);
+    let existing = count_zones(storing.clone().filter_map(|member| member.copies.as_ref()));
+    let facts = storing.filter_map(|member| member.facts.as_ref());
+    let of_best_node = facts.clone().map(|facts| facts.zones).max().unwrap_or(existing);
+    // A node may reach fewer zones than its peers do, if only one line is cut. A node that is not current has its own finding.
+    let current = facts.filter(|facts| facts.not_current.is_none());
+    let of_worst_node = current.map(|facts| facts.zones).min().unwrap_or(existing);
+    existing.min(of_best_node).min(of_worst_node.max(wanted))
 }
 
 fn find_too_few_expected(shard: &Shard<'_>, report: &mut Report) {

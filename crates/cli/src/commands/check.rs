@@ -1,6 +1,7 @@
 //! `likewise check`: shows what a node has found out about the setup of its cluster.
 
 use std::collections::BTreeSet;
+use std::io::{self, IsTerminal};
 
 use likewise_api::check::{CheckAnswer, FindingAnswer};
 use likewise_api::wording::sanitized;
@@ -14,8 +15,10 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::output::print_and_go_on;
 
-/// The width of the paragraphs, in characters.
-const COLUMNS: usize = 80;
+/// The width of the output in characters, unless the terminal is narrower.
+const COLUMNS_MAX: usize = 80;
+
+const NO_BREAK_SPACE: &str = "\u{a0}";
 
 pub(super) fn run(args: &CheckArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
@@ -54,7 +57,7 @@ fn text(report: &CheckAnswer) -> String {
         [state, &question.text, &question.answer].map(sanitized).to_vec()
     });
     let rows: Vec<_> = rows.collect();
-    let mut parts = vec![table(&rows)];
+    let mut parts = vec![if columns() < COLUMNS_MAX { stacked(&rows) } else { table(&rows) }];
     parts.extend(report.findings.iter().map(describe));
     if !report.unknown.is_empty() {
         let items: String =
@@ -62,6 +65,13 @@ fn text(report: &CheckAnswer) -> String {
         parts.push(format!("Unknown to the nodes:\n{items}"));
     }
     parts.join("\n")
+}
+
+/// Each answer below its question, for a narrow terminal.
+fn stacked(rows: &[Vec<String>]) -> String {
+    rows.iter()
+        .map(|row| paragraph("", &row[1]) + &paragraph(&format!("  {}: ", row[0]), &row[2]))
+        .collect()
 }
 
 fn describe(finding: &FindingAnswer) -> String {
@@ -75,13 +85,29 @@ fn describe(finding: &FindingAnswer) -> String {
     format!("{name}\n{problem}{harm}{remedy}")
 }
 
-/// Wraps a text beside its label. Flags and paths stay in one piece.
+/// Wraps a text beside its label. Flags, paths and the commands between backticks stay in one piece.
 fn paragraph(label: &str, text: &str) -> String {
     let indent = " ".repeat(label.len());
-    let options = Options::new(COLUMNS)
+    let options = Options::new(columns())
         .initial_indent(label)
         .subsequent_indent(&indent)
         .word_splitter(WordSplitter::NoHyphenation)
         .break_words(false);
-    textwrap::fill(&sanitized(text), options) + "\n"
+    let text = sanitized(text);
+    let parts = text.split('`').enumerate().map(|(place, part)| match place % 2 {
+        0 => part.to_owned(),
+        _ => part.replace(' ', NO_BREAK_SPACE),
+    });
+    textwrap::fill(&parts.collect::<Vec<_>>().join("`"), options).replace(NO_BREAK_SPACE, " ")
+        + "\n"
+}
+
+fn columns() -> usize {
+    if !io::stdout().is_terminal() {
+        return COLUMNS_MAX;
+    }
+    match crossterm::terminal::size() {
+        Ok((columns @ 1.., _)) => usize::from(columns).min(COLUMNS_MAX),
+        _ => COLUMNS_MAX,
+    }
 }

@@ -14,7 +14,7 @@ use likewise_node::cluster::secret::Secret;
 use likewise_server::api::ApiConfig;
 use likewise_server::http::middleware::cors::CorsOrigins;
 use tokio::task::spawn_blocking;
-use tokio::time::sleep;
+use tokio::time::timeout;
 
 use crate::config::Config;
 use crate::hosting;
@@ -31,6 +31,7 @@ pub(super) struct Checker {
     secret: Arc<Secret>,
     cluster: Cluster,
     short_lived_folder: Option<String>,
+    disk_free_mib: Option<u64>,
     /// The current findings that the operator has been warned of, each with its nodes.
     warned: BTreeSet<(Name, Vec<String>)>,
 }
@@ -44,9 +45,17 @@ impl Checker {
         cluster: Cluster,
     ) -> Self {
         let short_lived_folder = config.data.as_deref().and_then(hosting::short_lived_folder);
-        let checker =
-            Self { config, api, secret, cluster, short_lived_folder, warned: BTreeSet::new() };
-        checker.publish(checker.config.data.as_deref().and_then(free_mib));
+        let disk_free_mib = config.data.as_deref().and_then(free_mib);
+        let checker = Self {
+            config,
+            api,
+            secret,
+            cluster,
+            short_lived_folder,
+            disk_free_mib,
+            warned: BTreeSet::new(),
+        };
+        checker.publish();
         checker
     }
 
@@ -68,22 +77,22 @@ impl Checker {
             spawn_blocking(move || free_mib(&folder?))
         };
         let mut measuring = measure_disk();
-        let mut disk_free_mib = None;
         loop {
-            sleep(INTERVAL).await;
+            // A script may check the cluster as soon as this node is ready, so peers hear of that at once.
+            let _ = timeout(INTERVAL, self.cluster.node().readiness_changed()).await;
             // A disk that hangs must not keep the peers from hearing of it, so the last measurement then stays in use.
             if measuring.is_finished() {
-                disk_free_mib = measuring.await.ok().flatten();
+                self.disk_free_mib = measuring.await.ok().flatten();
                 measuring = measure_disk();
             }
-            self.publish(disk_free_mib);
+            self.publish();
             for finding in self.new_findings() {
                 tracing::warn!(finding = finding.name.as_str(), "{finding}");
             }
         }
     }
 
-    fn publish(&self, disk_free_mib: Option<u64>) {
+    fn publish(&self) {
         let config = &self.config;
         let certificate_end = self.api.tls.as_ref().and_then(|tls| tls.now().end);
         self.cluster.publish_facts(Setup {
@@ -97,7 +106,7 @@ impl Checker {
                 .is_some_and(|cluster| is_exposed(cluster.bind)),
             lacks_cluster_key: config.cluster.is_some() && !self.secret.is_secret(),
             short_lived_folder: self.short_lived_folder.clone(),
-            disk_free_mib,
+            disk_free_mib: self.disk_free_mib,
             certificate_days: certificate_end.map(days_until),
             has_unloaded_file: self.api.stale_files.get() > 0,
             digests: self.digests(),

@@ -147,7 +147,10 @@ fn a_node_of_a_cluster_says_that_it_waits_for_no_copy() {
     let folder = tempfile::tempdir().unwrap();
     let names_flag = |mut node: Node| {
         node.wait_for_log("ready in");
-        node.find_log(|line| line.contains("--min-copies 2 makes it wait")).is_some()
+        node.find_log(|line| {
+            line.contains("unlikes can be lost") && line.contains("--min-copies 2")
+        })
+        .is_some()
     };
     assert!(names_flag(Setup::new("default", folder.path()).start()));
     assert!(!names_flag(copies::setup("a1", folder.path()).start()));

@@ -38,6 +38,7 @@ use likewise_replica::limits::DISK_HANG_TIME;
 use likewise_replica::replica::Replica;
 use likewise_replica::request::memory::Memory;
 use parking_lot::Mutex;
+use tokio::sync::Notify;
 
 use super::clock::Uptime;
 use super::{Event, Node};
@@ -91,6 +92,8 @@ pub(super) struct Readiness {
     /// Whether the node is shutting down.
     draining: AtomicBool,
     decided: Mutex<Decided>,
+    /// Tells one task that the health or the reachable zones have changed.
+    changed: Notify,
     /// The replica's clock.
     pub(super) uptime: Uptime,
     /// What a [stand-in](Node::stand_in) says about the copy that its process is making.
@@ -112,6 +115,7 @@ impl Readiness {
         let readiness = Self {
             draining,
             decided: Mutex::new(decided),
+            changed: Notify::new(),
             uptime,
             copying,
             heard_in_second,
@@ -247,9 +251,17 @@ impl Node {
         self.0.readiness.decided.lock().copies
     }
 
+    /// Returns when the health or the reachable zones have changed since the last call. Only one task may wait here.
+    pub async fn readiness_changed(&self) {
+        self.0.readiness.changed.notified().await;
+    }
+
     /// Publishes a new decision of the replica, and tells the operator when a problem begins or ends.
     pub(super) fn publish(&self, before: &Decided, now: &Decided) {
         self.0.readiness.set(*now);
+        if before.report.health != now.report.health || before.copies != now.copies {
+            self.0.readiness.changed.notify_one();
+        }
         // A node that stops closes its links itself.
         if self.is_draining() {
             return;

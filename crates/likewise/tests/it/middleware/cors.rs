@@ -120,7 +120,8 @@ fn only_pages_of_listed_origins_can_read_responses() {
             (&[], "none"),
         ] {
             let answer = client.request(method, path, headers, b"");
-            assert_eq!(answer.status, status, "{name}");
+            let is_refused = method == "PUT" && !headers.is_empty();
+            assert_eq!(answer.status, if is_refused { 403 } else { status }, "{name}");
             assert_eq!(answer.header("access-control-allow-origin"), None, "{name}");
             assert_eq!(answer.header("vary"), Some("origin"), "{name}");
         }
@@ -164,8 +165,7 @@ fn an_open_node_refuses_every_change_from_a_page_of_another_origin() {
         for method in methods.iter().filter(|method| *method != "GET" && path != "/v1/query") {
             for origin in ["https://other.example", "null"] {
                 let answer = from(&mut served.client(), origin, method, &path);
-                answer.problem(403, "forbidden");
-                assert!(answer.json()["detail"].as_str().unwrap().contains("--cors-origins"));
+                assert!(answer.problem(403, "forbidden").contains("--cors-origins"));
             }
         }
     }
