@@ -82,7 +82,7 @@ tests:
               summary: rest:8080 will refuse writes if it loses one more of its 2 zones
               description: >-
                 Don't restart a node of its shard now. Bring back the nodes that `likewise members` shows as missing,
-                or add a node in another zone. See docs/operating/copies.md#when-too-few-zones-are-left
+                or give the shard three nodes in three zones. See docs/operating/copies.md#when-too-few-zones-are-left
 
   - name: different settings for copies are one alert, once a rolling restart would have ended
     interval: 1m
@@ -415,8 +415,62 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: likewise, instance: "a:8081"}
             exp_annotations:
-              summary: "a:8081 is overloaded: add CPU or nodes"
+              summary: "a:8081 is overloaded"
               description: >-
                 It takes new connections only as fast as it can serve them, so other clients get connect timeouts. Add
-                CPU or nodes. See docs/operating/overload.md
+                CPU, or grow to three nodes. Beyond three nodes, add shards of three. See docs/operating/overload.md
       - {eval_time: 5m30s, alertname: LikewiseNodeOverloaded, exp_alerts: []}
+
+  - name: a lasting finding is one alert for each cluster, also while nodes restart, and ends with its remedy
+    interval: 1m
+    input_series:
+      - series: 'likewise_check_finding{job="likewise", instance="a", finding="one-copy"}'
+        values: "1x9 stale 1x29 0x5"
+      - series: 'likewise_check_finding{job="likewise", instance="b", finding="one-copy"}'
+        values: "1x19 stale 1x19 0x5"
+      - series: 'likewise_check_finding{job="likewise", instance="a", finding="open-node"}'
+        values: "1x40 0x5"
+      - series: 'likewise_check_finding{job="likewise", instance="a", finding="no-backup"}'
+        values: "0x46"
+      - series: 'likewise_check_finding{job="likewise", namespace="shop", service="likes", instance="c", finding="one-copy"}'
+        values: "1x40 0x5"
+      - series: 'likewise_check_finding{job="likewise", namespace="shop", service="votes", instance="d", finding="one-copy"}'
+        values: "1x40 0x5"
+      - series: 'likewise_check_finding{job="likewise", namespace="blog", service="likes", instance="e", finding="one-copy"}'
+        values: "1x40 0x5"
+    alert_rule_test:
+      - {eval_time: 29m, alertname: LikewiseCheckFails, exp_alerts: []}
+      - eval_time: 31m
+        alertname: LikewiseCheckFails
+        exp_alerts:
+          - exp_labels: {severity: warning, job: likewise, finding: one-copy}
+            exp_annotations: &one-copy
+              summary: "`likewise check` has reported one-copy for 30 minutes"
+              description: &run-check >-
+                Run `likewise check`, which names the nodes, the harm and the remedy. See docs/operating/check.md
+          - exp_labels: {severity: warning, job: likewise, finding: open-node}
+            exp_annotations:
+              summary: "`likewise check` has reported open-node for 30 minutes"
+              description: *run-check
+          - exp_labels: {severity: warning, job: likewise, namespace: shop, service: likes, finding: one-copy}
+            exp_annotations: *one-copy
+          - exp_labels: {severity: warning, job: likewise, namespace: shop, service: votes, finding: one-copy}
+            exp_annotations: *one-copy
+          - exp_labels: {severity: warning, job: likewise, namespace: blog, service: likes, finding: one-copy}
+            exp_annotations: *one-copy
+      - {eval_time: 42m, alertname: LikewiseCheckFails, exp_alerts: []}
+
+  - name: a rolling update and then a rotation of tokens raise no alert, although some finding lasts throughout
+    interval: 1m
+    input_series:
+      - series: 'likewise_check_finding{job="likewise", instance="a", finding="mixed-releases"}'
+        values: "1x24 0x35"
+      - series: 'likewise_check_finding{job="likewise", instance="a", finding="node-down"}'
+        values: "1x5 0x2 1x5 0x2 1x5 0x36"
+      # The operator adds the new token on each node, and later removes the old one.
+      - series: 'likewise_check_finding{job="likewise", instance="a", finding="tokens-differ"}'
+        values: "0x23 1x14 0 1x14 0x5"
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="LikewiseCheckFails", alertstate="firing"}[1h])
+        eval_time: 1h
+        exp_samples: []

@@ -11,8 +11,8 @@ const PREFIXES: [&str; 2] = ["likewise_", "process_"];
 /// Keywords that precede a list of labels.
 const LISTS: [&str; 4] = ["by", "without", "on", "ignoring"];
 
-/// Labels that Prometheus adds to every metric. It adds `namespace` only in Kubernetes.
-const OF_TARGETS: [&str; 3] = ["job", "instance", "namespace"];
+/// Labels that Prometheus adds to every metric. It adds `namespace` and `service` only in Kubernetes.
+const OF_TARGETS: [&str; 4] = ["job", "instance", "namespace", "service"];
 
 /// The names in a query.
 #[derive(Debug, Default, PartialEq, Eq)]

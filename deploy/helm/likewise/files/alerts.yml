@@ -2,6 +2,18 @@
 # docs/operating/monitoring.md explains the metrics, and deploy/compose/alerts.test.yml tests some of the rules.
 
 groups:
+  - name: likewise-check
+    rules:
+      - alert: LikewiseCheckFails
+        # All nodes of a cluster report the same findings, which makes one alert. In Kubernetes, all releases have the same
+        # job, and differ in namespace or service. A rolling update or a rotation of tokens takes less than 30 minutes.
+        expr: max by (job, namespace, service, finding) (likewise_check_finding) == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "`likewise check` has reported {{ $labels.finding }} for 30 minutes"
+          description: Run `likewise check`, which names the nodes, the harm and the remedy. See docs/operating/check.md
+
   - name: likewise-nodes
     rules:
       - alert: LikewiseNodeDown
@@ -45,10 +57,10 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is overloaded: add CPU or nodes"
+          summary: "{{ $labels.instance }} is overloaded"
           description: >-
-            It takes new connections only as fast as it can serve them, so other clients get connect timeouts. Add CPU
-            or nodes. See docs/operating/overload.md
+            It takes new connections only as fast as it can serve them, so other clients get connect timeouts. Add CPU,
+            or grow to three nodes. Beyond three nodes, add shards of three. See docs/operating/overload.md
 
       - alert: LikewiseMemoryHigh
         expr: likewise_memory_used_bytes / likewise_memory_capacity_bytes > 0.8
@@ -243,7 +255,7 @@ groups:
           summary: "{{ $labels.instance }} will refuse writes if it loses one more of its {{ $value }} zones"
           description: >-
             Don't restart a node of its shard now. Bring back the nodes that `likewise members` shows as missing, or
-            add a node in another zone. See docs/operating/copies.md#when-too-few-zones-are-left
+            give the shard three nodes in three zones. See docs/operating/copies.md#when-too-few-zones-are-left
 
       - alert: LikewiseCopySettingsDiffer
         # One alert for a cluster, and only if some node asks for copies. A rolling restart takes less time.
@@ -342,7 +354,8 @@ groups:
           summary: "the 99th percentile latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           description: >-
             Reads need only the CPU, writes also the disk, and linearizable requests also the voters. Compare them on
-            the dashboard: more nodes speed up reads, a faster disk speeds up writes.
+            the dashboard: more CPU speeds up reads, a faster disk speeds up writes. Beyond three nodes, add shards of
+            three.
 
       - alert: LikewiseSheds
         expr: rate(likewise_shed_total[5m]) > 0.1
