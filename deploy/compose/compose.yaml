@@ -1,6 +1,7 @@
 # Three nodes, all of them voters, with Prometheus and Grafana. Only this machine can reach them.
+# Without compose.production.yaml, a write has one copy, and acknowledged likes and unlikes can be lost.
 #
-#     docker compose -f deploy/compose/compose.yaml up --detach --wait
+#     docker compose -f deploy/compose/compose.yaml -f deploy/compose/compose.production.yaml up --detach --wait
 #     curl -X PUT http://127.0.0.1:8081/v1/posts/hello/likes/ann
 #     curl http://127.0.0.1:8083/v1/posts/hello
 #

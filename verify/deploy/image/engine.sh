@@ -119,13 +119,15 @@ run_compose() {
     say "three nodes and Prometheus by Compose"
     prometheus_image
     export LIKEWISE_IMAGE=likewise:latest PROMETHEUS_IMAGE=prometheus:debian
+    # A copy, because the steps of the manual add files.
+    local copy=$work/checkout node
+    mkdir "$copy"
+    git ls-files -z deploy | xargs -0 cp --parents --target-directory "$copy"
     # Compose v1 does not know the key `name`.
-    sed '/^name:/d' deploy/compose/compose.yaml >"$work/compose.yaml"
-    compose() { /usr/bin/docker-compose --project-name likewise --project-directory deploy/compose --file "$work/compose.yaml" "$@"; }
-    local services=(key likes-1 likes-2 likes-3 prometheus) node
-    compose up --detach --no-build "${services[@]}" 2>/dev/null
-    for node in 1 2 3; do until_true healthy "likewise_likes-${node}_1"; done
-    together
+    sed -i '/^name:/d' "$copy/deploy/compose/compose.yaml"
+    local files=(--file deploy/compose/compose.yaml)
+    compose() { env --chdir "$copy" /usr/bin/docker-compose --project-name likewise "${files[@]}" "$@"; }
+    compose_up
     engine_curl -X PUT http://127.0.0.1:8081/v1/posts/hello/likes/ann
     expect " arrives" '{"post":"hello","likes":1}' "$(engine_curl 'http://127.0.0.1:8083/v1/posts/hello?consistency=linearizable&timeout=10s')"
     docker exec likewise_likes-1_1 /likewise members
@@ -133,11 +135,32 @@ run_compose() {
     for node in 1 2 3; do stop_well "likewise_likes-${node}_1"; done
     # The key is made once; the nodes come back with other addresses, and with everything they held.
     compose down 2>/dev/null
-    compose up --detach --no-build "${services[@]}" 2>/dev/null
+    # The production file alone locks no client out.
+    files+=(--file deploy/compose/compose.production.yaml)
+    compose_up
+    expect "after another up" '{"post":"hello","likes":1}' "$(engine_curl 'http://127.0.0.1:8082/v1/posts/hello?consistency=linearizable&timeout=10s')"
+
+    say "the steps of the manual lead to a passing check"
+    run_block_of_manual "$copy" "likewise token admin"
+    compose_up
+    expect "a client without a token" 401 "$(engine_curl -o /dev/null -w '%{http_code}' http://127.0.0.1:8082/v1/posts/hello 2>/dev/null)"
+    run_block_of_manual "$copy" "likewise check"
+    compose down --volumes 2>/dev/null
+}
+
+compose_up() {
+    local node
+    compose up --detach --no-build key likes-1 likes-2 likes-3 prometheus 2>/dev/null
     for node in 1 2 3; do until_true healthy "likewise_likes-${node}_1"; done
     together
-    expect "after another up" '{"post":"hello","likes":1}' "$(engine_curl 'http://127.0.0.1:8082/v1/posts/hello?consistency=linearizable&timeout=10s')"
-    compose down --volumes 2>/dev/null
+}
+
+# Runs the block of commands that contains $2 in the folder $1, where the daemon publishes its ports.
+run_block_of_manual() {
+    local commands
+    commands=$(awk -v RS='```' -v part="$2" 'sub(/^sh\n/, "") && index($0, part)' docs/operating/installing.md)
+    [ -n "$commands" ] || fail "docs/operating/installing.md has no command $2"
+    nsenter --target "$inside" --net env --chdir "$1" "PATH=$work/context:$PATH" bash -euc "$commands"
 }
 
 # Each node has found the others by their names.

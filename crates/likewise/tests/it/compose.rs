@@ -141,6 +141,23 @@ fn each_node_of_compose_has_valid_settings() {
 }
 
 #[test]
+fn only_the_production_file_asks_for_two_copies() {
+    let compose = yaml("compose/compose.yaml");
+    let production = yaml("compose/compose.production.yaml");
+    let flags = flags();
+    for (name, node) in nodes(&compose) {
+        assert!(node["environment"]["LIKEWISE_MIN_COPIES"].is_null(), "{name} has a new default");
+        let added = &production["services"][name]["environment"];
+        assert_eq!(added["LIKEWISE_MIN_COPIES"], "2", "{name}");
+        // A value would lock out the clients of a cluster that has no tokens yet.
+        assert_eq!(added.get("LIKEWISE_TOKENS_FILE"), Some(&Value::Null), "{name}");
+        for variable in added.as_object().unwrap().keys() {
+            assert!(flags.contains_key(variable), "likewise serve has no variable {variable}");
+        }
+    }
+}
+
+#[test]
 fn compose_creates_the_key_file_that_the_nodes_read() {
     let compose = yaml("compose/compose.yaml");
     let key = &compose["services"]["key"];
