@@ -27,7 +27,7 @@ lint: ## Check format and lints
 	.ci/run lint
 
 compose: ## Run three nodes, Prometheus and Grafana by Docker Compose
-	$(DOCKER) compose -f deploy/compose/compose.yaml up --build
+	$(DOCKER) compose -f deploy/compose/compose.yaml -f deploy/compose/compose.production.yaml up --build
 
 image: ## Build the container image
 	$(DOCKER) build -t $(IMAGE) -f deploy/Dockerfile .
@@ -56,8 +56,8 @@ screenshots: lab ## Take the pictures of the documentation anew, in Chromium; ne
 hooks: ## Let git check each commit
 	git config core.hooksPath .githooks
 
-run: minikube-image $(KEY) ## Bring a cluster of three up on minikube
-	$(KUBECTL) apply -k deploy/kubernetes/minikube
+run: minikube-image $(KEY) ## Bring a cluster of three up on minikube, with two copies of each write
+	$(KUBECTL) apply -k deploy/kubernetes/minikube-production
 	$(KUBECTL) rollout status statefulset/likewise --timeout=5m
 	@echo "Likewise is at http://$$($(MINIKUBE) ip):31001; where that can't be reached: $(MINIKUBE) service likewise"
 

@@ -1,7 +1,9 @@
+# The defaults, with which a write has one copy. For production, also pass values-production.yaml.
+
 # For a chart that has this one as an optional dependency, with the condition `likewise.enabled`.
 enabled: true
 
-# Number of nodes. Each has all data, so more nodes tolerate more failures and serve more reads.
+# Number of nodes. Each has all data. To grow beyond three nodes, keep 3 here and add `shards`.
 # With `shards`, the number of nodes in each shard.
 replicas: 3
 # Leave the number of nodes to `kubectl scale` or an autoscaler. `replicas` is then the smallest number that you will run.
@@ -127,6 +129,7 @@ ingress:
   enabled: false
   className: ""
   annotations: {}
+  # The path / also publishes /metrics, which needs no token. "Ingress" in README.md lists the paths that clients need.
   hosts:
     - host: likes.example.org
       path: /

@@ -1,4 +1,4 @@
-# Three nodes with persistent storage. Any one of them can fail.
+# Three nodes with persistent storage, which acknowledge a write after one copy. For production, apply ../production.
 #
 # The cluster key is secret and not part of this repository. Create it here before the first `kubectl apply -k`, or let
 # `make run` do it. Keep it: nodes without it can't join.

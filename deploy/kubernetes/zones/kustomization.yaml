@@ -1,4 +1,4 @@
-# For production: three nodes in three zones, each write on disk in two of them, and no voters.
+# Three nodes in three zones, each write on disk in two of them, and no voters. ../production can build on this overlay.
 #
 # This needs Kubernetes 1.35 or later, which copies the label topology.kubernetes.io/zone of a machine to its pods.
 # "Copies and zones" in docs/operating/kubernetes.md says what to change for an older cluster, or one without zones.

@@ -5,6 +5,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
 DOCUMENTS = ["docs/operating/kubernetes.md", "deploy/helm/likewise/README.md"]
+PRODUCTION_VALUES = "-f deploy/helm/likewise/values-production.yaml"
 BLOCKS: set[str] = {
     commands
     for document in DOCUMENTS
@@ -21,3 +22,8 @@ def block(part: str) -> str:
     assert len(found) == 1, f"{len(found)} blocks of the documents contain {part!r}"
     unused.discard(found[0])
     return found[0]
+
+
+def block_for_two_nodes(part: str) -> str:
+    """A block without the chart's production file, which the documents tell a release of two nodes to leave out."""
+    return block(part).replace(PRODUCTION_VALUES, "")

@@ -105,5 +105,5 @@ def lost_volume(namespace: Namespace) -> None:
 
 
 def lost_memory(namespace: Namespace) -> None:
-    namespace.run(block("keygen deploy/kubernetes").replace("-k deploy/kubernetes/base", "-k deploy/kubernetes/memory"))
+    namespace.run(block("keygen deploy/kubernetes").replace("kubernetes/production", "kubernetes/memory"))
     replace_without_dns(namespace, "likewise-2", "kubectl rollout restart statefulset/likewise")

@@ -7,7 +7,7 @@ import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-from documents import ROOT, block
+from documents import ROOT, block_for_two_nodes
 from load import read, request
 from namespace import Namespace
 from operations import FORGETFUL_UPGRADE, INSTALL, UPGRADE
@@ -96,9 +96,9 @@ def grow(namespace: Namespace) -> None:
     namespace.refuses(f"{UPGRADE} --set 'shards={{a,b}}'", "--set 'shards={0,a,b}'")
     namespace.refuses(f"{UPGRADE} --set 'shards={{0,b}}'", "--set voters=none")
     with while_toggling(namespace):
-        namespace.run(block("voters=none"))
+        namespace.run(block_for_two_nodes("voters=none"))
         pods = pod_ids(namespace)
-        namespace.run(block("shard list"))
+        namespace.run(block_for_two_nodes("shard list"))
         wait_for_shards(namespace, "0,b")
         # This upgrade ends before its Job begins. The next one must still open the shard.
         namespace.refuses(f"{UPGRADE} --set 'shards={{0,b,c}}' --wait --timeout 2s", "UPGRADE FAILED")
@@ -108,10 +108,10 @@ def grow(namespace: Namespace) -> None:
         assert not next_upgrade_has_job(namespace)
         namespace.refuses(f"{FORGETFUL_UPGRADE} {SMALL}", "the list can't be empty")
         namespace.refuses(f"{UPGRADE} --set 'shards={{0,b}}'", NOT_CLOSED)
-        namespace.run(block("shard close c"))
+        namespace.run(block_for_two_nodes("shard close c"))
         wait_for_shards(namespace, "0,b")
         # The selector of the original StatefulSet also matches the pods of the other one.
-        namespace.run(block("storage.size"))
+        namespace.run(block_for_two_nodes("storage.size"))
         assert pods < pod_ids(namespace), "the first pods were replaced"
         for budget in namespace.get("poddisruptionbudgets")["items"]:
             assert budget["status"]["currentHealthy"] == budget["status"]["expectedPods"] == 2, budget

@@ -34,6 +34,8 @@ class Namespace:
             f"kubectl label namespace {self.name} pod-security.kubernetes.io/enforce=restricted\n"
             f"kubectl config set-context --current --namespace {self.name}"
         )
+        # Commands of the documents send this token, which nodes without access control ignore.
+        self.execute("likewise token admin > admin.token")
 
     def say(self, text: str) -> None:
         lines = [f"{time.monotonic() - STARTED:4.0f} s {self.name}: {line}\n" for line in text.splitlines()]

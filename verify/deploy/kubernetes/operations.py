@@ -3,7 +3,7 @@
 import http.client
 import ssl
 
-from documents import ROOT, block
+from documents import ROOT, block, block_for_two_nodes
 from load import Client, read, request, under_load
 from namespace import Namespace
 
@@ -37,10 +37,9 @@ def kustomize(namespace: Namespace) -> None:
         (namespace.folder / "editor").write_text("likewise keygen | grep '^key ' >> \"$1\"")
         namespace.environment["EDITOR"] = "bash editor"
         namespace.run(block("$EDITOR"))
-        namespace.run(block("likewise restore"))
         output = namespace.run(block("kubectl debug"), typed="cat /proc/1/cmdline; exit\n")
         assert "/likewise\0serve" in output, f"the debugger does not see the node:\n{output}"
-        namespace.run(block("--replicas=5"))
+        namespace.run("kubectl scale statefulset/likewise --replicas=5")
         namespace.rolled_out()
         assert len(namespace.pods()) == 5
 
@@ -56,6 +55,7 @@ def helm(namespace: Namespace) -> None:
         namespace.run(block("helm rollback"))
         pods = {pod["metadata"]["uid"] for pod in namespace.pods()}
         namespace.run(block("storage.size"))
+        namespace.run("kubectl scale statefulset/likes-likewise --replicas=4")
         namespace.run(block("externalScaling"))
         namespace.rolled_out()
     sizes = [claim["spec"]["resources"]["requests"]["storage"] for claim in namespace.get("pvc")["items"]]
@@ -75,9 +75,9 @@ def protections(namespace: Namespace) -> None:
         f" -addext basicConstraints=CA:FALSE -addext 'subjectAltName=DNS:*.{domain}'"
     )
     namespace.run(f"{INSTALL} --set replicas=2,voters=none --wait")
-    namespace.run("likewise token admin --add-to tokens > admin")
-    namespace.run("kubectl create secret generic likes-admin --from-file=token=admin")
-    namespace.run(block("tls.secret"))
+    namespace.run(block("likewise token admin"))
+    namespace.run(block_for_two_nodes("auth.tokensSecret"))
+    namespace.run(block_for_two_nodes("tls.secret"))
     assert "1  helm-test" in namespace.run(block("--all-containers"))
     namespace.refuses(f"{FORGETFUL_UPGRADE} --set replicas=2", "would turn off TLS and authentication")
     namespace.refuses(f"{UPGRADE} --set auth.tokensSecret=", "would turn off authentication")
@@ -94,8 +94,9 @@ def protections(namespace: Namespace) -> None:
     assert "name: LIKEWISE_TOKENS_FILE" not in namespace.run(overridden), "the chart overrides extraEnvFrom"
     namespace.run(f"{overridden} --set auth.tokensSecret=")
 
-    namespace.refuses(f"{UPGRADE} --set 'shards={{0,b}}'", "shardJobs.tokenSecret: the nodes check tokens")
-    namespace.run(f"{UPGRADE} --set 'shards={{0,b}}' --set shardJobs.tokenSecret=likes-admin --wait")
+    add_shard = f"{UPGRADE} --set 'shards={{0,b}}'"
+    namespace.refuses(f"{add_shard} --set shardJobs.tokenSecret=", "shardJobs.tokenSecret: the nodes check tokens")
+    namespace.run(f"{add_shard} --wait")
     namespace.refuses(f"{UPGRADE} --set 'shards={{0}}'", "likewise shard close")
     namespace.run(f"{FORGETFUL_UPGRADE} --set 'shards={{0,b}}' --set allowInsecureUpgrade=true")
 
@@ -135,7 +136,8 @@ def copies(namespace: Namespace) -> None:
     assert pods.isdisjoint(pod["metadata"]["uid"] for pod in namespace.pods()), "a pod was not restarted"
     namespace.wait("each node reaches three zones again", lambda: all_report(2, 3))
 
-    namespace.run(f"{UPGRADE} --set settings.min-copies=1,zoneFrom=machine --wait")
+    note = namespace.run(f"{UPGRADE} --set settings.min-copies=1,zoneFrom=machine --wait")
+    assert "lowers `settings.min-copies` from 2 to 1" in note, note
     namespace.rolled_out()
     namespace.wait("the nodes know that they share a machine", lambda: all_report(1, 1))
     namespace.refuses(f"{FORGETFUL_UPGRADE} --set voters=none", "zoneFrom: this upgrade would unset it")

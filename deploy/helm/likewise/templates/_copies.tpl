@@ -23,7 +23,7 @@ topologyKey: kubernetes.io/hostname
 {{- define "likewise.judgeCopies" -}}
 {{- $copies := include "likewise.minCopies" . | int }}
 {{- if gt $copies (int .Values.replicas) }}
-{{- fail (printf "settings.min-copies: each write would need %d nodes of its shard, but replicas is %d; raise replicas, or ask for fewer copies" $copies (int .Values.replicas)) }}
+{{- fail (printf "settings.min-copies: each write would need %d nodes of its shard, but replicas is %d; raise replicas, or ask for fewer copies, as with --set settings.min-copies=1" $copies (int .Values.replicas)) }}
 {{- end }}
 {{- if and (gt $copies 1) .Values.inMemory }}
 {{- fail (printf "settings.min-copies: %d copies need disks, but inMemory is set; unset one of them" $copies) }}

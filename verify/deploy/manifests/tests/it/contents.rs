@@ -33,9 +33,11 @@ fn each_rendering_has_the_expected_objects() {
     assert_eq!(contents("kustomize-base"), base);
     assert_eq!(contents("kustomize-memory"), base);
     assert_eq!(contents("kustomize-zones"), base);
+    assert_eq!(contents("kustomize-production"), base);
     let mut minikube = base.to_vec();
     minikube.insert(4, "Service distributed-likes-service-cluster");
     assert_eq!(contents("kustomize-minikube"), minikube);
+    assert_eq!(contents("kustomize-minikube-production"), minikube);
     let mut chart: Vec<&str> =
         base.into_iter().filter(|object| *object != "Secret likewise-cluster").collect();
     chart[0] = "ConfigMap likewise-installed";
@@ -44,6 +46,7 @@ fn each_rendering_has_the_expected_objects() {
     assert_eq!(contents("helm-default"), chart);
     assert_eq!(contents("helm-memory"), chart);
     assert_eq!(contents("helm-zones"), chart);
+    assert_eq!(contents("helm-production"), chart);
     let added = ["Pod likewise-b-test", "PodDisruptionBudget likewise-b", "StatefulSet likewise-b"];
     let mut grown = [&chart[..], &added[..]].concat();
     grown.sort_unstable();
@@ -87,5 +90,5 @@ fn each_rendering_has_the_expected_objects() {
             "StatefulSet likewise-c",
         ]
     );
-    assert_eq!(rendering_names().len(), 11, "a rendering is missing in this test");
+    assert_eq!(rendering_names().len(), 14, "a rendering is missing in this test");
 }

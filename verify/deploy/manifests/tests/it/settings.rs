@@ -139,7 +139,8 @@ fn the_first_nodes_are_voters() {
 
 #[test]
 fn copies_and_zones_are_set_only_on_request_and_then_bind_the_scheduler() {
-    for rendering in renderings() {
+    // The next test covers the production files.
+    for rendering in renderings().into_iter().filter(|it| !it.name.ends_with("-production")) {
         let expected = match rendering.name.as_str() {
             "kustomize-zones" | "helm-zones" => Some((2, "zone-0", "topology.kubernetes.io/zone")),
             "helm-everything" => Some((3, "machine-0", "kubernetes.io/hostname")),
@@ -156,6 +157,28 @@ fn copies_and_zones_are_set_only_on_request_and_then_bind_the_scheduler() {
         let key = required.map(|rule| text(&rule["topologyKey"]));
         assert_eq!(key, expected.map(|it| it.2), "{}", rendering.name);
         assert_eq!(required.and_then(|it| it["minDomains"].as_u64()), copies, "{}", rendering.name);
+    }
+}
+
+/// Any other change could lock out the clients of a running cluster, or keep its pods from starting.
+#[test]
+fn a_production_file_changes_only_the_number_of_copies() {
+    for (before, after) in [
+        ("helm-default", "helm-production"),
+        ("kustomize-base", "kustomize-production"),
+        ("kustomize-minikube", "kustomize-minikube-production"),
+    ] {
+        let before = rendering(before);
+        let after = rendering(after);
+        let mut expected = variables(&before);
+        expected.insert("LIKEWISE_MIN_COPIES".to_owned(), "2".to_owned());
+        assert_eq!(variables(&after), expected, "{}", after.name);
+        let spread = "topologySpreadConstraints";
+        assert_eq!(after.pod()[spread], before.pod()[spread], "{}", after.name);
+        for volume in list(&after.pod()["volumes"]) {
+            let is_old = list(&before.pod()["volumes"]).any(|old| old == volume);
+            assert!(is_old || volume["secret"]["optional"] == true, "{}: {volume}", after.name);
+        }
     }
 }
 

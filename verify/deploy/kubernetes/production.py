@@ -1,0 +1,99 @@
+"""Scenarios with the production files: a new cluster passes `likewise check`, and a running one keeps its clients."""
+
+import json
+
+from documents import PRODUCTION_VALUES, block
+from load import read, request, under_load
+from namespace import Namespace
+from operations import INSTALL
+
+# The script `run` gives this tag to the image of the previous release.
+PREVIOUS_TAG = "0.1.0"
+BACKUP_CLAIM = """
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: backups}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+"""
+
+
+def wait_for_findings(namespace: Namespace, expected: set[str]) -> None:
+    """Waits until `likewise check` has exactly these findings at every node."""
+
+    def findings(address: str) -> set[str]:
+        output = namespace.execute(
+            f"likewise check --json --url http://{address} --token-file admin.token 2> /dev/null || [ $? = 1 ]"
+        )
+        return {finding["name"] for finding in json.loads(output)["findings"]}
+
+    def are_expected() -> bool:
+        found = [findings(address) for address in namespace.addresses()]
+        namespace.say(f"findings: {found}")
+        return found == [expected] * 3
+
+    namespace.wait(f"the findings are {sorted(expected)}", are_expected)
+
+
+def turn_on_tokens(namespace: Namespace, commands: str) -> None:
+    wait_for_findings(namespace, {"open-node", "no-backup"})
+    namespace.run(block("likewise token admin"))
+    namespace.run(commands)
+    for address in namespace.addresses():
+        assert request(address, "PUT", "/v1/posts/hello/likes/ann")[0] == 401
+        namespace.run(f"likewise like hello ann --url http://{address} --token-file web.token")
+    wait_for_findings(namespace, {"no-backup"})
+
+
+def checked_helm(namespace: Namespace) -> None:
+    namespace.run(block("/likewise\nhelm test"))
+    namespace.rolled_out()
+    turn_on_tokens(namespace, block("auth.tokensSecret"))
+    # This cluster has no S3, so the backup goes to a volume.
+    (namespace.folder / "claim.yaml").write_text(BACKUP_CLAIM)
+    (namespace.folder / "backup.yaml").write_text("backup: {target: /backup/likes, claim: backups}")
+    namespace.run("kubectl apply -f claim.yaml")
+    namespace.run(block("backup.yaml"))
+    wait_for_findings(namespace, set())
+    namespace.say(namespace.run(block("/likewise check").replace("likewise-0", "likes-likewise-0")))
+
+
+def checked_kustomize(namespace: Namespace) -> None:
+    namespace.run(block("keygen deploy/kubernetes"))
+    turn_on_tokens(namespace, block("likewise-access"))
+    namespace.run(block("/likewise backup"))
+    wait_for_findings(namespace, set())
+    namespace.say(namespace.run(block("/likewise check")))
+    namespace.run(block("likewise restore"))
+
+    namespace.run("kubectl delete secret/likewise-access pod/likewise-2")
+    namespace.wait("a node without its tokens exits", lambda: namespace.container("likewise-2").get("restartCount"))
+    assert "/etc/likewise/access/tokens" in namespace.run("kubectl logs likewise-2")
+
+
+def adopt(namespace: Namespace, upgrade: str) -> None:
+    """One command brings the new release and the second copy, while a client without a token goes on."""
+
+    def copies() -> list[int]:
+        return [read(address, "/v1/cluster")["copies"]["min"] for address in namespace.addresses()]
+
+    namespace.rolled_out()
+    assert copies() == [1, 1, 1]
+    with under_load(namespace):
+        namespace.run(upgrade)
+        namespace.rolled_out()
+    assert copies() == [2, 2, 2]
+    wait_for_findings(namespace, {"open-node", "no-backup"})
+
+
+def adopt_helm(namespace: Namespace) -> None:
+    namespace.run(f"{INSTALL} --set image.tag={PREVIOUS_TAG},monitoring.enabled=true")
+    upgrade = block(f"{PRODUCTION_VALUES} --reset-then-reuse-values --wait\n").strip()
+    adopt(namespace, f"{upgrade} --set image.tag=")
+
+
+def adopt_kustomize(namespace: Namespace) -> None:
+    keygen, upgrade = block("keygen deploy/kubernetes").split("\n", 1)
+    namespace.run(keygen)
+    use_previous = f"sed 's/image: likewise:.*/image: likewise:{PREVIOUS_TAG}/'"
+    namespace.run(f"kubectl kustomize deploy/kubernetes/base | {use_previous} | kubectl apply -f -")
+    adopt(namespace, upgrade)
