@@ -20,7 +20,7 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     report.find(Name::MoveInProgress, &survey.with(|facts| facts.is_moving), texts);
     find_unsafe_storage(survey, report);
     let answer = match survey.running().filter_map(Member::min_copies).min() {
-        Some(copies @ 2..) => format!("Yes, {copies} zones store it first."),
+        Some(copies @ 2..) => format!("Yes, {copies} nodes store it first."),
         _ => "Yes, as long as the disk lasts.".to_owned(),
     };
     report.answer(Question::Clicks, answer);
