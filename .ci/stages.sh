@@ -10,7 +10,7 @@ change=(dependencies tidy lint build test examples clients drills simulator)
 release=(
     smoke clusters long-clusters long-drills wheels npm nextjs mirror imports s3 browser history fuzz harness counts macos model
     schedules manifests proxies generated-clients redis-clients http2-clients bench update compatibility package image kubernetes
-    long-simulator
+    cluster-guide long-simulator
 )
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
 computing=(lint counts simulator macos model schedules long-simulator)
@@ -20,7 +20,7 @@ build_ahead() {
     case $1 in
         smoke | wheels | npm | nextjs | long-clusters | mirror | imports | long-drills | s3) use_optimized_binary ;;
         browser) use_optimized_binary && .ci/lab ;;
-        proxies | generated-clients | redis-clients | http2-clients | bench | package | image) use_release_binary ;;
+        proxies | generated-clients | redis-clients | http2-clients | bench | package | image | cluster-guide) use_release_binary ;;
         update) use_release_binary && .ci/previous-release && .ci/previous-release 0.2.0 ;;
         compatibility | kubernetes) use_release_binary && .ci/previous-release ;;
     esac
@@ -215,5 +215,6 @@ stage_generated_clients() { use_release_binary; verify/interop/generated-clients
 stage_redis_clients() { use_release_binary; verify/interop/redis-clients/run; }
 stage_http2_clients() { use_release_binary; verify/interop/http2-clients/run; }
 stage_package() { verify/deploy/package/run; }
+stage_cluster_guide() { use_release_binary; verify/deploy/cluster-guide/run; }
 stage_image() { verify/deploy/image/run; }
 stage_kubernetes() { use_release_binary; verify/deploy/kubernetes/run; }

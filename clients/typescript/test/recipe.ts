@@ -108,7 +108,7 @@ test(`the recipe for a blog works behind ${PROXY}`, async (t) => {
   equal(script.headers()["content-encoding"], "gzip");
   await openDashboard(t);
 
-  follow("7.");
+  follow("7.", "8.");
   await moveToNewServer(reader);
   await shows(reader, "body", "[Like] 👍: 0 ❤️: 0 [🎉: 1]");
   await click(reader, "like-reactions", "🎉");
