@@ -34,7 +34,7 @@ jobs:
           - stages: build test examples clients clusters drills simulator
           - stages: smoke wheels npm nextjs history fuzz harness model schedules long-simulator counts
           - stages: long-clusters long-drills mirror imports s3 browser
-          - stages: proxies generated-clients redis-clients http2-clients bench package image
+          - stages: proxies generated-clients redis-clients http2-clients bench package image cluster-guide
           - stages: update compatibility
     steps:
       - uses: actions/checkout@v6
