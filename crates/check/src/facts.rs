@@ -41,8 +41,8 @@ pub struct Setup {
     pub expect_nodes: usize,
     /// Whether the node has no access control.
     pub is_open: bool,
-    /// Whether the node listens for clients on an address that other machines can reach.
-    pub has_exposed_client_port: bool,
+    /// The addresses for clients that other machines can reach.
+    pub exposed_addresses: Vec<String>,
     /// Whether the node listens for peers on such an address.
     pub has_exposed_cluster_port: bool,
     /// Whether the node listens for peers, and has no cluster key.

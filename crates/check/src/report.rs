@@ -77,6 +77,10 @@ impl Report {
     #[must_use]
     pub fn copy_warnings(&self) -> Vec<String> {
         use Name::*;
+        // Zones don't matter to writes that wait for no copy.
+        if self.has(OneCopy) {
+            return Vec::new();
+        }
         self.warnings(&[CopiesDiffer, TooManyNodes, OneZone, NoSpareZone, ZoneMissing])
     }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use crate::{Config, args};
 
-/// The variable of the client commands that looks like the setting for the tokens file.
+/// The variable of the client commands that looks like the setting for the tokens file. Only an open node warns of it.
 const OF_CLIENTS: &str = "LIKEWISE_TOKEN_FILE";
 
 /// A setting with at least so many letters is recognized with two typing errors. A shorter one is recognized with one.
@@ -17,7 +17,7 @@ const LONG_NAME: usize = "LIKEWISEMINCOPIES".len();
 #[must_use]
 pub fn warnings(config: &Config) -> Vec<String> {
     let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
-    let is_for_clients = |name: &String| config.access.tokens_file.is_some() && name == OF_CLIENTS;
+    let is_for_clients = |name: &String| !config.access.is_open() && name == OF_CLIENTS;
     warnings_about(&names.filter(|name| !is_for_clients(name)).collect())
 }
 

@@ -506,7 +506,9 @@ impl Shared {
         let members = self.members.lock().clone();
         let is_member = |id| members.iter().any(|member| member.identity.node == id);
         // A node that has gone back to release 0.6.0 would never replace its facts.
-        self.facts.retain(|id| if id == node { metadata.takes_facts } else { is_member(id) });
+        if !metadata.takes_facts {
+            self.facts.forget(node);
+        }
         self.peer_metadata.keep(node, metadata, is_member);
     }
 

@@ -248,7 +248,7 @@ const polling = poll(
     labelSample(cluster);
     showVerdict(cluster);
     showFacts(cluster);
-    showWarnings(cluster, metrics.isFull(), metrics.isOverloaded());
+    showWarnings(cluster, page !== null && metrics.isFull(), page !== null && metrics.isOverloaded());
     showMembers(cluster);
     showNodes(cluster);
     // The module shows its panel, once.

@@ -1,9 +1,10 @@
 //! Who can get in?
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use likewise_api::check::names::{Name, Question};
-use likewise_api::wording::counted;
+use likewise_api::wording::{counted, listed};
 
 use super::{Texts, names};
 use crate::facts::Shared;
@@ -99,10 +100,19 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
 }
 
 fn find_open_ports(survey: &Survey, is_guarded: bool, report: &mut Report) {
-    let open = survey
-        .with(|facts| facts.setup.is_open && (is_guarded || facts.setup.has_exposed_client_port));
+    let open = survey.with(|facts| {
+        facts.setup.is_open && (is_guarded || !facts.setup.exposed_addresses.is_empty())
+    });
+    let facts = open.iter().filter_map(|member| member.facts.as_ref());
+    let exposed: BTreeSet<String> =
+        facts.flat_map(|facts| facts.setup.exposed_addresses.clone()).collect();
+    let addresses = if exposed.is_empty() {
+        String::new()
+    } else {
+        format!(" ({})", listed(exposed.into_iter()))
+    };
     let texts = Texts {
-        problem: "A client needs no token at NODES.",
+        problem: &format!("A client needs no token at NODES{addresses}."),
         harm: "Anyone who reaches such a node can change and delete all likes, and stop the node.",
         remedy: if is_guarded {
             "Restart NODES with the --tokens-file and the other settings for access that the other nodes have."

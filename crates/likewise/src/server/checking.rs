@@ -94,12 +94,13 @@ impl Checker {
 
     fn publish(&self) {
         let config = &self.config;
+        let for_clients = [Some(config.http), config.redis].into_iter().flatten();
+        let exposed = for_clients.filter(|&address| is_exposed(address));
         let certificate_end = self.api.tls.as_ref().and_then(|tls| tls.now().end);
         self.cluster.publish_facts(Setup {
             expect_nodes: config.expect_nodes,
             is_open: config.access.is_open(),
-            has_exposed_client_port: is_exposed(config.http)
-                || config.redis.is_some_and(is_exposed),
+            exposed_addresses: exposed.map(|address| address.to_string()).collect(),
             has_exposed_cluster_port: config
                 .cluster
                 .as_ref()

@@ -60,12 +60,32 @@ fn a_first_try_lacks_only_a_backup_and_raises_no_alert_for_that() {
 }
 
 #[test]
-fn a_page_for_a_follower_counts_as_a_backup_and_unsafe_storage_is_found() {
+fn a_follower_counts_as_a_backup_once_it_has_caught_up() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(folder.path(), &[]);
+    for post in ["p", "q", "r"] {
+        output(&node.url, &["like", post, "ann"]);
+    }
+    let mut cursor = "start".to_owned();
+    loop {
+        assert_eq!(findings(&node, &[]), ["no-backup"]);
+        let page =
+            ureq::get(format!("{}/v1/backup?limit=1&after={cursor}", node.url)).call().unwrap();
+        if page.headers()["likewise-more"] == "false" {
+            break;
+        }
+        cursor = page.headers()["likewise-next"].to_str().unwrap().to_owned();
+    }
+    assert_ne!(cursor, "start");
+    assert!(findings(&node, &[]).is_empty());
+}
+
+#[test]
+fn unsafe_storage_is_found() {
     for (flag, expected) in [("--durability=never", "no-syncs"), ("--in-memory", "in-memory")] {
         let folder = tempfile::tempdir().unwrap();
         let node = Node::start(folder.path(), &[flag]);
-        ureq::get(format!("{}/v1/backup?after=start", node.url)).call().unwrap();
-        assert_eq!(findings(&node, &[]), [expected]);
+        assert_eq!(findings(&node, &["--accept=no-backup"]), [expected]);
     }
 }
 

@@ -51,7 +51,7 @@ fn a_node_takes_writes_only_while_it_reaches_another_zone() {
     assert!(unavailable(&client(&first).get("/readyz"), "not-ready").contains("min-copies is 2"));
     assert_eq!(client(&first).get("/readyz/reads").json()["writable"], false);
     assert_eq!(client(&first).get("/v1/changes").status, 200);
-    assert!(run(&first.url, &["members"]).stdout.contains("Writes are refused."));
+    assert!(run(&first.url, &["members"]).stdout.contains("warning: This node refuses writes"));
 
     let mut second = setup("b1", folder.path()).join(&first.address).start();
     first.wait_for_log("this node reaches enough zones");

@@ -20,6 +20,9 @@ use crate::node::clock::since_1970;
 /// How often a node tells its time. The periods are those of the wall clock, so a large jump of that clock begins a new one.
 const CLOCK_PERIOD: Duration = Duration::from_secs(20);
 
+/// Older facts are those of a peer that has gone. Removing them bounds the memory.
+const FACTS_AGE_MAX: Duration = Duration::from_secs(300);
+
 /// The facts of this node and of its peers.
 #[derive(Default)]
 pub(crate) struct KnownFacts {
@@ -70,15 +73,14 @@ impl KnownFacts {
 
     /// Keeps the facts of a peer. An unreadable message makes them unknown, and does not break the link.
     pub(super) fn receive(&self, peer: NodeId, message: &[u8]) {
-        match serde_json::from_slice(message) {
-            Ok(message) => self.of_peers.lock().insert(peer, (message, Instant::now())),
-            Err(_) => self.of_peers.lock().remove(&peer),
-        };
+        let Ok(message) = serde_json::from_slice(message) else { return self.forget(peer) };
+        let mut peers = self.of_peers.lock();
+        peers.retain(|_, (_, received)| received.elapsed() < FACTS_AGE_MAX);
+        peers.insert(peer, (message, Instant::now()));
     }
 
-    /// Forgets the facts of all other peers.
-    pub(super) fn retain(&self, is_kept: impl Fn(NodeId) -> bool) {
-        self.of_peers.lock().retain(|&peer, _| is_kept(peer));
+    pub(super) fn forget(&self, peer: NodeId) {
+        self.of_peers.lock().remove(&peer);
     }
 
     /// The facts of a peer, and the seconds by which its clock is ahead.
@@ -136,7 +138,7 @@ impl Cluster {
         self.0.publish_facts();
     }
 
-    /// Notes that this node has served a whole backup, or a page of a continuous backup.
+    /// Notes that this node has served a whole backup, or the page with which a continuous backup has caught up.
     pub fn note_served_backup(&self) {
         let previous = self.0.facts.backup_served.lock().replace(Instant::now());
         // A script may check the cluster at another node right after its first backup.

@@ -194,4 +194,9 @@ fn an_open_node_takes_changes_from_its_own_pages_and_through_a_proxy() {
         }
         assert!(request.send_empty().is_ok(), "{headers:?}");
     }
+    let mut bare_nginx = served.client();
+    bare_nginx.send(
+        b"PUT /v1/posts/p/likes/bob HTTP/1.0\r\nHost: node\r\nOrigin: http://intranet\r\n\r\n",
+    );
+    assert_eq!(bare_nginx.answer("PUT").status, 200);
 }

@@ -83,7 +83,8 @@ async fn page<const N: usize>(
     let header = Header { cluster, node, begun: now_millis(), ..Header::default() };
     let (page, unavailable, _permit) =
         pages::read(api, parameters, &[question::WantedItems::Entries]).await?;
-    if unavailable.is_empty() {
+    // A follower that fails before it has caught up has no backup.
+    if !page.more && !page.is_replaying() && unavailable.is_empty() {
         api.cluster.note_served_backup();
     }
     let unavailable = Some(unavailable.join(",")).filter(|names| !names.is_empty());

@@ -3,6 +3,7 @@
 use axum::http::StatusCode;
 use axum::response::Response;
 use likewise_api::check::CheckAnswer;
+use likewise_api::check::names::Name;
 use likewise_api::cluster::{
     ClusterAnswer, CopiesAnswer, LeaveAnswer, MemberAnswer, ShardAnswer, VoterAnswer,
 };
@@ -47,14 +48,18 @@ fn shard_answer(shard: ShardView) -> ShardAnswer {
 }
 
 fn copies_answer(api: &Api, report: &Report) -> CopiesAnswer {
-    let min = api.node.copy_status().wanted;
+    let status = api.node.copy_status();
+    let min = status.wanted;
+    // If all nodes share a zone, the advice to start or reconnect them would mislead.
+    let shortage = status.shortage().filter(|_| !report.has(Name::OneZone));
+    let refusal = shortage.map(|shortage| format!("This node refuses writes: {shortage}."));
     let zones = api.cluster.usable_zones();
     CopiesAnswer {
         min,
         zones,
         spare_zones: zones.saturating_sub(min),
         settings_differ: report.copy_settings_differ(),
-        warnings: report.copy_warnings(),
+        warnings: refusal.into_iter().chain(report.copy_warnings()).collect(),
     }
 }
 

@@ -3,6 +3,7 @@
 //! CORS only hides the response from such a page: a browser sends a POST with plain text without asking first. With access
 //! control, the page lacks a token. Without it, the browser of a developer would let any site write to their node.
 
+use axum::http::Version;
 use axum::http::header::{HOST, ORIGIN};
 use axum::http::request::Parts;
 
@@ -19,7 +20,9 @@ pub(crate) fn check(cors: Option<&CorsOrigins>, request: &Parts) -> Result<(), A
     let headers = &request.headers;
     let Some(origin) = headers.get(ORIGIN) else { return Ok(()) };
     let is_allowed = cors.is_some_and(|cors| cors.allowed(Some(origin)).is_some());
-    let is_forwarded = FORWARDING_HEADERS.iter().any(|&name| headers.contains_key(name));
+    // No browser speaks HTTP/1.0, but nginx does if it has no settings for its headers.
+    let is_forwarded = request.version == Version::HTTP_10
+        || FORWARDING_HEADERS.iter().any(|&name| headers.contains_key(name));
     let origin = String::from_utf8_lossy(origin.as_bytes());
     if is_allowed || is_forwarded || is_own(&origin, request) {
         return Ok(());
