@@ -1,6 +1,7 @@
 //! All that one node knows about its cluster. This is the input of the rules.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use likewise_replica::cluster::copies::CopySettings;
@@ -17,7 +18,9 @@ pub struct Survey {
     /// The addresses in `--join`, if the node has looked for a peer there for a while, and knows none.
     pub silent_seeds: Vec<String>,
     /// The address of a peer that the node has just refused or could not link to, and the cause.
-    pub failed_contact: Option<String>,
+    pub failed_contact: Option<(SocketAddr, String)>,
+    /// The names in `--voters`.
+    pub voters: Vec<String>,
 }
 
 /// One node.
@@ -27,6 +30,8 @@ pub struct Member {
     pub name: String,
     /// Its id.
     pub id: String,
+    /// Its cluster address.
+    pub address: Option<SocketAddr>,
     /// Its shard, if the cluster has shards and the member has told its own.
     pub shard: Option<String>,
     /// Whether it is down, or has no links with the node that makes the survey.

@@ -151,6 +151,29 @@ fn a_shard_whose_nodes_have_all_left_is_missed() {
 }
 
 #[test]
+fn the_running_voters_must_be_a_majority_with_one_to_spare() {
+    for (voters, expected) in [
+        ("n0,n1,n2", vec![]),
+        ("n0,n1", vec![NoSpareVoter]),
+        ("n0,n1,n2,n3,n4", vec![NoSpareVoter]),
+        ("a,b,c", vec![NoSpareVoter]),
+    ] {
+        let survey =
+            Survey { voters: voters.split(',').map(str::to_owned).collect(), ..cluster(3) };
+        assert_eq!(found(&survey), expected, "{voters}");
+    }
+}
+
+#[test]
+fn a_node_that_is_down_does_not_hide_the_lack_of_a_backup() {
+    let findings = found_after(|node| {
+        node.is_unreachable = true;
+        node.facts = None;
+    });
+    assert_eq!(findings, [NodeDown, NoSpareZone, NoBackup]);
+}
+
+#[test]
 fn the_manual_explains_each_name() {
     let manual = include_str!("../../../docs/operating/check.md");
     for name in Name::ALL {

@@ -38,7 +38,7 @@ pub struct TlsFiles {
 #[derive(Debug)]
 pub struct Identity {
     pub(crate) config: Arc<ServerConfig>,
-    /// When the certificate ends. `None` if that can't be read, which does not keep the node from using the certificate.
+    /// The earliest end of a certificate in the chain. `None` if no end can be read, which is no reason to refuse the file.
     pub end: Option<SystemTime>,
 }
 
@@ -102,8 +102,11 @@ pub fn watch(files: TlsFiles, reloader: &mut Reloader) -> Result<Reloaded<Identi
 
 fn load(files: &TlsFiles) -> Result<Identity, TlsError> {
     let certificates = certificates(&files.certificate)?;
-    let own = x509_cert::Certificate::from_der(&certificates[0]).ok();
-    let end = own.map(|own| own.tbs_certificate.validity.not_after.to_system_time());
+    let chain =
+        certificates.iter().filter_map(|bytes| x509_cert::Certificate::from_der(bytes).ok());
+    let end = chain
+        .map(|certificate| certificate.tbs_certificate.validity.not_after.to_system_time())
+        .min();
     let key = key(&files.key)?;
     let pair = |source| TlsError::Pair { files: files.clone(), source };
     let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))

@@ -95,6 +95,7 @@ names! {
         OneZone "one-zone",
         NoSpareZone "no-spare-zone",
         ZoneMissing "zone-missing",
+        NoSpareVoter "no-spare-voter",
         NoExpectNodes "no-expect-nodes",
     }
     Access {

@@ -132,8 +132,8 @@ fn find_open_ports(survey: &Survey, is_guarded: bool, report: &mut Report) {
         remedy: if survey.open_shards.is_empty() {
             "Create a key with `likewise keygen FILE`. Stop all nodes, and start them with --cluster-key-file FILE."
         } else {
-            "The key decides which shard has a post. So start a new cluster with --cluster-key-file, and move the likes \
-             there with `likewise backup` and `likewise restore`."
+            "The key decides which shard has a post. So start a new cluster with --cluster-key-file, stop all writes, and \
+             move the likes there with `likewise backup` and `likewise restore`."
         },
     };
     report.find(Name::NoClusterKey, &keyless, texts);

@@ -16,7 +16,7 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
         return;
     }
     report.answers.insert(Question::Backup, None);
-    if survey.members.iter().any(|member| member.facts.is_none()) {
+    if survey.running().any(|member| member.facts.is_none()) {
         return;
     }
     report.may_have_forgotten_backup =

@@ -10,7 +10,7 @@ use crate::survey::{Member, Shard, Survey};
 pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     find_too_few_copies(survey, report);
     for shard in survey.shards() {
-        find_too_many_nodes(&shard, report);
+        find_too_many_nodes(&shard, survey, report);
     }
     let texts = Texts {
         problem: "Posts are moving between shards, on NODES.",
@@ -40,19 +40,30 @@ fn find_too_few_copies(survey: &Survey, report: &mut Report) {
         let texts = Texts {
             problem: "A click is acknowledged with only one copy, on NODES.",
             harm: "Unlikes can be lost whenever a node lags, and likes can be lost with a disk.",
-            remedy: "Run three nodes, or three in each shard, and restart them one by one with --min-copies 2.",
+            remedy: "Run three nodes, or three in each shard, with different values of --zone or with none. Then restart them \
+                     one by one with --min-copies 2.",
         };
         report.find(Name::OneCopy, members, texts);
     }
 }
 
 /// A click learns of the previous one only if the two have a node in common. So the copies must be a majority.
-fn find_too_many_nodes(shard: &Shard<'_>, report: &mut Report) {
+fn find_too_many_nodes(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
     let copies = shard.min_copies();
     let nodes_max = copies.saturating_mul(2) - 1;
     if copies == 1 || shard.members.len() <= nodes_max {
         return;
     }
+    let remedy = if survey.voters.is_empty() {
+        "Remove the extra nodes with `likewise leave`, or with `likewise forget` if they are down. To grow, add shards \
+         of three nodes.".to_owned()
+    } else {
+        format!(
+            "Remove the extra nodes from --voters, and then with `likewise leave`. Or set --min-copies {}, if you have more \
+             zones than that. A cluster with voters can't grow by shards of three.",
+            shard.members.len() / 2 + 1
+        )
+    };
     let texts = Texts {
         problem: &format!(
             "{} has {} nodes (NODES), but with min-copies {copies}, a click stands only on up to {nodes_max} nodes.",
@@ -60,13 +71,18 @@ fn find_too_many_nodes(shard: &Shard<'_>, report: &mut Report) {
             shard.members.len()
         ),
         harm: "An unlike can be lost if the nodes that store it have all missed the like.",
-        remedy: "Remove the extra nodes with `likewise leave`, or with `likewise forget` if they are down. To grow, add \
-                 shards of three nodes.",
+        remedy: &remedy,
     };
     report.find(Name::TooManyNodes, &shard.members, texts);
 }
 
 fn find_unsafe_storage(survey: &Survey, report: &mut Report) {
+    let keeping_likes = if survey.shards().iter().all(|shard| shard.running().count() > 1) {
+        "Change one node at a time, and wait until `likewise members` at that node shows it in sync."
+    } else {
+        "Before that, stop all writes and run `likewise backup`. Afterwards, run `likewise restore`. If the old folder \
+         has a file anonymous.key, the new folder needs that file too."
+    };
     for (storage, members) in survey.grouped_by(|member| Some(member.copies.as_ref()?.storage)) {
         match storage {
             Storage::SyncedDisk => {}
@@ -82,8 +98,7 @@ fn find_unsafe_storage(survey: &Survey, report: &mut Report) {
                 let texts = Texts {
                     problem: "The likes are only in memory on NODES.",
                     harm: "A node loses them when it stops.",
-                    remedy: "Save the likes with `likewise backup`, restart NODES without --in-memory, and run \
-                             `likewise restore`.",
+                    remedy: &format!("Restart NODES without --in-memory. {keeping_likes}"),
                 };
                 report.find(Name::InMemory, &members, texts);
             }
@@ -95,8 +110,9 @@ fn find_unsafe_storage(survey: &Survey, report: &mut Report) {
         let texts = Texts {
             problem: &format!("On NODES, the data folder {folder}."),
             harm: "The node's likes are lost with the folder.",
-            remedy: "Save the likes with `likewise backup`. Then mount a lasting volume there, or set --data to a folder \
-                     on one, and run `likewise restore`.",
+            remedy: &format!(
+                "Mount a lasting volume there, or set --data to a folder on one. {keeping_likes}"
+            ),
         };
         report.find(Name::FolderNotLasting, &members, texts);
     }

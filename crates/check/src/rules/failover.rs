@@ -20,10 +20,11 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
         find_too_few_expected(shard, report);
     }
     find_missing_zones(survey, report);
+    find_no_spare_voter(survey, report);
     let answer = if survey.is_single_node() {
         "A single node has no stand-in."
     } else if shards.iter().any(|shard| shard.running().count() < 2) {
-        "Not the only node of a shard."
+        "Not in every shard."
     } else {
         "Yes, the other nodes go on."
     };
@@ -82,7 +83,7 @@ fn usable_zones(shard: &Shard<'_>, wanted: usize) -> usize {
     // A node may reach fewer zones than its peers do, if only one line is cut. A node that is not current has its own finding.
     let current = facts.filter(|facts| facts.not_current.is_none());
     let of_worst_node = current.map(|facts| facts.zones).min().unwrap_or(existing);
-    existing.min(of_best_node).min(of_worst_node.max(wanted))
+    of_worst_node.min(existing).max(wanted).min(of_best_node)
 }
 
 fn find_too_few_expected(shard: &Shard<'_>, report: &mut Report) {
@@ -114,4 +115,27 @@ fn find_missing_zones(survey: &Survey, report: &mut Report) {
         remedy: "Set --zone on NODES.",
     };
     report.find(Name::ZoneMissing, &without_zone, texts);
+}
+
+fn find_no_spare_voter(survey: &Survey, report: &mut Report) {
+    let is_running = |voter: &&String| survey.running().any(|member| member.name == **voter);
+    let running = survey.voters.iter().filter(is_running).count();
+    let majority = survey.voters.len() / 2 + 1;
+    let is_enough = running > majority || (running == majority && survey.is_single_node());
+    if survey.voters.is_empty() || is_enough {
+        return;
+    }
+    let texts = Texts {
+        problem: &format!(
+            "The running nodes (NODES) include {running} of the voters {}, and a majority takes {majority}.",
+            survey.voters.join(",")
+        ),
+        harm: if running == majority {
+            "The loss of one more voter would stop the requests with the consistency quorum or linearizable."
+        } else {
+            "Requests with the consistency quorum or linearizable fail."
+        },
+        remedy: "Start all voters. --voters must have the names of at least three nodes.",
+    };
+    report.find(Name::NoSpareVoter, &survey.running().collect::<Vec<_>>(), texts);
 }

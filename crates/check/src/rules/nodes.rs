@@ -17,11 +17,10 @@ const CHECK_NETWORK: &str = "check that the cluster port is open for TCP and UDP
 
 pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     find_unreachable(survey, report);
-    if survey.silent_seeds.is_empty() {
-        for shard in survey.shards() {
-            find_missing(&shard, survey, report);
-        }
-    } else {
+    for shard in survey.shards() {
+        find_missing(&shard, survey, report);
+    }
+    if !survey.silent_seeds.is_empty() {
         find_silent_seeds(survey, report);
     }
     find_sick(survey, report);
@@ -37,15 +36,29 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
 
 /// A further sentence for a finding about absent nodes. Anyone can send a packet, so a failed contact is no finding itself.
 fn likely_cause(survey: &Survey) -> String {
-    let sentence = |failure| format!(" The last contact that failed was with {failure}.");
+    let sentence = |(address, cause): &(_, _)| {
+        format!(" The last contact that failed was with {address}: {cause}.")
+    };
     survey.failed_contact.as_ref().map(sentence).unwrap_or_default()
 }
 
 fn find_unreachable(survey: &Survey, report: &mut Report) {
     for member in survey.members.iter().filter(|member| member.is_unreachable) {
+        let has_failed_last = survey
+            .failed_contact
+            .as_ref()
+            .is_some_and(|(address, _)| member.address == Some(*address));
+        let cause = if has_failed_last { likely_cause(survey) } else { String::new() };
+        let has_posts =
+            member.shard.as_ref().is_some_and(|shard| survey.open_shards.contains(shard));
+        let is_shard_lost = has_posts && survey.running().all(|other| other.shard != member.shard);
         let texts = Texts {
-            problem: &format!("NODES is down, or can't be reached.{}", likely_cause(survey)),
-            harm: "New likes have one copy less.",
+            problem: &format!("NODES is down, or can't be reached.{cause}"),
+            harm: if is_shard_lost {
+                "No other node of its shard answers, so the posts of that shard can't be read or liked. Keep its data folder."
+            } else {
+                "New likes have one copy less."
+            },
             remedy: &format!(
                 "Start NODES. If it runs, {CHECK_NETWORK}. If it will not return, run `likewise forget {}`.",
                 member.id
@@ -67,7 +80,7 @@ fn find_missing(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
         });
     }
     let expected = shard.running().filter_map(Member::expect_nodes).max().unwrap_or(0);
-    if shard.members.len() >= expected {
+    if shard.members.len() >= expected || !survey.silent_seeds.is_empty() {
         return;
     }
     let texts = Texts {
@@ -131,8 +144,8 @@ fn find_same_names(survey: &Survey, report: &mut Report) {
         let texts = Texts {
             problem: &format!("{} running nodes have the name {name}.", members.len()),
             harm: "The cluster can mistake one of them for the replacement of the other.",
-            remedy: "A data folder keeps its name. So stop one of these nodes with `likewise leave`, and start it with \
-                     another --name and a new data folder.",
+            remedy: "A data folder keeps its name. So add a node with another --name to the shard of one of them. When \
+                     `likewise members` at the new node shows it in sync, stop the old node with `likewise leave`.",
         };
         report.find(Name::SameName, members, texts);
     }
@@ -159,7 +172,7 @@ fn find_wrong_clocks(survey: &Survey, report: &mut Report) {
     let mut clocks: Vec<(i64, &Member)> =
         survey.running().filter_map(|member| Some((member.clock_lead?, member))).collect();
     clocks.sort_by_key(|&(lead, _)| lead);
-    let Some(&(median, _)) = clocks.get(clocks.len() / 2) else { return };
+    let Some(&(median, reference)) = clocks.get(clocks.len() / 2) else { return };
     for (lead, member) in clocks {
         let difference = lead.abs_diff(median);
         if difference <= CLOCK_DIFFERENCE_MAX {
@@ -168,7 +181,8 @@ fn find_wrong_clocks(survey: &Survey, report: &mut Report) {
         let direction = if lead > median { "ahead of" } else { "behind" };
         let texts = Texts {
             problem: &format!(
-                "The clock of NODES is {difference} s {direction} the rest of the cluster."
+                "The clock of NODES is {difference} s {direction} that of {}.",
+                reference.name
             ),
             harm: "Likes get wrong times, and from 60 s on, nodes with a cluster key can't find each other.",
             remedy: "Synchronize the clocks of all machines, for example with NTP.",

@@ -60,7 +60,7 @@ fn the_stream_of_members_ends_when_its_token_is_revoked() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("tokens");
     let [revoked, other] = [(); 2].map(|()| binary::run(&["token", "read"]));
-    std::fs::write(&file, revoked.stderr).unwrap();
+    fs::write(&file, revoked.stderr).unwrap();
     let node = Node::start(&folder.path().join("data"), &["--tokens-file", file.to_str().unwrap()]);
     let bearer = format!("Bearer {}", str::from_utf8(&revoked.stdout).unwrap().trim());
     let request = agent(TIMEOUT).get(format!("{}/v1/cluster/events", node.url));
@@ -70,6 +70,6 @@ fn the_stream_of_members_ends_when_its_token_is_revoked() {
     stream.read_exact(&mut heartbeat).unwrap();
     assert_eq!(&heartbeat, b": live");
 
-    std::fs::write(&file, other.stderr).unwrap();
+    fs::write(&file, other.stderr).unwrap();
     stream.read_to_end(&mut Vec::new()).expect("the stream ends");
 }

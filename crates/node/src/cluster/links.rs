@@ -213,6 +213,7 @@ impl Links {
         metrics.link_attempts.fetch_add(1, Ordering::Relaxed);
         let failed = |error: &OpenError| {
             metrics.link_failures.fetch_add(1, Ordering::Relaxed);
+            self.shared.contacts.note_failure(target.identity.address, &error.to_string());
             self.open_failed(Direction::Outgoing, target.identity.address, error);
         };
         self.dial(target).await.inspect_err(failed).ok()
@@ -328,7 +329,6 @@ impl Links {
             Direction::Outgoing => "can't open a link to a member",
             Direction::Incoming => "rejected an incoming link",
         };
-        self.shared.contacts.note_failure(address, &error.to_string());
         self.shared.metrics.links_refused.count(error.reason());
         self.warn(direction, address, error.reason(), &format!("{what}: {error}"));
     }

@@ -20,17 +20,17 @@ const FAILURE_AGE_MAX: Duration = Duration::from_secs(60);
 pub(crate) struct Contacts {
     /// The entries of `--join` that lead to another address than that of this node.
     pub(super) other_seeds: Mutex<Vec<String>>,
-    last_failure: Mutex<Option<(String, Instant)>>,
+    last_failure: Mutex<Option<(SocketAddr, String, Instant)>>,
 }
 
 impl Contacts {
     pub(super) fn note_failure(&self, address: SocketAddr, cause: &str) {
-        *self.last_failure.lock() = Some((format!("{address}: {cause}"), Instant::now()));
+        *self.last_failure.lock() = Some((address, cause.to_owned(), Instant::now()));
     }
 
-    fn recent_failure(&self) -> Option<String> {
-        let (failure, at) = self.last_failure.lock().clone()?;
-        (at.elapsed() < FAILURE_AGE_MAX).then_some(failure)
+    fn recent_failure(&self) -> Option<(SocketAddr, String)> {
+        let (address, cause, at) = self.last_failure.lock().clone()?;
+        (at.elapsed() < FAILURE_AGE_MAX).then_some((address, cause))
     }
 }
 
@@ -47,11 +47,13 @@ impl Cluster {
         let contacts = &self.0.contacts;
         let silent_seeds =
             if has_searched_in_vain { contacts.other_seeds.lock().clone() } else { Vec::new() };
+        let voters = self.0.node.quorum().into_iter().flat_map(|quorum| quorum.voters);
         likewise_check::check(&Survey {
             members,
             open_shards: open_shards.map(|shard| shard.name).collect(),
             silent_seeds,
             failed_contact: contacts.recent_failure(),
+            voters: voters.map(|(name, _)| name).collect(),
         })
     }
 
@@ -70,6 +72,7 @@ impl Cluster {
         Member {
             name: verdict::name(&view),
             id: view.node.to_string(),
+            address: view.address,
             shard: view.shard,
             is_unreachable,
             is_stalled: view.is_stalled,
