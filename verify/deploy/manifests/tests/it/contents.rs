@@ -19,7 +19,7 @@ fn contents(rendered: &str) -> Vec<String> {
 }
 
 #[test]
-fn each_rendering_has_the_expected_objects() {
+fn the_plain_renderings_have_the_expected_objects() {
     let base = [
         "ConfigMap likewise",
         "NetworkPolicy likewise",
@@ -54,6 +54,10 @@ fn each_rendering_has_the_expected_objects() {
     let disabled = ["NetworkPolicy", "PodDisruptionBudget", "ServiceAccount"];
     chart.retain(|object| !disabled.contains(&object.split(' ').next().unwrap()));
     assert_eq!(contents("helm-single"), chart);
+}
+
+#[test]
+fn the_larger_renderings_have_the_expected_objects() {
     assert_eq!(
         contents("helm-everything"),
         [
@@ -90,5 +94,5 @@ fn each_rendering_has_the_expected_objects() {
             "StatefulSet likewise-c",
         ]
     );
-    assert_eq!(rendering_names().len(), 14, "a rendering is missing in this test");
+    assert_eq!(rendering_names().len(), 14, "a rendering is missing in these tests");
 }
