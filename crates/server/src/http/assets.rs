@@ -112,8 +112,8 @@ static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
     files.chain([(elements::FILE, elements::script())]).map(asset).collect()
 });
 
-/// What browsers get of a file. Scripts lose their comments, which would slow down every page. The lines of the comments
-/// stay, empty, so that an error in the browser's console has the line number of the source.
+/// What browsers get of a file. Scripts lose their comments and their indentation, which would slow down every page. The
+/// lines of the comments stay, empty, so that an error in the browser's console has the line number of the source.
 fn served_text(name: &str, source: &str) -> String {
     if name == elements::CLIENT_FILE {
         return elements::client(source);
@@ -125,6 +125,9 @@ fn served_text(name: &str, source: &str) -> String {
         return source.to_owned();
     }
     let lines = source.lines().map(|line| if elements::is_comment(line) { "" } else { line });
+    // In a template of several lines, the indentation is a part of the text.
+    let has_long_template = lines.clone().any(|line| line.matches('`').count() % 2 == 1);
+    let lines = lines.map(|line| if has_long_template { line } else { line.trim_start() });
     lines.flat_map(|line| [line, "\n"]).collect()
 }
 
