@@ -407,7 +407,7 @@ groups:
       - alert: LikewiseCommitsSlow
         expr: |
           rate(likewise_journal_commit_seconds_total[5m])
-            / rate(likewise_journal_commits_total[5m]) > 0.1
+            / (rate(likewise_journal_commits_total[5m]) > 0) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
