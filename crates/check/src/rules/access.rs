@@ -172,7 +172,9 @@ fn find_outdated_files(survey: &Survey, report: &mut Report) {
             Err(_) => "has ended".to_owned(),
         };
         let texts = Texts {
-            problem: &format!("The certificate of NODES {end}."),
+            problem: &format!(
+                "The certificate of NODES, or an intermediate one in its file, {end}."
+            ),
             harm: "Clients refuse to connect after the end.",
             remedy: "Replace the --tls-certificate-file and its key. A node loads the new files within seconds.",
         };

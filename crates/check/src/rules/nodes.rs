@@ -57,7 +57,7 @@ fn find_unreachable(survey: &Survey, report: &mut Report) {
             harm: if is_shard_lost {
                 "No other node of its shard answers, so the posts of that shard can't be read or liked. Keep its data folder."
             } else {
-                "New likes have one copy less."
+                "The node serves no client, and stores no copy of new likes."
             },
             remedy: &format!(
                 "Start NODES. If it runs, {CHECK_NETWORK}. If it will not return, run `likewise forget {}`.",
