@@ -120,7 +120,7 @@ pub enum Shortage {
         if *.has_stalled_peer {
             "a peer is behind, so check its disk and its memory-max, and see `likewise members`"
         } else {
-            "start or reconnect the other nodes of its shard, and see `likewise members`"
+            "its peers are down, cut off, catching up or in the same zone; `likewise members` says which"
         }
     )]
     Zones {
