@@ -157,7 +157,7 @@ fn network_policies_allow_only_nodes_at_the_cluster_port() {
             assert_eq!(more, expected, "{}", rendering.name);
         }
     }
-    assert_eq!(policies, 13);
+    assert_eq!(policies, 16);
 }
 
 #[test]
