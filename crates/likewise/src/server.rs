@@ -20,14 +20,16 @@ use likewise_journal::placement::PLACEMENT_NAME;
 use likewise_journal::recovery::Recovery;
 use likewise_journal::voter_state::VOTER_STATE_NAME;
 use likewise_node::cluster::faults::Faults;
+use likewise_node::cluster::joining::{self, Beginning};
 use likewise_node::cluster::secret::Secret;
 use likewise_node::cluster::visitor_settings::VisitorSettings;
-use likewise_node::cluster::{Cluster, Sockets, StartOptions, joining};
+use likewise_node::cluster::{Cluster, Sockets, StartOptions};
 use likewise_node::memory::MemoryLimit;
 use likewise_node::node::{Node, NodeThread, Role};
 use likewise_node::traces::Traces;
 use likewise_replica::cluster::identities::PersistedIdentities;
 use likewise_replica::cluster::member::{NodeId, Peer};
+use likewise_replica::cluster::start::Start;
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::shards::moving::placement::Saved;
 use likewise_server::api::{Api, ApiConfig};
@@ -54,9 +56,6 @@ mod ports;
 mod recovering;
 mod stand_in;
 pub mod shard_file;
-
-/// A timeout that does not end, and can still be added to a time.
-const NEVER: Duration = Duration::from_secs(u32::MAX as u64);
 
 /// A node that has started and is ready to serve.
 pub struct Server {
@@ -127,18 +126,18 @@ impl Server {
                 data = stand_in.serve_during(copy, &ports, api.clone(), &config).await?;
             }
         }
-        let (node, thread) = start_node(&config, &me, data, role)?;
+        let beginning = beginning(&config, &me, has_met_donor)?;
+        let start = beginning.as_ref().map_or(Start::ALONE, |beginning| beginning.start);
+        let (node, thread) = start_node(&config, &me, start, data, role)?;
         let name = config.cluster_name.clone();
-        let cluster = match bound {
-            Some((settings, sockets, advertise)) => {
+        let cluster = match bound.zip(beginning) {
+            Some(((settings, sockets, advertise), beginning)) => {
                 let options = StartOptions {
                     cluster: name,
                     me: Peer { http: advertised_http(settings, advertise, address), ..me },
                     advertise,
-                    join: settings.join.clone(),
-                    // An offer proves that the cluster has likes. If the donor fails, a timeout would make this node
-                    // believe that it is the first node of a new cluster, and it would serve wrong counts.
-                    join_timeout: if has_met_donor { NEVER } else { settings.join_timeout },
+                    beginning,
+                    join_timeout: settings.join_timeout,
                     data: config.data.as_deref(),
                     secret: secret.clone(),
                     versions: settings.versions,
@@ -268,23 +267,43 @@ fn open_data(config: &Config, secret: &Secret) -> Result<(Data, Option<Recovery>
     ))
 }
 
+/// What the node knows about its cluster. `None` for a node without a cluster port.
+fn beginning(
+    config: &Config,
+    me: &Peer,
+    has_met_donor: bool,
+) -> Result<Option<Beginning>, StartError> {
+    let Some(cluster) = &config.cluster else { return Ok(None) };
+    Beginning::read(
+        me,
+        config.data.as_deref(),
+        cluster.join.clone(),
+        config.expect_nodes,
+        has_met_donor,
+    )
+    .map(Some)
+    .map_err(StartError::Joining)
+}
+
 /// Starts the threads of the node, and applies the settings that must be in force before the first link or request.
 fn start_node(
     config: &Config,
     me: &Peer,
+    start: Start,
     data: Data,
     role: Role,
 ) -> Result<(Node, NodeThread), StartError> {
     let Data { state, journal, memory, lease } = data;
-    let (node, thread) = Node::start_as(me, state, journal, role);
+    let (node, thread) = Node::start_as(me, start, state, journal, role);
     if let Some(limit) = memory {
         node.limit_memory(limit);
     }
     if let Some(traces) = &config.traces {
         node.trace(Traces::start(traces, node.name()).map_err(StartError::Traces)?);
     }
-    joining::expect_nodes(&node, me, config.expect_nodes, config.data.as_deref())
-        .map_err(StartError::Joining)?;
+    if let Some(folder) = &config.data {
+        joining::unmark_when_caught_up(node.clone(), folder);
+    }
     if let Some(lease) = lease {
         lease.keep_until_caught_up(node.clone());
     }

@@ -53,12 +53,12 @@ use std::time::{Duration, Instant, SystemTime};
 
 use likewise_replica::cluster::copies::CopySettings;
 use likewise_replica::cluster::health::{CatchUp, Health, HealthReport};
-use likewise_replica::cluster::member::{CountedMembers, NodeId, Peer};
+use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::shard::Shard;
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::PEERS_MAX;
 use likewise_replica::membership::{
-    EventKind, ForgetError, Identity, LinkTargets, Member, MemberState, Membership,
+    EventKind, ForgetError, Identity, JoinTimeout, LinkTargets, Member, MemberState, Membership,
 };
 use likewise_replica::replication::peers::PeerStatus;
 use likewise_replica::shards::forwarding::ShardStatus;
@@ -71,12 +71,11 @@ use crate::cluster::faults::Faults;
 use crate::cluster::gossip::{Command, Gossip};
 use crate::cluster::handshake::Versions;
 use crate::cluster::image::newcomers::Newcomers;
+use crate::cluster::joining::Beginning;
 use crate::cluster::links::Links;
-use crate::cluster::members_file::Kept;
 use crate::cluster::metadata::{NodeMetadata, PeerMetadata};
 use crate::cluster::metrics::ClusterMetrics;
 use crate::cluster::secret::Secret;
-use crate::cluster::seeds::Seeds;
 use crate::cluster::survey::Contacts;
 use crate::cluster::verdict::SyncState;
 use crate::cluster::visitor_settings::VisitorSettings;
@@ -243,8 +242,8 @@ pub struct StartOptions<'a> {
     pub me: Peer,
     /// The address that peers use to reach this node.
     pub advertise: SocketAddr,
-    /// The nodes to join through, as `host:port`.
-    pub join: Vec<String>,
+    /// What the node knows about its cluster so far.
+    pub beginning: Beginning,
     /// How long the node looks for a member to catch up with.
     pub join_timeout: Duration,
     /// The data folder, in which the members are saved.
@@ -267,8 +266,6 @@ impl Cluster {
     /// The cluster of a standalone node, which has no peers and opens no port for them.
     #[must_use]
     pub fn standalone(cluster: String, me: Peer, node: Node) -> Self {
-        node.start_alone();
-        node.set_members(BTreeSet::new(), CountedMembers::default());
         Self(Arc::new(Shared::new(cluster, me, None, node, None, None)))
     }
 
@@ -283,29 +280,18 @@ impl Cluster {
         let (commands, queue) = mpsc::channel(COMMANDS_MAX);
         let StartOptions { cluster, me, advertise, data, secret, faults, .. } = options;
         let identity = Identity { node: me.node, incarnation: me.incarnation, address: advertise };
-        let Kept { members, is_learner } = data.map(members_file::read).unwrap_or_default();
-        let is_learner = if members.is_empty() { joining::is_new(&me, data) } else { is_learner };
-        if is_learner {
-            node.start_as_learner();
-        }
+        let Beginning { start, members, seeds } = options.beginning;
         let membership = Membership::new(identity, options.seed, Duration::ZERO)
             .with_voters(options.voters)
             .with_remembered(members);
         let queued = Some(commands.clone());
         let shared = Shared::new(cluster, me, Some(advertise), node, queued, faults);
         let shared = Arc::new(Shared { visitor_settings: options.visitor_settings, ..shared });
-        let seeds = Seeds::new(options.join, data);
-        let knows_others = !seeds.is_empty() || membership.members().next().is_some();
-        // Without seeds or remembered members there is no peer to look for, so the node need not wait for the join timeout.
-        // A joining node has been told that peers exist, and waits for them to connect.
-        if !knows_others && shared.node.health() != Health::Joining {
-            shared.node.start_alone();
-            shared.node.set_members(BTreeSet::new(), CountedMembers::default());
-        }
         let targets = shared.targets.subscribe();
         let links = Links::new(shared.clone(), secret.clone(), options.versions, commands.clone());
         let saved = data.map(|folder| members_file::keep_saved(folder.to_owned()));
-        let (for_gossip, join_timeout) = (shared.clone(), options.join_timeout);
+        let for_gossip = shared.clone();
+        let join_timeout = JoinTimeout::new(start, Duration::ZERO, options.join_timeout);
         gossip::thread::spawn(sockets.udp, move |socket| {
             Gossip::new(membership, socket, secret, for_gossip, seeds, join_timeout, saved)
                 .run(queue, commands)

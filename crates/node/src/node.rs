@@ -35,6 +35,7 @@ use likewise_journal::writer::{self, Writer};
 use likewise_replica::cluster::directory::{Directory, Layout};
 use likewise_replica::cluster::member::{CountedMembers, Direction, LinkId, NodeId, Peer};
 use likewise_replica::cluster::shard::{OwnShard, Shard};
+use likewise_replica::cluster::start::Start;
 use likewise_replica::input::Input;
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::quorum::status::QuorumStatus;
@@ -192,7 +193,7 @@ enum Event {
     Coordinate { operation: Operation, timeout: Duration, reply: Reply<Agreed> },
     Ask { question: Question, reply: Reply<Lookup> },
     Input(Input),
-    Decide { input: Input, done: std_mpsc::SyncSender<()> },
+    Decide { done: std_mpsc::SyncSender<()> },
     Journal(writer::Event),
     LinkOpened { link: LinkId, peer: Peer, direction: Direction, outgoing: mpsc::Sender<Vec<u8>> },
     Received { link: LinkId, message: Vec<u8>, _permit: OwnedSemaphorePermit },
@@ -221,8 +222,7 @@ impl Node {
     /// Starts the node thread over a recovered state, and the journal thread if there is a `journal`. Without
     /// one, all likes are lost when the process ends.
     ///
-    /// The node is not ready until it has caught up with a peer, or until [`Self::start_alone`] is called: see [`readiness`].
-    /// The node has no zone, and waits for no copies. [`Self::start_as`] takes these settings.
+    /// The node knows of no other node, has no zone, and waits for no copies. [`Self::start_as`] takes these settings.
     ///
     /// # Panics
     /// If the system can't start a thread.
@@ -234,7 +234,7 @@ impl Node {
         journal: Option<Journal<D>>,
         role: Role,
     ) -> (Self, NodeThread) {
-        Self::start_as(&Peer::named(me, name), state, journal, role)
+        Self::start_as(&Peer::named(me, name), Start::ALONE, state, journal, role)
     }
 
     /// Like [`Self::start`], with the id, the name and the settings of copies that `peer` tells other nodes.
@@ -244,6 +244,7 @@ impl Node {
     #[must_use]
     pub fn start_as<D: Disk>(
         peer: &Peer,
+        start: Start,
         state: Arc<State>,
         journal: Option<Journal<D>>,
         role: Role,
@@ -252,7 +253,7 @@ impl Node {
         let (queue, events) = std_mpsc::channel();
         // The event loop needs the node, and the node needs the handle of the thread. So the thread starts first, and gets its
         // event loop through this channel.
-        let (start, started) = std_mpsc::channel::<EventLoop>();
+        let (to_thread, started) = std_mpsc::channel::<EventLoop>();
         let run = move || {
             scheduling::use_batch_scheduling();
             let Ok(event_loop) = started.recv() else { return Ok(()) };
@@ -278,6 +279,7 @@ impl Node {
             .with_copies(peer.copies.clone())
             .with_stopwatch(clock::stopwatch);
         let (replica, own_shard) = role.assign(replica, me);
+        let replica = replica.with_start(start);
         let node = Self(Arc::new(Shared {
             me: Followed::new(me.0, &name),
             name,
@@ -310,7 +312,8 @@ impl Node {
             log,
             clock: Clock::start(),
         }));
-        let _ = start.send(EventLoop::new(replica, node.clone(), writer));
+        let _ = to_thread.send(EventLoop::new(replica, node.clone(), writer));
+        node.await_first_turn();
         (node.clone(), NodeThread { node, thread })
     }
 

@@ -6,11 +6,13 @@
 //! | [`shard`] | shards, and the map that divides the slots between them |
 //! | [`copies`] | zones, and how many of them must have a write |
 //! | [`health`] | whether the likes of a node are current |
+//! | [`start`] | the facts with which a node starts |
 //! | [`directory`] | which slots this node answers for, as request threads see it |
 //! | [`voters`], [`identities`] | the nodes that answer quorum requests, and which node is which voter |
 
 pub mod copies;
 pub mod health;
+pub mod start;
 pub mod member;
 pub mod shard;
 pub mod directory;

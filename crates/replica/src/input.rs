@@ -85,21 +85,9 @@ pub enum Input {
     },
     /// Nothing but time has passed.
     Tick,
-    /// There is no other node to catch up with: this one is the first of its cluster, or runs alone.
+    /// The [search for a peer](crate::membership::JoinTimeout) to catch up with has timed out.
     Alone,
-    /// This node is new. It does not count as caught up before it has copied from this many peers of its shard. This input
-    /// must come before any link.
-    Joining {
-        /// The number of peers.
-        peers: usize,
-    },
-    /// This node is a [learner](crate::cluster::health::Standing). This input must come before any link.
-    Learning,
-    /// The operator has said that this node's shard has at least this many nodes.
-    ExpectNodes(usize),
-    /// This node is empty, and a member of its shard that is down may have the likes.
-    ShardPeerAbsent,
-    /// The other members in all states, after each change. A node without seeds begins with none.
+    /// The other members in all states, after each change.
     Members(BTreeSet<NodeId>),
     /// The members that count for the health of this node, after each change.
     CountedMembers(CountedMembers),

@@ -52,14 +52,16 @@ mod roster;
 mod notice;
 mod timing;
 mod target;
+mod join_timeout;
 mod remembered;
 mod member_names;
 
 pub use identity::{GossipError, Identity, SameNode};
+pub use join_timeout::JoinTimeout;
 pub use output::{Event, EventKind, ForgetError, Output};
 pub use remembered::Remembered;
 pub use roster::{Member, MemberState};
-pub use target::{JoinTimeout, LinkTarget, LinkTargets};
+pub use target::{LinkTarget, LinkTargets};
 
 use identity::Bytes;
 use notice::Notice;
@@ -352,7 +354,7 @@ impl Membership {
     pub fn handle_introduction(&mut self, peer: &Peer, now: Duration) {
         self.now = now;
         let known = self.roster.find(peer.node);
-        let is_new = known
+        let is_news = known
             .is_some_and(|known| known.shard.is_none() || known.name.as_ref() != Some(&peer.name));
         if let Some(member) = self.roster.find_mut(peer.node)
             && member.is_forgotten
@@ -366,7 +368,7 @@ impl Membership {
         let is_active = |&node: &NodeId| self.roster.is_active(node);
         let (others, replaced): (Vec<_>, Vec<_>) = others.into_iter().partition(is_active);
         replaced.into_iter().for_each(|node| self.hide(node));
-        if let Some(member) = self.roster.find(peer.node).filter(|_| is_new).cloned() {
+        if let Some(member) = self.roster.find(peer.node).filter(|_| is_news).cloned() {
             self.outputs.push_back(Output::Event(Event { kind: EventKind::Introduced, member }));
         }
         self.compare_names(peer.node, others);

@@ -19,7 +19,7 @@
 //! | `forwarding`, `long_reads` | how this node answers the questions of other nodes |
 //! | `status` | what the node can ask about the replica |
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -32,6 +32,7 @@ use crate::cluster::copies::CopySettings;
 use crate::cluster::directory::Directory;
 use crate::cluster::member::{Direction, LinkId, NodeId, Peer};
 use crate::cluster::shard::OwnShard;
+use crate::cluster::start::Start;
 use crate::input::Input;
 use crate::limits::Bounds;
 use crate::message::Message;
@@ -144,6 +145,19 @@ impl Replica {
         self
     }
 
+    /// Decides how the node starts. Call this last. Without it, the replica waits for one peer to catch up with.
+    #[must_use]
+    pub fn with_start(mut self, start: Start) -> Self {
+        self.replication.peers.readiness.begin(start);
+        if start.is_alone() {
+            self.replication.peers.end_first_catch_up();
+            self.replication.set_members(BTreeSet::new());
+        }
+        self.advance_moving();
+        self.review_health();
+        self
+    }
+
     fn new_forwarding(&self, me: NodeId) -> Box<Forwarding> {
         let mut forwarding =
             Forwarding::new(me, self.directory.clone(), self.replication.bounds().forwarded);
@@ -196,10 +210,6 @@ impl Replica {
             Input::LinkClosed { link } => self.link_closed(link),
             Input::Tick => {}
             Input::Alone => self.replication.peers.end_first_catch_up(),
-            Input::Joining { peers } => self.replication.peers.readiness.start_as_new(peers),
-            Input::ShardPeerAbsent => self.replication.peers.readiness.await_shard_peer(),
-            Input::Learning => self.replication.peers.readiness.start_as_learner(),
-            Input::ExpectNodes(nodes) => self.replication.peers.readiness.expect_nodes(nodes),
             Input::CountedMembers(members) => {
                 self.replication.peers.set_counted_members(members, now)
             }

@@ -90,7 +90,7 @@ pub(crate) struct Node {
     pub(crate) membership: Membership,
     /// What the replica was last told about the members that count.
     pub(crate) counted: CountedMembers,
-    pub(crate) join_timeout: Option<JoinTimeout>,
+    pub(crate) join_timeout: JoinTimeout,
     /// `None` keeps everything in memory only.
     pub(crate) storage: Option<Storage>,
     pub(crate) links: BTreeMap<LinkId, ConnectionEnd>,

@@ -13,6 +13,7 @@ use likewise_node::cluster::Cluster;
 use likewise_node::memory::MemoryLimit;
 use likewise_node::node::{Node, NodeThread, Role};
 use likewise_replica::cluster::member::Peer;
+use likewise_replica::cluster::start::Start;
 use likewise_server::api::{Api, ApiConfig};
 use likewise_state::state::State;
 use tokio::sync::oneshot;
@@ -35,7 +36,8 @@ impl StandIn {
     /// Starts the stand-in of the node `me`, which peers will reach at `address`.
     pub(super) fn start(config: &Config, me: Peer, address: SocketAddr, empty: Arc<State>) -> Self {
         let role = Role::Shard(config.own_shard.clone(), None);
-        let (node, thread) = Node::start_as::<FileDisk>(&me, empty, None, role);
+        // The stand-in expects a peer and gets no link, so it stays joining.
+        let (node, thread) = Node::start_as::<FileDisk>(&me, Start::joining(2), empty, None, role);
         if let Some(limit) = MemoryLimit::new(config.memory_max) {
             node.limit_memory(limit);
         }

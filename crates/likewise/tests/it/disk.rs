@@ -23,7 +23,6 @@ fn start(disk: &MemoryDisk) -> (Node, NodeThread) {
     let (journal, _) = Journal::open(disk.clone(), options, &state).unwrap();
     let (node, thread) =
         Node::start(NodeId(1), "tested".to_owned(), state, Some(journal), Default::default());
-    node.start_alone();
     (node, thread)
 }
 

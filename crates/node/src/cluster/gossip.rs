@@ -66,8 +66,8 @@ pub(crate) struct Gossip {
     seeds: Arc<Seeds>,
     /// Whether the seeds are being resolved. This happens once at a time.
     resolving: Arc<std::sync::atomic::AtomicBool>,
-    /// When to give up on finding a peer to catch up with. `None` once that is decided.
-    catch_up_timeout: Option<JoinTimeout>,
+    /// When to give up on finding a peer to catch up with.
+    join_timeout: JoinTimeout,
     /// The member that the log has last named as the reason for that wait.
     awaited_shard_peer: Option<NodeId>,
     /// The queue for notices of each open link.
@@ -89,12 +89,9 @@ impl Gossip {
         secret: Arc<Secret>,
         shared: Arc<Shared>,
         seeds: Seeds,
-        join_timeout: Duration,
+        join_timeout: JoinTimeout,
         saved: Option<watch::Sender<Kept>>,
     ) -> Self {
-        let is_catching_up = !shared.node.health().has_caught_up();
-        let catch_up_timeout =
-            is_catching_up.then(|| JoinTimeout::new(Duration::ZERO, join_timeout));
         Self {
             membership,
             started: Instant::now(),
@@ -103,7 +100,7 @@ impl Gossip {
             shared,
             seeds: Arc::new(seeds),
             resolving: Arc::default(),
-            catch_up_timeout,
+            join_timeout,
             awaited_shard_peer: None,
             notices: Vec::new(),
             saved,
@@ -146,7 +143,8 @@ impl Gossip {
             // checked in any case, so that timers fire on time during a flood of such packets.
             if may_matter || Instant::now() >= due {
                 self.membership.tick(self.started.elapsed());
-                self.check_catch_up_timeout();
+                self.log_absent_shard_peer();
+                self.check_join_timeout();
                 self.handle_outputs(&commands);
             }
         }
@@ -210,44 +208,46 @@ impl Gossip {
         }
     }
 
-    /// Lets the node count as caught up if, for the whole join timeout, it has found no peer that has likes to give. Such a node
-    /// is the first of its cluster, or its seeds are down. Without this timeout, the nodes of a new cluster would wait for each
-    /// other forever.
-    fn check_catch_up_timeout(&mut self) {
-        let Some(timeout) = &mut self.catch_up_timeout else { return };
-        let report = self.shared.node.health_report();
-        if report.health.has_caught_up() {
-            self.catch_up_timeout = None;
+    /// Says why an empty node waits, if a member that is down may have the only copy of the shard's likes.
+    fn log_absent_shard_peer(&mut self) {
+        if self.shared.node.health().has_caught_up() {
             return;
         }
-        // `--expect-nodes` says that more peers exist, so not finding them is no reason to start without their likes.
-        if report.missing_peers > 0 {
-            timeout.restart(self.started.elapsed());
-        }
-        // A member that is down may have the only copy of the shard's likes. `has_expired` waits for that member too.
         let absent = self.membership.absent_shard_peers().next().map(|peer| peer.identity.node);
         if let Some(member) = absent
             && self.awaited_shard_peer != absent
         {
             self.awaited_shard_peer = absent;
-            self.shared.node.await_shard_peer();
             tracing::warn!(
                 %member,
                 "this node is empty, and waits for a member of its shard that is down and may have the likes; start \
                  that member, or run `likewise forget {member}` at this node if its disk is lost"
             );
         }
+    }
+
+    /// Tells the replica when the search for a peer to catch up with has timed out.
+    fn check_join_timeout(&mut self) {
+        if !self.join_timeout.is_running() {
+            return;
+        }
+        let report = self.shared.node.health_report();
         let peers = self.shared.node.cluster().peers;
         // Each peer says whether other nodes can catch up with it. The timeout does not run while an active member says yes,
         // or has said nothing yet.
         let is_bootstrapped = |node| peers.iter().find(|peer| peer.peer.node == node)?.bootstrapped;
         let own = &self.shared.me.shard;
-        if timeout.has_expired(&self.membership, own, is_bootstrapped, self.started.elapsed()) {
+        if self.join_timeout.expires(
+            &self.membership,
+            own,
+            report,
+            is_bootstrapped,
+            self.started.elapsed(),
+        ) {
             tracing::info!(
                 "found no member to catch up with: starting without one, and still trying to reach the seeds"
             );
             self.shared.node.skip_catch_up();
-            self.catch_up_timeout = None;
         }
     }
 

@@ -1,9 +1,4 @@
-//! `expect-nodes`: a new node serves no likes until it has copied from each of its peers.
-//!
-//! An empty node that finds no peer can't tell whether it is the first of a cluster, or has lost its disk while DNS is
-//! down. The setting tells the node how many peers exist.
-//!
-//! The setting also holds later: a node that reaches fewer than half as many nodes is unsure.
+//! Collects the facts of a [`Start`] from the data folder and the settings.
 //!
 //! The file `joining` marks the data folder until the node has caught up. A node that is restarted in the middle of its first
 //! copy is not empty any more, and without the file it would take a part of the likes for all of them.
@@ -14,7 +9,11 @@ use std::path::Path;
 use std::time::Duration;
 
 use likewise_replica::cluster::member::Peer;
+use likewise_replica::cluster::start::Start;
+use likewise_replica::membership::Remembered;
 
+use super::members_file::{self, Kept};
+use super::seeds::Seeds;
 use crate::node::Node;
 
 /// The name of the file. It has no content.
@@ -31,26 +30,47 @@ pub fn mark(folder: &Path) -> io::Result<()> {
     File::create(folder.join(JOINING_NAME))?.sync_all()
 }
 
-/// Whether the node has no data, or only a part of its first copy.
-pub(super) fn is_new(me: &Peer, folder: Option<&Path>) -> bool {
-    me.started_empty || folder.is_some_and(|folder| folder.join(JOINING_NAME).exists())
+/// What a node knows about its cluster before its first link.
+pub struct Beginning {
+    /// The facts from which the replica decides how to start.
+    pub start: Start,
+    pub(super) members: Vec<Remembered>,
+    pub(super) seeds: Seeds,
 }
 
-/// Makes the node wait for `nodes - 1` peers, unless its folder has a complete copy. Call it before the first link opens.
-///
-/// # Errors
-/// If the folder can't be marked.
-pub fn expect_nodes(node: &Node, me: &Peer, nodes: usize, folder: Option<&Path>) -> io::Result<()> {
-    node.expect_nodes(nodes);
-    if !is_new(me, folder) {
-        return Ok(());
+impl Beginning {
+    /// Reads the data folder, and marks the folder if the node must copy from peers. `join` has the seeds of the settings.
+    ///
+    /// # Errors
+    /// If the folder can't be marked.
+    pub fn read(
+        me: &Peer,
+        folder: Option<&Path>,
+        join: Vec<String>,
+        expected_nodes: usize,
+        has_met_donor: bool,
+    ) -> io::Result<Self> {
+        let Kept { members, is_learner } = folder.map(members_file::read).unwrap_or_default();
+        let seeds = Seeds::new(join, folder);
+        let start = Start {
+            is_new: me.started_empty
+                || folder.is_some_and(|folder| folder.join(JOINING_NAME).exists()),
+            expected_nodes,
+            was_learner: (!members.is_empty()).then_some(is_learner),
+            has_seeds: !seeds.is_empty(),
+            has_met_donor,
+        };
+        folder.filter(|_| start.peers_to_copy() > 0).map(mark).transpose()?;
+        Ok(Self { start, members, seeds })
     }
-    node.expect_peers(nodes - 1);
-    let Some(folder) = folder else { return Ok(()) };
-    if nodes > 1 {
-        mark(folder)?;
+}
+
+/// Removes the mark of a data folder as soon as its node has caught up.
+pub fn unmark_when_caught_up(node: Node, folder: &Path) {
+    let mark = folder.join(JOINING_NAME);
+    if !mark.exists() {
+        return;
     }
-    let (node, mark) = (node.clone(), folder.join(JOINING_NAME));
     tokio::spawn(async move {
         while !node.health().has_caught_up() {
             tokio::time::sleep(CHECK_INTERVAL).await;
@@ -58,5 +78,4 @@ pub fn expect_nodes(node: &Node, me: &Peer, nodes: usize, folder: Option<&Path>)
         // If the mark stays, the next start only waits for the peers again.
         tokio::task::spawn_blocking(|| std::fs::remove_file(mark));
     });
-    Ok(())
 }

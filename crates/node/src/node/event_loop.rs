@@ -345,9 +345,9 @@ impl EventLoop {
                 self.handle(Input::Ask { request, question });
             }
             Event::Input(input) => self.handle(input),
-            Event::Decide { input, done } => {
+            Event::Decide { done } => {
                 self.deciding = Some(done);
-                self.handle(input);
+                self.handle(Input::Tick);
             }
             Event::Journal(event) => self.handle_journal_event(event),
             Event::LinkOpened { link, peer, direction, outgoing } => {

@@ -19,13 +19,13 @@
 //!
 //! | situation | the node has caught up | decided in |
 //! |---|---|---|
-//! | it knows of no other node | at once: [`Node::start_alone`] | `cluster.rs` |
+//! | it knows of no other node | at once | the replica, `cluster/start.rs` |
 //! | it finds a peer that has the likes of its shard | when repair has brought those likes | the replica, `peers/catching_up.rs` |
-//! | it finds no such peer | when it has looked for one for 10 s (`JOIN_TIMEOUT`): [`Node::skip_catch_up`] | `cluster/gossip.rs` |
+//! | it finds no such peer | when it has looked for one for 10 s (`JOIN_TIMEOUT`): [`Node::skip_catch_up`] | the replica, `membership/join_timeout.rs` |
 //!
 //! An empty node that gave up too early would report counts of zero for posts that have likes. So an empty node waits
 //! without that timeout if it knows that peers exist, and its health is then *joining*. It knows that from
-//! `--expect-nodes` ([`Node::expect_peers`]), or because a member of its shard is down ([`Node::await_shard_peer`]).
+//! `--expect-nodes`, or because a member of its shard is down.
 
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 use std::sync::mpsc;
@@ -316,41 +316,17 @@ impl Node {
         Some((*self.0.memory.lock(), usage))
     }
 
-    /// Tells the replica that this node is joining. The node serves no likes until it has copied from this many peers
-    /// of its shard. Call it before the first link opens.
-    pub(crate) fn expect_peers(&self, peers: usize) {
-        self.decide(Input::Joining { peers });
-    }
-
-    /// Tells the replica how many nodes its shard has at least.
-    pub(crate) fn expect_nodes(&self, nodes: usize) {
-        self.decide(Input::ExpectNodes(nodes));
-    }
-
-    /// Tells the replica that no other node counts it yet. Call it before the first link opens.
-    pub(crate) fn start_as_learner(&self) {
-        self.decide(Input::Learning);
-    }
-
     /// Makes this the stand-in of a node that is copying an [image](crate::cluster::image), and can't start before that
     /// is over. A stand-in is joining, has no links, and shows operators what its process is `doing`.
     pub fn stand_in(&self, doing: String, percent: u8) {
         let progress = CatchUp { is_copying: true, percent: percent.min(99) };
-        let before = self.0.readiness.copying.lock().replace((doing, progress));
-        if before.is_none() {
-            self.expect_peers(1);
-        }
+        *self.0.readiness.copying.lock() = Some((doing, progress));
     }
 
     /// Whether this is a [stand-in](Self::stand_in).
     #[must_use]
     pub fn is_stand_in(&self) -> bool {
         self.0.readiness.copying.lock().is_some()
-    }
-
-    /// Keeps the node from serving likes until it has caught up, because a member of its shard that is down may have them.
-    pub(crate) fn await_shard_peer(&self) {
-        self.0.turns.events.send(Event::Input(Input::ShardPeerAbsent));
     }
 
     /// Tells the replica that this node is alone, because the search for a peer has timed out. The node then counts as
@@ -360,19 +336,10 @@ impl Node {
         self.0.turns.events.send(Event::Input(Input::Alone));
     }
 
-    /// Tells the replica that this node is alone, because it knows of no other node, and waits for the new health.
-    ///
-    /// The node is ready when this returns, unless slots have moved: then the node must first learn from its peers
-    /// which slots it serves.
-    pub fn start_alone(&self) {
-        self.decide(Input::Alone);
-    }
-
-    /// Gives the replica an input, and blocks until the resulting health is published. The start of a node reads the health
-    /// right afterwards, and must not find the old one.
-    fn decide(&self, input: Input) {
+    /// Blocks until the event loop has published the first decisions of the replica, which the first request must find.
+    pub(super) fn await_first_turn(&self) {
         let (done, published) = mpsc::sync_channel(0);
-        self.0.turns.events.send(Event::Decide { input, done });
+        self.0.turns.events.send(Event::Decide { done });
         // Nothing is ever sent. The event loop drops the sender after it has published the health, which ends this wait.
         let _ = published.recv();
     }

@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use likewise_journal::disk::file::FileDisk;
+use likewise_replica::cluster::start::Start;
 use likewise_state::state::Keys;
 
 use super::*;
@@ -21,8 +22,13 @@ fn until_status(node: &Node, detail: &str) {
 #[test]
 fn a_node_that_catches_up_reports_what_it_waits_for() {
     let state = Arc::new(State::new(Keys::for_tests()));
-    let (node, thread) =
-        Node::start::<FileDisk>(NodeId(1), "a".to_owned(), state, None, Default::default());
+    let (node, thread) = Node::start_as::<FileDisk>(
+        &Peer::named(NodeId(1), "a"),
+        Start::joining(1),
+        state,
+        None,
+        Default::default(),
+    );
     until_status(&node, "catching up with the cluster: no link to any member yet");
     let mut links = Vec::new();
     for (other, linked) in [(2, "1 member linked"), (3, "2 members linked")] {
@@ -31,7 +37,7 @@ fn a_node_that_catches_up_reports_what_it_waits_for() {
         links.push((node.link_opened(peer, Direction::Outgoing, outgoing), messages));
         until_status(&node, &format!("catching up with the cluster: {linked}"));
     }
-    node.start_alone();
+    node.skip_catch_up();
     until_status(&node, "recovered and writable");
     assert!(node.status().ready_for_writes);
     thread.stop().unwrap();

@@ -100,7 +100,7 @@ pub(crate) struct Tally {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Facts {
     /// Whether the node began empty, and knows that other nodes have the likes of its shard.
-    pub(crate) is_new: bool,
+    pub(crate) must_copy: bool,
     /// Whether the node has caught up since its start, and knows which slots it serves.
     pub(crate) has_caught_up: bool,
     /// Whether the node is stalled, and a peer that was not stalled has told a digest that differs.
@@ -191,7 +191,7 @@ impl Health {
     /// The first state that applies.
     pub(crate) fn of(facts: Facts) -> Self {
         match facts {
-            Facts { has_caught_up: false, is_new: true, .. } => Self::Joining,
+            Facts { has_caught_up: false, must_copy: true, .. } => Self::Joining,
             Facts { has_caught_up: false, .. } => Self::Starting,
             Facts { has_peer_ahead: true, .. } => Self::Behind,
             _ if facts.doubt().is_some() => Self::Unsure,
@@ -314,7 +314,7 @@ mod tests {
     use super::*;
 
     const ALONE: Facts = Facts {
-        is_new: false,
+        must_copy: false,
         has_caught_up: true,
         has_peer_ahead: false,
         own_shard: tally(1, 0, 0),
@@ -332,9 +332,9 @@ mod tests {
         let unsure = Facts { own_shard: tally(1, 2, 0), ..ALONE };
         let behind = Facts { has_peer_ahead: true, ..unsure };
         let starting = Facts { has_caught_up: false, ..behind };
-        let joining = Facts { is_new: true, ..starting };
+        let joining = Facts { must_copy: true, ..starting };
         assert_eq!([joining, starting, behind, unsure, ALONE].map(Health::of), Health::ALL);
-        assert_eq!(Health::of(Facts { is_new: true, ..ALONE }), Health::Current);
+        assert_eq!(Health::of(Facts { must_copy: true, ..ALONE }), Health::Current);
     }
 
     #[test]

@@ -69,6 +69,8 @@ pub struct CountedMembers {
     pub has_older_member: bool,
     /// Whether this node's shard has another member that has not left, even if that member is a learner.
     pub has_peer: bool,
+    /// Whether this node has started empty, and a member of its shard that may have the likes is gone.
+    pub has_absent_shard_peer: bool,
 }
 
 impl CountedMembers {

@@ -250,7 +250,8 @@ impl Membership {
     /// The members that count for a node of the shard `own`.
     #[must_use]
     pub fn counted_members(&self, own: &Shard) -> CountedMembers {
-        let mut counted = CountedMembers::default();
+        let has_absent_shard_peer = self.absent_shard_peers().next().is_some();
+        let mut counted = CountedMembers { has_absent_shard_peer, ..CountedMembers::default() };
         for member in self.members() {
             counted.has_older_member |= member.is_inherited_peer;
             if member.is_only_gossiped() {

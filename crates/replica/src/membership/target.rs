@@ -1,14 +1,12 @@
-//! Which members a node has links to, and when it stops waiting for a cluster to join.
+//! Which members a node has links to.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use likewise_state::mistake;
 use likewise_state::sketch::salted;
 
 use super::{Identity, MemberState, Membership};
 use crate::cluster::member::NodeId;
-use crate::cluster::shard::Shard;
 use crate::cluster::voters::Voters;
 use crate::limits::PEERS_MAX;
 
@@ -93,56 +91,5 @@ impl Membership {
         let name = self.roster.find(node).and_then(|member| member.name.as_ref());
         let voters = self.voters.as_ref().zip(name);
         voters.is_some_and(|(voters, name)| voters.number(name).is_some())
-    }
-}
-
-/// The timeout of a node that was told to join a cluster. If it finds no other node in time, or only nodes that are as
-/// new as itself, there is nothing to catch up with. The timeout does not run while a
-/// [shard peer](Membership::absent_shard_peers) is absent, because the shard peer may have all likes of the shard.
-#[derive(Clone, Debug)]
-pub struct JoinTimeout {
-    since: Duration,
-    length: Duration,
-    /// The members of other shards that this node has had a link to. They have nothing more to tell, so their failures
-    /// must not keep a new shard waiting.
-    met_elsewhere: BTreeSet<NodeId>,
-}
-
-impl JoinTimeout {
-    /// A timeout that begins `now`. Its length is [`JOIN_TIMEOUT`](crate::limits::JOIN_TIMEOUT), except in tests.
-    #[must_use]
-    pub const fn new(now: Duration, length: Duration) -> Self {
-        Self { since: now, length, met_elsewhere: BTreeSet::new() }
-    }
-
-    /// Begins the timeout again.
-    pub const fn restart(&mut self, now: Duration) {
-        self.since = now;
-    }
-
-    /// Whether it has expired for a node of the shard `own`. `is_bootstrapped` tells what peers have said of themselves: see
-    /// [`PeerStatus::bootstrapped`](crate::replication::peers::PeerStatus::bootstrapped).
-    pub fn has_expired(
-        &mut self,
-        membership: &Membership,
-        own: &Shard,
-        is_bootstrapped: impl Fn(NodeId) -> Option<bool>,
-        now: Duration,
-    ) -> bool {
-        let mut is_awaiting = membership.absent_shard_peers().next().is_some();
-        for member in membership.roster.active() {
-            let node = member.identity.node;
-            let is_elsewhere = member.shard.as_ref().is_some_and(|shard| shard != own);
-            match is_bootstrapped(node) {
-                Some(false) if is_elsewhere => _ = self.met_elsewhere.insert(node),
-                Some(false) => {}
-                // A member that has not said anything yet may have data.
-                _ => is_awaiting |= !self.met_elsewhere.contains(&node),
-            }
-        }
-        if is_awaiting {
-            self.restart(now);
-        }
-        now.saturating_sub(self.since) >= self.length
     }
 }

@@ -10,6 +10,7 @@ use likewise_replica::cluster::identities::PersistedIdentities;
 use likewise_replica::cluster::member::CountedMembers;
 use likewise_replica::cluster::member::{Direction, LinkId, NodeId, Peer};
 use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
+use likewise_replica::cluster::start::Start;
 use likewise_replica::cluster::voters::Voters;
 use likewise_replica::input::Input;
 use likewise_replica::limits::Bounds;
@@ -160,6 +161,19 @@ impl Cluster {
         let own = OwnShard { list, shard: node.shard.clone() };
         let replica = Replica::with_bounds(me, node.state.clone(), self.bounds);
         node.replica = replica.with_copies(node.copies.clone()).with_shard(me, &own, saved);
+    }
+
+    /// Gives a node the facts of its start.
+    pub(crate) fn start_with(&mut self, number: usize, start: Start) {
+        let node = &mut self.nodes[number];
+        let placeholder = Replica::new(NodeId(0), Arc::new(State::new(Keys::for_tests())));
+        node.replica = std::mem::replace(&mut node.replica, placeholder).with_start(start);
+        self.handle(number, Input::Tick);
+    }
+
+    /// Starts a new node that must copy from so many peers, and that the peers count already.
+    pub(crate) fn join(&mut self, number: usize, peers: usize) {
+        self.start_with(number, Start { was_learner: Some(false), ..Start::joining(peers + 1) });
     }
 
     /// Kills and restarts a node, with or without its data.

@@ -2,6 +2,7 @@
 
 use likewise_replica::cluster::copies::Shortage;
 use likewise_replica::cluster::health::Doubt;
+use likewise_replica::cluster::start::Start;
 use likewise_replica::limits::{
     Bounds, CONTACT_TIMEOUT, DOUBT_TIME, HEARTBEAT_INTERVAL, NEW_MEMBER_TIME, ZONE_RETURN_TIME,
 };
@@ -156,8 +157,9 @@ fn a_node_takes_no_new_changes_for_the_likes_that_an_outbox_had_no_room_for() {
 #[test]
 fn a_node_whose_peers_have_left_needs_half_of_the_expected_nodes() {
     for (expected, doubt_alone) in [(1, None), (2, None), (3, Some(Doubt::TooFewNodes))] {
-        let mut cluster = Cluster::connected(3);
-        cluster.handle(0, Input::ExpectNodes(expected));
+        let mut cluster = Cluster::new(3);
+        cluster.start_with(0, Start { expected_nodes: expected, has_seeds: true, ..Start::ALONE });
+        cluster.form();
         cluster.count_all();
         for (leaver, staying, doubt_then) in [(2, vec![1], None), (1, vec![], doubt_alone)] {
             cluster.run_for(SILENCE);
@@ -180,7 +182,7 @@ fn no_node_vouches_for_a_learner_during_a_split_that_is_still_unnoticed() {
     }
     cluster.run_for(2 * HEARTBEAT_INTERVAL);
     cluster.disconnect_from(0, [1, 2]);
-    cluster.handle(3, Input::Learning);
+    cluster.start_with(3, Start::joining(1));
     cluster.count(3, [0]);
     cluster.connect(3, 0);
     cluster.run_until("current", |cluster| health(cluster, 3) == Health::Current);
@@ -204,7 +206,7 @@ fn no_node_vouches_for_a_learner_during_a_split_that_is_still_unnoticed() {
 #[test]
 fn a_learner_founds_no_shard_beside_a_learner_that_knows_of_older_members() {
     let mut cluster = Cluster::new(3);
-    (0..2).for_each(|node| cluster.handle(node, Input::Learning));
+    (0..2).for_each(|node| cluster.start_with(node, Start::joining(1)));
     cluster.count(0, [2]);
     cluster.handle(0, Input::Alone);
     cluster.connect(1, 0);

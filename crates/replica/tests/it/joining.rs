@@ -1,5 +1,7 @@
 //! A new node that expects peers has caught up only after it has copied from them.
 
+use likewise_replica::cluster::health::Health;
+use likewise_replica::cluster::start::Start;
 use likewise_replica::limits::Bounds;
 use likewise_state::id::{Kind, PostId};
 
@@ -10,7 +12,7 @@ use super::*;
 fn only_peers_of_the_same_shard_count_and_only_once() {
     let mut cluster = Cluster::new(4);
     cluster.nodes[3].shard = "b".into();
-    cluster.handle(0, Input::Joining { peers: 2 });
+    cluster.join(0, 2);
     (1..4).for_each(|node| cluster.handle(node, Input::Alone));
     for peer in [1, 3, 1] {
         cluster.connect(0, peer);
@@ -27,7 +29,7 @@ fn only_peers_of_the_same_shard_count_and_only_once() {
 fn a_peer_that_has_not_caught_up_is_not_in_sync() {
     let mut cluster = Cluster::new(2);
     cluster.handle(0, Input::Alone);
-    cluster.handle(1, Input::Joining { peers: 2 });
+    cluster.join(1, 2);
     cluster.connect(0, 1);
     cluster.run_for(Duration::from_secs(2));
     assert_eq!(cluster.nodes[0].replica.peers()[0].in_sync, Some(false));
@@ -44,7 +46,7 @@ fn new_changes_do_not_count_in_place_of_the_likes_that_a_new_node_lacks() {
     (0..1_000).for_each(|user| cluster.recover(1, 0, user));
     cluster.connect(0, 1);
     cluster.handle(0, Input::Alone);
-    cluster.handle(1, Input::Joining { peers: 1 });
+    cluster.join(1, 1);
     let is_ready = (0..20_000).any(|user| {
         cluster.like(0, 1, user);
         cluster.run_for(Duration::from_millis(2));
@@ -64,7 +66,7 @@ fn new_nodes_that_repair_each_other_over_a_slow_network_also_reach_the_old_node(
         cluster.latency = Duration::from_millis(80);
         (0..10).for_each(|user| cluster.recover(old, 0, user));
         for node in (0..=NEW_NODES).filter(|&node| node != old) {
-            cluster.handle(node, Input::Joining { peers: 1 });
+            cluster.join(node, 1);
         }
         (0..=NEW_NODES).for_each(|node| cluster.connect_to(node, 0..node));
         cluster.handle(old, Input::Alone);
@@ -74,5 +76,23 @@ fn new_nodes_that_repair_each_other_over_a_slow_network_also_reach_the_old_node(
         });
         assert!(waited < Duration::from_secs(10), "{waited:?} with node {old} as the old one");
         assert!(cluster.nodes.iter().all(|node| node.likes() == 10));
+    }
+}
+
+#[test]
+fn the_facts_of_a_start_decide_the_first_health() {
+    let without_seeds = |start| Start { has_seeds: false, ..start };
+    for (start, health, is_learner) in [
+        (Start::ALONE, Health::Current, false),
+        (without_seeds(Start::joining(1)), Health::Current, false),
+        (Start::joining(1), Health::Starting, true),
+        (Start::joining(3), Health::Joining, true),
+        (without_seeds(Start::joining(3)), Health::Joining, true),
+        (Start { was_learner: Some(false), ..Start::ALONE }, Health::Starting, false),
+        (Start { was_learner: Some(true), ..Start::ALONE }, Health::Starting, true),
+    ] {
+        let state = Arc::new(State::new(Keys::for_tests()));
+        let report = Replica::new(NodeId(1), state).with_start(start).health_report();
+        assert_eq!((report.health, report.is_learner), (health, is_learner), "{start:?}");
     }
 }

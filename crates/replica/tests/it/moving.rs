@@ -5,6 +5,7 @@ use std::cell::Cell;
 use likewise_replica::cluster::copies::{CopySettings, Storage};
 use likewise_replica::cluster::shard::Shard;
 use likewise_replica::cluster::shard::map::ShardMap;
+use likewise_replica::cluster::start::Start;
 use likewise_replica::limits::Bounds;
 use likewise_replica::request::answer::Lookup;
 use likewise_replica::request::memory::Memory;
@@ -327,7 +328,7 @@ fn after_a_move_a_new_node_is_ready_only_with_the_likes_of_each_peer() {
     cluster.like(0, post, 0);
     cluster.nodes[2].placement = None;
     cluster.start_in_shard(2, None);
-    cluster.handle(2, Input::Joining { peers: 2 });
+    cluster.join(2, 2);
 
     // The new node serves no slot yet, so it is equal to node 0 in all that both serve. Then node 1 gives it the slots.
     cluster.open(2, 0);
@@ -365,7 +366,7 @@ fn after_an_undone_move_a_new_node_waits_for_the_likes_that_a_peer_does_not_serv
     cluster.disconnect_from(2, [1, 3]);
     cluster.nodes[2].placement = None;
     cluster.start_in_shard(2, None);
-    cluster.handle(2, Input::Joining { peers: 2 });
+    cluster.join(2, 2);
     cluster.connect_to(2, [1, 3]);
     cluster.run_for(Duration::from_secs(5));
     cluster.connect(2, 0);
@@ -385,9 +386,7 @@ fn after_a_move_a_new_node_does_not_wait_until_another_new_node_has_its_slots() 
     cluster.connect(1, 3);
     cluster.handle(1, Input::Map(ShardMap::default().completed(|_| 2).opened(&b(), 1)));
     cluster.run_for(Duration::from_secs(30));
-    cluster.handle(2, Input::Learning);
-    cluster.handle(0, Input::Learning);
-    [0, 2].into_iter().for_each(|node| cluster.handle(node, Input::Joining { peers: 2 }));
+    [0, 2].into_iter().for_each(|node| cluster.start_with(node, Start::joining(3)));
     cluster.connect_to(2, [1, 3]);
     cluster.run_for(Duration::from_secs(5));
     // Node 0 reaches no node that could give it slots.
@@ -414,8 +413,7 @@ fn a_new_node_does_not_wait_for_slots_that_its_peers_have_no_memory_for() {
         // Nodes 0 and 1 refuse the slots of shard b. Node 2 gets those slots before, between or after its rounds with the two.
         [0, 1].into_iter().for_each(|node| cluster.handle(node, Input::Memory(Memory::Critical)));
         cluster.handle(3, Input::Map(opened.closed(&b())));
-        cluster.handle(2, Input::Learning);
-        cluster.handle(2, Input::Joining { peers: 2 });
+        cluster.start_with(2, Start::joining(3));
         for peer in order {
             cluster.connect(2, peer);
             cluster.run_for(Duration::from_secs(10));

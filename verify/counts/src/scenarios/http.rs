@@ -13,6 +13,7 @@ use likewise_journal::disk::memory::MemoryDisk;
 use likewise_node::cluster::Cluster;
 use likewise_node::node::{Node, Role};
 use likewise_replica::cluster::member::{NodeId, Peer};
+use likewise_replica::cluster::start::Start;
 use likewise_server::api::{Api, ApiConfig};
 use likewise_server::fuzz::Service;
 use likewise_state::id::Like;
@@ -155,7 +156,8 @@ fn serve(state: State, access: &AccessSettings) -> Service {
     let mut reloader = Reloader::new().expect("a signal handler can be installed");
     let access = Access::load(access, &mut reloader).expect("the keys are valid");
     let me = Peer::named(NodeId(1), "counts");
-    let (node, thread) = Node::start_as::<MemoryDisk>(&me, Arc::new(state), None, Role::default());
+    let (node, thread) =
+        Node::start_as::<MemoryDisk>(&me, Start::ALONE, Arc::new(state), None, Role::default());
     let cluster = Cluster::standalone("counts".to_owned(), me, node);
     Service::of(Api::new(cluster, ApiConfig { access, ..ApiConfig::default() }), thread)
 }

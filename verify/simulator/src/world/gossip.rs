@@ -38,6 +38,7 @@ impl World {
             }
             return;
         }
+        let is_notice = matches!(input, GossipInput::Notice(_));
         let result = match input {
             GossipInput::Packet(packet) => node.membership.handle_packet(&packet, local),
             GossipInput::Notice(notice) => node.membership.handle_notice(&notice, local),
@@ -50,6 +51,10 @@ impl World {
             self.fail("all messages are valid", format!("n{machine}: {error}"));
         }
         self.drive_membership(machine);
+        // A notice can name a member of this shard without causing an event.
+        if is_notice {
+            self.tell_counted_members(machine);
+        }
     }
 
     pub(super) fn gossip_is_due(&mut self, machine: usize, epoch: u64) {
@@ -184,17 +189,13 @@ impl World {
         let host = &mut self.machines[machine];
         let local = host.monotonic.shows(self.now);
         let Some(node) = &mut host.node else { return };
-        let Some(join_timeout) = &mut node.join_timeout else { return };
-        if node.replica.health_report().missing_peers > 0 {
-            join_timeout.restart(local);
-        }
-        if join_timeout.has_expired(
+        if node.join_timeout.expires(
             &node.membership,
             &node.me.shard,
+            node.replica.health_report(),
             |peer| node.replica.is_bootstrapped(peer),
             local,
         ) {
-            node.join_timeout = None;
             node.may_be_ready = true;
             self.record(machine, "alone", 0, || "no other node was found".to_owned());
             self.enqueue(machine, Input::Alone);

@@ -10,6 +10,7 @@ use likewise_journal::journal::{Durability, Journal, Options};
 use likewise_journal::snapshot;
 use likewise_journal::store::StoreId;
 use likewise_replica::cluster::member::{NodeId, Peer};
+use likewise_replica::cluster::start::Start;
 use likewise_replica::input::Input;
 use likewise_replica::limits::JOIN_TIMEOUT;
 use likewise_replica::membership::{Identity, JoinTimeout, Membership};
@@ -203,7 +204,6 @@ impl World {
         let recovered = self.model.recovered(machine, &found.state, is_kept);
         self.check("durable entries survive a restart", machine, recovered);
         self.stats.starts += 1;
-        let has_seeds = self.options.machines > 1 || machine > 0;
         let host = &mut self.machines[machine];
         host.epoch += 1;
         host.clock = Clock::new(self.now, host.rate);
@@ -213,9 +213,9 @@ impl World {
         let (node, incarnation, address) = (NodeId(id), found.incarnation, host.address);
         let identity = Identity { node, incarnation, address };
         let remembered = host.remembered.clone();
-        let is_alone = !has_seeds && host.known_addresses.is_empty() && remembered.is_empty();
         let me = self.peer(machine, node, &found);
-        let replica = self.new_replica(machine, node, &found);
+        let start = self.facts_of_start(machine, &found);
+        let replica = self.new_replica(machine, node, &found).with_start(start);
         let seed = self.rng.u64();
         let mark = self.model.digest(&found.state);
         let node = Node {
@@ -224,7 +224,7 @@ impl World {
             state: found.state,
             membership: Membership::new(identity, seed, Duration::ZERO).with_remembered(remembered),
             counted: Default::default(),
-            join_timeout: (!is_alone).then(|| JoinTimeout::new(Duration::ZERO, JOIN_TIMEOUT)),
+            join_timeout: JoinTimeout::new(start, Duration::ZERO, JOIN_TIMEOUT),
             storage: found.storage,
             links: Default::default(),
             links_opened: 0,
@@ -243,7 +243,7 @@ impl World {
             versions: Default::default(),
             shards: Default::default(),
             moves: None,
-            may_be_ready: is_alone,
+            may_be_ready: start.is_alone(),
             memory: Default::default(),
             merged: (0, 0),
             requests_taken: 0,
@@ -254,23 +254,27 @@ impl World {
         };
         self.machines[machine].node = Some(node);
         self.record(machine, "start", id, || format!("node {id:016x} at {address}"));
-        self.look_for_cluster(machine, is_alone);
+        self.look_for_cluster(machine);
+    }
+
+    /// What a real node reads from its settings and its data folder.
+    fn facts_of_start(&mut self, machine: usize, found: &Found) -> Start {
+        let host = &mut self.machines[machine];
+        let expected =
+            if host.never_joins { Some(usize::MAX) } else { self.options.expect_nodes() };
+        host.is_joining |= found.was_empty && expected.is_some();
+        Start {
+            is_new: found.was_empty || host.is_joining || host.has_fresh_image,
+            expected_nodes: expected.unwrap_or(1),
+            was_learner: (!host.remembered.is_empty()).then_some(host.is_learner),
+            has_seeds: self.options.machines > 1 || machine > 0 || !host.known_addresses.is_empty(),
+            has_met_donor: found.was_empty && found.state.root_digest() != Digest::default(),
+        }
     }
 
     /// The first steps of a process.
-    fn look_for_cluster(&mut self, machine: usize, is_alone: bool) {
-        let host = &mut self.machines[machine];
-        let node = host.node.as_mut().expect("the node has just started");
-        let is_learner =
-            if host.remembered.is_empty() { node.me.started_empty } else { host.is_learner };
-        if is_learner {
-            node.replica.handle(Input::Learning, Duration::ZERO);
-        }
-        self.expect_nodes(machine);
-        if is_alone {
-            self.enqueue(machine, Input::Alone);
-        }
-        if is_alone || !self.machines[machine].remembered.is_empty() {
+    fn look_for_cluster(&mut self, machine: usize) {
+        if !self.machines[machine].remembered.is_empty() {
             self.tell_members(machine);
         }
         self.drive_membership(machine);

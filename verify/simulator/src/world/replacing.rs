@@ -3,8 +3,6 @@
 
 use std::time::Duration;
 
-use likewise_replica::input::Input;
-
 use super::copies::Clicks;
 use super::{Event, World};
 use crate::machine::Machine;
@@ -44,22 +42,6 @@ impl World {
             (self.machines[machine].epoch, self.rng.duration(Duration::ZERO..DOWN_MAX));
         self.after(down, Event::Start { machine, epoch });
         self.after(rest, Event::Replace);
-    }
-
-    /// Makes a node that has just started wait for its peers, unless its data folder has a complete copy.
-    pub(super) fn expect_nodes(&mut self, machine: usize) {
-        let host = &mut self.machines[machine];
-        let node = host.node.as_mut().expect("the node has just started");
-        let expected =
-            if host.never_joins { Some(usize::MAX) } else { self.options.expect_nodes() };
-        host.is_joining |= node.me.started_empty && expected.is_some();
-        if let Some(nodes) = expected {
-            node.replica.handle(Input::ExpectNodes(nodes), Duration::ZERO);
-        }
-        if host.is_joining || host.has_fresh_image {
-            let peers = expected.map_or(0, |nodes| nodes - 1);
-            node.replica.handle(Input::Joining { peers }, Duration::ZERO);
-        }
     }
 
     /// A link between a machine and a peer has opened. A new node must get what the peer's disk has now.

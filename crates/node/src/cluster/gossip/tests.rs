@@ -1,6 +1,7 @@
 //! Which packets can change the membership, and which links get a notice.
 
 use likewise_journal::disk::file::FileDisk;
+use likewise_replica::cluster::start::Start;
 use likewise_replica::limits::JOIN_TIMEOUT;
 use likewise_state::state::{Keys, State};
 use likewise_state::table_key::TableKey;
@@ -27,7 +28,8 @@ async fn gossip_with_faults(secret: &Arc<Secret>, node: u64, faults: Option<Faul
     let shared = Arc::new(Shared::new("c".to_owned(), me, Some(address), handle, None, faults));
     let seeds = Seeds::new(Vec::new(), None);
     let membership = Membership::new(identity, node, Duration::ZERO);
-    Gossip::new(membership, socket, secret.clone(), shared, seeds, JOIN_TIMEOUT, None)
+    let timeout = JoinTimeout::new(Start::ALONE, Duration::ZERO, JOIN_TIMEOUT);
+    Gossip::new(membership, socket, secret.clone(), shared, seeds, timeout, None)
 }
 
 /// The first packet that a node sends to one that it wants to join.

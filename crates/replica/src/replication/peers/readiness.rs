@@ -48,6 +48,7 @@ use super::doubts::{Doubts, Serving};
 use super::heartbeat::Heartbeat;
 use crate::cluster::health::{CatchUp, Doubt, Facts, Health, HealthReport, Standing};
 use crate::cluster::member::CountedMembers;
+use crate::cluster::start::Start;
 use crate::limits::{HEARTBEAT_INTERVAL, NEW_MEMBER_TIME};
 use crate::replication::runtime::Runtime;
 use crate::request::memory::Memory;
@@ -149,31 +150,16 @@ impl Readiness {
         self.review_soon();
     }
 
-    pub(crate) const fn start_as_learner(&mut self) {
-        self.doubts.is_learner = true;
-    }
-
-    /// Sets how many nodes this node's shard has at least.
-    pub(crate) const fn expect_nodes(&mut self, nodes: usize) {
-        self.doubts.expected_nodes = nodes;
-        self.review_soon();
-    }
-
-    /// Makes this node start as a new one, which must copy from this many peers before it has caught up.
-    ///
-    /// Any entries that the node has are from an unfinished join. So it does not count as having started with data.
-    pub(crate) const fn start_as_new(&mut self, peers: usize) {
-        self.came_with_data = false;
-        self.expected_peers = peers;
-        if peers > 0 {
-            self.join = Join::Copying(peers);
+    /// Takes the facts of the start.
+    pub(crate) fn begin(&mut self, start: Start) {
+        self.doubts.is_learner = start.is_learner();
+        self.doubts.expected_nodes = start.expected_nodes;
+        // The entries of a new node are from an unfinished join, so other nodes can't catch up with them.
+        self.came_with_data &= !start.is_new;
+        self.expected_peers = start.peers_to_copy();
+        if self.expected_peers > 0 {
+            self.join = Join::Copying(self.expected_peers);
         }
-        self.review_soon();
-    }
-
-    /// Notes that this node is empty, and waits for a member of its shard that is down and may have the likes.
-    pub(crate) const fn await_shard_peer(&mut self) {
-        self.awaits_shard_peer = true;
         self.review_soon();
     }
 
@@ -261,6 +247,8 @@ impl Peers {
     }
 
     pub(crate) fn set_counted_members(&mut self, members: CountedMembers, now: Duration) {
+        self.readiness.awaits_shard_peer |=
+            members.has_absent_shard_peer && !self.readiness.health.has_caught_up();
         // A new member needs a moment to open its link. A current node must not become unsure for that moment.
         let is_current = self.readiness.health == Health::Current;
         let excused_until = if is_current { now + NEW_MEMBER_TIME } else { Duration::ZERO };
@@ -292,7 +280,7 @@ impl Peers {
         let (readiness, contacts) = (&mut self.readiness, &self.contacts);
         readiness.doubts.count_nodes(contacts, now);
         let facts = Facts {
-            is_new: readiness.expected_peers > 0 || readiness.awaits_shard_peer,
+            must_copy: readiness.expected_peers > 0 || readiness.awaits_shard_peer,
             // The health requires all three steps of the start, and `Readiness::has_caught_up` covers the first two.
             has_caught_up: readiness.has_caught_up() && readiness.knows_slots,
             has_peer_ahead: contacts.by_node.values().any(|contact| contact.slots_ahead.is_some()),

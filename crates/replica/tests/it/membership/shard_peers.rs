@@ -1,9 +1,12 @@
 //! A node that starts empty waits for the members of its shard that are down.
 
+use likewise_replica::cluster::health::HealthReport;
+use likewise_replica::cluster::start::Start;
 use likewise_replica::limits::JOIN_TIMEOUT;
 use likewise_replica::membership::JoinTimeout;
 
 use super::*;
+use crate::cluster::Cluster;
 
 /// A node that started empty, in the shard that the first letter of its name stands for.
 fn peer(number: u64, name: &str) -> Peer {
@@ -38,12 +41,18 @@ fn after_loss(ago: Duration) -> World {
     world
 }
 
+/// The health of a node that has just started.
+fn starting() -> HealthReport {
+    Cluster::new(1).nodes[0].replica.health_report()
+}
+
 /// Whether a node would go on waiting, although no active member has likes of its shard.
 fn waits(world: &World, number: u64) -> bool {
-    let mut timeout = JoinTimeout::new(world.now, JOIN_TIMEOUT);
-    !timeout.has_expired(
+    let mut timeout = JoinTimeout::new(Start::joining(1), world.now, JOIN_TIMEOUT);
+    !timeout.expires(
         &world.nodes[&number].membership,
         &"b".into(),
+        starting(),
         |_| Some(false),
         world.now + JOIN_TIMEOUT,
     )
@@ -87,9 +96,15 @@ fn a_member_of_another_shard_delays_a_new_shard_only_until_their_first_link() {
     let now = world.now;
     let membership = &mut world.nodes.get_mut(&1).unwrap().membership;
     membership.handle_introduction(&peer(2, "a0"), now);
-    let mut timeout = JoinTimeout::new(now, JOIN_TIMEOUT);
+    let mut timeout = JoinTimeout::new(Start::joining(1), now, JOIN_TIMEOUT);
     let mut has_expired = |said: Option<bool>, timeouts: u32| {
-        timeout.has_expired(membership, &"b".into(), |_| said, now + JOIN_TIMEOUT * timeouts)
+        timeout.expires(
+            membership,
+            &"b".into(),
+            starting(),
+            |_| said,
+            now + JOIN_TIMEOUT * timeouts,
+        )
     };
     assert!(!has_expired(None, 1) && !has_expired(Some(false), 1));
     assert!(has_expired(None, 2));

@@ -1,0 +1,59 @@
+//! The facts with which a node starts, and what follows from them.
+//!
+//! The node and the simulator only collect these facts. They pass the same value to
+//! [`Replica::with_start`](crate::replica::Replica::with_start) and to [`JoinTimeout`](crate::membership::JoinTimeout).
+
+/// What a node knows before its first link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Start {
+    /// Whether the node is *new*: it has no data, or only a part of its first copy.
+    pub is_new: bool,
+    /// The setting `expect-nodes`: how many nodes its shard has at least. This is 1 or more.
+    pub expected_nodes: usize,
+    /// Whether it was a [learner](super::health::Standing) when it saved its members. `None` if it remembers no member.
+    pub was_learner: Option<bool>,
+    /// Whether it has an address at which to look for peers.
+    pub has_seeds: bool,
+    /// Whether a peer has just offered it an image. That proves that its shard has likes.
+    pub has_met_donor: bool,
+}
+
+impl Start {
+    /// A node with its own data that knows of no other node. Such a node is ready at once.
+    pub const ALONE: Self = Self {
+        is_new: false,
+        expected_nodes: 1,
+        was_learner: None,
+        has_seeds: false,
+        has_met_donor: false,
+    };
+
+    /// A new node that looks for a shard of so many nodes.
+    #[must_use]
+    pub const fn joining(expected_nodes: usize) -> Self {
+        Self { is_new: true, expected_nodes, has_seeds: true, ..Self::ALONE }
+    }
+
+    /// How many peers the node must copy from before it serves likes.
+    #[must_use]
+    pub const fn peers_to_copy(self) -> usize {
+        if self.is_new { self.expected_nodes - 1 } else { 0 }
+    }
+
+    /// Whether the node has no peer to look for or to wait for.
+    #[must_use]
+    pub const fn is_alone(self) -> bool {
+        !self.has_seeds && self.was_learner.is_none() && self.peers_to_copy() == 0
+    }
+
+    /// Whether the other nodes don't count this node yet.
+    pub(crate) fn is_learner(self) -> bool {
+        self.was_learner.unwrap_or(self.is_new)
+    }
+
+    /// Whether the node goes on alone if it finds no peer in time. After a donor has failed, the node would otherwise take
+    /// itself for the first node of its shard, and would serve wrong counts.
+    pub(crate) const fn may_give_up(self) -> bool {
+        !self.is_alone() && !self.has_met_donor
+    }
+}

@@ -1,0 +1,73 @@
+//! When a node stops looking for a peer to catch up with. Without that, the nodes of a new cluster would wait for each other.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::Membership;
+use crate::cluster::health::HealthReport;
+use crate::cluster::member::NodeId;
+use crate::cluster::shard::Shard;
+use crate::cluster::start::Start;
+
+/// The timeout of a node that was told to join a cluster. If it finds no other node in time, or only nodes that are as
+/// new as itself, there is nothing to catch up with. The timeout does not run while a
+/// [shard peer](Membership::absent_shard_peers) is absent, because the shard peer may have all likes of the shard.
+#[derive(Clone, Debug)]
+pub struct JoinTimeout {
+    is_running: bool,
+    since: Duration,
+    length: Duration,
+    /// The members of other shards that this node has had a link to. They have nothing more to tell, so their failures
+    /// must not keep a new shard waiting.
+    met_elsewhere: BTreeSet<NodeId>,
+}
+
+impl JoinTimeout {
+    /// A timeout that begins `now`. Its length is [`JOIN_TIMEOUT`](crate::limits::JOIN_TIMEOUT), except in tests.
+    #[must_use]
+    pub const fn new(start: Start, now: Duration, length: Duration) -> Self {
+        Self { is_running: start.may_give_up(), since: now, length, met_elsewhere: BTreeSet::new() }
+    }
+
+    /// Whether the timeout can still expire.
+    #[must_use]
+    pub const fn is_running(&self) -> bool {
+        self.is_running
+    }
+
+    /// True once, when the timeout expires for a node of the shard `own`. The replica must then get `Input::Alone`.
+    ///
+    /// `report` is the node's own health, and `is_bootstrapped` tells what peers have said of themselves: see
+    /// [`PeerStatus::bootstrapped`](crate::replication::peers::PeerStatus::bootstrapped).
+    pub fn expires(
+        &mut self,
+        membership: &Membership,
+        own: &Shard,
+        report: HealthReport,
+        is_bootstrapped: impl Fn(NodeId) -> Option<bool>,
+        now: Duration,
+    ) -> bool {
+        self.is_running &= !report.health.has_caught_up();
+        if !self.is_running {
+            return false;
+        }
+        // `--expect-nodes` says that more peers exist, so not finding them is no reason to start without their likes.
+        let mut is_awaiting =
+            report.missing_peers > 0 || membership.absent_shard_peers().next().is_some();
+        for member in membership.roster.active() {
+            let node = member.identity.node;
+            let is_elsewhere = member.shard.as_ref().is_some_and(|shard| shard != own);
+            match is_bootstrapped(node) {
+                Some(false) if is_elsewhere => _ = self.met_elsewhere.insert(node),
+                Some(false) => {}
+                // A member that has not said anything yet may have data.
+                _ => is_awaiting |= !self.met_elsewhere.contains(&node),
+            }
+        }
+        if is_awaiting {
+            self.since = now;
+        }
+        self.is_running = now.saturating_sub(self.since) < self.length;
+        !self.is_running
+    }
+}
