@@ -60,11 +60,27 @@ pub(crate) struct SingleWrite {
     pub(crate) slot: usize,
 }
 
+/// Who waits for the answer to a question.
+enum Askers {
+    /// One request, or one part of a request.
+    Request(Origin),
+    /// The requests of one or several clients, each with one write. Several of them are a *bundle of clicks*.
+    Singles(Vec<SingleWrite>),
+}
+
+impl Askers {
+    /// The number of single writes.
+    const fn singles(&self) -> usize {
+        match self {
+            Self::Request(_) => 0,
+            Self::Singles(singles) => singles.len(),
+        }
+    }
+}
+
 /// A question without an answer.
 struct Open {
-    origin: Origin,
-    /// The requests that it stands for, if it has single writes. `origin` is then the client of the first one.
-    singles: Vec<SingleWrite>,
+    askers: Askers,
     /// The shard that answered for its first slot when it was asked.
     shard: Shard,
     question: Question,
@@ -185,13 +201,14 @@ impl Asking {
 
     /// A client asks another node.
     pub(crate) fn ask(&mut self, origin: Origin, question: Question, now: Duration) {
-        self.begin(origin, question, Vec::new(), now);
+        self.begin(Askers::Request(origin), question, now);
     }
 
     /// Asks for the single writes of one or several clients, in one question.
     pub(crate) fn ask_for_singles(&mut self, singles: Vec<SingleWrite>, now: Duration) {
         self.singles += singles.len();
-        self.begin(Origin::Client(singles[0].request), question_of(&singles), singles, now);
+        let question = question_of(&singles);
+        self.begin(Askers::Singles(singles), question, now);
     }
 
     /// Whether an open question has single writes.
@@ -199,29 +216,22 @@ impl Asking {
         self.singles > 0
     }
 
-    fn begin(
-        &mut self,
-        origin: Origin,
-        question: Question,
-        singles: Vec<SingleWrite>,
-        now: Duration,
-    ) {
+    fn begin(&mut self, askers: Askers, question: Question, now: Duration) {
         let layout = self.routes.directory.layout();
         let first = question.slots.iter().next();
         let shard = first.map_or(&self.routes.own, |slot| layout.shards.owner(slot)).clone();
         let status = self.by_shard.entry(shard.clone()).or_default();
         // The peer refuses more than `open_max` questions, and a bundle of clicks may still fall apart into one for each.
-        let questions = singles.len().max(1);
+        let questions = askers.singles().max(1);
         let is_overloaded = question.is_counted() && status.waiting + questions > self.open_max;
         if question.is_counted() {
             status.waiting += question.requests as usize;
         }
         let number = self.asked + 1;
         // A bundle reserves the next numbers for its clicks, in case it falls apart.
-        self.asked = if singles.len() > 1 { number + singles.len() as u64 } else { number };
+        self.asked = if questions > 1 { number + questions as u64 } else { number };
         let open = Open {
-            origin,
-            singles,
+            askers,
             shard,
             slots: *question.slots,
             question,
@@ -243,11 +253,19 @@ impl Asking {
     /// and a single write is the last one that its request or its Redis connection has in flight.
     fn take_apart(&mut self, number: u64, now: Duration) {
         let bundle = *self.open.remove(&number).expect("only open questions are taken apart");
-        for (number, single) in (number + 1..).zip(bundle.singles) {
-            let (origin, singles) = (Origin::Client(single.request), vec![single]);
-            let question = question_of(&singles);
-            let (shard, slots) = (bundle.shard.clone(), question.slots());
-            let open = Open { origin, singles, shard, question, slots, ..bundle };
+        let Askers::Singles(singles) = bundle.askers else {
+            unreachable!("only a bundle of clicks is taken apart")
+        };
+        for (number, single) in (number + 1..).zip(singles) {
+            let alone = vec![single];
+            let question = question_of(&alone);
+            let open = Open {
+                askers: Askers::Singles(alone),
+                shard: bundle.shard.clone(),
+                slots: question.slots(),
+                question,
+                ..bundle
+            };
             self.open.insert(number, Box::new(open));
             self.route(number, now);
         }
@@ -265,7 +283,7 @@ impl Asking {
         let is_for_missing_node = way == Way::Nowhere && question.node.is_some();
         let must_wait = routes.must_wait(way, &slots) && !is_for_missing_node;
         let fits_no_bundle = must_wait || slots != *question.slots || way == Way::Here;
-        if fits_no_bundle && open.singles.len() > 1 {
+        if fits_no_bundle && open.askers.singles() > 1 {
             return self.take_apart(number, now);
         }
         // The reads of a bundle are then asked one by one, so that none of them waits for the slot of another.
@@ -289,12 +307,12 @@ impl Asking {
             Way::Here if !question.is_write() => {
                 self.answer(number, Answer::Query(Ok(Lookup::ReadHere)), now)
             }
-            _ if way == Way::Here || is_scattered => {
-                let Open { origin, mut singles, .. } = self.finish(number, now);
-                let again =
-                    singles.pop().map_or(Finished::DivideAgain(origin), Finished::WriteAgain);
-                self.finished.push_back(again);
-            }
+            _ if way == Way::Here || is_scattered => match self.finish(number, now).askers {
+                Askers::Request(origin) => self.finished.push_back(Finished::DivideAgain(origin)),
+                Askers::Singles(singles) => {
+                    self.finished.extend(singles.into_iter().map(Finished::WriteAgain))
+                }
+            },
             _ => self.fail(number, Failure::Unreachable),
         }
     }
@@ -384,13 +402,16 @@ impl Asking {
     }
 
     /// Gives an answer to those who wait for it. Each single write gets its own outcome, or the error of the question.
-    fn hand_out(&mut self, Open { origin, singles, .. }: Open, answer: Answer) {
-        let mut outcomes = match answer {
-            Answer::Write(result) if !singles.is_empty() => {
-                result.map(|durable| durable.of_writes(singles.len()).outcomes.into_iter())
+    fn hand_out(&mut self, open: Open, answer: Answer) {
+        let singles = match open.askers {
+            Askers::Request(origin) => {
+                return self.finished.push_back(Finished::Answered(origin, answer));
             }
-            answer => return self.finished.push_back(Finished::Answered(origin, answer)),
+            Askers::Singles(singles) => singles,
         };
+        let Answer::Write(result) = answer else { unreachable!("writes get the answer of writes") };
+        let mut outcomes =
+            result.map(|durable| durable.of_writes(singles.len()).outcomes.into_iter());
         for SingleWrite { request, .. } in singles {
             let answer = match &mut outcomes {
                 Ok(outcomes) => Answer::written(outcomes.take(1).collect()),
@@ -402,7 +423,7 @@ impl Asking {
 
     fn remove(&mut self, number: u64) -> Open {
         let open = *self.open.remove(&number).expect("only open questions end");
-        self.singles -= open.singles.len();
+        self.singles -= open.askers.singles();
         open
     }
 
