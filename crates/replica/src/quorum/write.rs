@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use likewise_state::delta::Delta;
+use likewise_state::exclusive;
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::mistake;
@@ -145,7 +146,15 @@ impl Quorum {
         let floors = replication.state.floors_of(like);
         let seen = self.operations.get(&request).and_then(|pending| pending.seen);
         let own = if seen.is_some() { replication.state.length(like) } else { floors.length() };
-        let held = own.max(agreed.unwrap_or_default());
+        let mut held = own.max(agreed.unwrap_or_default());
+        // A plain vote gets a greater version than the user's other choice, as it does without voters.
+        if seen.is_none()
+            && action == Action::Like
+            && !held.liked()
+            && let Some((rival, entry)) = replication.state.rival_entry(like).likes().next()
+        {
+            held = held.max(exclusive::value(like.kind.or_group(), rival.kind, entry).length());
+        }
         match floors.deleted() {
             Some(_) if seen.is_some_and(|seen| is_past_deletion(seen, held)) => {
                 Err(Refusal::Behind)

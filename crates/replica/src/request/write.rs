@@ -429,7 +429,11 @@ impl Writes {
                 change.target(held, floors, self.now).and_then(|to| memory.admit(held, to));
             target.map_err(|why| refusal = Some(why)).ok()
         };
-        let raised = state.write_with(like, target, on_change);
+        let raised = if change.likes() && change.states_a_wish() {
+            state.write_plain_like(like, target, on_change)
+        } else {
+            state.write_with(like, target, on_change)
+        };
         mistake!("a node that has missed a reopening drops an unlike" =>
             if raised.deleted.is_some() && !change.likes() { return Ok(raised) });
         // A deleted post or user refuses a like, and an unlike simply changes nothing. But if the client has seen a

@@ -20,6 +20,8 @@ pub(super) struct Rival {
     entry: Value,
     /// What the entry implies for the like.
     pub(super) implied: Value,
+    /// What the entry implies for the group. That is the end of the entry's round.
+    pub(super) of_group: Value,
 }
 
 impl State {
@@ -36,7 +38,8 @@ impl State {
         let at = PostRef::new(self.slot(like.post), post);
         let (chosen, entry) = posts.choice(&self.store.ids, at, group, user)?;
         let implied = exclusive::value(like.kind, chosen.kind, entry);
-        Some(Rival { post, number: chosen.number, entry, implied })
+        let of_group = exclusive::value(group, chosen.kind, entry);
+        Some(Rival { post, number: chosen.number, entry, implied, of_group })
     }
 
     /// Removes the rival of a like that has just got its entry. A rival that counted is reported as an unlike, which the

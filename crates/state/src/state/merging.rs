@@ -15,6 +15,16 @@ use crate::state::{OnChange, Raised, State};
 use crate::storage::posts::Found;
 use crate::store::writer::EntryChange;
 
+/// Where the new value of a like comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Source {
+    /// A peer, a backup or the journal.
+    Entry,
+    Client,
+    /// A client that likes without naming a version.
+    PlainLike,
+}
+
 impl State {
     /// Raises a like to `target(current value)`. If that is `None` or not greater, nothing changes. O(1).
     pub fn raise<T: Into<Value>>(
@@ -22,7 +32,7 @@ impl State {
         like: Like<'_>,
         target: impl FnOnce(Value) -> Option<T>,
     ) -> Raised {
-        self.raise_like(like, false, target, |_, _, _| {})
+        self.raise_like(like, Source::Entry, target, |_, _, _| {})
     }
 
     /// Merges an entry of another node or of a backup. A floor may leave work for [`Self::sweep`] or [`Self::settle`].
@@ -42,7 +52,7 @@ impl State {
 
     fn raise_entry(&self, entry: Entry<'_>, value: Value, on_change: impl OnChange) -> Raised {
         match entry {
-            Entry::Like(like) => self.raise_like(like, false, |_| Some(value), on_change),
+            Entry::Like(like) => self.raise_like(like, Source::Entry, |_| Some(value), on_change),
             Entry::Floor(floor) => {
                 self.raise_floor(floor, FloorTarget::Length(value.length()), on_change)
             }
@@ -65,7 +75,18 @@ impl State {
         target: impl FnOnce(Value) -> Option<T>,
         on_change: impl OnChange,
     ) -> Raised {
-        self.raise_like(like, true, target, on_change)
+        self.raise_like(like, Source::Client, target, on_change)
+    }
+
+    /// Like [`Self::write_with`], for a like that names no version. If the user's entry is of another choice, `target`
+    /// gets the version of the group. So a vote gets a greater version than each earlier vote of the user.
+    pub fn write_plain_like<T: Into<Value>>(
+        &self,
+        like: Like<'_>,
+        target: impl FnOnce(Value) -> Option<T>,
+        on_change: impl OnChange,
+    ) -> Raised {
+        self.raise_like(like, Source::PlainLike, target, on_change)
     }
 
     /// Merges a delta and returns how many entries have changed.
@@ -100,7 +121,7 @@ impl State {
     fn raise_like<T: Into<Value>>(
         &self,
         like: Like<'_>,
-        is_from_client: bool,
+        source: Source,
         target: impl FnOnce(Value) -> Option<T>,
         mut on_change: impl OnChange,
     ) -> Raised {
@@ -124,13 +145,17 @@ impl State {
         };
         let floors = Floors { user: user_floor, ..floors };
         // A client is told that its write was refused. A peer needs no answer: its void entry fails `Floors::keeps` below.
-        let deleted = if is_from_client { floors.deleted() } else { None };
+        let deleted = if source == Source::Entry { None } else { floors.deleted() };
         mistake!("an entry under a floor is merged" => let floors = Floors::default());
         let held = entry.or_else(|| rival.map(|rival| rival.implied));
         // The value of a like is never below its floors, so a new like lands above them. This also hides a void entry
         // that the erasure of its user has not dropped yet.
         let before = held.unwrap_or_default().max(floors.length().into());
-        let after = if deleted.is_some() { None } else { target(before) };
+        let base = match rival {
+            Some(rival) if source == Source::PlainLike => before.max(rival.of_group),
+            _ => before,
+        };
+        let after = if deleted.is_some() { None } else { target(base) };
         let is_new =
             |&new: &Value| new > before || mistake!("the later write wins") && new != before;
         let is_kept = |new: &Value| is_new(new) && floors.keeps(new.length());

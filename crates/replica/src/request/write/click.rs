@@ -89,7 +89,7 @@ impl<'a> Write<'a> {
 impl Change {
     /// Whether the change says what the user wants now, even if it has changed nothing. A write with `seen` does not,
     /// because it may be the late copy of an old request.
-    const fn states_a_wish(self) -> bool {
+    pub(super) const fn states_a_wish(self) -> bool {
         match self {
             Self::Action { seen, .. } => seen.is_none(),
             Self::Conditional { condition, .. } => condition.adds,

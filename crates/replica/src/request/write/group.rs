@@ -2,10 +2,6 @@
 //!
 //! A group has no likes of its own. So the node that holds the post looks up the choice, and unlikes it at the version that
 //! it has found. If another thread switches the choice in between, that switch counts as the later click, and stays.
-//!
-//! A late retry can remove a newer choice that was sent without `seen`. For example, a user removes `vote:down` at version
-//! 1, and then chooses `vote:up`. That name sorts later, so the upvote gets version 1 too, and the retry removes it. An
-//! upvote with `seen=2` gets version 3, and stays.
 
 use likewise_state::id::{Kind, Like};
 use likewise_state::kinds::PostKinds;
