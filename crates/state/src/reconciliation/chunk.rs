@@ -17,21 +17,21 @@
 //! stream, and later chunks refer to these numbers. So chunks must be read in order. Within a group the numbers
 //! ascend, so that most gaps take one or two bytes. A large post is split into several groups.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 use crate::algebra::entry::Entry;
-use crate::algebra::floor::Floor;
 use crate::algebra::id::{ID_BYTES_MAX, Kind, PostId, UserId};
 use crate::algebra::length::CausalLength;
-use crate::algebra::value::{Time, Value};
-use crate::encoding::codec::{DecodeCause, DecodeError, Format, Reader, put_kind, put_varint};
+use crate::algebra::value::Value;
+use crate::encoding::codec::{DecodeCause, DecodeError, Format, Reader};
 use crate::mistake;
 use crate::state::State;
-use crate::storage::gaps::UserEntry;
 use crate::storage::holds::Hold;
-use crate::storage::posts::Posts;
 use crate::storage::slot::SLOTS;
-use crate::store::{POST_FLOOR, floor_entries, floor_of};
+
+mod writer;
+
+pub use writer::ChunkWriter;
 
 /// A chunk ends when it has at least this many bytes.
 const CHUNK_BYTES: usize = 64 << 10;
@@ -62,155 +62,6 @@ impl State {
                 };
             }
         })
-    }
-}
-
-/// Writes the chunks of one stream, slot by slot.
-#[derive(Default)]
-pub struct ChunkWriter {
-    /// By how many bytes the chunks of this stream are shorter than [`CHUNK_BYTES`].
-    shorter_by: usize,
-    /// The number in this stream of each user, by the user's number on this node, and that of the user of floors.
-    numbers: Vec<u32>,
-    floor_number: Option<u32>,
-    users: u32,
-    chunk: Chunk,
-    /// The copy of the slot that is being written, and the number of the next post in that copy.
-    slot: Option<(Posts, u32)>,
-    /// The chunks that are full, and that the caller has not taken yet.
-    full: VecDeque<Vec<u8>>,
-}
-
-#[derive(Default)]
-struct Chunk {
-    new_users: u64,
-    new_user_bytes: Vec<u8>,
-    groups: Vec<u8>,
-}
-
-impl Chunk {
-    fn take(&mut self) -> Option<Vec<u8>> {
-        if self.groups.is_empty() {
-            return None;
-        }
-        let chunk = std::mem::take(self);
-        let mut bytes = vec![Format::V3 as u8];
-        put_varint(&mut bytes, chunk.new_users);
-        bytes.extend_from_slice(&chunk.new_user_bytes);
-        bytes.extend_from_slice(&chunk.groups);
-        assert!(bytes.len() <= CHUNK_BYTES_MAX, "a chunk of {} bytes", bytes.len());
-        Some(bytes)
-    }
-}
-
-impl ChunkWriter {
-    /// A stream whose chunks end when they have this many bytes.
-    #[must_use]
-    pub fn with_chunks_of(bytes: usize) -> Self {
-        Self { shorter_by: CHUNK_BYTES.saturating_sub(bytes), ..Self::default() }
-    }
-
-    /// Writes a slot, and returns the chunks that have become full. The last entries of the slot stay in the open chunk, which
-    /// the next slot or [`Self::finish`] completes.
-    pub fn slot(&mut self, state: &State, slot: usize) -> Vec<Vec<u8>> {
-        self.begin(state, slot);
-        std::iter::from_fn(|| self.next_of_slot(state)).collect()
-    }
-
-    /// Copies a slot, for a caller that wants its chunks one by one. The previous slot must have none left.
-    pub fn begin(&mut self, state: &State, slot: usize) {
-        // Floors first, because they cover likes in all slots.
-        for (pseudonym, floor) in state.copy_user_floors(slot) {
-            pseudonym.with_floor(None, |name| self.floor(state, name, floor));
-        }
-        self.slot = Some((state.store.copy(slot), 0));
-    }
-
-    /// The next full chunk of that slot. It writes only as many posts as fill one.
-    pub fn next_of_slot(&mut self, state: &State) -> Option<Vec<u8>> {
-        if let Some((posts, mut number)) = self.slot.take() {
-            let mut buffer = Vec::new();
-            while self.full.is_empty() && number < posts.end() {
-                if let Some((post, kind)) = posts.ids(&state.store.ids, number, &mut buffer) {
-                    let likers = posts.likers(number);
-                    for (floor, length) in floor_entries(likers.floors(), kind) {
-                        self.floor(state, floor_of(post, kind, floor), length);
-                    }
-                    for entries in likers.entries().chunks(GROUP_ENTRIES_MAX) {
-                        self.group(state, post, kind, entries);
-                    }
-                }
-                number += 1;
-            }
-            self.slot = (number < posts.end()).then_some((posts, number));
-        }
-        self.full.pop_front()
-    }
-
-    /// The last chunk, unless it is empty.
-    pub fn finish(&mut self) -> Option<Vec<u8>> {
-        self.chunk.take()
-    }
-
-    fn floor(&mut self, state: &State, floor: Floor<'_>, length: CausalLength) {
-        let (post, kind, _) = Entry::from(floor).encode();
-        self.group(state, post, kind, &[(POST_FLOOR, length.into())]);
-    }
-
-    fn group(&mut self, state: &State, post: PostId<'_>, kind: Kind<'_>, entries: &[UserEntry]) {
-        let mut numbered: Vec<(u32, Value)> = Vec::with_capacity(entries.len());
-        for &(user, value) in entries {
-            numbered.extend(self.number(state, user).map(|number| (number, value)));
-        }
-        numbered.sort_unstable();
-        let has_times = entries.iter().any(|(_, value)| value.at().is_some());
-        let groups = &mut self.chunk.groups;
-        put_varint(groups, post.as_str().len() as u64);
-        groups.extend_from_slice(post.as_str().as_bytes());
-        put_kind(groups, kind);
-        let len = numbered.len() as u64;
-        put_varint(groups, len << 1 | u64::from(has_times));
-        let mut last = 0;
-        for (number, value) in numbered {
-            let has_length = value.length() != CausalLength::LIKED_ONCE;
-            put_varint(groups, u64::from(number - last) << 1 | u64::from(has_length));
-            if has_length {
-                put_varint(groups, value.length().value());
-            }
-            if has_times && value.liked() {
-                groups.extend(value.at().map_or(0, Time::seconds).to_le_bytes());
-            }
-            last = number;
-        }
-        if groups.len() + self.chunk.new_user_bytes.len() + self.shorter_by >= CHUNK_BYTES {
-            self.full.extend(self.chunk.take());
-        }
-    }
-
-    /// The number of a user in this stream, unless the user was removed since the slot was copied.
-    fn number(&mut self, state: &State, user: u32) -> Option<u32> {
-        if user == POST_FLOOR {
-            let known = self.floor_number;
-            let number = known.unwrap_or_else(|| self.add_user(b""));
-            return Some(*self.floor_number.insert(number));
-        }
-        let at = user as usize;
-        if self.numbers.len() <= at {
-            self.numbers.resize(at + 1, NO_NUMBER);
-        }
-        if self.numbers[at] == NO_NUMBER {
-            self.numbers[at] = state.store.ids.with_user(user, |id| self.add_user(id))?;
-        }
-        Some(self.numbers[at])
-    }
-
-    /// The number of a user who is new in this stream.
-    fn add_user(&mut self, id: &[u8]) -> u32 {
-        put_varint(&mut self.chunk.new_user_bytes, id.len() as u64);
-        self.chunk.new_user_bytes.extend_from_slice(id);
-        self.chunk.new_users += 1;
-        self.users += 1;
-        self.users - 1
     }
 }
 
