@@ -283,6 +283,12 @@ impl<D: Disk> Journal<D> {
         self.options.durability
     }
 
+    /// See [`Options::erase_within`].
+    #[must_use]
+    pub const fn erase_within(&self) -> Duration {
+        self.options.erase_within
+    }
+
     /// The id of the store.
     #[must_use]
     pub const fn store(&self) -> StoreId {

@@ -53,6 +53,9 @@ pub const ERASE_WITHIN: Duration = Duration::from_hours(24);
 /// segment with the id, which may then be retained for half of the time. The rest is left for delays.
 pub const ERASE_STEPS: u32 = 5;
 
+/// The part of that time that is left for delays: two steps and half of the time leave a tenth.
+pub const ERASE_DELAY_SHARE: u32 = 10;
+
 /// Bytes of the segments that are retained only for the change feed, which hold about 15 million changes. Beyond them, the
 /// oldest are removed, and a consumer that has not read them gets a replay.
 pub const RETAINED_BYTES_MAX: u64 = 1 << 30;

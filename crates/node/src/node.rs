@@ -111,6 +111,7 @@ struct Shared {
     queued: Arc<AtomicU64>,
     shed: AtomicU64,
     journal: Option<SharedStats>,
+    erase_within: Option<Duration>,
     persisting: Persisting,
     /// The disk error that made the node read-only, while it lasts.
     read_only: Mutex<Option<String>>,
@@ -250,19 +251,7 @@ impl Node {
         role: Role,
     ) -> (Self, NodeThread) {
         let (me, name) = (peer.node, peer.name.clone());
-        let (queue, events) = std_mpsc::channel();
-        // The event loop needs the node, and the node needs the handle of the thread. So the thread starts first, and gets its
-        // event loop through this channel.
-        let (to_thread, started) = std_mpsc::channel::<EventLoop>();
-        let run = move || {
-            scheduling::use_batch_scheduling();
-            let Ok(event_loop) = started.recv() else { return Ok(()) };
-            let node = event_loop.node.clone();
-            node.0.turns.run(event_loop, events).close()
-        };
-        let thread = std::thread::Builder::new().name("node".to_owned()).spawn(run);
-        let thread = thread.expect("the system starts a thread");
-        let events = EventSender::new(queue, thread.thread().clone());
+        let (thread, events, to_thread) = start_thread();
         // Clients that wait for a sync get more likes into each one if the node thread collects them.
         let waits_for_syncs =
             journal.as_ref().is_some_and(|journal| journal.durability() == Durability::Always);
@@ -273,6 +262,7 @@ impl Node {
             None => stream_log.clone(),
         };
         let queued = Arc::<AtomicU64>::default();
+        let erase_within = journal.as_ref().map(Journal::erase_within);
         let writer =
             journal.map(|journal| start_writer(journal, state.clone(), &events, queued.clone()));
         let replica = Replica::new(me, state.clone())
@@ -290,6 +280,7 @@ impl Node {
             queued,
             shed: AtomicU64::new(0),
             journal: writer.as_ref().map(Writer::stats),
+            erase_within,
             persisting: Persisting::default(),
             read_only: Mutex::new(None),
             readiness: Readiness::new(Decided::by(&replica)),
@@ -426,6 +417,11 @@ impl Node {
         self.0.journal.as_ref().is_some_and(|stats| stats.read().oldest_file < clean)
     }
 
+    /// How soon the id of an erased user must leave the files of this node; `None` if the node has no files.
+    pub(crate) fn erase_within(&self) -> Option<Duration> {
+        self.0.erase_within
+    }
+
     /// Counters and gauges.
     #[must_use]
     pub fn metrics(&self) -> NodeMetrics {
@@ -446,6 +442,24 @@ impl Node {
     fn set_read_only(&self, detail: Option<String>) {
         *self.0.read_only.lock() = detail;
     }
+}
+
+/// Starts the node thread. The event loop needs the node, and the node needs the handle of the thread. So the thread starts
+/// first, and gets its event loop through the channel that is returned last.
+fn start_thread()
+-> (JoinHandle<Result<(), JournalError>>, EventSender<Event>, std_mpsc::Sender<EventLoop>) {
+    let (queue, events) = std_mpsc::channel();
+    let (to_thread, started) = std_mpsc::channel::<EventLoop>();
+    let run = move || {
+        scheduling::use_batch_scheduling();
+        let Ok(event_loop) = started.recv() else { return Ok(()) };
+        let node = event_loop.node.clone();
+        node.0.turns.run(event_loop, events).close()
+    };
+    let thread = std::thread::Builder::new().name("node".to_owned()).spawn(run);
+    let thread = thread.expect("the system starts a thread");
+    let events = EventSender::new(queue, thread.thread().clone());
+    (thread, events, to_thread)
 }
 
 /// Starts the journal thread, which reports to the event loop.

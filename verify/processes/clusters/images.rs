@@ -11,6 +11,8 @@ use likewise_harness::node::{Node, Setup};
 use likewise_harness::process::{Process, free_address};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
+use crate::line::Line;
+
 /// A few more than a node needs to give an image.
 const LIKES: usize = 104_000;
 
@@ -50,6 +52,16 @@ fn has_erased_id(folder: &Path) -> bool {
         .unwrap()
         .filter_map(|file| std::fs::read(file.unwrap().path()).ok());
     files.into_iter().any(|bytes| String::from_utf8_lossy(&bytes).contains(ERASED))
+}
+
+/// Erases the user, and waits until no file of the node has the id.
+fn erase_from_disk(node: &Node) {
+    erase(node);
+    wait_until("the id has left the disk", 2 * TIMEOUT, || {
+        let user = get(&format!("{}/v1/users/{ERASED}", node.url))?;
+        check(user["on_disk"] == false, || user.to_string())
+    });
+    assert!(!has_erased_id(&node.setup.data));
 }
 
 fn likes(node: &Node) -> usize {
@@ -163,12 +175,7 @@ fn a_node_that_copies_is_visible_holds_up_no_erasure_and_needs_room() {
         let verdict = get(&format!("{}/v1/cluster", donor.url))?["verdict"].to_string();
         check(verdict.contains("frozen is joining"), || verdict.clone())
     });
-    erase(&donor);
-    wait_until("the id has left the disk of the donor", 2 * TIMEOUT, || {
-        let user = get(&format!("{}/v1/users/{ERASED}", donor.url))?;
-        check(user["on_disk"] == false, || user.to_string())
-    });
-    assert!(!has_erased_id(&donor.setup.data));
+    erase_from_disk(&donor);
     // The donor can't know what has reached the disk of that node, so `erase --wait` must find the node among the members.
     let members = get(&format!("{}/v1/cluster", donor.url)).unwrap()["members"].take();
     assert_eq!([&members[1]["name"], &members[1]["state"]], ["frozen", "left"], "{members}");
@@ -183,4 +190,36 @@ fn a_node_that_copies_is_visible_holds_up_no_erasure_and_needs_room() {
     let line = small.wait_for_log("can't use the image of a peer");
     assert!(line.contains("raise memory-max"), "{line}");
     assert_eq!(small.readiness(), Ok(503));
+}
+
+/// The image is larger than the buffers of the system, so the donor has to wait for the line.
+#[test]
+fn a_slow_image_goes_on_unless_it_holds_up_an_erasure() {
+    let folder = tempfile::tempdir().unwrap();
+    let donor = Setup::new("donor", folder.path()).with(&["--erase-within", "1s"]).start();
+    fill(&donor, 200);
+    let copy_slowly = |name: &str, donor: &Node, bytes: usize| {
+        let (line, log) = (Line::to(&donor.address), Log::default());
+        line.set_slow(true);
+        let setup = Setup::new(name, folder.path()).join(&line.address);
+        let process = Process::start(&mut setup.command(), &log).unwrap();
+        wait_until("the image flows", TIMEOUT, || {
+            check(line.bytes() > bytes, || log.from(0).join("\n"))
+        });
+        (process, line, log)
+    };
+
+    // These bytes take 20 s, which is twice as long as either node waits for a silent peer.
+    let (patient, line, log) = copy_slowly("patient", &donor, 160 << 10);
+    line.set_slow(false);
+    let outcome =
+        |lines: &[String]| lines.iter().find(|line| line.contains("the image of a peer")).cloned();
+    let outcome = log.wait_for(0, TIMEOUT, outcome).unwrap();
+    assert!(outcome.contains(COPIED), "{outcome}");
+    drop(patient);
+
+    let _dropped = copy_slowly("dropped", &donor, 8 << 10);
+    erase_from_disk(&donor);
+    let reason = donor.expect_log("stopped sending an image");
+    assert!(reason.contains("erase-within"), "{reason}");
 }

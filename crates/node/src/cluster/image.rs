@@ -20,6 +20,7 @@
 //! | [`search`] | finding a donor |
 //! | [`receiver`] | loading and checking the image |
 //! | `donor` | deciding whether to offer an image, and sending it |
+//! | `delays` | how long an image may delay the snapshots of the donor |
 //! | `newcomers` | what the donor tells its operator meanwhile |
 
 use std::time::Duration;
@@ -28,12 +29,13 @@ pub(crate) mod message;
 pub mod search;
 pub mod receiver;
 pub(crate) mod donor;
+mod delays;
 pub(crate) mod newcomers;
 
 /// The time between two keep-alives of the side that the other one waits for.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How long either side waits for the next frame, or for the other side to read.
+/// How long either side waits for the next byte of the other side.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 
 /// The frames between the task that has the connection and the thread that writes or loads the image.

@@ -48,7 +48,7 @@ const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(2);
 /// A link on which nothing arrives for so long is dead. TCP alone may need many minutes to notice that a peer is gone.
 const READ_TIMEOUT: Duration = Duration::from_secs(6);
 
-/// How long a write may wait for a peer that does not read.
+/// How long a write may wait for a peer that reads nothing.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
 const NOTICE: u8 = 0;
@@ -112,9 +112,7 @@ async fn receive(
     mut faults: Option<PeerFaults>,
 ) -> Result<(), LinkError> {
     loop {
-        let next = next(&mut reader, faults.as_mut());
-        let frame = timeout(READ_TIMEOUT, next).await.map_err(|_| LinkError::ReadTimeout)??;
-        let Some(frame) = frame else { return Ok(()) };
+        let Some(frame) = next(&mut reader, faults.as_mut()).await? else { return Ok(()) };
         match frame.first() {
             None => {}
             Some(&NOTICE) => _ = commands.send(Command::Notice(frame[1..].to_vec())).await,
@@ -132,13 +130,13 @@ async fn next(
     reader: &mut FrameReader<ReadHalf<Connection>>,
     faults: Option<&mut PeerFaults>,
 ) -> Result<Option<Vec<u8>>, LinkError> {
-    let Some(faults) = faults else { return reader.next().await };
+    let Some(faults) = faults else { return reader.next_unless_silent(READ_TIMEOUT).await };
     loop {
-        faults.restored().await;
+        timeout(READ_TIMEOUT, faults.restored()).await.map_err(|_| LinkError::ReadTimeout)?;
         tokio::select! {
             biased;
             () = faults.cut() => {}
-            frame = reader.next() => return frame,
+            frame = reader.next_unless_silent(READ_TIMEOUT) => return frame,
         }
     }
 }
@@ -173,12 +171,9 @@ async fn send(
             }
             _ = keep_alive.tick() => writer.write(&[])?,
         }
-        let flushed = async {
-            if let Some(faults) = &mut faults {
-                faults.restored().await;
-            }
-            writer.flush().await
-        };
-        timeout(WRITE_TIMEOUT, flushed).await.map_err(|_| LinkError::WriteTimeout)??;
+        if let Some(faults) = &mut faults {
+            timeout(WRITE_TIMEOUT, faults.restored()).await.map_err(|_| LinkError::WriteTimeout)?;
+        }
+        writer.flush_unless_stuck(WRITE_TIMEOUT).await?;
     }
 }

@@ -8,12 +8,18 @@
 //! Frames and Noise messages need not align: small frames share a Noise message, and a long frame spans several. Each
 //! Noise message is encrypted with a nonce that counts up from 0, so the receiver notices if one is changed, dropped,
 //! repeated or reordered.
+//!
+//! A timeout here limits the time without any progress, and not the time of a frame. On a slow line, a long frame can take
+//! minutes.
 
+use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
 use snow::StatelessTransportState;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::time::timeout;
 
 use crate::cluster::link_error::LinkError;
 
@@ -79,6 +85,14 @@ impl<W: AsyncWrite + Unpin> FrameWriter<W> {
     /// # Errors
     /// If the connection fails.
     pub async fn flush(&mut self) -> Result<(), LinkError> {
+        self.flush_unless_stuck(Duration::MAX).await
+    }
+
+    /// Like [`Self::flush`], but fails if the connection takes no byte for `pause_max`.
+    pub(crate) async fn flush_unless_stuck(
+        &mut self,
+        pause_max: Duration,
+    ) -> Result<(), LinkError> {
         for plain in self.plain.chunks(PLAIN_BYTES_MAX) {
             let start = self.sealed.len();
             let length = plain.len() + SEAL_BYTES;
@@ -89,7 +103,13 @@ impl<W: AsyncWrite + Unpin> FrameWriter<W> {
                 .expect("the buffer fits the message, and 2^64 nonces do not run out");
             self.number += 1;
         }
-        self.io.write_all(&self.sealed).await?;
+        let mut unsent = self.sealed.as_slice();
+        while !unsent.is_empty() {
+            let written = timeout(pause_max, self.io.write_buf(&mut unsent)).await;
+            if written.map_err(|_| LinkError::WriteTimeout)?? == 0 {
+                return Err(LinkError::Io(io::ErrorKind::WriteZero.into()));
+            }
+        }
         self.io.flush().await?;
         for buffer in [&mut self.plain, &mut self.sealed] {
             buffer.clear();
@@ -111,6 +131,14 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// # Errors
     /// If the connection fails or ends in the middle of a frame, or if a message fails authentication.
     pub async fn next(&mut self) -> Result<Option<Vec<u8>>, LinkError> {
+        self.next_unless_silent(Duration::MAX).await
+    }
+
+    /// Like [`Self::next`], but fails if no byte arrives for `pause_max`.
+    pub(crate) async fn next_unless_silent(
+        &mut self,
+        pause_max: Duration,
+    ) -> Result<Option<Vec<u8>>, LinkError> {
         loop {
             if let Some(frame) = self.take_frame()? {
                 return Ok(Some(frame));
@@ -119,7 +147,8 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
                 continue;
             }
             self.sealed.reserve(LENGTH_BYTES + SEALED_BYTES_MAX);
-            if self.io.read_buf(&mut self.sealed).await? == 0 {
+            let read = timeout(pause_max, self.io.read_buf(&mut self.sealed)).await;
+            if read.map_err(|_| LinkError::ReadTimeout)?? == 0 {
                 let is_between = self.sealed.is_empty() && self.plain.is_empty();
                 return if is_between { Ok(None) } else { Err(LinkError::Truncated) };
             }

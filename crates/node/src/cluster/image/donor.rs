@@ -1,9 +1,10 @@
 //! The side that gives an image.
 //!
-//! The image is written from the memory, because a snapshot on the disk may have the ids of erased users. While an image is
-//! open, the node takes no snapshot and can't forget an erased id. So a newcomer that reads too slowly is dropped.
+//! The image is written from the memory, because a snapshot on the disk may have the ids of erased users. The newcomer may read
+//! at any speed. The donor gives up only if the newcomer falls silent, or if a snapshot [can't wait any longer](super::delays).
 
 use std::net::SocketAddr;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -11,16 +12,19 @@ use likewise_replica::cluster::member::Peer;
 use likewise_replica::membership::MemberState;
 use likewise_state::image;
 use likewise_state::slot::SLOTS;
+use tokio::io::{ReadHalf, WriteHalf};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
+use super::delays::{self, Overdue};
 use super::message::{Message, REFERRALS_MAX};
-use super::newcomers::Stage;
+use super::newcomers::{Listed, Stage};
 use super::{KEEP_ALIVE_INTERVAL, QUEUED_FRAMES_MAX, SILENCE_MAX};
 use crate::cluster::Shared;
 use crate::cluster::gossip::Command;
-use crate::cluster::link::LinkStream;
+use crate::cluster::link::{Connection, LinkStream};
 use crate::cluster::link_error::LinkError;
+use crate::cluster::stream::{FrameReader, FrameWriter};
 use crate::node::Node;
 
 /// A node with fewer entries gives no image. Repair sends that many in a tenth of a second, while the newcomer already serves.
@@ -29,22 +33,23 @@ const ENTRIES_MIN: usize = 100_000;
 /// The bytes of a part in one frame.
 const PIECE_BYTES: usize = 128 << 10;
 
-/// The least speed of a newcomer, after [`SILENCE_MAX`]. On a slower link, repair sends the likes.
-const BYTES_PER_SECOND_MIN: u64 = 1 << 20;
-
 /// How long a newcomer waits for a snapshot or for the images of others. A snapshot of 400 million likes takes two minutes.
 const WAIT_MAX: Duration = Duration::from_secs(600);
 
 /// The time between two attempts to begin the image.
 const WAIT_INTERVAL: Duration = Duration::from_millis(20);
 
+type Writer = FrameWriter<WriteHalf<Connection>>;
+
 /// Why an image was not sent to its end.
 #[derive(Debug, thiserror::Error)]
 enum Stopped {
     #[error(transparent)]
     Link(#[from] LinkError),
-    #[error("the newcomer reads less than 1 MiB a second")]
-    Slow,
+    #[error("the newcomer has hung up, or has sent nothing for {SILENCE_MAX:?}")]
+    Gone,
+    #[error(transparent)]
+    Overdue(#[from] Overdue),
     #[error("a snapshot or another image has taken more than {WAIT_MAX:?}")]
     Busy,
     #[error("too many nodes are joining at once")]
@@ -57,9 +62,9 @@ enum Stopped {
 pub(crate) async fn serve(shared: Arc<Shared>, mut stream: LinkStream, newcomer: Peer) {
     // A newcomer asks all its seeds, and hangs up on all but one.
     let reply = reply_to(&newcomer, &shared);
-    if send(&mut stream, &reply.encode()).await.is_ok()
+    if send(&mut stream.writer, &reply.encode()).await.is_ok()
         && matches!(reply, Message::Offer { .. })
-        && let Some(frame) = receive(&mut stream).await
+        && let Some(frame) = receive(&mut stream.reader).await
         && let Ok(Message::Accept(address)) = Message::decode(&frame)
         && let Err(error) = donate(&shared, &mut stream, &newcomer, address).await
     {
@@ -91,7 +96,7 @@ fn is_fit(node: &Node) -> bool {
     report.health.is_readable() && !report.is_stalled && !node.is_draining() && !is_moving
 }
 
-/// Sends the frames that another thread writes. That thread ends as soon as this future does.
+/// Sends an image, and lists the newcomer until it hangs up.
 async fn donate(
     shared: &Shared,
     stream: &mut LinkStream,
@@ -103,29 +108,41 @@ async fn donate(
     let command = Command::Newcomer { peer: newcomer.clone(), address };
     commands.send(command).await.map_err(|_| Stopped::Unfit)?;
     tracing::info!(newcomer = newcomer.name, "sending an image to a new node");
-    let ((sender, mut frames), node) = (mpsc::channel(QUEUED_FRAMES_MAX), shared.node.clone());
-    let writing = tokio::task::spawn_blocking(move || write_image(&node, &sender));
-    let (mut began, mut sent) = (None, 0);
+    // The keep-alives of the newcomer show that it is there. The time of a write would not show that: on a slow line, the
+    // system takes no further byte until much of its buffer has drained.
+    let mut gone = pin!(async { while receive(&mut stream.reader).await.is_some() {} });
+    tokio::select! {
+        sent = send_image(shared.node.clone(), &mut stream.writer, &listed) => sent?,
+        () = &mut gone => return Err(Stopped::Gone),
+    }
+    listed.set(Stage::Saving);
+    gone.await;
+    Ok(())
+}
+
+/// Sends the frames that another thread writes. That thread ends as soon as this future does.
+async fn send_image(node: Node, writer: &mut Writer, listed: &Listed<'_>) -> Result<(), Stopped> {
+    let (sender, mut frames) = mpsc::channel(QUEUED_FRAMES_MAX);
+    let for_thread = node.clone();
+    let writing = tokio::task::spawn_blocking(move || write_image(&for_thread, &sender));
+    // This future is first polled with the first frame, so the wait for a snapshot or another image does not count.
+    let mut overdue = pin!(delays::overdue(&node));
     loop {
         let Ok(next) = timeout(KEEP_ALIVE_INTERVAL, frames.recv()).await else {
-            send(stream, &Message::KeepAlive.encode()).await?;
+            send(writer, &Message::KeepAlive.encode()).await?;
             continue;
         };
         let Some((percent, frame)) = next else { break };
-        let allowed = SILENCE_MAX + Duration::from_secs(sent / BYTES_PER_SECOND_MIN);
-        if began.get_or_insert_with(Instant::now).elapsed() > allowed {
-            return Err(Stopped::Slow);
-        }
         listed.set(Stage::Copying(percent));
-        send(stream, &frame).await?;
-        sent += frame.len() as u64;
+        tokio::select! {
+            biased;
+            reason = &mut overdue => return Err(reason.into()),
+            sent = send(writer, &frame) => sent?,
+        }
     }
     // An error means that the process is ending.
     writing.await.unwrap_or(Err(Stopped::Unfit))?;
-    send(stream, &Message::End.encode()).await?;
-    listed.set(Stage::Saving);
-    while receive(stream).await.is_some() {}
-    Ok(())
+    Ok(send(writer, &Message::End.encode()).await?)
 }
 
 /// Writes an image as frames, each with its percent, until nothing receives them any more.
@@ -149,12 +166,12 @@ fn write_image(node: &Node, frames: &mpsc::Sender<(u8, Vec<u8>)>) -> Result<(), 
     }
 }
 
-async fn send(stream: &mut LinkStream, frame: &[u8]) -> Result<(), LinkError> {
-    stream.writer.write(frame)?;
-    timeout(SILENCE_MAX, stream.writer.flush()).await.map_err(|_| LinkError::WriteTimeout)?
+async fn send(writer: &mut Writer, frame: &[u8]) -> Result<(), LinkError> {
+    writer.write(frame)?;
+    writer.flush().await
 }
 
 /// The next frame, or `None` if the newcomer is gone.
-async fn receive(stream: &mut LinkStream) -> Option<Vec<u8>> {
-    timeout(SILENCE_MAX, stream.reader.next()).await.ok()?.ok()?
+async fn receive(reader: &mut FrameReader<ReadHalf<Connection>>) -> Option<Vec<u8>> {
+    reader.next_unless_silent(SILENCE_MAX).await.ok()?
 }

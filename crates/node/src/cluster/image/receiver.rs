@@ -13,7 +13,7 @@ use tokio::io::{ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 use super::message::Message;
 use super::search::ImageOffer;
@@ -163,8 +163,7 @@ async fn read_frames(
 ) {
     let read = async {
         loop {
-            let frame =
-                timeout(SILENCE_MAX, reader.next()).await.unwrap_or(Err(LinkError::ReadTimeout));
+            let frame = reader.next_unless_silent(SILENCE_MAX).await;
             let Some(frame) = frame.transpose() else { return };
             let has_failed = frame.is_err();
             if frames.send(frame.map_err(Into::into)).await.is_err() || has_failed {

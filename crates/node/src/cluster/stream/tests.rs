@@ -133,3 +133,32 @@ async fn a_message_that_is_changed_in_transit_is_detected() {
     let repeated = tapped(|bytes| bytes.extend(bytes.clone())).await;
     assert_eq!(repeated.unwrap().unwrap(), b"a frame to be changed");
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_frame_may_take_long_while_its_bytes_flow() {
+    let (SecureChannel { writer, .. }, SecureChannel { reader, .. }) = pair(1_000).await;
+    let (sending, mut line_start) = duplex(1_000);
+    let (mut line_end, receiving) = duplex(1_000);
+    let mut writer =
+        FrameWriter { number: writer.number, ..FrameWriter::new(sending, writer.noise) };
+    let mut reader =
+        FrameReader { number: reader.number, ..FrameReader::new(receiving, reader.noise) };
+    // The line carries 1,000 bytes a second.
+    tokio::spawn(async move {
+        let mut bytes = [0; 1_000];
+        while let Ok(length @ 1..) = line_start.read(&mut bytes).await {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            line_end.write_all(&bytes[..length]).await.unwrap();
+        }
+    });
+    let pause_max = Duration::from_secs(2);
+    writer.write(&frame(200_000)).unwrap();
+    let (sent, received) =
+        tokio::join!(writer.flush_unless_stuck(pause_max), reader.next_unless_silent(pause_max));
+    sent.unwrap();
+    assert!(received.unwrap() == Some(frame(200_000)));
+
+    assert!(matches!(reader.next_unless_silent(pause_max).await, Err(LinkError::ReadTimeout)));
+    writer.write(&frame(200_000)).unwrap();
+    assert!(matches!(writer.flush_unless_stuck(pause_max).await, Err(LinkError::WriteTimeout)));
+}
