@@ -1,5 +1,6 @@
 //! When the writer takes snapshots, and what it does about those that fail.
 
+use std::cell::OnceCell;
 use std::time::Duration;
 
 use super::{Core, Event, Message, rests, start};
@@ -39,9 +40,16 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
         let (sender, state, stop) = (self.sender.clone(), self.state.clone(), self.stop.clone());
         let barrier = self.barrier.clone();
         self.snapshot_job = Some(start("journal-snapshot", move || {
-            let began = Instant::now();
-            let result = job.run_with(&state, || !stop.load(Ordering::Relaxed), Some(&mut rests()));
-            let (journal_bytes, took) = (job.journal_bytes(), began.elapsed());
+            // The time counts from the first chunk, because the job may first wait hours for an image that a new node copies.
+            // The writer rests as long as a snapshot took, and no erasure could be finished meanwhile.
+            let began = OnceCell::new();
+            let go_on = || {
+                began.get_or_init(Instant::now);
+                !stop.load(Ordering::Relaxed)
+            };
+            let result = job.run_with(&state, go_on, Some(&mut rests()));
+            let took = began.get().map_or(Duration::ZERO, |began| began.elapsed());
+            let journal_bytes = job.journal_bytes();
             // The draft may have changes that are in no record yet. It waits for them: see `Journal::snapshot_written`.
             let result =
                 result.and_then(|draft| if barrier() { Ok(draft) } else { Err(job.abandon()) });

@@ -274,6 +274,26 @@ fn snapshots_are_written_automatically_and_old_files_are_removed() {
     assert_holds_exactly(&open(&all_lost(&disk)).unwrap().1, number);
 }
 
+/// The writer rests for that time before its next snapshot.
+#[test]
+fn the_wait_for_the_image_of_a_peer_is_no_part_of_the_time_of_a_snapshot() {
+    let disk = MemoryDisk::default();
+    let node = Node::start(&disk, Options { snapshot_journal_bytes_min: 1, ..options() });
+    let image = likewise_state::image::write(&node.state);
+    node.submit(0);
+    wait_until("a snapshot begins", || {
+        disk.list().unwrap().iter().any(|name| name.starts_with("snapshot"))
+    });
+    std::thread::sleep(Duration::from_millis(500));
+    let released = Instant::now();
+    drop(image);
+    let took = node.wait(|event| match event {
+        Event::SnapshotWritten { took, .. } => Some(*took),
+        _ => None,
+    });
+    assert!(took <= released.elapsed(), "{took:?}");
+}
+
 #[test]
 fn the_id_of_an_erased_user_leaves_all_files() {
     let disk = MemoryDisk::default();
