@@ -23,7 +23,7 @@ use likewise_node::cluster::faults::Faults;
 use likewise_node::cluster::joining::{self, Beginning};
 use likewise_node::cluster::secret::Secret;
 use likewise_node::cluster::visitor_settings::VisitorSettings;
-use likewise_node::cluster::{Cluster, Sockets, StartOptions};
+use likewise_node::cluster::{Cluster, Sockets, StartOptions, twins};
 use likewise_node::memory::MemoryLimit;
 use likewise_node::node::{Node, NodeThread, Role};
 use likewise_node::traces::Traces;
@@ -109,6 +109,7 @@ impl Server {
         let mut has_met_donor = false;
         if let Some((settings, sockets, advertise)) = &bound
             && data.is_unused(recovery.as_ref())
+            && !config.data.as_deref().is_some_and(twins::is_marked)
         {
             let me = Peer { http: advertised_http(settings, *advertise, address), ..me.clone() };
             let newcomer = copying::newcomer(
@@ -146,7 +147,7 @@ impl Server {
                     faults,
                     seed: u64::from_le_bytes(*random()?.first_chunk().expect("it has 16 bytes")),
                 };
-                Cluster::start(options, sockets, node)
+                Cluster::start(options, sockets, node).await
             }
             None => Cluster::standalone(name, me, node),
         };

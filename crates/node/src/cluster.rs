@@ -17,6 +17,7 @@
 //! | `members_file` | saves the members for the next start |
 //! | [`joining`], [`leaving`] | a new node serves no likes before it has copied them, and a node that leaves hands its own over |
 //! | [`image`] | an empty node begins with a copy of the memory of a peer |
+//! | [`twins`] | of two processes with one node id, the later one goes silent |
 //! | `links` | keeps a link to each member, and accepts the links that peers open |
 //! | `link` | carries messages over one link |
 //! | [`secret`], [`key_file`] | the keys of the cluster, and the file that they come from |
@@ -70,6 +71,7 @@ use crate::cluster::facts::KnownFacts;
 use crate::cluster::faults::Faults;
 use crate::cluster::gossip::{Command, Gossip};
 use crate::cluster::handshake::Versions;
+use crate::cluster::hello::Hello;
 use crate::cluster::image::newcomers::Newcomers;
 use crate::cluster::joining::Beginning;
 use crate::cluster::links::Links;
@@ -77,6 +79,7 @@ use crate::cluster::metadata::{NodeMetadata, PeerMetadata};
 use crate::cluster::metrics::ClusterMetrics;
 use crate::cluster::secret::Secret;
 use crate::cluster::survey::Contacts;
+use crate::cluster::twins::{TwinSearch, Twins};
 use crate::cluster::verdict::SyncState;
 use crate::cluster::visitor_settings::VisitorSettings;
 use crate::node::{ClusterView, Node, clock};
@@ -92,6 +95,7 @@ mod members_file;
 pub mod joining;
 pub mod image;
 pub mod leaving;
+pub mod twins;
 mod gossip;
 pub(crate) mod hello;
 mod handshake_limit;
@@ -138,6 +142,7 @@ pub(crate) struct Shared {
     facts: KnownFacts,
     contacts: Contacts,
     newcomers: Newcomers,
+    twins: Twins,
     visitor_settings: VisitorSettings,
     targets: watch::Sender<LinkTargets>,
     events: broadcast::Sender<MemberEvent>,
@@ -147,7 +152,7 @@ pub(crate) struct Shared {
     faults: Option<Faults>,
     /// Whether an operator has asked this node to leave.
     leave_requested: watch::Sender<bool>,
-    /// Whether this node has left the cluster.
+    /// Whether this node has left the cluster or has gone silent, which ends its gossip and its links.
     left: watch::Sender<bool>,
 }
 
@@ -275,20 +280,40 @@ impl Cluster {
         Self(Arc::new(Shared::new(cluster, me, Some(address), node, None, None)))
     }
 
-    /// Starts gossip and links: the node joins through its seeds, and peers can reach it.
-    pub fn start(options: StartOptions<'_>, sockets: Sockets, node: Node) -> Self {
+    /// Starts gossip and links: the node joins through its seeds, and peers can reach it. A node that has a
+    /// [twin](twins) may go silent instead.
+    pub async fn start(options: StartOptions<'_>, sockets: Sockets, node: Node) -> Self {
         let (commands, queue) = mpsc::channel(COMMANDS_MAX);
         let StartOptions { cluster, me, advertise, data, secret, faults, .. } = options;
         let identity = Identity { node: me.node, incarnation: me.incarnation, address: advertise };
-        let Beginning { start, members, seeds } = options.beginning;
+        let Beginning { start, members, seeds, previous_address } = options.beginning;
+        // Release 0.6.0 has not saved its address. A copy of a whole machine may still advertise that of the original.
+        let previous_address = previous_address.or((!members.is_empty()).then_some(advertise));
         let membership = Membership::new(identity, options.seed, Duration::ZERO)
             .with_voters(options.voters)
             .with_remembered(members);
         let queued = Some(commands.clone());
         let shared = Shared::new(cluster, me, Some(advertise), node, queued, faults);
-        let shared = Arc::new(Shared { visitor_settings: options.visitor_settings, ..shared });
+        let (twins, hints) = Twins::new();
+        let shared =
+            Arc::new(Shared { visitor_settings: options.visitor_settings, twins, ..shared });
         let targets = shared.targets.subscribe();
         let links = Links::new(shared.clone(), secret.clone(), options.versions, commands.clone());
+        // A node without a folder has a new id in each run.
+        let search = data.map(|folder| TwinSearch {
+            shared: shared.clone(),
+            secret: secret.clone(),
+            versions: options.versions,
+            bound: sockets.address,
+            folder: folder.to_owned(),
+        });
+        if search.as_ref().is_some_and(TwinSearch::stay_silent_if_marked) {
+            return Self(shared);
+        }
+        tokio::spawn(links.clone().run(sockets.tcp, targets, shared.left.subscribe()));
+        if let Some(search) = search {
+            search.start(previous_address, hints).await;
+        }
         let saved = data.map(|folder| members_file::keep_saved(folder.to_owned()));
         let for_gossip = shared.clone();
         let join_timeout = JoinTimeout::new(start, Duration::ZERO, options.join_timeout);
@@ -296,7 +321,7 @@ impl Cluster {
             Gossip::new(membership, socket, secret, for_gossip, seeds, join_timeout, saved)
                 .run(queue, commands)
         });
-        tokio::spawn(links.run(sockets.tcp, targets, shared.left.subscribe()));
+        links.admit_peers();
         Self(shared)
     }
 
@@ -457,6 +482,7 @@ impl Shared {
             facts: KnownFacts::default(),
             contacts: Contacts::default(),
             newcomers: Newcomers::default(),
+            twins: Twins::default(),
             visitor_settings: VisitorSettings::default(),
             targets: watch::Sender::new(LinkTargets::new()),
             events: broadcast::Sender::new(EVENTS_MAX),
@@ -483,7 +509,14 @@ impl Shared {
             visitor_settings: self.visitor_settings.clone(),
             wants_image: false,
             takes_facts: true,
+            is_yielding: self.twins.is_yielding(),
         }
+    }
+
+    /// How this node introduces itself.
+    fn hello(&self, secret: &Secret) -> Vec<u8> {
+        Hello::new(&self.me(), self.metadata(), &secret.digest_key(), self.node.own_shard())
+            .encode()
     }
 
     /// Keeps the metadata that a node sent when a link to it opened.

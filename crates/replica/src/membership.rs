@@ -132,6 +132,13 @@ impl Membership {
         self.foca.identity()
     }
 
+    /// The latest other identity with the id of this node that a member has named. It belongs to an earlier incarnation of this
+    /// node, or to a process that runs on a copy of the data.
+    #[must_use]
+    pub fn other_identity(&self) -> Option<Identity> {
+        self.roster.find(self.me().node).map(|member| member.identity)
+    }
+
     /// The other members that this node has seen, including lost ones until they are forgotten.
     pub fn members(&self) -> impl Iterator<Item = &Member> {
         self.roster.seen()

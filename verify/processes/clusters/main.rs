@@ -36,6 +36,7 @@ mod backup_commands;
 mod continuous_backup;
 mod large_imports;
 mod rejected_peers;
+mod twins;
 #[cfg(target_os = "linux")]
 mod histories;
 #[cfg(target_os = "linux")]

@@ -1,4 +1,4 @@
-//! Nodes of another cluster, keys that rotate, idle connections on the cluster port, and a copied data folder. The drills
+//! Nodes of another cluster, keys that rotate, and idle connections on the cluster port. The drills
 //! `malformed` and `wrong-key` have invalid data and nodes with other keys.
 
 use std::net::SocketAddr;
@@ -118,26 +118,4 @@ fn idle_connections_of_one_machine_do_not_block_peers() {
     let refusals = "likewise_link_refused_total{reason=\"too-many\"}";
     a.wait_for_metric(refusals, TIMEOUT, |refused| refused >= 1.0);
     drop(connections);
-}
-
-#[test]
-fn a_copied_data_folder_is_detected() {
-    let mut cluster = Cluster::start(2);
-    let mut record = Record::default();
-    write_all(&cluster.nodes[0], 0, 100, &mut record);
-    record.assert_exactly(&cluster.running().collect::<Vec<_>>());
-    let id = cluster.nodes[1].id();
-    cluster.nodes[1].kill();
-    let mut copy = cluster.nodes[1].setup.clone();
-    copy.data = cluster.folder().join("copy");
-    cluster.nodes[1].setup.copy_data(&copy.data);
-    cluster.nodes[1].restart();
-    let copy = copy.start();
-    assert_eq!(copy.id(), id);
-    let all: Vec<&Node> = cluster.running().chain([&copy]).collect();
-    let line = wait_for_log(&all, &["copy of its data folder"]);
-    assert!(line.contains("error"), "not logged as an error: {line}");
-    drop(copy);
-    cluster.wait_until_formed();
-    record.assert_exactly(&cluster.running().collect::<Vec<_>>());
 }

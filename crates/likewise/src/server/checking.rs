@@ -61,6 +61,10 @@ impl Checker {
 
     /// The findings for the log that have appeared since the last call.
     pub(super) fn new_findings(&mut self) -> Vec<Finding> {
+        // The findings of a silent node would blame its setup for the missing peers.
+        if self.cluster.node().why_silent().is_some() {
+            return Vec::new();
+        }
         let mut findings = self.cluster.check().findings;
         findings.retain(Finding::is_logged);
         let key = |finding: &Finding| (finding.name, finding.nodes.clone());

@@ -79,6 +79,8 @@ pub(crate) struct Gossip {
     /// Limits log lines about duplicates of this node. It is separate, so that a flood of rejected packets can't
     /// suppress them.
     duplicate_log: LogLimiter,
+    /// The other identity with the id of this node that was last passed on as a hint.
+    other_identity: Option<Identity>,
     leaving: Option<oneshot::Sender<()>>,
 }
 
@@ -106,11 +108,12 @@ impl Gossip {
             saved,
             rejected_log: LogLimiter::default(),
             duplicate_log: LogLimiter::default(),
+            other_identity: None,
             leaving: None,
         }
     }
 
-    /// Runs until the node has left the cluster or shuts down.
+    /// Runs until the node has left the cluster, goes silent or shuts down.
     pub(crate) async fn run(
         mut self,
         mut queue: mpsc::Receiver<Command>,
@@ -118,8 +121,14 @@ impl Gossip {
     ) {
         // One byte longer than the longest packet: a longer datagram fills it and is rejected by its length.
         let mut buffer = [0; PACKET_BYTES_MAX + 1];
+        let mut left = self.shared.left.subscribe();
         self.handle_outputs(&commands);
         while !self.membership.has_left() {
+            if *left.borrow_and_update() {
+                // A silent node hears nothing of the members, so it lists none.
+                self.shared.members.lock().clear();
+                break;
+            }
             let due = self.started + self.membership.next_deadline();
             let may_matter = tokio::select! {
                 received = self.socket.recv_from(&mut buffer) => match received {
@@ -138,6 +147,7 @@ impl Gossip {
                     None => break,
                 },
                 () = sleep_until(due.into()) => true,
+                _ = left.changed() => continue,
             };
             // A packet that does not authenticate must cost no more than the attempt to decrypt it. The deadline is
             // checked in any case, so that timers fire on time during a flood of such packets.
@@ -272,12 +282,19 @@ impl Gossip {
                     }
                 }
                 Output::Event(event) => self.report(event),
-                Output::DuplicateId { address } => self.report_duplicate(address),
+                Output::DuplicateId { address: Some(address) } => self.shared.twins.hint(address),
+                Output::DuplicateId { address: None } => self.report_renewals(),
                 Output::DuplicateName { name, nodes: [one, other] } => tracing::error!(
                     name,
                     "two running nodes ({one} and {other}) have the same name; give each its own"
                 ),
             }
+        }
+        if let Some(other) = self.membership.other_identity()
+            && self.other_identity != Some(other)
+        {
+            self.other_identity = Some(other);
+            self.shared.twins.hint(other.address);
         }
         // Also without an event: a new link can bring the name of a member.
         self.publish();
@@ -310,7 +327,7 @@ impl Gossip {
         });
         if let Some(saved) = &self.saved {
             let members = self.membership.remembered(self.started.elapsed());
-            saved.send_replace(Kept { members, is_learner });
+            saved.send_replace(Kept { members, is_learner, address: self.shared.address });
         }
     }
 
@@ -375,21 +392,13 @@ impl Gossip {
         let _ = self.shared.events.send(MemberEvent { what, member, at: SystemTime::now() });
     }
 
-    /// Logs that another node uses the id of this one.
-    fn report_duplicate(&mut self, address: Option<SocketAddr>) {
-        let about = address.unwrap_or_else(|| self.membership.me().address).ip();
-        if !self.duplicate_log.allows(about, "twin", Instant::now()) {
-            return;
-        }
-        match address {
-            Some(address) => tracing::error!(
-                "{address} has the same node id as this node: it runs on a copy of its data folder; stop that node \
-                 and start it with an empty folder"
-            ),
-            None => tracing::error!(
+    /// Logs that this node has had to rejoin again and again.
+    fn report_renewals(&mut self) {
+        if self.duplicate_log.allows(self.membership.me().address.ip(), "twin", Instant::now()) {
+            tracing::error!(
                 "the other members keep marking this node as down: either another node runs on a copy of its data \
                  folder, or this machine is overloaded"
-            ),
+            );
         }
     }
 }

@@ -41,6 +41,9 @@ pub(crate) struct Hello {
     /// Its uptime in milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     up_ms: Option<u64>,
+    /// Whether it is about to leave its id to a [twin](super::twins).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_yielding: bool,
     /// The hash of its list of shards, in hexadecimal. Left out by nodes without a list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     shards: Option<String>,
@@ -123,6 +126,7 @@ impl Hello {
             takes_contexts: me.takes_contexts,
             version: metadata.version,
             up_ms: metadata.uptime.map(|uptime| uptime.as_millis() as u64),
+            is_yielding: metadata.is_yielding,
             shards: own.list.as_ref().map(hash),
             shard: (*own != OwnShard::default()).then(|| own.shard.to_string()),
             can_move: me.can_move,
@@ -203,6 +207,7 @@ impl Hello {
             visitor_settings: self.visitors,
             wants_image: self.wants_image,
             takes_facts: self.takes_facts,
+            is_yielding: self.is_yielding,
         };
         let Self { name, http, incarnation, takes_contexts, can_move, started_empty, .. } = self;
         let peer = Peer {
@@ -303,6 +308,7 @@ mod tests {
                 visitor_settings,
                 wants_image: true,
                 takes_facts: true,
+                is_yielding: true,
             };
             let hello = Hello::new(&peer(1, "a"), metadata.clone(), &key(), &OwnShard::default());
             (read(&hello.encode()).unwrap().1, metadata)

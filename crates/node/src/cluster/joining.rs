@@ -5,6 +5,7 @@
 
 use std::fs::File;
 use std::io;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
@@ -36,6 +37,8 @@ pub struct Beginning {
     pub start: Start,
     pub(super) members: Vec<Remembered>,
     pub(super) seeds: Seeds,
+    /// The address of the node that has last run on this data folder.
+    pub(super) previous_address: Option<SocketAddr>,
 }
 
 impl Beginning {
@@ -50,7 +53,8 @@ impl Beginning {
         expected_nodes: usize,
         has_met_donor: bool,
     ) -> io::Result<Self> {
-        let Kept { members, is_learner } = folder.map(members_file::read).unwrap_or_default();
+        let Kept { members, is_learner, address } =
+            folder.map(members_file::read).unwrap_or_default();
         let seeds = Seeds::new(join, folder);
         let start = Start {
             is_new: me.started_empty
@@ -61,7 +65,7 @@ impl Beginning {
             has_met_donor,
         };
         folder.filter(|_| start.peers_to_copy() > 0).map(mark).transpose()?;
-        Ok(Self { start, members, seeds })
+        Ok(Self { start, members, seeds, previous_address: address })
     }
 }
 

@@ -33,6 +33,9 @@ impl Cluster {
     /// by then, returns a sentence for the operator. The last node of a shard has no one to wait for.
     pub async fn wait_for_copy(&self) -> Result<(), String> {
         let (node, end) = (&self.0.node, Instant::now() + FLUSH_TIME);
+        if let Some(reason) = node.why_silent() {
+            return Err(reason.to_owned());
+        }
         let made = node.own_changes().await.made;
         loop {
             let now = node.own_changes().await;
@@ -50,9 +53,13 @@ impl Cluster {
         }
     }
 
-    /// Waits until the peers have acknowledged all changes, for at most [`FLUSH_TIME`], then leaves the cluster.
+    /// Waits until the peers have acknowledged all changes, for at most [`FLUSH_TIME`], then leaves the cluster. A
+    /// [silent](super::twins) node tells its peers nothing.
     pub async fn leave(&self) {
         let Some(commands) = &self.0.commands else { return };
+        if self.0.node.why_silent().is_some() {
+            return;
+        }
         self.0.node.refuse_other_shards();
         if timeout(FLUSH_TIME, self.0.node.flushed()).await.is_err() {
             tracing::warn!(

@@ -38,7 +38,7 @@ use crate::cluster::secret::Secret;
 use crate::cluster::{Shared, handshake};
 
 /// Time limit for connecting and the handshake together.
-const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Links that peers have opened to this node. Further ones are closed at once. There is room for twice the number of
 /// peers, because the old link of a peer may not have noticed its end when the new one opens.
@@ -61,6 +61,8 @@ pub(crate) struct Links {
     /// The newest link that each peer has opened. Dropping its sender ends the link.
     incoming: Mutex<HashMap<NodeId, oneshot::Sender<()>>>,
     handshakes: HandshakeLimit,
+    /// Whether the links of peers are carried yet.
+    admits_peers: watch::Sender<bool>,
 }
 
 /// Why a link could not be opened.
@@ -76,10 +78,7 @@ enum OpenError {
     Hello(#[from] HelloError),
     #[error("another node ({0}) now has this address")]
     WrongNode(NodeId),
-    #[error(
-        "it has the same node id as this node: it runs on a copy of its data folder; stop that node and start it with \
-         an empty folder"
-    )]
+    #[error("the process at this address has the id of this node")]
     DuplicateId,
     #[error("too many connections from this address are in their handshake")]
     TooManyHandshakes,
@@ -119,7 +118,14 @@ impl Links {
             incoming_log: Mutex::default(),
             incoming: Mutex::default(),
             handshakes: HandshakeLimit::new(),
+            admits_peers: watch::Sender::new(false),
         })
+    }
+
+    /// Carries the links of peers from now on. Until this call, the node only answers handshakes, which the search for a
+    /// [twin](super::twins) needs.
+    pub(crate) fn admit_peers(&self) {
+        self.admits_peers.send_replace(true);
     }
 
     /// Runs until the node has left the cluster.
@@ -245,7 +251,15 @@ impl Links {
             let stream = self.metered(stream)?;
             let mut opened =
                 handshake::accept(stream, &self.secret, &self.hello(), self.versions).await?;
-            let (peer, wants_image) = self.check_hello(&opened.hello)?;
+            let (peer, wants_image) = match self.check_hello(&opened.hello) {
+                Err(OpenError::DuplicateId) => {
+                    if let Some(frame) = opened.reader.next().await? {
+                        self.shared.hear_twin(&frame);
+                    }
+                    return Ok(None);
+                }
+                checked => checked?,
+            };
             // The peer may have dialled a member that had this address before. Then it hangs up after the hellos, and
             // its link to this node must stay. A peer that wants the new link sends a frame at once.
             let is_wanted = wants_image || opened.reader.has_more().await?;
@@ -253,6 +267,7 @@ impl Links {
         };
         let opened = timeout(HANDSHAKE_TIMEOUT, opening).await.unwrap_or(Err(OpenError::Timeout));
         drop(permit);
+        let _ = self.admits_peers.subscribe().wait_for(|&admits| admits).await;
         let (stream, peer) = match opened {
             Ok(Some((stream, peer, true))) => {
                 return donor::serve(self.shared.clone(), stream, peer).await;
@@ -305,9 +320,7 @@ impl Links {
 
     /// How this node introduces itself.
     fn hello(&self) -> Vec<u8> {
-        let shared = &self.shared;
-        let (key, own) = (self.secret.digest_key(), shared.node.own_shard());
-        Hello::new(&shared.me(), shared.metadata(), &key, own).encode()
+        self.shared.hello(&self.secret)
     }
 
     /// Checks how a peer introduces itself, and keeps its metadata. Also returns whether the peer wants an image.

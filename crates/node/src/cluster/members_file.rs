@@ -33,6 +33,8 @@ pub(super) struct Kept {
     pub(super) members: Vec<Remembered>,
     /// Whether the node itself is a [learner](likewise_replica::cluster::health::Standing).
     pub(super) is_learner: bool,
+    /// The address of the node itself. A copy of the folder looks there for its [twin](super::twins).
+    pub(super) address: Option<SocketAddr>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -41,6 +43,8 @@ struct Content {
     /// A file of release 0.5.0 lacks the fields that have a default.
     #[serde(default)]
     is_learner: bool,
+    /// A file of release 0.6.0 lacks this field.
+    address: Option<SocketAddr>,
     members: Vec<Saved>,
 }
 
@@ -105,7 +109,7 @@ fn save(folder: &Path, kept: Kept) -> io::Result<()> {
     replace_file(folder, MEMBERS_NAME, &encode(kept, since_1970().as_secs()), Readers::Usual)
 }
 
-fn encode(Kept { members, is_learner }: Kept, now: u64) -> Vec<u8> {
+fn encode(Kept { members, is_learner, address }: Kept, now: u64) -> Vec<u8> {
     let saved = |member: Remembered| Saved {
         id: member.identity.node.0,
         incarnation: member.identity.incarnation,
@@ -118,13 +122,17 @@ fn encode(Kept { members, is_learner }: Kept, now: u64) -> Vec<u8> {
         has_left: member.has_left,
         gone_since: member.gone_for.map(|time| now.saturating_sub(time.as_secs())),
     };
-    let content =
-        Content { version: VERSION, is_learner, members: members.into_iter().map(saved).collect() };
+    let content = Content {
+        version: VERSION,
+        is_learner,
+        address,
+        members: members.into_iter().map(saved).collect(),
+    };
     serde_json::to_vec_pretty(&content).expect("the members serialize to JSON")
 }
 
 fn decode(bytes: &[u8], now: u64) -> io::Result<Kept> {
-    let Content { version, is_learner, members } = serde_json::from_slice(bytes)?;
+    let Content { version, is_learner, address, members } = serde_json::from_slice(bytes)?;
     if version != VERSION {
         return Err(io::Error::other(format!("the file has version {version}, not {VERSION}")));
     }
@@ -143,7 +151,7 @@ fn decode(bytes: &[u8], now: u64) -> io::Result<Kept> {
         // If the clock has stepped back, the member is remembered for longer.
         gone_for: saved.gone_since.map(|since| Duration::from_secs(now.saturating_sub(since))),
     };
-    Ok(Kept { members: members.into_iter().map(remembered).collect(), is_learner })
+    Ok(Kept { members: members.into_iter().map(remembered).collect(), is_learner, address })
 }
 
 #[cfg(test)]
@@ -169,7 +177,7 @@ mod tests {
     }
 
     fn kept<const N: usize>(members: [Remembered; N]) -> Kept {
-        Kept { members: members.into(), is_learner: false }
+        Kept { members: members.into(), is_learner: false, address: None }
     }
 
     #[test]
@@ -182,7 +190,7 @@ mod tests {
     #[test]
     fn learners_stay_learners_through_a_restart() {
         let members = vec![Remembered { is_learner: true, is_inherited_peer: true, ..third(None) }];
-        let learners = Kept { members, is_learner: true };
+        let learners = Kept { members, is_learner: true, address: None };
         assert_eq!(decode(&encode(learners.clone(), 0), 0).unwrap(), learners);
     }
 

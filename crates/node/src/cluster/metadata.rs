@@ -27,6 +27,8 @@ pub(crate) struct NodeMetadata {
     pub(crate) wants_image: bool,
     /// Whether it takes and sends [facts](super::facts).
     pub(crate) takes_facts: bool,
+    /// Whether it is about to leave its id to a [twin](super::twins).
+    pub(crate) is_yielding: bool,
 }
 
 /// What the peers have reported, and when.

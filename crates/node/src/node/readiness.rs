@@ -28,7 +28,7 @@
 //! `--expect-nodes`, or because a member of its shard is down.
 
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
-use std::sync::mpsc;
+use std::sync::{OnceLock, mpsc};
 use std::time::Duration;
 
 use likewise_replica::cluster::copies::CopyStatus;
@@ -91,6 +91,8 @@ impl Decided {
 pub(super) struct Readiness {
     /// Whether the node is shutting down.
     draining: AtomicBool,
+    /// Why the node has [gone silent](Node::silence), if it has.
+    why_silent: OnceLock<String>,
     decided: Mutex<Decided>,
     /// Tells one task that the health or the reachable zones have changed.
     changed: Notify,
@@ -114,6 +116,7 @@ impl Readiness {
         let uptime = Uptime::start();
         let readiness = Self {
             draining,
+            why_silent: OnceLock::new(),
             decided: Mutex::new(decided),
             changed: Notify::new(),
             uptime,
@@ -126,8 +129,19 @@ impl Readiness {
         readiness
     }
 
-    fn set(&self, decided: Decided) {
-        *self.decided.lock() = decided;
+    fn set(&self, mut decided: Decided) {
+        // The lock is held to the end, so that a decision from before the silence can't be stored after it.
+        let mut published = self.decided.lock();
+        if self.why_silent.get().is_some() {
+            decided.report = HealthReport {
+                health: Health::Joining,
+                is_stale: true,
+                doubt: None,
+                catch_up: None,
+                ..decided.report
+            };
+        }
+        *published = decided;
         let until = match decided.next_review {
             _ if decided.report.is_stale => 0,
             Some(review) => (review + REVIEW_LATE_MAX).as_secs() + 1,
@@ -186,6 +200,15 @@ impl Node {
     /// Whether the node is ready, and why not.
     #[must_use]
     pub fn status(&self) -> Status {
+        if let Some(reason) = self.why_silent() {
+            return Status {
+                health: Health::Joining,
+                ready_for_writes: false,
+                readable: false,
+                writable: self.read_only().is_none(),
+                detail: reason.to_owned(),
+            };
+        }
         let (report, copies) = (self.health_report(), self.copy_status());
         let draining = self.is_draining().then(|| "shutting down".to_owned());
         let readable = draining.is_none() && report.health.is_readable();
@@ -351,7 +374,24 @@ impl Node {
         self.0.stream_log.interrupt();
     }
 
-    /// Whether the node is shutting down.
+    /// Serves no likes from now on, because a [twin](crate::cluster::twins) has the id of this node. The node counts as
+    /// *joining*, the state in which all ports refuse reads and writes. It also drains, which ends its open streams.
+    pub(crate) fn silence(&self, reason: String) {
+        let readiness = &self.0.readiness;
+        let _ = readiness.why_silent.set(reason);
+        let decided = *readiness.decided.lock();
+        readiness.set(decided);
+        self.drain();
+    }
+
+    /// The cause and the remedy, if the node has gone silent because a [twin](crate::cluster::twins) has its id.
+    #[must_use]
+    #[inline]
+    pub fn why_silent(&self) -> Option<&str> {
+        self.0.readiness.why_silent.get().map(String::as_str)
+    }
+
+    /// Whether the node is shutting down, or has gone silent.
     #[must_use]
     pub fn is_draining(&self) -> bool {
         self.0.readiness.draining.load(Ordering::Relaxed)

@@ -52,6 +52,10 @@ impl Node {
         if let Some(span) = span {
             span.end(result.as_ref().map(|durable| durable.rounds));
         }
+        // A request that began before the node went silent may still write. No peer will get those writes.
+        if self.why_silent().is_some() {
+            return Err(RequestError::CopiesUnconfirmed);
+        }
         Ok(result?.outcomes)
     }
 

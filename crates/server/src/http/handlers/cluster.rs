@@ -53,13 +53,18 @@ fn copies_answer(api: &Api, report: &Report) -> CopiesAnswer {
     // If all nodes share a zone, the advice to start or reconnect them would mislead.
     let shortage = status.shortage().filter(|_| !report.has(Name::OneZone));
     let refusal = shortage.map(|shortage| format!("This node refuses writes: {shortage}."));
+    // A silent node lacks zones because it is silent, and the verdict has the remedy for that.
+    let warnings = match api.node.why_silent() {
+        Some(_) => Vec::new(),
+        None => refusal.into_iter().chain(report.copy_warnings()).collect(),
+    };
     let zones = api.cluster.usable_zones();
     CopiesAnswer {
         min,
         zones,
         spare_zones: zones.saturating_sub(min),
         settings_differ: report.copy_settings_differ(),
-        warnings: refusal.into_iter().chain(report.copy_warnings()).collect(),
+        warnings,
     }
 }
 
@@ -120,9 +125,12 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
         node: api.node.name().to_owned(),
         id: members[0].id.clone(),
         digest: state.tag(state.root_digest_without_times()),
-        equal: !api.node.is_stand_in() && alive.all(|member| member.equal == Some(true)),
+        equal: check_knows_cluster(api).is_ok() && alive.all(|member| member.equal == Some(true)),
         sync: verdict.sync.name(),
-        verdict: [vec![verdict.sentence], api.cluster.newcomers()].concat().join(" "),
+        verdict: match api.node.why_silent() {
+            Some(reason) => format!("{}: {reason}.", api.node.name()),
+            None => [vec![verdict.sentence], api.cluster.newcomers()].concat().join(" "),
+        },
         may_write: requester.may_write(),
         members,
         shards: shards.into_iter().map(shard_answer).collect(),
@@ -168,9 +176,9 @@ pub(crate) async fn leave(call: Call<'_>) -> Result<Response, ApiError> {
     Ok(response)
 }
 
-/// Fails at a node that is copying an image. Such a node has not met its cluster, and knows no member and no shard map.
+/// Fails at a node that is copying an image, or has gone silent. Such a node knows no member and no current shard map.
 pub(super) fn check_knows_cluster(api: &Api) -> Result<(), ApiError> {
-    match api.node.is_stand_in() {
+    match api.node.is_stand_in() || api.node.why_silent().is_some() {
         true => Err(ApiError::NotReady(api.node.status().detail)),
         false => Ok(()),
     }
