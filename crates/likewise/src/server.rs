@@ -355,6 +355,7 @@ fn me(
         takes_contexts: config.traces.is_some(),
         shard: config.own_shard.shard.clone(),
         can_move: config.voters.is_none(),
+        answers_pulls: true,
         started_empty: state.root_digest() == Digest::default(),
         // The cluster fills this in for each hello.
         is_learner: false,

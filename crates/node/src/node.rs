@@ -19,7 +19,7 @@
 //!
 //! Reads of this node's posts skip the queue: [`reads`] goes to the shared [`State`], and [`streams`] also to the change log.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, mpsc as std_mpsc};
 use std::thread::JoinHandle;
@@ -37,6 +37,7 @@ use likewise_replica::cluster::member::{CountedMembers, Direction, LinkId, NodeI
 use likewise_replica::cluster::shard::{OwnShard, Shard};
 use likewise_replica::cluster::start::Start;
 use likewise_replica::input::Input;
+use likewise_replica::membership::Member;
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::quorum::status::QuorumStatus;
 use likewise_replica::replica::Replica;
@@ -69,6 +70,7 @@ mod entries;
 mod moving;
 mod persisting;
 mod readiness;
+mod causes;
 mod reads;
 mod requests;
 mod scheduling;
@@ -129,6 +131,8 @@ struct Shared {
     /// Runs bundles, and long reads for other shards. `None` if the node was started outside of a runtime, and so without links.
     runtime: Option<Handle>,
     cluster: Mutex<ClusterView>,
+    /// The names of the other members, for messages.
+    member_names: Mutex<BTreeMap<NodeId, String>>,
     traces: OnceLock<Traces>,
     stream_log: Arc<StreamLog>,
     watchlist: Arc<Watchlist>,
@@ -294,6 +298,7 @@ impl Node {
             directory: replica.directory(),
             own_shard,
             runtime: Handle::try_current().ok(),
+            member_names: Mutex::default(),
             cluster: Mutex::new(ClusterView {
                 moves: replica.move_status(),
                 ..ClusterView::default()
@@ -344,7 +349,11 @@ impl Node {
     }
 
     /// Tells the replica who the other members are: all of them, and those that count for its health.
-    pub(crate) fn set_members(&self, all: BTreeSet<NodeId>, counted: CountedMembers) {
+    pub(crate) fn set_members(&self, members: &[Member], counted: CountedMembers) {
+        let names =
+            members.iter().filter_map(|member| Some((member.identity.node, member.name.clone()?)));
+        *self.0.member_names.lock() = names.collect();
+        let all = members.iter().map(|member| member.identity.node).collect();
         self.0.turns.events.send(Event::Input(Input::Members(all)));
         self.0.turns.events.send(Event::Input(Input::CountedMembers(counted)));
     }

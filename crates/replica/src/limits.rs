@@ -208,6 +208,10 @@ pub const PENDING_REPAIR_ROUNDS: u32 = 3;
 /// peers would send the same slots.
 pub const TRANSFER_IDLE_TIME: Duration = Duration::from_millis(500);
 
+/// The slots that a peer sends for one pull. The new node then asks for the rest, so a broken link wastes at most a
+/// sixteenth of the copy.
+pub const PULLED_SLOTS_MAX: usize = 64;
+
 /// A bulk transfer is over when no chunk has come for this long. A later one closes the link, and repair begins anew.
 pub const TRANSFER_OVER_AFTER: Duration = Duration::from_secs(30);
 

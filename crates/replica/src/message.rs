@@ -58,6 +58,8 @@ use likewise_state::codec::{DecodeCause, DecodeError, Reader, put_varint};
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::slot::SLOTS;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use crate::cluster::health::{CatchUp, Standing};
 use crate::cluster::identities::VoterIdentities;
@@ -73,8 +75,10 @@ mod repair;
 mod quorum;
 mod forwarded;
 mod write_set;
+mod pull;
 
 pub use forwarded::Numbered;
+pub use pull::{Pull, Pulled};
 pub use write_set::WriteSet;
 
 pub(crate) use forwarded::first_item;
@@ -271,6 +275,10 @@ pub enum Message {
         /// The entries of these likes, and the floors that cover them.
         delta: Delta,
     },
+    /// A new node asks for whole slots. Only for peers that [answer pulls](crate::cluster::member::Peer::answers_pulls).
+    Pull(Box<Pull>),
+    /// The new node has got some or all of those slots.
+    Pulled(Box<Pulled>),
 }
 
 impl Message {
@@ -306,7 +314,9 @@ impl Message {
             Self::Equal { bootstrapped } => bytes.push(u8::from(*bootstrapped)),
             Self::Busy => {}
             Self::Slots { bootstrapped, groups } => put_slots(&mut bytes, *bootstrapped, groups),
-            Self::Moving(message) if cfg!(feature = "shards") => message.put(&mut bytes),
+            Self::Moving(message) if cfg!(feature = "shards") => put_postcard(&mut bytes, message),
+            Self::Pull(pull) => put_postcard(&mut bytes, pull),
+            Self::Pulled(pulled) => put_postcard(&mut bytes, pulled),
             Self::Moving(_) => unreachable!("only shards move"),
             Self::SketchSlots { salt, slots, entries }
             | Self::PushSlots { salt, slots, entries } => {
@@ -375,6 +385,8 @@ impl Message {
             Self::WriteSet { .. } => (25, "WriteSet"),
             Self::Newer { .. } => (26, "Newer"),
             Self::Heartbeat { .. } => (27, "Heartbeat"),
+            Self::Pull(_) => (28, "Pull"),
+            Self::Pulled(_) => (29, "Pulled"),
         }
     }
 
@@ -465,8 +477,10 @@ impl Message {
             }
             26 => Self::Newer { frame: reader.varint()?, delta: delta(&mut reader)? },
             27 => heartbeat(&mut reader)?,
+            28 => Self::Pull(Box::new(Pull::read(&mut reader)?)),
+            29 => Self::Pulled(read_postcard(&mut reader, |_| true)?),
             tag => {
-                return Err(reader.error(DecodeCause::UnknownVersion { found: tag, known: 27 }));
+                return Err(reader.error(DecodeCause::UnknownVersion { found: tag, known: 29 }));
             }
         };
         if reader.is_at_end() {
@@ -487,6 +501,22 @@ fn heartbeat(reader: &mut Reader<'_>) -> Result<Message, DecodeError> {
         has_gap: reader.byte()? != 0,
         shard_size: reader.byte()?,
     })
+}
+
+fn put_postcard(bytes: &mut Vec<u8>, value: &impl Serialize) {
+    bytes.extend(postcard::to_allocvec(value).expect("a message fits the memory"));
+}
+
+/// Reads a value that fills the rest of a message.
+fn read_postcard<T: DeserializeOwned>(
+    reader: &mut Reader<'_>,
+    is_valid: impl FnOnce(&T) -> bool,
+) -> Result<T, DecodeError> {
+    let invalid = reader.error(DecodeCause::NumberTooLarge);
+    match postcard::take_from_bytes(reader.rest()) {
+        Ok((value, [])) if is_valid(&value) => Ok(value),
+        _ => Err(invalid),
+    }
 }
 
 /// Reads entries up to the end of a message.

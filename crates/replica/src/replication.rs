@@ -168,7 +168,7 @@ impl Replication {
     /// Decides anew whether the likes of this node are current.
     pub(crate) fn review(&mut self) {
         self.peers.review(&mut self.runtime);
-        if self.peers.readiness.begin_saving_join() {
+        if self.peers.readiness.join.begin_saving() {
             mistake!("a new node is ready before its copy is on disk" => return self.peers.readiness.join_saved(self.runtime.now));
             // Once the new node is ready, an operator may destroy the peers that it has copied from. The copied entries are
             // in the next batch or in earlier ones, so the node waits for that batch.
@@ -260,7 +260,7 @@ impl Replication {
                 self.peers.send_write_sets(&self.pending_copies, &mut self.runtime);
             }
             self.peers.tell_gaps(&mut self.runtime);
-            self.peers.receivers.advance(&mut self.runtime);
+            self.peers.receivers.advance(self.peers.readiness.memory(), &mut self.runtime);
             self.repair.advance(&mut self.peers, &mut self.runtime);
             self.runtime.outputs.pop_front()
         })

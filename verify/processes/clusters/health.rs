@@ -20,7 +20,8 @@ use crate::voters::request;
 
 const BEHIND: &str = "c is behind: its disk hangs, has failed or is full, or its memory is full";
 
-const UNSURE: &str = "c is unsure: it has lost touch with half or more of its shard";
+const UNSURE: &str =
+    "c is unsure: it has lost touch with half or more of the nodes that hold its posts";
 
 fn like(node: &Node, user: &str) {
     let (status, answer) = request("PUT", node, &format!("/v1/posts/p/likes/{user}"));

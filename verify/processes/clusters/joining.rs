@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use likewise_harness::binary;
 use likewise_harness::client::{agent, fetch, get};
+use likewise_harness::cluster::Cluster;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::process::free_address;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
@@ -62,6 +63,26 @@ fn new_nodes_that_expect_each_other_form_a_cluster() {
     let second = setup("b").join(&first.address).start();
     first.wait_until_ready();
     second.wait_until_ready();
+}
+
+#[test]
+fn new_nodes_wait_for_an_older_member_until_it_is_forgotten() {
+    let mut cluster = Cluster::start(2);
+    cluster.nodes[1].stop();
+    let gone = &cluster.nodes[1].setup.name;
+    let setup = |name| Setup::new(name, cluster.folder()).join(&cluster.nodes[0].address);
+    let new =
+        ["replacement", "spare"].map(|name| setup(name).with(&["--expect-nodes", "3"]).start());
+    for node in &new {
+        wait_until("the node names the member", TIMEOUT, || {
+            let (status, body) = fetch(&format!("{}/readyz", node.url))?;
+            assert!(status == 503 && !body.contains("shard"), "{status} {body}");
+            check(body.contains(&format!("`likewise forget {gone}`")), || body)
+        });
+    }
+    let output = binary::run(&["forget", gone, "--url", &new[0].url]);
+    assert!(output.status.success(), "{output:?}");
+    new.iter().for_each(Node::wait_until_ready);
 }
 
 #[test]

@@ -89,20 +89,24 @@ fn a_node_that_is_full_of_one_post_can_export_sort_and_transfer_it() {
 }
 
 #[test]
-fn a_new_node_says_that_its_peer_has_no_room() {
+fn a_node_above_its_limit_gives_a_new_node_all_likes_and_needs_little_memory_for_that() {
     let folder = tempfile::tempdir().unwrap();
     let mut peer = Setup::new("peer", folder.path()).with(&["--memory-max", "256MiB"]).start();
     fill(&peer, None);
-    peer.kill();
+    peer.stop();
     peer.setup.more.pop();
     peer.setup.more.push("128MiB".to_owned());
     peer.restart();
+    peer.wait_for_log("all changes are refused");
+    let used = || metric(&peer.url, "likewise_memory_used_bytes").unwrap();
+    let used_max = used() + f64::from(8 << 20);
     let setup = Setup::new("new", folder.path()).join(&peer.address);
     let new = setup.with(&["--expect-nodes", "2"]).start();
-    wait_until("the new node names the cause", TIMEOUT, || {
-        let (status, body) = fetch(&format!("{}/readyz", new.url))?;
-        check(status == 503 && body.contains("a peer of its shard can't store likes"), || body)
+    wait_until("the new node is ready", 2 * TIMEOUT, || {
+        assert!(used() < used_max, "{} bytes are used, of at most {used_max}", used());
+        new.check_ready()
     });
+    assert_eq!(likes(&new), likes(&peer));
 }
 
 #[test]

@@ -60,12 +60,10 @@ pub(crate) struct Machine {
     pub(crate) is_learner: bool,
     /// Whether its node expects more nodes than there will ever be.
     pub(crate) never_joins: bool,
-    /// Whether its data folder has the mark of a node that has not finished its first copy.
+    /// Whether it has started empty in a run with `expect-nodes`, and has not been ready since. Only the checks read this.
     pub(crate) is_joining: bool,
-    /// Whether its node has copied an image, and has not caught up since.
-    pub(crate) has_fresh_image: bool,
-    /// Whether a new node became ready without a copy of this disk, because this node was stalled.
-    pub(crate) was_excused: bool,
+    /// Whether its data folder has the mark of a node that has not finished its first copy.
+    pub(crate) has_joining_mark: bool,
     pub(crate) node: Option<Node>,
     /// Whether it has power. If it has, but no process runs, it refuses connections at once.
     pub(crate) has_power: bool,
@@ -223,8 +221,7 @@ impl Machine {
             is_learner: false,
             never_joins: false,
             is_joining: false,
-            has_fresh_image: false,
-            was_excused: false,
+            has_joining_mark: false,
             node: None,
             has_power: true,
             is_gone: false,

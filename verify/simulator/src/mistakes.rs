@@ -1,9 +1,10 @@
 //! How the simulator finds each planted mistake.
 
-use crate::scenario::Scenario::{self, Clicks, Copies, Default, Health, Moving};
+use crate::scenario::Scenario::{self, Copies, Default, Health, Moving};
 
 mod asserted;
 mod clicks;
+mod joins;
 mod marks;
 mod variants;
 
@@ -43,6 +44,8 @@ const CLICK: &str = "an acknowledged click";
 
 const JOINED: &str = "a new node is ready only";
 
+const EACH_LIKE: &str = "a new node that is ready has each like";
+
 const CONSUMER: &[&str] = &["a consumer ", "a sweep keeps", "all nodes converge"];
 
 const JOURNALED: &[&str] = &[
@@ -55,7 +58,12 @@ const JOURNALED: &[&str] = &[
 
 /// All planted mistakes.
 pub fn all() -> impl Iterator<Item = &'static Mistake> {
-    CHECKED.iter().chain(clicks::OF_CLICKS).chain(marks::OF_MARKS).chain(asserted::ASSERTED)
+    CHECKED
+        .iter()
+        .chain(clicks::OF_CLICKS)
+        .chain(marks::OF_MARKS)
+        .chain(joins::OF_JOINS)
+        .chain(asserted::ASSERTED)
 }
 
 /// The mistakes that a check of the simulator finds.
@@ -501,12 +509,7 @@ const CHECKED: &[Mistake] = &[
     Mistake {
         name: "a new node is ready with the likes of one peer",
         run: (Health, 35_823),
-        found_by: &[JOINED, "replacing a ready node"],
-    },
-    Mistake {
-        name: "a new node does not wait for the slots that its peer awaits",
-        run: (Clicks, 794),
-        found_by: &[JOINED],
+        found_by: &[EACH_LIKE, JOINED, "replacing a ready node"],
     },
     Mistake {
         name: "a node that is cut off calls itself current",
@@ -516,7 +519,7 @@ const CHECKED: &[Mistake] = &[
     Mistake {
         name: "a new node is ready before its copy is on disk",
         run: (Health, 52_127),
-        found_by: &[JOINED],
+        found_by: &[EACH_LIKE, JOINED],
     },
     Mistake {
         name: "a node that returns takes writes at once",

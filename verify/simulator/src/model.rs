@@ -259,6 +259,14 @@ impl Model {
         &self.durable[machine]
     }
 
+    /// What the disk of a machine has, as far as it was acknowledged to clients.
+    pub(crate) fn acknowledged_on_disk(&self, machine: usize) -> Lengths {
+        let on_disk = |(key, length): (&Key, &u64)| {
+            Some((*key, *self.durable[machine].get(key)?.min(length)))
+        };
+        self.promised.iter().filter_map(on_disk).collect()
+    }
+
     /// The disk of a machine has stored these lengths.
     pub(crate) fn persist(&mut self, machine: usize, lengths: &Lengths) {
         for (&key, &length) in lengths {

@@ -18,14 +18,14 @@ use crate::schedule::Kind;
 mod clicks;
 mod copies;
 mod health;
-mod marks;
+mod scenes;
 mod quorum;
 
 pub use copies::CopyOptions;
 pub use health::HealthOptions;
-pub(crate) use marks::SCENE_START;
-pub use marks::{Scene, UNMARKED_LAG_MAX};
 pub use quorum::QuorumOptions;
+pub(crate) use scenes::SCENE_START;
+pub use scenes::{Scene, UNMARKED_LAG_MAX};
 
 /// The nodes of each shard in the production recipe.
 pub(crate) const RECIPE_NODES: usize = 3;
@@ -138,7 +138,8 @@ impl Options {
             Scenario::Copies => drawn.with_copies(),
             Scenario::Health => drawn.with_health(),
             Scenario::Clicks => drawn.with_stories(),
-            Scenario::Marks => drawn.with_scene(),
+            Scenario::Marks => drawn.with_scene(&Scene::OF_MARKS),
+            Scenario::Joins => drawn.with_scene(&Scene::OF_JOINS),
         }
     }
 

@@ -209,6 +209,9 @@ impl Totals {
         sum.exempt_clicks += run.exempt_clicks;
         sum.abandoned_clicks += run.abandoned_clicks;
         sum.marked_lags += run.marked_lags;
+        sum.answered_bundles += run.answered_bundles;
+        sum.failed_bundles += run.failed_bundles;
+        sum.likes_due_at_joins += run.likes_due_at_joins;
         sum.lines += run.lines;
     }
 }

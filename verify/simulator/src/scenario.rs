@@ -20,6 +20,8 @@ pub enum Scenario {
     Clicks,
     /// A long split, or an operator's routine, tests when nodes mark their answers. Each run has one scene
     Marks,
+    /// A node joins while only one old node has some likes, or new nodes can't open links. Each run has one scene
+    Joins,
 }
 
 impl Scenario {
@@ -35,6 +37,7 @@ impl Scenario {
             Self::Health => 3_000_000_000,
             Self::Clicks => 4_000_000_000,
             Self::Marks => 5_000_000_000,
+            Self::Joins => 6_000_000_000,
         })
     }
 }

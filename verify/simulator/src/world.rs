@@ -35,6 +35,7 @@ mod health;
 mod marks;
 mod routine;
 mod images;
+mod joins;
 mod replacing;
 mod deletions;
 mod choices;
@@ -105,6 +106,8 @@ pub struct World {
     /// Exists in the runs about plain clicks.
     stories: Option<Stories>,
     marks: Marks,
+    /// Whether an operator has made the cluster forget a member.
+    has_forgotten: bool,
     model: Model,
     planned: Vec<Planned>,
     rng: Rng,
@@ -243,6 +246,12 @@ pub struct Stats {
     pub abandoned_clicks: u64,
     /// Checks at which a node lacked a like that was due, and had the mark.
     pub marked_lags: u64,
+    /// Bundles of reads that another shard has answered.
+    pub answered_bundles: u64,
+    /// Bundles whose reads had to be asked one by one.
+    pub failed_bundles: u64,
+    /// The likes that new nodes had to have when they became ready.
+    pub likes_due_at_joins: u64,
     /// Lines of the trace.
     pub lines: u64,
     /// The hash of the trace.
@@ -279,6 +288,7 @@ impl World {
             returning: Returning::of(&options),
             stories: Stories::of(&options),
             marks: Marks::default(),
+            has_forgotten: false,
             planned,
             rng: Rng::new(options.seed, "world"),
             merge_rng: Rng::new(options.seed, "merges"),

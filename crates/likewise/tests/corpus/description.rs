@@ -46,9 +46,9 @@ impl Side {
                 format!("settled {bootstrapped}, groups {}", list(groups))
             }
             Message::Moving(message) => format!("{message:?}"),
-            Message::WriteSet { .. } | Message::Newer { .. } | Message::Heartbeat { .. } => {
-                format!("{message:?}")
-            }
+            Message::WriteSet { .. } | Message::Newer { .. } => format!("{message:?}"),
+            Message::Heartbeat { .. } => format!("{message:?}"),
+            Message::Pull(_) | Message::Pulled(_) => format!("{message:?}"),
             Message::SketchSlots { salt, slots, entries }
             | Message::PushSlots { salt, slots, entries } => {
                 let slots = list(slots.iter().map(u16::to_string));

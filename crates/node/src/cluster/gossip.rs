@@ -47,6 +47,8 @@ pub(crate) enum Command {
     Notice(Vec<u8>),
     /// A link has opened. Notices for its peer go into `notices`.
     LinkOpened { peer: Peer, notices: mpsc::Sender<Vec<u8>> },
+    /// Does nothing but answer. All earlier commands have then had their effect, also on the replica.
+    Barrier { done: oneshot::Sender<()> },
     /// A node that is no member yet gets an image of this node.
     Newcomer { peer: Peer, address: SocketAddr },
     /// Remove a member that will not come back.
@@ -68,8 +70,6 @@ pub(crate) struct Gossip {
     resolving: Arc<std::sync::atomic::AtomicBool>,
     /// When to give up on finding a peer to catch up with.
     join_timeout: JoinTimeout,
-    /// The member that the log has last named as the reason for that wait.
-    awaited_shard_peer: Option<NodeId>,
     /// The queue for notices of each open link.
     notices: Vec<mpsc::Sender<Vec<u8>>>,
     /// Takes the members to save for the next start. `None` without a data folder.
@@ -103,7 +103,6 @@ impl Gossip {
             seeds: Arc::new(seeds),
             resolving: Arc::default(),
             join_timeout,
-            awaited_shard_peer: None,
             notices: Vec::new(),
             saved,
             rejected_log: LogLimiter::default(),
@@ -153,7 +152,6 @@ impl Gossip {
             // checked in any case, so that timers fire on time during a flood of such packets.
             if may_matter || Instant::now() >= due {
                 self.membership.tick(self.started.elapsed());
-                self.log_absent_shard_peer();
                 self.check_join_timeout();
                 self.handle_outputs(&commands);
             }
@@ -206,6 +204,7 @@ impl Gossip {
                 self.notices.retain(|link| !link.is_closed());
                 self.notices.push(notices);
             }
+            Command::Barrier { done } => _ = done.send(()),
             Command::Newcomer { peer, address } => self.membership.add_newcomer(peer, address, now),
             Command::Forget { node, done } => {
                 // The client may have disconnected.
@@ -215,24 +214,6 @@ impl Gossip {
                 self.leaving = Some(done);
                 self.membership.leave(now);
             }
-        }
-    }
-
-    /// Says why an empty node waits, if a member that is down may have the only copy of the shard's likes.
-    fn log_absent_shard_peer(&mut self) {
-        if self.shared.node.health().has_caught_up() {
-            return;
-        }
-        let absent = self.membership.absent_shard_peers().next().map(|peer| peer.identity.node);
-        if let Some(member) = absent
-            && self.awaited_shard_peer != absent
-        {
-            self.awaited_shard_peer = absent;
-            tracing::warn!(
-                %member,
-                "this node is empty, and waits for a member of its shard that is down and may have the likes; start \
-                 that member, or run `likewise forget {member}` at this node if its disk is lost"
-            );
         }
     }
 
@@ -316,9 +297,10 @@ impl Gossip {
             return;
         }
         *known = self.membership.members().cloned().collect();
+        self.shared
+            .node
+            .set_members(&known, self.membership.counted_members(&self.shared.me.shard));
         drop(known);
-        let all = self.membership.members().map(|member| member.identity.node).collect();
-        self.shared.node.set_members(all, self.membership.counted_members(&self.shared.me.shard));
         let targets = self.membership.targets();
         self.shared.targets.send_if_modified(|current| {
             let is_other = *current != targets;

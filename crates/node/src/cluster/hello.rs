@@ -53,6 +53,9 @@ pub(crate) struct Hello {
     /// Whether it takes part when slots move. Nodes with voters don't.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     can_move: bool,
+    /// Whether a new node can pull slots from it, even if its memory is full.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    answers_pulls: bool,
     /// Whether it had no entries when it started. Such a node wants to hear which members belong to its shard.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     started_empty: bool,
@@ -130,6 +133,7 @@ impl Hello {
             shards: own.list.as_ref().map(hash),
             shard: (*own != OwnShard::default()).then(|| own.shard.to_string()),
             can_move: me.can_move,
+            answers_pulls: me.answers_pulls,
             started_empty: me.started_empty,
             wants_image: metadata.wants_image,
             takes_facts: metadata.takes_facts,
@@ -218,6 +222,7 @@ impl Hello {
             takes_contexts,
             shard,
             can_move,
+            answers_pulls: self.answers_pulls,
             started_empty,
             is_learner: self.is_learner,
             copies,
@@ -267,7 +272,7 @@ mod tests {
     fn peer(node: u64, name: &str) -> Peer {
         let http = "127.0.0.1:8080".to_owned();
         let named = Peer::named(NodeId(node), name);
-        Peer { http, incarnation: 7, can_move: false, ..named }
+        Peer { http, incarnation: 7, can_move: false, answers_pulls: false, ..named }
     }
 
     fn hello_of(peer: &Peer) -> Vec<u8> {
@@ -332,7 +337,12 @@ mod tests {
         let metadata = NodeMetadata { shard, copies, ..NodeMetadata::default() };
         assert_eq!(read(before.as_bytes()).unwrap(), (peer(0xab, "likes-0"), metadata));
         assert_eq!(String::from_utf8(hello(0xab, "likes-0")).unwrap(), before);
-        let takes = Peer { takes_contexts: true, is_learner: true, ..peer(0xab, "likes-0") };
+        let takes = Peer {
+            takes_contexts: true,
+            answers_pulls: true,
+            is_learner: true,
+            ..peer(0xab, "likes-0")
+        };
         assert_eq!(read(&hello_of(&takes)).unwrap().0, takes);
     }
 

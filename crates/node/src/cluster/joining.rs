@@ -64,7 +64,7 @@ impl Beginning {
             has_seeds: !seeds.is_empty(),
             has_met_donor,
         };
-        folder.filter(|_| start.peers_to_copy() > 0).map(mark).transpose()?;
+        folder.filter(|_| start.needs_mark()).map(mark).transpose()?;
         Ok(Self { start, members, seeds, previous_address: address })
     }
 }

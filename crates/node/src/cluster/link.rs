@@ -19,7 +19,7 @@ use std::time::Duration;
 use likewise_replica::cluster::member::{Direction, NodeId, Peer};
 use tokio::io::{ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 use tokio::time::{interval, timeout};
 use tokio_util::io::{InspectReader, InspectWriter};
 
@@ -88,6 +88,7 @@ pub(crate) async fn carry(
     let (notify, notices) = mpsc::channel(NOTICES_MAX);
     // An error means that the gossip task has ended, and it ends only when the node shuts down.
     let _ = commands.send(Command::LinkOpened { peer: peer.clone(), notices: notify }).await;
+    wait_for_gossip(commands).await;
     let SecureChannel { reader, writer, version, .. } = stream;
     tracing::debug!(peer = peer.name, ?direction, version, "link opened");
     let faults = PeerFaults::new(shared, peer.node);
@@ -105,6 +106,14 @@ pub(crate) async fn carry(
     }
 }
 
+/// Keeps the first notices of a link ahead of the messages of the replicas, at both ends. Otherwise a new node could finish its
+/// join before it has heard of an older member that it must wait for.
+async fn wait_for_gossip(commands: &mpsc::Sender<Command>) {
+    let (done, answer) = oneshot::channel();
+    let _ = commands.send(Command::Barrier { done }).await;
+    let _ = answer.await;
+}
+
 async fn receive(
     guard: &LinkGuard<'_>,
     commands: &mpsc::Sender<Command>,
@@ -115,7 +124,12 @@ async fn receive(
         let Some(frame) = next(&mut reader, faults.as_mut()).await? else { return Ok(()) };
         match frame.first() {
             None => {}
-            Some(&NOTICE) => _ = commands.send(Command::Notice(frame[1..].to_vec())).await,
+            Some(&NOTICE) => {
+                let _ = commands.send(Command::Notice(frame[1..].to_vec())).await;
+                if !guard.shared.node.health().has_caught_up() {
+                    wait_for_gossip(commands).await;
+                }
+            }
             Some(&FACTS) => guard.shared.facts.receive(guard.peer, &frame[1..]),
             // Waits while the node is busy. Nothing is read from the socket meanwhile, so the peer waits too.
             Some(_) => {
@@ -151,6 +165,9 @@ async fn send(
     // The first tick is at once. The accepter of a link waits for that frame before it uses the link.
     let mut keep_alive = interval(KEEP_ALIVE_INTERVAL);
     let mut batch = Vec::with_capacity(BATCH_MAX);
+    while let Ok(first_notice) = notices.try_recv() {
+        writer.write(&[&[NOTICE], &*first_notice].concat())?;
+    }
     loop {
         tokio::select! {
             received = messages.recv_many(&mut batch, BATCH_MAX) => {

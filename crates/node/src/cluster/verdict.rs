@@ -336,7 +336,7 @@ pub(super) mod tests {
         assert!(said.starts_with("n0 can't store likes: its disk hangs"), "{said}");
         assert_eq!(
             sentence(&[with(0, Waiting, Health::Unsure), member(1, Some(Unreachable), None)]),
-            "n0 is unsure: it has lost touch with half or more of its shard, so its answers may be old. Can't reach n1."
+            "n0 is unsure: it has lost touch with half or more of the nodes that hold its posts, so its answers may be old. Can't reach n1."
         );
     }
 

@@ -15,24 +15,15 @@
 //! A replica that is stuck publishes nothing. So a node marks its answers when a review of the replica is 2 s late, and
 //! counts as *behind* after 10 s if a peer still sends messages.
 //!
-//! A node begins as *starting* or *joining*, and is not ready for anything until it has *caught up*. There are three ways:
-//!
-//! | situation | the node has caught up | decided in |
-//! |---|---|---|
-//! | it knows of no other node | at once | the replica, `cluster/start.rs` |
-//! | it finds a peer that has the likes of its shard | when repair has brought those likes | the replica, `peers/catching_up.rs` |
-//! | it finds no such peer | when it has looked for one for 10 s (`JOIN_TIMEOUT`): [`Node::skip_catch_up`] | the replica, `membership/join_timeout.rs` |
-//!
-//! An empty node that gave up too early would report counts of zero for posts that have likes. So an empty node waits
-//! without that timeout if it knows that peers exist, and its health is then *joining*. It knows that from
-//! `--expect-nodes`, or because a member of its shard is down.
+//! A node begins as *starting* or *joining*, and is not ready for anything until it has caught up. The replica decides
+//! that from the [facts of the start](likewise_replica::cluster::start). [`causes`](super::causes) has the words for each wait.
 
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 use std::sync::{OnceLock, mpsc};
 use std::time::Duration;
 
 use likewise_replica::cluster::copies::CopyStatus;
-use likewise_replica::cluster::health::{CatchUp, Health, HealthReport};
+use likewise_replica::cluster::health::{CatchUp, Health, HealthReport, Wait};
 use likewise_replica::input::Input;
 use likewise_replica::limits::DISK_HANG_TIME;
 use likewise_replica::replica::Replica;
@@ -42,7 +33,7 @@ use tokio::sync::Notify;
 
 use super::clock::Uptime;
 use super::{Event, Node};
-use crate::memory::{self, MemoryLimit, MemoryUsage};
+use crate::memory::{MemoryLimit, MemoryUsage};
 
 /// The replica decides the health again at regular *reviews*. If a review is later than this, answers are marked as stale. A
 /// process that was frozen would otherwise answer reads before its event loop has noticed how much time has passed.
@@ -99,7 +90,7 @@ pub(super) struct Readiness {
     /// The replica's clock.
     pub(super) uptime: Uptime,
     /// What a [stand-in](Node::stand_in) says about the copy that its process is making.
-    copying: Mutex<Option<(String, CatchUp)>>,
+    pub(super) copying: Mutex<Option<(String, CatchUp)>>,
     /// When the last message of a peer has arrived, in whole seconds of the replica's clock.
     heard_in_second: AtomicU64,
     // Every request reads these two, so they repeat `decided` without its lock.
@@ -216,14 +207,14 @@ impl Node {
         let disk_problem = self.disk_problem();
         let shortage = copies.shortage().map(|shortage| shortage.to_string());
         let ready_for_writes = readable && disk_problem.is_none() && shortage.is_none();
-        let full = self.memory().and_then(|(level, usage)| memory::problem(level, usage));
-        let problems = [draining.or_else(|| self.explain(report)), disk_problem, shortage, full];
-        let problems: Vec<String> = problems.into_iter().flatten().collect();
-        let detail = if problems.is_empty() {
-            "recovered and writable".to_owned()
-        } else {
-            problems.join("; ")
-        };
+        // The detail names one cause: the one that the operator has to remove first.
+        let detail = draining
+            .or_else(|| self.explain(report).filter(|_| !readable))
+            .or(disk_problem)
+            .or(shortage)
+            .or_else(|| self.memory_problem())
+            .or_else(|| self.explain(report))
+            .unwrap_or_else(|| "recovered and writable".to_owned());
         Status { health: report.health, ready_for_writes, readable, writable, detail }
     }
 
@@ -234,38 +225,6 @@ impl Node {
         let has_deadline = self.copy_status().wanted > 1;
         self.read_only()
             .or_else(|| self.0.persisting.slowness(self.uptime()).filter(|_| has_deadline))
-    }
-
-    /// Why this node is not current, if it is not.
-    #[must_use]
-    pub fn explain(&self, report: HealthReport) -> Option<String> {
-        let health = report.health;
-        if health.has_caught_up() {
-            return Some(format!("{} is {}: {}", self.name(), health.name(), report.cause()?));
-        }
-        if let Some((doing, _)) = &*self.0.readiness.copying.lock() {
-            return Some(format!("catching up with the cluster: {doing}"));
-        }
-        let mut why = match self.0.cluster.lock().peers.len() {
-            0 => "no link to any member yet".to_owned(),
-            1 => "1 member linked".to_owned(),
-            linked => format!("{linked} members linked"),
-        };
-        if report.missing_peers > 0 {
-            let nodes = report.expected_peers + 1;
-            let scope = if self.has_shards() { " for this shard" } else { "" };
-            why += &format!(", and expect-nodes is {nodes}{scope}");
-        }
-        if report.awaits_shard_peer {
-            why += ", and it waits for the likes of a member of its shard that was down";
-        }
-        if self.copy_status().has_stalled_peer {
-            why += "; a peer of its shard can't store likes, so check the disk and the memory-max of that peer";
-        }
-        if let Some(catch_up) = report.catch_up {
-            why += &format!("; {catch_up}");
-        }
-        Some(format!("catching up with the cluster: {why}"))
     }
 
     /// Whether the node can make the copies that its settings ask for.
@@ -300,6 +259,12 @@ impl Node {
             Some(cause) => tracing::warn!("{name} is {}: {cause}", health.name()),
             None if was.cause().is_some() => tracing::info!("{name} is current again"),
             None => {}
+        }
+        // These waits may need the operator.
+        if let Some(wait @ (Wait::Absent(_) | Wait::OldRelease(_))) = now.report.wait
+            && was.wait != Some(wait)
+        {
+            tracing::warn!("{name} is {}: {}", health.name(), self.describe(wait));
         }
         // The progress is logged only when it reaches another tenth, to keep the log short.
         let tenth = |catch_up: CatchUp| (catch_up.is_copying, catch_up.percent / 10);

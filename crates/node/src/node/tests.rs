@@ -35,7 +35,12 @@ fn a_node_that_catches_up_reports_what_it_waits_for() {
         let peer = Peer::named(NodeId(other), format!("node-{other}"));
         let (outgoing, messages) = mpsc::channel(1_024);
         links.push((node.link_opened(peer, Direction::Outgoing, outgoing), messages));
-        until_status(&node, &format!("catching up with the cluster: {linked}"));
+        until_status(
+            &node,
+            &format!(
+                "catching up with the cluster: {linked}, but this node has not caught up with any yet"
+            ),
+        );
     }
     node.skip_catch_up();
     until_status(&node, "recovered and writable");

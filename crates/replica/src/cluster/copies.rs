@@ -118,7 +118,7 @@ pub enum Shortage {
     #[error(
         "min-copies is {wanted}, but this node reaches only {reachable} of the {wanted} zones that must store each write; {}",
         if *.has_stalled_peer {
-            "a peer is behind, so check its disk and its memory-max, and see `likewise members`"
+            "a peer can store no more likes, so check its disk and its memory-max, and see `likewise members`"
         } else {
             "its peers are down, cut off, catching up or in the same zone; `likewise members` says which"
         }

@@ -23,6 +23,7 @@ use std::fmt;
 
 use likewise_state::mistake;
 
+use crate::cluster::member::NodeId;
 use crate::limits::PEERS_MAX;
 
 /// Why a node stores no likes of its peers.
@@ -47,6 +48,32 @@ pub enum Health {
     Unsure,
     /// None of the other states applies.
     Current,
+}
+
+/// What a node waits for while it is joining or starting.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Wait {
+    /// A peer to catch up with. Only this wait has a [timeout](crate::membership::JoinTimeout).
+    AnyPeer,
+    /// More nodes of its shard.
+    Nodes {
+        /// The setting `expect-nodes`.
+        expected: usize,
+        /// This node, and the peers that it has copied from.
+        found: usize,
+    },
+    /// An older member that the node has no link to.
+    Absent(NodeId),
+    /// A peer that takes the link of this node, but sends no heartbeats.
+    Silent(NodeId),
+    /// A stalled peer of release 0.6.0, which can't send its likes.
+    OldRelease(NodeId),
+    /// The likes of a linked peer.
+    Likes(NodeId),
+    /// Its own disk, which saves the copied likes.
+    Disk,
+    /// Its slots, or the news of who serves them, because slots have moved.
+    Slots,
 }
 
 /// Why a node is unsure.
@@ -165,14 +192,14 @@ impl Doubt {
     const fn cause(self) -> &'static str {
         match self {
             Self::Minority => {
-                "it has lost touch with half or more of its shard, so its answers may be old"
+                "it has lost touch with half or more of the nodes that hold its posts, so its answers may be old"
             }
             Self::TooFewNodes => {
                 "it reaches fewer than half of the nodes that expect-nodes names, so its answers may be old; start the \
                  others, or restart it with a lower number"
             }
             Self::NoCurrentPeer => {
-                "it is new, and no peer of its shard is current, so the likes that it has copied may be old; run \
+                "it is new, and no peer that holds its posts is current, so the likes that it has copied may be old; run \
                  `likewise forget` for the older members that will not return, also for those that have left"
             }
             Self::Move => {
@@ -251,12 +278,8 @@ pub struct HealthReport {
     pub doubt: Option<Doubt>,
     /// Whether the node is a [learner](Standing).
     pub is_learner: bool,
-    /// How many peers a joining node must copy from.
-    pub expected_peers: usize,
-    /// How many of those it still waits for.
-    pub missing_peers: usize,
-    /// Whether a joining node waits for a member of its shard that is down.
-    pub awaits_shard_peer: bool,
+    /// What the node waits for, if it is joining or starting.
+    pub wait: Option<Wait>,
     /// How far the node is, if it is not current and is in a long repair.
     pub catch_up: Option<CatchUp>,
 }
@@ -285,6 +308,12 @@ impl fmt::Display for CatchUp {
 }
 
 impl HealthReport {
+    /// Whether the memory of the node is a good beginning for a new node. During a move, slots are only partly there.
+    #[must_use]
+    pub const fn may_give_image(&self, is_moving: bool, is_leaving: bool) -> bool {
+        self.health.is_readable() && !self.is_stalled && !is_moving && !is_leaving
+    }
+
     /// See [`Health::cause`].
     #[must_use]
     pub const fn cause(&self) -> Option<&'static str> {

@@ -50,6 +50,8 @@ pub struct Peer {
     pub shard: Shard,
     /// Whether it takes part when slots move. Nodes with voters don't.
     pub can_move: bool,
+    /// Whether a new node can [pull](crate::message::Pull) slots from it. A node of release 0.6.0 would close the link.
+    pub answers_pulls: bool,
     /// Whether it had no entries when it started.
     pub started_empty: bool,
     /// Whether it was a [learner](crate::cluster::health::Standing) when the link opened.
@@ -61,16 +63,16 @@ pub struct Peer {
 /// The other members that count for a majority: those that have not left, and are no learners.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CountedMembers {
-    /// Those of this node's shard, and the active members that have not told their shard yet.
+    /// Those of this node's shard.
     pub of_own_shard: BTreeSet<NodeId>,
     /// Those of each other shard.
     pub of_other_shards: BTreeMap<Shard, BTreeSet<NodeId>>,
-    /// Whether this node knows of any member of its shard that is no learner, even if that member does not count.
-    pub has_older_member: bool,
+    /// The members of this node's shard that are no learners, even those that don't count. Each may have the only copy of a like.
+    pub older: BTreeSet<NodeId>,
     /// Whether this node's shard has another member that has not left, even if that member is a learner.
     pub has_peer: bool,
-    /// Whether this node has started empty, and a member of its shard that may have the likes is gone.
-    pub has_absent_shard_peer: bool,
+    /// A member of this shard that is gone, and that a node of another shard has named to this empty node.
+    pub absent_shard_peer: Option<NodeId>,
 }
 
 impl CountedMembers {
@@ -93,6 +95,7 @@ impl Peer {
             takes_contexts: false,
             shard: Shard::default(),
             can_move: true,
+            answers_pulls: true,
             started_empty: false,
             is_learner: false,
             copies: CopySettings::default(),

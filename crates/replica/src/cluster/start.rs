@@ -40,6 +40,13 @@ impl Start {
         if self.is_new { self.expected_nodes - 1 } else { 0 }
     }
 
+    /// Whether the data folder must say that the node is new, until the node has caught up. After a restart, the node
+    /// would otherwise take a part of its first copy for all of it.
+    #[must_use]
+    pub const fn needs_mark(self) -> bool {
+        self.peers_to_copy() > 0
+    }
+
     /// Whether the node has no peer to look for or to wait for.
     #[must_use]
     pub const fn is_alone(self) -> bool {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::Membership;
-use crate::cluster::health::HealthReport;
+use crate::cluster::health::{HealthReport, Wait};
 use crate::cluster::member::NodeId;
 use crate::cluster::shard::Shard;
 use crate::cluster::start::Start;
@@ -15,6 +15,8 @@ use crate::cluster::start::Start;
 #[derive(Clone, Debug)]
 pub struct JoinTimeout {
     is_running: bool,
+    /// Whether the node has its own data, and remembers its members. Such a node needs nothing from other shards.
+    knows_its_shard: bool,
     since: Duration,
     length: Duration,
     /// The members of other shards that this node has had a link to. They have nothing more to tell, so their failures
@@ -26,7 +28,13 @@ impl JoinTimeout {
     /// A timeout that begins `now`. Its length is [`JOIN_TIMEOUT`](crate::limits::JOIN_TIMEOUT), except in tests.
     #[must_use]
     pub const fn new(start: Start, now: Duration, length: Duration) -> Self {
-        Self { is_running: start.may_give_up(), since: now, length, met_elsewhere: BTreeSet::new() }
+        Self {
+            is_running: start.may_give_up(),
+            knows_its_shard: !start.is_new && start.was_learner.is_some(),
+            since: now,
+            length,
+            met_elsewhere: BTreeSet::new(),
+        }
     }
 
     /// Whether the timeout can still expire.
@@ -53,13 +61,14 @@ impl JoinTimeout {
         }
         // `--expect-nodes` says that more peers exist, so not finding them is no reason to start without their likes.
         let mut is_awaiting =
-            report.missing_peers > 0 || membership.absent_shard_peers().next().is_some();
+            report.wait != Some(Wait::AnyPeer) || membership.absent_shard_peers().next().is_some();
         for member in membership.roster.active() {
             let node = member.identity.node;
             let is_elsewhere = member.shard.as_ref().is_some_and(|shard| shard != own);
             match is_bootstrapped(node) {
                 Some(false) if is_elsewhere => _ = self.met_elsewhere.insert(node),
                 Some(false) => {}
+                _ if self.knows_its_shard && !member.is_of(own) => {}
                 // A member that has not said anything yet may have data.
                 _ => is_awaiting |= !self.met_elsewhere.contains(&node),
             }

@@ -17,8 +17,8 @@ use crate::cluster::member::Peer;
 use crate::cluster::shard::Shard;
 
 impl Membership {
-    /// The notices that begin a link to a peer: its [view](Self::view_for), and the names of the members if it has
-    /// started empty.
+    /// The notices that begin a link to a peer: its [view](Self::view_for), and the names of the members if the peer
+    /// is new.
     #[must_use]
     pub fn first_notices(&self, peer: &Peer, own: &Shard, now: Duration) -> Vec<Vec<u8>> {
         let mut notices = vec![self.view_for(peer, own)];
@@ -35,7 +35,7 @@ impl Membership {
                 || member.name.as_ref() == Some(&peer.name)
                 || member.is_inherited_peer && peer.is_learner
         };
-        if peer.started_empty && members.iter().any(matters) {
+        if (peer.started_empty || peer.is_learner) && members.iter().any(matters) {
             notices.push(Notice::MemberNames { receiver: peer.name.clone(), members }.encode());
         }
         notices
@@ -45,6 +45,10 @@ impl Membership {
     pub(super) fn inherit(&mut self, own_name: String, members: Vec<Remembered>) {
         for told in members {
             let node = told.identity.node;
+            // The name may have come first from a node of another shard, which does not tell who is of this shard.
+            if let Some(known) = self.roster.find_mut(node) {
+                known.is_inherited_peer |= told.is_inherited_peer;
+            }
             let known = self.roster.find(node);
             if node == self.me().node
                 || known.is_some_and(|known| known.is_forgotten || known.name.is_some())
@@ -54,7 +58,6 @@ impl Membership {
             let others = self.roster.others_named(told.name.as_deref().unwrap_or_default(), node);
             if let Some(known) = self.roster.find_mut(node).filter(|known| known.was_seen) {
                 (known.name, known.http) = (told.name, told.http);
-                known.is_inherited_peer = told.is_inherited_peer;
             } else if told.gone_for.is_some() && told.name.as_ref() != Some(&own_name) {
                 let kind = if told.has_left { EventKind::Left } else { EventKind::Down };
                 if let Some(member) = self.add_gone(told) {

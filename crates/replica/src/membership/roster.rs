@@ -102,6 +102,14 @@ impl Member {
         }
     }
 
+    /// Whether the member has said that it is of `own`, the shard of this node, or a peer has said so. Gossip tells no shards.
+    pub(super) fn is_of(&self, own: &Shard) -> bool {
+        match &self.shard {
+            Some(shard) => shard == own,
+            None => self.is_inherited_peer || self.name_as_shard_peer.is_some(),
+        }
+    }
+
     /// Notes that the member has left in this incarnation, unless this node has heard of a later one since its own start.
     pub(super) fn hear_goodbye(&mut self, incarnation: u64) {
         if incarnation >= self.identity.incarnation || self.gone_before_start.is_some() {
@@ -250,17 +258,24 @@ impl Membership {
     /// The members that count for a node of the shard `own`.
     #[must_use]
     pub fn counted_members(&self, own: &Shard) -> CountedMembers {
-        let has_absent_shard_peer = self.absent_shard_peers().next().is_some();
-        let mut counted = CountedMembers { has_absent_shard_peer, ..CountedMembers::default() };
+        let absent_shard_peer = self.absent_shard_peers().next().map(|peer| peer.identity.node);
+        let mut counted = CountedMembers { absent_shard_peer, ..CountedMembers::default() };
         for member in self.members() {
-            counted.has_older_member |= member.is_inherited_peer;
-            if member.is_only_gossiped() {
+            let node = member.identity.node;
+            if member.is_inherited_peer {
+                counted.older.insert(node);
+            }
+            let is_of_no_known_shard = member.shard.is_none()
+                && !member.is_of(own)
+                && !mistake!("a node that can't be linked counts for this shard");
+            if member.is_only_gossiped() || is_of_no_known_shard {
                 continue;
             }
-            let node = member.identity.node;
             let other_shard = member.shard.as_ref().filter(|&shard| shard != own);
             counted.has_peer |= other_shard.is_none() && member.state != MemberState::Left;
-            counted.has_older_member |= other_shard.is_none() && !member.is_learner;
+            if other_shard.is_none() && !member.is_learner {
+                counted.older.insert(node);
+            }
             if member.is_learner && !mistake!("a node counts before it was ready") {
                 continue;
             }

@@ -1,11 +1,12 @@
 //! What nodes say to each other about slots that move. It is encoded with `postcard`: never change a field, and add variants
 //! only at the end.
 
-use likewise_state::codec::{DecodeCause, DecodeError, Reader};
+use likewise_state::codec::{DecodeError, Reader};
 use likewise_state::digest::Digest;
 use likewise_state::slot::Slots;
 use serde::{Deserialize, Serialize};
 
+use super::read_postcard;
 use crate::cluster::shard::map::ShardMap;
 
 /// A message about moving. `map` is the hash of the sender's map, and `number` pairs a reply with its request.
@@ -69,16 +70,8 @@ impl MoveMessage {
         }
     }
 
-    pub(crate) fn put(&self, bytes: &mut Vec<u8>) {
-        bytes.extend(postcard::to_allocvec(self).expect("a message fits the memory"));
-    }
-
     pub(crate) fn read(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        let invalid = reader.error(DecodeCause::NumberTooLarge);
-        match postcard::take_from_bytes::<Self>(reader.rest()) {
-            Ok((message, [])) if message.is_valid() => Ok(message),
-            _ => Err(invalid),
-        }
+        read_postcard(reader, Self::is_valid)
     }
 
     fn is_valid(&self) -> bool {

@@ -25,7 +25,8 @@ use likewise_state::state::entry_ref::EntryRef;
 
 use crate::limits::{Bounds, IN_FLIGHT_BYTES_MAX};
 use crate::message::Message;
-use crate::replication::pace::Pace;
+use crate::replication::runtime::Runtime;
+use crate::request::memory::Memory;
 use crate::request::trace::{TraceContext, WaitingContexts};
 
 /// The outbox of one open link.
@@ -47,6 +48,8 @@ pub(crate) struct Outbox {
     after_contexts: Option<Message>,
     /// Slots that are to be sent as a whole.
     slots: VecDeque<u16>,
+    /// Whether the floors of all users are to be sent. They go before the slots.
+    has_user_floors: bool,
     /// The stream of a bulk transfer.
     stream: Option<ChunkWriter>,
     /// How many chunks of the present bulk transfer were sent.
@@ -180,6 +183,16 @@ impl Outbox {
         }
     }
 
+    /// Adds the floors of all users to the bulk transfer.
+    pub(crate) const fn push_user_floors(&mut self) {
+        self.has_user_floors = true;
+    }
+
+    /// Whether the peer has acknowledged the whole bulk transfer.
+    pub(crate) fn has_delivered_slots(&self) -> bool {
+        self.has_delivered(Mark(0))
+    }
+
     /// Notes that the peer has made all frames up to this one durable.
     pub(crate) fn acknowledged(&mut self, frame: u64) {
         while let Some(first) = self.in_flight.pop_front_if(|first| first.number <= frame) {
@@ -202,11 +215,11 @@ impl Outbox {
     /// full frame leaves at once.
     pub(crate) fn poll(
         &mut self,
-        state: &State,
-        now: Duration,
         tick: Duration,
-        pace: Pace,
+        memory: Memory,
+        runtime: &Runtime,
     ) -> Option<Message> {
+        let &Runtime { ref state, now, pace, .. } = runtime;
         if let Some(frame) = self.after_contexts.take() {
             return Some(frame);
         }
@@ -242,10 +255,10 @@ impl Outbox {
             return Some(Message::Contexts { frame, contexts });
         }
         let chunk = match self.chunk_due {
-            None => self.next_chunk(state)?,
+            None => self.next_chunk(state, memory)?,
             Some(due) if now < due || !self.is_transferring() => return None,
             Some(_) => {
-                let (chunk, due) = pace.step(now, || self.next_chunk(state));
+                let (chunk, due) = pace.step(now, || self.next_chunk(state, memory));
                 self.chunk_due = Some(due);
                 chunk?
             }
@@ -277,22 +290,30 @@ impl Outbox {
         number
     }
 
-    fn next_chunk(&mut self, state: &State) -> Option<Vec<u8>> {
+    /// The next chunk of the bulk transfer. `chunks_sent` is 0 afterwards if the chunk begins a stream.
+    fn next_chunk(&mut self, state: &State, memory: Memory) -> Option<Vec<u8>> {
+        if !self.is_transferring() {
+            return None;
+        }
+        let begins_stream = self.stream.as_ref().is_none_or(ChunkWriter::has_standalone_chunks);
+        if begins_stream && !mistake!("a second transfer has no start flag") {
+            self.chunks_sent = 0;
+        }
+        let stream = self.stream.get_or_insert_with(|| {
+            let bytes = self.chunk_due.map_or(usize::MAX, |_| self.bounds.moved_chunk_bytes);
+            let writer = ChunkWriter::with_chunks_of(bytes);
+            if memory.has_reserve() { writer } else { writer.with_standalone_chunks() }
+        });
         loop {
-            if let Some(chunk) = self.stream.as_mut().and_then(|open| open.next_of_slot(state)) {
+            if let Some(chunk) = stream.next_of_slot(state) {
                 return Some(chunk);
             }
-            match self.slots.pop_front() {
-                Some(slot) => {
-                    if self.stream.is_none() && !mistake!("a second transfer has no start flag") {
-                        self.chunks_sent = 0;
-                    }
-                    let bytes =
-                        self.chunk_due.map_or(usize::MAX, |_| self.bounds.moved_chunk_bytes);
-                    let new = || ChunkWriter::with_chunks_of(bytes);
-                    self.stream.get_or_insert_with(new).begin(state, usize::from(slot));
-                }
-                None => return self.stream.take()?.finish(),
+            if std::mem::take(&mut self.has_user_floors) {
+                stream.begin_user_floors(state);
+            } else if let Some(slot) = self.slots.pop_front() {
+                stream.begin(state, usize::from(slot));
+            } else {
+                return self.stream.take()?.finish();
             }
         }
     }
@@ -308,7 +329,7 @@ impl Outbox {
 
     /// Whether whole slots are still to be sent.
     pub(crate) fn is_transferring(&self) -> bool {
-        !self.slots.is_empty() || self.stream.is_some()
+        !self.slots.is_empty() || self.has_user_floors || self.stream.is_some()
     }
 
     /// Whether a part of the backlog has not been acknowledged.

@@ -13,6 +13,8 @@
 //! | `write_sets` | which peers confirm writes before clients are answered |
 //! | `heartbeat`, `contacts` | what nodes tell each other about themselves once a second, and the record that this node keeps of each peer |
 //! | `catching_up` | how this node finds out that it has all entries of one peer |
+//! | `pull` | how a new node gets the entries that repair does not bring |
+//! | `join` | when a new node has copied from enough peers |
 //! | `readiness` | when this node is ready, with a table of the terms for that |
 //! | `doubts` | whether this node is in touch with enough nodes to be current, and when a learner begins to count |
 //! | `status` | what operators see |
@@ -38,6 +40,8 @@ use crate::request::trace::TraceContext;
 pub(crate) mod view;
 pub(crate) mod receivers;
 pub(crate) mod catching_up;
+mod pull;
+mod join;
 mod contacts;
 mod write_sets;
 mod heartbeat;
@@ -48,6 +52,7 @@ mod status;
 use catching_up::Pass;
 use catching_up::Rounds;
 use contacts::Contacts;
+use pull::OpenPull;
 use readiness::Readiness;
 use receivers::Receivers;
 use receivers::spreading::WantedSlots;
@@ -70,6 +75,8 @@ pub(crate) struct Peers {
     first_link: Option<Duration>,
     pub(crate) readiness: Readiness,
     pass: Option<Pass>,
+    /// The pulls that this node is answering: at most one for each link.
+    pulls: BTreeMap<LinkId, OpenPull>,
 }
 
 /// An open link.
@@ -79,9 +86,10 @@ pub(crate) struct Link {
     /// What is sent and compared on the link.
     pub(crate) view: View,
     is_same_shard: bool,
-    /// Whether this node serves each slot of its shard that the peer serves. If not, a repair on this link leaves out
-    /// some slots, and so does not prove that a node has caught up.
-    has_all_of_theirs: bool,
+    /// The slots that the peer serves.
+    served_by_peer: Slots,
+    /// Whether this node waits for the reply to a [`pull`] on this link.
+    is_pulling: bool,
     /// The bulk transfer that is coming in.
     chunks: Option<Transfer>,
     /// Trace contexts of frames that have not been acknowledged.
@@ -121,6 +129,7 @@ impl Peers {
             first_link: None,
             readiness: Readiness::new(came_with_data),
             pass: None,
+            pulls: BTreeMap::new(),
         }
     }
 
@@ -156,7 +165,8 @@ impl Peers {
             direction,
             view,
             is_same_shard,
-            has_all_of_theirs: true,
+            served_by_peer: view.slots,
+            is_pulling: false,
             chunks: None,
             traced: VecDeque::new(),
             frames: 0,
@@ -170,6 +180,7 @@ impl Peers {
 
     pub(crate) fn closed(&mut self, link: LinkId, now: Duration) {
         let Some(closed) = self.links.remove(&link) else { return };
+        self.pulls.remove(&link);
         if self.receivers.get(&closed.peer.node).is_some_and(|receiver| receiver.link == link) {
             self.receivers.suspend(closed.peer.node, now);
         }
@@ -220,7 +231,12 @@ impl Peers {
                     self.receivers.note_shared(node);
                     self.end_backlog(node, runtime);
                     self.follow_delivery(node, runtime);
+                    self.answer_pulls(runtime);
                 }
+            }
+            (Direction::Incoming, Message::Pull(pull)) => self.pull_received(link, &pull, runtime),
+            (Direction::Outgoing, Message::Pulled(pulled)) => {
+                self.pulled(link, &pulled, runtime.now)
             }
             (Direction::Incoming, Message::Heartbeat { root, standing, has_gap, shard_size }) => {
                 let contact = self.contacts.of(known.peer.node);
@@ -253,6 +269,11 @@ impl Peers {
             runtime.outputs.push_back(Output::Applied { peer, since, contexts });
         }
         runtime.send(link, &Message::Ack { frame });
+    }
+
+    /// The link on which this node sends its changes to a peer.
+    fn link_to(&self, node: NodeId) -> Option<&Link> {
+        self.links.get(&self.receivers.get(&node)?.link)
     }
 
     /// What is sent and compared on a link.
@@ -291,19 +312,12 @@ impl Peers {
         })
     }
 
-    /// Sets the slots of a link. This node serves `ours`, the peer serves `theirs`, and the shard of this node owns
-    /// `owned`.
-    pub(crate) fn set_slots(
-        &mut self,
-        link: LinkId,
-        ours: Slots,
-        theirs: Slots,
-        owned: Slots,
-        now: Duration,
-    ) {
+    /// Notes which slots the peer on a link serves. Call [`Self::set_serving`] first.
+    pub(crate) fn set_slots(&mut self, link: LinkId, theirs: Slots, now: Duration) {
+        let ours = self.readiness.doubts.serving.slots;
         let Some(known) = self.links.get_mut(&link) else { return };
         let before = std::mem::replace(&mut known.view.slots, ours & theirs);
-        known.has_all_of_theirs = ours.includes(&(theirs & owned));
+        known.served_by_peer = theirs;
         let (node, common) = (known.peer.node, known.view.slots);
         if known.is_same_shard && !before.includes(&common) {
             self.deliver_again(node, now);

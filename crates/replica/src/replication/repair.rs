@@ -179,7 +179,7 @@ impl Round {
             began_at: self.began_at,
             at: self.asked_at,
             is_bootstrapped: self.is_peer_bootstrapped,
-            slots: peers.slots_covered(self.link, self.view.slots),
+            slots: self.view.slots,
             has_all_slots: has_common_slots && peers.serves_all_to_copy(self.link),
             has_common_slots,
         }

@@ -29,6 +29,11 @@ pub enum Memory {
 }
 
 impl Memory {
+    /// Whether there is room for the changes of peers, and for the sketches and tables of repair.
+    pub(crate) const fn has_reserve(self) -> bool {
+        matches!(self, Self::Available | Self::Full)
+    }
+
     /// Returns `target` if a client may raise a like from `held` to it. A retry that changes nothing always succeeds.
     pub(crate) fn admit(self, held: Value, target: Value) -> Result<Value, Refusal> {
         let has_room = match self {

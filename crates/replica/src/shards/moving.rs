@@ -404,9 +404,8 @@ impl Moving {
     fn adapt_replication(&mut self, peers: &mut Peers, now: Duration) {
         self.note_what_shards_serve(peers);
         peers.set_serving(self.serving(), self.has_started());
-        let placement = &self.placement;
         for (&link, peer) in &self.peer_placements {
-            peers.set_slots(link, placement.serving, peer.held.serving, placement.owned(), now);
+            peers.set_slots(link, peer.held.serving, now);
             if peers.is_sending_on(link) {
                 self.adapt_outbox(peer, peers);
             }
@@ -438,12 +437,9 @@ impl Moving {
         let outgoing = slots - self.placement.owned();
         let owners = owners.iter().filter(|(_, owned)| owned.intersects(&outgoing));
         let sharing = self.served_by_shards.iter().filter(|(_, served)| served.intersects(&slots));
-        let ready = self.peer_placements.values().filter(|peer| peer.held.is_ready);
-        let served_by_ready: Slots = ready.map(|peer| peer.held.serving).collect();
         Serving {
             slots,
-            outgoing,
-            to_copy: slots & self.placement.owned() & served_by_ready,
+            owned: self.placement.owned(),
             owners: owners.map(|(shard, _)| shard.clone()).collect(),
             sharing: sharing.map(|(shard, _)| shard.clone()).collect(),
         }

@@ -94,6 +94,8 @@ pub(crate) struct TestNode {
     pub(crate) placement: Option<Vec<u8>>,
     /// Whether the node accepts trace contexts on links that peers open from now on.
     pub(crate) takes_contexts: bool,
+    /// False for a node of release 0.6.0.
+    pub(crate) answers_pulls: bool,
     /// The spans that the node has reported: the sender of the writes, their duration, and their contexts.
     pub(crate) applied: Vec<(String, Duration, Vec<TraceContext>)>,
     /// The node's shard, if there are several.
@@ -311,6 +313,7 @@ impl Cluster {
         Peer {
             node: described.id.unwrap_or(NodeId(node as u64)),
             takes_contexts: described.takes_contexts,
+            answers_pulls: described.answers_pulls,
             is_learner: described.replica.health_report().is_learner,
             shard: described.shard.clone(),
             copies: described.copies.clone(),
@@ -328,7 +331,7 @@ impl Cluster {
             };
         }
         counted.has_peer = !counted.of_own_shard.is_empty();
-        counted.has_older_member = counted.has_peer;
+        counted.older.clone_from(&counted.of_own_shard);
         self.handle(node, Input::CountedMembers(counted));
     }
 
@@ -567,6 +570,7 @@ impl TestNode {
             identities: None,
             placement: None,
             takes_contexts: false,
+            answers_pulls: true,
             applied: Vec::new(),
             shard: Shard::default(),
             copies: CopySettings::default(),

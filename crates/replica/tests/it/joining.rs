@@ -1,8 +1,9 @@
 //! A new node that expects peers has caught up only after it has copied from them.
 
-use likewise_replica::cluster::health::Health;
+use likewise_replica::cluster::health::{Health, Wait};
 use likewise_replica::cluster::start::Start;
 use likewise_replica::limits::Bounds;
+use likewise_replica::request::memory::Memory;
 use likewise_state::id::{Kind, PostId};
 
 use super::cluster::Cluster;
@@ -95,4 +96,64 @@ fn the_facts_of_a_start_decide_the_first_health() {
         let report = Replica::new(NodeId(1), state).with_start(start).health_report();
         assert_eq!((report.health, report.is_learner), (health, is_learner), "{start:?}");
     }
+}
+
+fn wait_of_new_node(cluster: &mut Cluster) -> Option<Wait> {
+    cluster.run_for(Duration::from_secs(30));
+    cluster.nodes[0].replica.health_report().wait
+}
+
+/// Node 0 is new. Nodes 1 and 2 each have 500 likes of their own, and node 2 is full.
+fn beside_a_full_peer(peers_to_copy: usize) -> Cluster {
+    let mut cluster = Cluster::new(3);
+    for peer in [1, 2] {
+        (0..500).for_each(|post| cluster.recover(peer, post, peer));
+        cluster.handle(peer, Input::Alone);
+    }
+    cluster.handle(2, Input::Memory(Memory::Exhausted));
+    cluster.join(0, peers_to_copy);
+    cluster.count_all();
+    cluster
+}
+
+#[test]
+fn stalled_peers_give_their_likes_and_take_none() {
+    for peers_to_copy in [0, 2] {
+        let mut cluster = beside_a_full_peer(peers_to_copy);
+        cluster.handle(1, Input::JournalFailed);
+        cluster.connect_to(0, [1, 2]);
+        cluster.run_until("begun", |cluster| cluster.nodes[0].likes() > 200);
+        cluster.disconnect_from(0, [1, 2]);
+        cluster.connect_to(0, [1, 2]);
+        cluster.run_until("ready", |cluster| cluster.nodes[0].replica.has_caught_up());
+        assert_eq!([0, 1, 2].map(|node| cluster.nodes[node].likes()), [1_000, 500, 500]);
+    }
+}
+
+#[test]
+fn a_full_peer_of_the_previous_release_is_skipped_once_another_peer_has_given_its_likes() {
+    let mut cluster = beside_a_full_peer(2);
+    cluster.nodes[2].answers_pulls = false;
+    cluster.connect(0, 2);
+    assert_eq!(wait_of_new_node(&mut cluster), Some(Wait::OldRelease(NodeId(2))));
+    cluster.connect(0, 1);
+    assert_eq!(wait_of_new_node(&mut cluster), None);
+    assert_eq!(cluster.nodes[0].likes(), 500);
+}
+
+#[test]
+fn a_new_peer_counts_only_when_no_older_member_is_missing() {
+    let mut cluster = Cluster::new(4);
+    cluster.handle(2, Input::Alone);
+    for new in [0, 1] {
+        cluster.start_with(new, Start::joining(3));
+        cluster.count(new, [2, 3]);
+        cluster.connect(new, 2);
+    }
+    assert_eq!(wait_of_new_node(&mut cluster), Some(Wait::Nodes { expected: 3, found: 2 }));
+    cluster.connect(0, 1);
+    assert_eq!(wait_of_new_node(&mut cluster), Some(Wait::Absent(NodeId(3))));
+    // The operator runs `likewise forget`.
+    cluster.count(0, [2]);
+    assert_eq!(wait_of_new_node(&mut cluster), None);
 }

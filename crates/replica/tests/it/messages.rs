@@ -9,7 +9,7 @@ use likewise_replica::cluster::voters::Voters;
 use likewise_replica::limits::{CONTEXTS_MAX, QUORUM_MESSAGE_ITEMS_MAX};
 use likewise_replica::message::moving::MoveMessage;
 use likewise_replica::message::voter::{RoundId, VoterReply, VoterRequest};
-use likewise_replica::message::{GROUP_SLOTS, GROUPS, Message, WriteSet};
+use likewise_replica::message::{GROUP_SLOTS, GROUPS, Message, Pull, Pulled, WriteSet};
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::request::majority::PostKey;
 use likewise_replica::request::trace::TraceContext;
@@ -137,6 +137,15 @@ fn heartbeats() -> Vec<Message> {
     Standing::ALL.map(heartbeat).to_vec()
 }
 
+fn pull_messages() -> Vec<Message> {
+    let slots = [3_usize, 1_000].into_iter().collect();
+    let [first, second, floors] = [1, 2, 3].map(|byte| Digest::from_bytes([byte; 16]));
+    vec![
+        Message::Pull(Box::new(Pull { slots, digests: vec![first, second], floors: Some(floors) })),
+        Message::Pulled(Box::new(Pulled { slots, bootstrapped: true })),
+    ]
+}
+
 fn all_messages() -> impl Iterator<Item = Message> {
     let between_shards = every_shard_message();
     every_message()
@@ -145,6 +154,7 @@ fn all_messages() -> impl Iterator<Item = Message> {
         .chain(between_shards)
         .chain(moving_messages())
         .chain(copy_messages())
+        .chain(pull_messages())
         .chain(heartbeats().pop())
         .chain([contexts(2), Message::CatchUp(CatchUp { is_copying: true, percent: 40 })])
 }
@@ -171,6 +181,7 @@ fn messages_match_the_golden_files() {
     compare_with_golden("moving-3.bin", &moving_messages());
     compare_with_golden("copies-4.bin", &copy_messages());
     compare_with_golden("heartbeats-4.bin", &heartbeats());
+    compare_with_golden("pulls-4.bin", &pull_messages());
 }
 
 /// Peers no longer send version 2, but old journals and backups have such deltas.

@@ -342,7 +342,7 @@ fn after_a_move_a_new_node_is_ready_only_with_the_likes_of_each_peer() {
 }
 
 #[test]
-fn after_an_undone_move_a_new_node_waits_for_the_likes_that_a_peer_does_not_serve_yet() {
+fn after_an_undone_move_a_new_node_gets_the_likes_that_a_peer_does_not_serve_yet() {
     let mut cluster = three_nodes_and_one_of_b();
     (0..3).for_each(|node| cluster.handle(node, Input::Alone));
     (1..4).for_each(|node| cluster.connect_to(node, 1..node));
@@ -369,12 +369,10 @@ fn after_an_undone_move_a_new_node_waits_for_the_likes_that_a_peer_does_not_serv
     cluster.join(2, 2);
     cluster.connect_to(2, [1, 3]);
     cluster.run_for(Duration::from_secs(5));
+    // No node is left that could give the slot back to node 0.
+    cluster.count(2, [0, 1]);
+    cluster.disconnect_from(2, [1, 3]);
     cluster.connect(2, 0);
-    cluster.run_for(Duration::from_secs(30));
-    assert_eq!(cluster.nodes[2].replica.health(), Health::Joining);
-
-    // Node 1 gives the slot back to node 0.
-    cluster.connect(0, 1);
     cluster.run_until("ready", |cluster| cluster.nodes[2].replica.has_caught_up());
     assert_eq!(likes(&cluster)[2], 1);
 }
@@ -421,6 +419,45 @@ fn a_new_node_does_not_wait_for_slots_that_its_peers_have_no_memory_for() {
         assert!(cluster.nodes[2].replica.has_caught_up(), "{order:?}");
         assert_eq!(likes(&cluster)[2], 2, "{order:?}");
     }
+}
+
+/// Nodes 0 and 1 are full, shard b has its slots, and node 2 is new. Returns the map.
+fn new_node_beside_full_peers_after_a_move(cluster: &mut Cluster) -> ShardMap {
+    [0, 1, 3].into_iter().for_each(|node| cluster.handle(node, Input::Alone));
+    cluster.connect(0, 1);
+    cluster.connect_to(3, [0, 1]);
+    (0..POSTS).for_each(|post| cluster.like(0, post, 0));
+    let opened = ShardMap::default().completed(|_| 2).opened(&b(), 1);
+    cluster.handle(0, Input::Map(opened.clone()));
+    cluster.run_for(Duration::from_secs(30));
+    [0, 1].into_iter().for_each(|node| cluster.handle(node, Input::Memory(Memory::Exhausted)));
+    cluster.start_with(2, Start::joining(3));
+    cluster.count(2, [0, 1, 3]);
+    opened
+}
+
+#[test]
+fn after_a_move_full_peers_give_a_new_node_its_slots() {
+    let mut cluster = three_nodes_and_one_of_b();
+    new_node_beside_full_peers_after_a_move(&mut cluster);
+    cluster.connect_to(2, [0, 1, 3]);
+    cluster.run_until("ready", |cluster| cluster.nodes[2].replica.has_caught_up());
+    assert_eq!(status(&cluster, 2).held, status(&cluster, 0).held);
+    assert_eq!(likes(&cluster)[2], (POSTS - posts_of_b(&cluster).len()) as u64);
+}
+
+#[test]
+fn a_new_node_that_gets_more_slots_does_not_wait_for_a_full_peer_that_has_died() {
+    let mut cluster = three_nodes_and_one_of_b();
+    let opened = new_node_beside_full_peers_after_a_move(&mut cluster);
+    cluster.connect_to(2, [0, 3]);
+    cluster.run_for(Duration::from_secs(10));
+    cluster.disconnect_from(0, [1, 2, 3]);
+    cluster.handle(3, Input::Map(opened.closed(&b())));
+    cluster.run_for(Duration::from_secs(20));
+    cluster.connect(2, 1);
+    cluster.run_until("ready", |cluster| cluster.nodes[2].replica.has_caught_up());
+    assert_eq!(likes(&cluster)[2], POSTS as u64);
 }
 
 /// The slots that node 0 gets an answer about.

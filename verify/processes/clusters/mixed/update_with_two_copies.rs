@@ -9,6 +9,7 @@ use std::thread;
 
 use likewise_harness::client::{agent, send};
 use likewise_harness::cluster::Cluster;
+use likewise_harness::node::Node;
 use likewise_harness::record::wait_until_equal;
 use likewise_harness::wait::{SetOnDrop, TIMEOUT, check, wait_until};
 
@@ -79,6 +80,16 @@ fn wait_for_stories(cluster: &Cluster, clickers: &[Clicker]) {
 /// While the second node is down, the first and the third one run different releases, and depend on each other's copies.
 #[test]
 fn plain_clicks_stand_while_three_nodes_are_updated_and_taken_back() {
+    update_and_go_back(|_| {});
+}
+
+/// Each node starts empty. So nodes of both releases join beside peers of either release, and of both.
+#[test]
+fn plain_clicks_stand_while_nodes_of_the_other_release_join() {
+    update_and_go_back(|node| std::fs::remove_dir_all(&node.setup.data).unwrap());
+}
+
+fn update_and_go_back(while_stopped: impl Fn(&Node)) {
     let mut cluster = Cluster::start_binary(&previous(), 3, &RECIPE);
     let clickers: [Clicker; 3] = Default::default();
     let is_stopped = &AtomicBool::new(false);
@@ -95,6 +106,7 @@ fn plain_clicks_stand_while_three_nodes_are_updated_and_taken_back() {
         for start in [start_updated, start_previous] {
             for number in 0..clickers.len() {
                 stop(&mut cluster.nodes[number]);
+                while_stopped(&cluster.nodes[number]);
                 wait_for_stories(&cluster, &clickers);
                 start(&mut cluster.nodes[number]);
                 cluster.wait_until_formed();

@@ -6,6 +6,8 @@ use super::{Fault, Planned};
 use crate::options::{Options, SCENE_START, Scene};
 use crate::rng::Rng;
 
+mod joins;
+
 const SECOND: Duration = Duration::from_secs(1);
 
 /// Longer than any run. Such a fault ends with the fault phase.
@@ -35,6 +37,10 @@ pub(super) fn faults(scene: Scene, options: &Options) -> Vec<Planned> {
         Scene::SplitInMove => script.split_in_move(),
         Scene::Sleep => script.sleep(),
         Scene::FailedJoins => script.failed_joins(),
+        Scene::FullPeers => script.full_peers(),
+        Scene::SpareNodes => script.spare_nodes(),
+        Scene::JoinAfterMove => script.join_after_move(),
+        Scene::UnlinkedShard => script.unlinked_shard(),
         Scene::RollingRestart | Scene::Scaling | Scene::OpenAndClose => {}
     }
     script.planned

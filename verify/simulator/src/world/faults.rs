@@ -351,6 +351,7 @@ impl World {
         let Some(node) = &mut self.machines[machine].node else { return false };
         let members = node.membership.members().filter(|member| !member.state.is_active());
         let gone: Vec<_> = members.map(|member| member.identity.node).collect();
+        self.has_forgotten |= !gone.is_empty();
         for &member in &gone {
             if let Err(error) = node.membership.forget(member, local) {
                 let detail = format!("n{machine}: {member}: {error}");

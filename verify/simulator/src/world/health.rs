@@ -5,8 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use likewise_replica::cluster::health::{Doubt, Health};
+use likewise_replica::cluster::health::{Doubt, Health, Wait};
 use likewise_replica::cluster::member::NodeId;
+use likewise_replica::request::memory::Memory;
 
 use super::{Event, World};
 use crate::machine::{Machine, Node};
@@ -33,12 +34,12 @@ pub(crate) struct Observed {
     members: BTreeSet<NodeId>,
     /// Since when the journal has had its present batch.
     pub(super) persisting_since: Option<Duration>,
-    /// When the node was last seen stalled.
-    pub(super) stalled_at: Option<Duration>,
-    /// While the node is new: what the disk of each peer had when their first link opened, and when that was.
-    pub(super) to_copy: BTreeMap<usize, (Lengths, Duration)>,
+    /// While the node is new: the acknowledged likes that the disk of each old peer had when the node started.
+    pub(super) before_start: Vec<(usize, Lengths)>,
+    /// While the node is new: what the disk of each peer had when their first link opened.
+    pub(super) to_copy: BTreeMap<usize, Lengths>,
     /// The health in the last line of the trace, with its reason, and whether the node was a learner.
-    traced: Option<(Health, Option<Doubt>, bool)>,
+    traced: Option<(Health, Option<Doubt>, Option<Wait>, bool)>,
     /// Whether the node has answered without the mark during the scene of the run.
     pub(super) was_unmarked: bool,
     /// Since when each condition has held at every check.
@@ -50,7 +51,7 @@ pub(crate) struct Observed {
 enum Condition {
     /// All nodes of the shard are linked and stalled.
     AllStalled,
-    /// All nodes of the shard are linked, the disk of this one works, and a peer is fit or all are new.
+    /// All nodes of the shard are linked, the disk of this one works, and a peer is fit, all are new, or all peers are stalled.
     CanJoin,
     /// All nodes of the shard are linked and have caught up, and all disks work.
     AllWell,
@@ -98,12 +99,13 @@ impl World {
     pub(super) fn trace_health(&mut self, machine: usize) {
         let Some(node) = &mut self.machines[machine].node else { return };
         let report = node.replica.health_report();
-        let told = (report.health, report.doubt, report.is_learner);
+        let told = (report.health, report.doubt, report.wait, report.is_learner);
         if node.observed.traced.replace(told) != Some(told) {
             self.record(machine, "health", report.health as u64, || {
                 let doubt = report.doubt.map(|doubt| format!(": {doubt:?}")).unwrap_or_default();
                 let learner = if report.is_learner { ", a learner" } else { "" };
-                format!("{}{doubt}{learner}", report.health.name())
+                let wait = report.wait.map(|wait| format!(": {wait:?}")).unwrap_or_default();
+                format!("{}{doubt}{wait}{learner}", report.health.name())
             });
         }
     }
@@ -161,15 +163,25 @@ impl World {
         let has_disk = |&peer: &usize| {
             self.machines[peer].hangs == 0 && self.machines[peer].slow_sync.is_none()
         };
+        let has_memory = |&peer: &usize| {
+            self.machines[peer].node.as_ref().is_some_and(|node| node.memory < Memory::Critical)
+        };
         let is_fit = |peer: &usize| {
-            has_disk(peer) && report(*peer).is_some_and(|report| report.health.is_readable())
+            has_disk(peer)
+                && has_memory(peer)
+                && report(*peer).is_some_and(|report| report.health.is_readable())
         };
         let are_new = shard.iter().all(|peer| self.machines[*peer].is_joining && has_disk(peer));
+        let are_peers_stalled = self.machines[machine].is_joining
+            && shard.iter().all(|peer| {
+                *peer == machine || is_stalled(peer) && !self.machines[*peer].is_joining
+            });
         let health = report(machine).expect("the node runs").health;
         // A new node finds its peers by gossip. If it gets its slots by a move, it also depends on the other shards.
         let finds_peers = !self.network.blocks_any_datagram() && self.moves.is_none();
         let can_join = has_disk(&machine)
-            && (shard.iter().any(is_fit) || are_new)
+            && has_memory(&machine)
+            && (shard.iter().any(is_fit) || are_new || are_peers_stalled)
             && finds_peers
             && !self.machines[machine].never_joins;
         // During a move, a node also needs the other shard.

@@ -37,7 +37,7 @@ impl World {
             self.fail("the image of a sound node passes its audit", format!("n{donor}: {damage}"));
         }
         let host = &mut self.machines[machine];
-        host.has_fresh_image = true;
+        host.has_joining_mark = true;
         // A consumer of an earlier process needs a replay, because no record has the likes of the image.
         host.may_have_lost_records |= host.epoch > 0;
         match journal.as_mut().map(|journal| journal.adopt(&state)) {
@@ -59,13 +59,10 @@ impl World {
         let Some(node) = machine.node.as_ref().filter(|_| !machine.is_paused()) else {
             return false;
         };
-        let report = node.replica.health_report();
+        let is_moving = node.replica.move_status().is_some_and(|status| status.is_moving());
         self.shard_of(donor) == self.shard_of(newcomer)
             && self.network.connects(newcomer, donor)
-            && report.health.is_readable()
-            && !report.is_stalled
-            && node.leaving.is_none()
-            && !node.replica.move_status().is_some_and(|status| status.is_moving())
+            && node.replica.health_report().may_give_image(is_moving, node.leaving.is_some())
             && node.state.root_digest() != Digest::default()
     }
 }

@@ -254,6 +254,7 @@ impl World {
         };
         self.machines[machine].node = Some(node);
         self.record(machine, "start", id, || format!("node {id:016x} at {address}"));
+        self.note_likes_before_start(machine);
         self.look_for_cluster(machine);
     }
 
@@ -263,13 +264,15 @@ impl World {
         let expected =
             if host.never_joins { Some(usize::MAX) } else { self.options.expect_nodes() };
         host.is_joining |= found.was_empty && expected.is_some();
-        Start {
-            is_new: found.was_empty || host.is_joining || host.has_fresh_image,
+        let start = Start {
+            is_new: found.was_empty || host.has_joining_mark,
             expected_nodes: expected.unwrap_or(1),
             was_learner: (!host.remembered.is_empty()).then_some(host.is_learner),
             has_seeds: self.options.machines > 1 || machine > 0 || !host.known_addresses.is_empty(),
             has_met_donor: found.was_empty && found.state.root_digest() != Digest::default(),
-        }
+        };
+        host.has_joining_mark |= start.needs_mark();
+        start
     }
 
     /// The first steps of a process.
@@ -334,8 +337,11 @@ impl World {
     pub(super) fn lose_disk(&mut self, machine: usize) -> Option<Key> {
         drop(self.stop(machine, true));
         let host = &mut self.machines[machine];
-        (host.disk, host.has_fresh_image) = (MemoryDisk::default(), false);
-        (host.known_addresses, host.remembered, host.was_excused) = (Vec::new(), Vec::new(), false);
+        host.disk = MemoryDisk::default();
+        host.has_joining_mark = false;
+        host.is_joining = self.options.expect_nodes().is_some();
+        host.known_addresses.clear();
+        host.remembered.clear();
         host.set_disk_faults(|_| {});
         self.lose(machine, None)
     }

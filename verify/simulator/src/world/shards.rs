@@ -11,7 +11,7 @@ use likewise_replica::request::answer::Lookup;
 use likewise_replica::request::error::RequestError;
 use likewise_replica::request::id::RequestId;
 use likewise_replica::shards::forwarding::{Question, Received};
-use likewise_replica::shards::query;
+use likewise_replica::shards::query::{self, bundle};
 use likewise_state::id::Kind;
 use likewise_state::length::CausalLength;
 use likewise_state::query::posts::ValueOf;
@@ -27,14 +27,16 @@ use crate::options::Options;
 /// The usual time between two reads.
 const READ_INTERVAL: Duration = Duration::from_millis(40);
 
+/// The most reads of a simulated bundle.
+const BUNDLED_READS_MAX: usize = 3;
+
 /// The reply of a node that is not ready: see docs/internals/protocol.md.
 const NOT_READY: [u8; 1] = [2];
 
 /// What a node knows of its clients' requests to other shards.
 #[derive(Default)]
 pub(crate) struct ShardRequests {
-    /// The like that each read is about with its least length, if it is about one, and the `choices` when it was sent.
-    reads: BTreeMap<u64, (Option<(Key, CausalLength)>, u64)>,
+    reads: BTreeMap<u64, OpenRead>,
     /// The lengths that were read since the node last chose another node to ask.
     read: BTreeMap<Key, CausalLength>,
     /// The numbers of questions that must not be done twice, were sent, and have no reply.
@@ -43,6 +45,14 @@ pub(crate) struct ShardRequests {
     pub(super) returning: BTreeSet<u64>,
     /// How often the node has chosen another one to ask.
     pub(super) choices: u64,
+}
+
+/// A read that waits for another shard.
+struct OpenRead {
+    /// The likes that it is about, each with its least length. A ranking has none, and a bundle has several.
+    likes: Vec<(Key, CausalLength)>,
+    /// The value of `choices` when the read was sent.
+    choices: u64,
 }
 
 impl ShardRequests {
@@ -130,16 +140,40 @@ impl World {
             let length = node.state.length(self.model.like(key));
             return self.has_read(machine, (key, least), length);
         }
-        let (question, about) = if self.read_rng.chance(0.1) {
+        if self.read_rng.chance(0.1) {
             let kind = Kind::new(KIND).expect("it is a kind");
             let top = Ranking::first(Scope::everywhere(kind), 3);
-            (Question::read(&top, Slots::one(slot)), None)
+            return self.ask(machine, Question::read(&top, Slots::one(slot)), &[]);
+        }
+        // As in a real node, the reads of a bundle are about the posts of one shard.
+        let layout = node.replica.directory().layout();
+        let is_of_same_shard =
+            |&post: &usize| layout.shards.owner(self.model.slot(post)) == layout.shards.owner(slot);
+        let posts = (key.0..self.options.posts).filter(is_of_same_shard).take(BUNDLED_READS_MAX);
+        let keys: Vec<Key> = posts.map(|post| (post, key.1)).collect();
+        if keys.len() > 1 && key.1.is_multiple_of(2) {
+            let queries: Vec<_> =
+                keys.iter().map(|&key| query::encode(&ValueOf(self.model.like(key)))).collect();
+            let slots = keys.iter().map(|&(post, _)| self.model.slot(post)).collect();
+            self.ask(machine, Question::bundle(queries.iter().map(Vec::as_slice), slots), &keys);
         } else {
-            (Question::read(&ValueOf(self.model.like(key)), Slots::one(slot)), Some((key, least)))
-        };
-        let node = self.machines[machine].node.as_mut().expect("it is open");
+            self.ask_alone(machine, key);
+        }
+    }
+
+    fn ask_alone(&mut self, machine: usize, key: Key) {
+        let slots = Slots::one(self.model.slot(key.0));
+        self.ask(machine, Question::read(&ValueOf(self.model.like(key)), slots), &[key]);
+    }
+
+    /// Gives the replica a question about these likes.
+    fn ask(&mut self, machine: usize, question: Question, keys: &[Key]) {
+        let node = self.machines[machine].node.as_mut().expect("the node runs");
+        let with_least = |key: &Key| (*key, node.shards.read.get(key).copied().unwrap_or_default());
+        let read =
+            OpenRead { likes: keys.iter().map(with_least).collect(), choices: node.shards.choices };
         let request = node.next_request();
-        node.shards.reads.insert(request.0, (about, node.shards.choices));
+        node.shards.reads.insert(request.0, read);
         self.enqueue(machine, Input::Ask { request, question });
     }
 
@@ -151,21 +185,35 @@ impl World {
         result: Result<Lookup, RequestError>,
     ) {
         let node = self.machines[machine].node.as_mut().expect("the node has just answered");
-        let (about, choices) = node.shards.reads.remove(&id.0).expect("a read is answered once");
-        let is_same = node.shards.choices == choices;
-        match (result, about.filter(|_| is_same)) {
-            (Ok(Lookup::Answered(read)), Some(about)) => {
-                let value = query::decode_answer::<Value>(&read.answer);
-                self.has_read(
-                    machine,
-                    about,
-                    value.expect("nodes answer with valid values").length(),
-                );
+        let OpenRead { likes, choices } =
+            node.shards.reads.remove(&id.0).expect("a read is answered once");
+        let is_bundle = likes.len() > 1;
+        match result {
+            Ok(Lookup::Answered(read)) if node.shards.choices == choices => {
+                let mut answers = vec![read.answer];
+                if is_bundle {
+                    let joined: Vec<u8> =
+                        query::decode_answer(&answers[0]).expect("nodes answer with valid bundles");
+                    answers = bundle::split(&joined).map(<[u8]>::to_vec).collect();
+                    assert_eq!(answers.len(), likes.len(), "each read of a bundle has an answer");
+                    self.stats.answered_bundles += 1;
+                }
+                for (like, answer) in likes.into_iter().zip(answers) {
+                    let value: Value =
+                        query::decode_answer(&answer).expect("nodes answer with valid values");
+                    self.has_read(machine, like, value.length());
+                }
             }
-            (Err(error), _) => {
+            Ok(_) => {}
+            Err(_) if is_bundle => {
+                self.stats.failed_bundles += 1;
+                for (key, _) in likes {
+                    self.ask_alone(machine, key);
+                }
+            }
+            Err(error) => {
                 self.check_failure(machine, matches!(error, RequestError::ShardUnreachable(_)))
             }
-            (Ok(_), _) => {}
         }
     }
 

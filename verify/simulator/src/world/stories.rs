@@ -319,8 +319,7 @@ impl World {
         let nodes = || self.machines.iter().filter(|host| shards.contains(&host.own.shard));
         let is_moving = shards.len() > 1;
         let has_more_nodes = nodes().count() > RECIPE_NODES;
-        let has_replaced_beside_stalled_node = self.machines.iter().any(|host| host.was_excused);
-        is_moving || has_more_nodes || has_replaced_beside_stalled_node
+        is_moving || has_more_nodes
     }
 
     fn slot_of_story(&self, post: usize) -> usize {

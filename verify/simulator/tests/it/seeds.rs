@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use likewise_sim::options::{Options, Scene};
 use likewise_sim::run::Totals;
-use likewise_sim::scenario::Scenario::{self, Clicks, Copies, Default, Health, Marks, Moving};
+use likewise_sim::scenario::Scenario::{
+    self, Clicks, Copies, Default, Health, Joins, Marks, Moving,
+};
 use likewise_sim::schedule::{Fault, Kind, Planned};
 use likewise_sim::world::World;
 
@@ -104,6 +106,7 @@ fn seeds_that_found_a_bug_pass() {
 fn runs_with_moves_pass_and_drop_slots() {
     let sum = totals_of(Moving, 0..RUNS / 2);
     assert!(sum.stats.dropped_slots > RUNS, "{} slots were dropped", sum.stats.dropped_slots);
+    assert!(sum.stats.answered_bundles.min(sum.stats.failed_bundles) > RUNS, "{:?}", sum.stats);
 }
 
 #[test]
@@ -136,8 +139,14 @@ fn runs_with_gray_failures_pass_and_replace_nodes() {
 
 #[test]
 fn runs_of_each_scene_pass_and_have_nodes_that_need_the_mark() {
-    let Totals { runs, stats, .. } = totals_of(Marks, 0..5 * Scene::ALL.len() as u64);
+    let Totals { runs, stats, .. } = totals_of(Marks, 0..5 * Scene::OF_MARKS.len() as u64);
     assert!(stats.marked_lags > runs, "{stats:?}");
+}
+
+#[test]
+fn runs_with_joins_pass_and_check_many_likes() {
+    let Totals { runs, stats, .. } = totals_of(Joins, 0..10 * Scene::OF_JOINS.len() as u64);
+    assert!(stats.likes_due_at_joins > runs, "{stats:?}");
 }
 
 /// Each retransmission waits twice as long as the last one, so packet loss delays streams for seconds after it ends.

@@ -89,11 +89,10 @@ fn reply_to(newcomer: &Peer, shared: &Shared) -> Message<'static> {
     Message::Offer { memory_bytes: node.memory().map_or(0, |(_, usage)| usage.used) }
 }
 
-/// Whether the state of a node is a good beginning for another one. During a move, slots are only partly there.
+/// Whether the state of a node is a good beginning for another one.
 fn is_fit(node: &Node) -> bool {
-    let report = node.health_report();
     let is_moving = node.move_status().is_some_and(|status| status.is_moving());
-    report.health.is_readable() && !report.is_stalled && !node.is_draining() && !is_moving
+    node.health_report().may_give_image(is_moving, node.is_draining())
 }
 
 /// Sends an image, and lists the newcomer until it hangs up.

@@ -118,7 +118,7 @@ async fn tapped(change: impl FnOnce(&mut Vec<u8>)) -> Result<Option<Vec<u8>>, Li
     change(&mut message);
     to_right.write_all(&message).await.unwrap();
     to_right.shutdown().await.unwrap();
-    let next = tokio::time::timeout(Duration::from_secs(10), accepted.reader.next()).await;
+    let next = timeout(Duration::from_secs(10), accepted.reader.next()).await;
     back.abort();
     next.expect("a changed stream ends in time")
 }

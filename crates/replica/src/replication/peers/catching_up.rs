@@ -44,7 +44,7 @@ pub(crate) struct Compared {
     pub(crate) at: Duration,
     /// Whether the peer was bootstrapped, by its own reply: the peer had caught up, or had started with data.
     pub(crate) is_bootstrapped: bool,
-    /// The slots in which the round has overlooked no entry of the peer: see `Peers::slots_covered`.
+    /// The slots that the round has compared.
     pub(crate) slots: Slots,
     /// Whether the round was about all slots of this shard that the peer serves.
     pub(crate) has_all_slots: bool,
@@ -108,24 +108,9 @@ impl Peers {
     /// Whether this node serves all slots that it must get from the peer on a link. In a cluster whose slots have
     /// moved, a new node serves no slot at first.
     pub(crate) fn serves_all_to_copy(&self, link: LinkId) -> bool {
-        self.links.get(&link).is_some_and(|known| known.is_same_shard && known.has_all_of_theirs)
-    }
-
-    /// The slots that a round on a link covers, if the round compares the given ones.
-    ///
-    /// Repair leaves out the slots that the peer does not serve. If a move was undone while the peer was away, the peer
-    /// may have the only copy of a like in such a slot. But a peer that has just begun empty has no such like.
-    pub(crate) fn slots_covered(&self, link: LinkId, compared: Slots) -> Slots {
-        let is_learner = self.links.get(&link).is_some_and(|known| known.peer.is_learner);
-        if is_learner { Slots::ALL } else { compared }
-    }
-
-    /// Whether rounds with a peer have covered all slots that a new node must copy. This becomes false again if the new
-    /// node gets more slots.
-    pub(super) fn has_copied_from(&self, node: NodeId) -> bool {
-        self.contacts.by_node[&node].copied.is_some_and(|slots| {
-            slots.includes(&self.readiness.doubts.serving.to_copy)
-                || mistake!("a new node does not wait for the slots that its peer awaits")
+        let serving = &self.readiness.doubts.serving;
+        self.links.get(&link).is_some_and(|known| {
+            known.is_same_shard && serving.slots.includes(&(known.served_by_peer & serving.owned))
         })
     }
 
@@ -173,7 +158,7 @@ impl Peers {
     pub(crate) fn caught_up_with(&mut self, node: NodeId, round: Compared) {
         let contact = self.contacts.of(node);
         if round.has_all_slots {
-            *contact.copied.get_or_insert(Slots::NONE) |= round.slots;
+            contact.note_copy(round.slots, round.is_bootstrapped);
         }
         // A peer of this shard that is not bootstrapped may be empty itself. Being equal to it does not show that this
         // node has the likes of the shard.
@@ -186,9 +171,15 @@ impl Peers {
             contact.explained_at = contact.explained_at.max(round.at);
             contact.is_proven = true;
         }
-        // The health of a learner depends on the standing of the peer, which comes with the first heartbeat.
-        let lacks_standing = self.readiness.doubts.is_learner && contact.last_heartbeat.is_none();
-        if round.is_bootstrapped && !lacks_standing {
+        // The health of a learner depends on the standing of the peer, which comes with the first heartbeat. And the likes
+        // of a stalled peer may be old, so `review_join` decides whether they are enough for a new node.
+        let is_enough = match contact.last_heartbeat {
+            None => !self.readiness.doubts.is_learner,
+            Some((heartbeat, _)) => {
+                heartbeat != Heartbeat::Stalled || self.readiness.is_bootstrapped()
+            }
+        };
+        if round.is_bootstrapped && is_enough {
             self.end_first_catch_up();
         }
         self.readiness.review_soon();

@@ -19,6 +19,7 @@ use likewise_state::slot::Slots;
 
 use super::catching_up::Rounds;
 use super::heartbeat::Heartbeat;
+use super::join::Copied;
 use crate::cluster::health::{Standing, Tally};
 use crate::cluster::member::{CountedMembers, Direction, NodeId};
 use crate::cluster::shard::Shard;
@@ -57,9 +58,8 @@ pub(super) struct Contact {
     pub(super) common: Slots,
     /// How far this node has come in catching up with the peer.
     pub(super) rounds: Rounds,
-    /// The slots in which this node has at some time had all entries of the peer. `None` until a round has covered all slots
-    /// that the peer served. A joining node needs such a round with each expected peer, even with an empty one.
-    pub(super) copied: Option<Slots>,
+    /// What this node has copied from the peer. `None` before the first round or pull has ended.
+    pub(super) copied: Option<Copied>,
     /// Whether the peer is among the members that count.
     pub(super) is_member: bool,
     /// Whether the peer has ever been among them.

@@ -43,12 +43,9 @@ pub(super) struct Doubts {
 /// The slots that this node serves, and the other shards that may take likes for some of them.
 pub(crate) struct Serving {
     pub(crate) slots: Slots,
-    /// Those of the slots that the map gives to another shard.
-    pub(crate) outgoing: Slots,
-    /// Those of the slots that this shard owns and that a linked, ready peer of any shard serves. That peer gives the slots
-    /// to each node of this shard, so a new node does not wait in vain until an old node serves them too.
-    pub(crate) to_copy: Slots,
-    /// The owners of the outgoing slots. Their nodes may begin to serve the slots at any moment.
+    /// The slots that the map gives to this shard.
+    pub(crate) owned: Slots,
+    /// The other shards that own served slots. Their nodes may begin to serve the slots at any moment.
     pub(crate) owners: BTreeSet<Shard>,
     /// The shards whose nodes served some of the slots when this node last heard from them.
     pub(crate) sharing: BTreeSet<Shard>,
@@ -57,7 +54,7 @@ pub(crate) struct Serving {
 impl Default for Serving {
     fn default() -> Self {
         let (owners, sharing) = Default::default();
-        Self { slots: Slots::ALL, outgoing: Slots::NONE, to_copy: Slots::NONE, owners, sharing }
+        Self { slots: Slots::ALL, owned: Slots::ALL, owners, sharing }
     }
 }
 
@@ -137,7 +134,7 @@ fn is_vouched_for(contacts: &Contacts, now: Duration) -> bool {
 /// Whether this node and its peers know of no node in their shard but learners.
 fn founds_shard(contacts: &Contacts, now: Duration) -> bool {
     mistake!("new nodes make a majority" => return true);
-    !contacts.members.has_older_member
+    contacts.members.older.is_empty()
         && contacts.of_own_shard().all(|peer| peer.standing(now) <= Some(Standing::Founder))
 }
 
@@ -149,7 +146,7 @@ impl Peers {
             (false, true) => Standing::Current,
             (false, false) => Standing::NotCurrent,
             (true, true) => Standing::Candidate,
-            (true, false) if self.contacts.members.has_older_member => Standing::Learner,
+            (true, false) if !self.contacts.members.older.is_empty() => Standing::Learner,
             (true, false) => Standing::Founder,
         }
     }

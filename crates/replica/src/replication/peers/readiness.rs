@@ -8,7 +8,7 @@
 //! 1. The *first catch-up*: the node [catches up](super::catching_up) with one peer of its shard. That peer must be
 //!    *bootstrapped*, which means that it has caught up itself or has started with data. If the membership finds no
 //!    such peer in time, the node goes on alone.
-//! 2. A new node with `--expect-nodes` also *joins*: it copies from each expected peer, and waits until its disk has
+//! 2. A new node with `--expect-nodes` also [joins](super::join): it copies from each expected peer, and waits until its disk has
 //!    all of that. Such a node never goes on alone.
 //! 3. If slots have ever moved, the node waits until it has heard who serves them.
 //!
@@ -41,12 +41,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use likewise_state::mistake;
-
 use super::Peers;
 use super::doubts::{Doubts, Serving};
-use super::heartbeat::Heartbeat;
-use crate::cluster::health::{CatchUp, Doubt, Facts, Health, HealthReport, Standing};
+use super::join::Join;
+use crate::cluster::health::{CatchUp, Doubt, Facts, Health, HealthReport, Standing, Wait};
 use crate::cluster::member::CountedMembers;
 use crate::cluster::start::Start;
 use crate::limits::{HEARTBEAT_INTERVAL, NEW_MEMBER_TIME};
@@ -59,11 +57,7 @@ pub(crate) struct Readiness {
     came_with_data: bool,
     /// Whether step 1 is done: this node has caught up with a bootstrapped peer, or has found no such peer.
     is_first_catch_up_over: bool,
-    /// How many peers of its shard a new node must copy from.
-    expected_peers: usize,
-    join: Join,
-    /// Whether this node is new, and knows of a member of its shard that is down.
-    awaits_shard_peer: bool,
+    pub(crate) join: Join,
     /// Whether step 3 is done: this node knows which slots it serves. This is a copy of `Moving::has_started`.
     knows_slots: bool,
     pub(super) doubts: Doubts,
@@ -74,6 +68,7 @@ pub(crate) struct Readiness {
     memory: Memory,
     /// The result of the last review.
     health: Health,
+    wait: Option<Wait>,
     doubt: Option<Doubt>,
     pub(super) catch_up: Option<CatchUp>,
     /// When the next review is due: at the next regular one, or at once.
@@ -84,33 +79,19 @@ pub(crate) struct Readiness {
     last_told: Option<(Health, Standing, bool, bool)>,
 }
 
-/// How far a new node is with copying from the peers that it expects.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Join {
-    /// The node has yet to copy from this many peers.
-    Copying(usize),
-    /// The node has the entries of all expected peers, but some entries may be only in memory.
-    Copied,
-    /// The node waits for the batch that makes those entries durable.
-    Saving,
-    /// The join is over, or the node never had to join.
-    Done,
-}
-
 impl Readiness {
     pub(super) fn new(came_with_data: bool) -> Self {
         Self {
             came_with_data,
             is_first_catch_up_over: false,
-            expected_peers: 0,
             join: Join::Done,
-            awaits_shard_peer: false,
             knows_slots: true,
             doubts: Doubts::default(),
             has_candidate: false,
             writable: true,
             memory: Memory::Available,
             health: Health::Starting,
+            wait: Some(Wait::AnyPeer),
             doubt: None,
             catch_up: None,
             next_review: Duration::ZERO,
@@ -133,9 +114,7 @@ impl Readiness {
             is_stalled: self.is_stalled(),
             doubt: self.doubt,
             is_learner: self.doubts.is_learner,
-            expected_peers: self.expected_peers,
-            missing_peers: if let Join::Copying(missing) = self.join { missing } else { 0 },
-            awaits_shard_peer: self.awaits_shard_peer,
+            wait: self.wait,
             catch_up: self.catch_up,
         }
     }
@@ -156,23 +135,14 @@ impl Readiness {
         self.doubts.expected_nodes = start.expected_nodes;
         // The entries of a new node are from an unfinished join, so other nodes can't catch up with them.
         self.came_with_data &= !start.is_new;
-        self.expected_peers = start.peers_to_copy();
-        if self.expected_peers > 0 {
-            self.join = Join::Copying(self.expected_peers);
+        if start.peers_to_copy() > 0 {
+            self.join = Join::Copying;
+            self.health = Health::Joining;
         }
         self.review_soon();
     }
 
-    /// True once, when a new node has copied from all expected peers. [`Self::join_saved`] must follow when the entries
-    /// are durable.
-    pub(crate) fn begin_saving_join(&mut self) -> bool {
-        let is_due = self.join == Join::Copied;
-        if is_due {
-            self.join = Join::Saving;
-        }
-        is_due
-    }
-
+    /// The entries that a new node has copied are durable.
     pub(crate) const fn join_saved(&mut self, now: Duration) {
         assert!(matches!(self.join, Join::Saving), "a join ends only after its batch");
         self.join = Join::Done;
@@ -223,7 +193,7 @@ impl Readiness {
 
     /// Whether this node can't take the changes of peers, because its disk can't write or its memory is too full.
     pub(crate) fn is_stalled(&self) -> bool {
-        !self.writable || self.memory >= Memory::Critical
+        !self.writable || !self.memory.has_reserve()
     }
 }
 
@@ -247,8 +217,6 @@ impl Peers {
     }
 
     pub(crate) fn set_counted_members(&mut self, members: CountedMembers, now: Duration) {
-        self.readiness.awaits_shard_peer |=
-            members.has_absent_shard_peer && !self.readiness.health.has_caught_up();
         // A new member needs a moment to open its link. A current node must not become unsure for that moment.
         let is_current = self.readiness.health == Health::Current;
         let excused_until = if is_current { now + NEW_MEMBER_TIME } else { Duration::ZERO };
@@ -274,15 +242,18 @@ impl Peers {
         self.contacts.by_node.retain(|node, contact| {
             // Only a stalled node is behind. Once the node takes changes again, outboxes and repair bring what it lacks.
             contact.slots_ahead.take_if(|_| !is_stalled);
-            linked.contains(node) || contact.matters_without_link(now)
+            linked.contains(node)
+                || self.contacts.members.older.contains(node)
+                || contact.matters_without_link(now)
         });
-        self.review_join(runtime.now);
+        self.answer_pulls(runtime);
+        self.readiness.wait = self.review_start(runtime);
         let (readiness, contacts) = (&mut self.readiness, &self.contacts);
         readiness.doubts.count_nodes(contacts, now);
         let facts = Facts {
-            must_copy: readiness.expected_peers > 0 || readiness.awaits_shard_peer,
-            // The health requires all three steps of the start, and `Readiness::has_caught_up` covers the first two.
-            has_caught_up: readiness.has_caught_up() && readiness.knows_slots,
+            must_copy: readiness.health == Health::Joining
+                || contacts.members.absent_shard_peer.is_some(),
+            has_caught_up: readiness.wait.is_none(),
             has_peer_ahead: contacts.by_node.values().any(|contact| contact.slots_ahead.is_some()),
             own_shard: contacts.tally_own_shard(Duration::ZERO, now),
             has_enough_nodes: readiness.doubts.has_enough_nodes(now),
@@ -308,31 +279,23 @@ impl Peers {
             if has_timer { self.readiness.next_heartbeat } else { Duration::MAX };
     }
 
-    /// Counts the peers that a new node has copied from.
-    fn review_join(&mut self, now: Duration) {
-        let Join::Copying(_) = self.readiness.join else { return };
-        let copied = self.contacts.by_node.iter().filter(|&(&node, _)| self.has_copied_from(node));
-        let mut contacts = self.contacts.by_node.values();
-        let has_source =
-            contacts.any(|contact| contact.copied.is_some() && contact.synced_at.is_some());
-        // A stalled peer repairs no difference, so the join skips that peer once this node has copied from a bootstrapped
-        // peer. Otherwise one hung disk would block every replacement of a node, and so all writes.
-        //
-        // A stalled peer also refuses the slots of a move, so waiting for those slots would never end. It is enough that a
-        // round has covered the slots that the peer served then. A peer without memory can still confirm an equal state.
-        let is_excused = |node| {
-            let contact = &self.contacts.by_node[&node];
-            contact.heartbeat(now) == Some(Heartbeat::Stalled)
-                && (has_source || contact.copied.is_some())
-        };
-        let excused = self.receivers.of_this_shard().filter(|&node| {
-            mistake!("a new node is ready with the likes of one peer" => return !self.has_copied_from(node));
-            !self.has_copied_from(node) && is_excused(node)
-        });
-        let missing =
-            self.readiness.expected_peers.saturating_sub(copied.count() + excused.count());
-        let is_complete = missing == 0 && self.readiness.is_first_catch_up_over;
-        self.readiness.join = if is_complete { Join::Copied } else { Join::Copying(missing) };
+    /// Takes the next step of the start, and returns what this node waits for. `None` if the start is over.
+    fn review_start(&mut self, runtime: &mut Runtime) -> Option<Wait> {
+        if !self.readiness.is_bootstrapped() {
+            self.send_pulls(runtime);
+            if let Some(wait) = self.review_join(runtime.now) {
+                return Some(wait);
+            }
+        }
+        if !self.readiness.is_first_catch_up_over {
+            Some(self.contacts.members.absent_shard_peer.map_or(Wait::AnyPeer, Wait::Absent))
+        } else if self.readiness.join != Join::Done {
+            Some(Wait::Disk)
+        } else if !self.readiness.knows_slots {
+            Some(Wait::Slots)
+        } else {
+            None
+        }
     }
 
     /// Sends the peers a heartbeat once a second, and at once when its content changes.

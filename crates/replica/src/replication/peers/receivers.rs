@@ -22,6 +22,7 @@ use crate::limits::{BACKLOG_TIMEOUT, PENDING_REPAIR_ROUNDS, TICK_MAX, TICK_MIN, 
 use crate::replication::backlogs::Backlogs;
 use crate::replication::outbox::Outbox;
 use crate::replication::runtime::Runtime;
+use crate::request::memory::Memory;
 use crate::request::trace::TraceContext;
 
 pub(crate) mod spreading;
@@ -204,13 +205,13 @@ impl Receivers {
     }
 
     /// Makes outputs of everything that is due.
-    pub(crate) fn advance(&mut self, runtime: &mut Runtime) {
+    pub(crate) fn advance(&mut self, memory: Memory, runtime: &mut Runtime) {
         if runtime.now >= self.frames_due {
-            self.send_frames(runtime);
+            self.send_frames(memory, runtime);
         }
     }
 
-    fn send_frames(&mut self, runtime: &mut Runtime) {
+    fn send_frames(&mut self, memory: Memory, runtime: &mut Runtime) {
         let peers = self.of_this_shard().count() as u32;
         // With more peers, each gets frames less often, so that the number of frames in a second stays bounded.
         let tick = (TICK_PER_PEER * peers).clamp(TICK_MIN, TICK_MAX);
@@ -219,9 +220,7 @@ impl Receivers {
         for receiver in self.by_node.values_mut() {
             // No client waits for changes of slots that only one side serves, and each frame costs the peer a sync.
             let tick = if receiver.wanted.is_apart { TICK_MAX } else { tick };
-            while let Some(frame) =
-                receiver.outbox.poll(&runtime.state, runtime.now, tick, runtime.pace)
-            {
+            while let Some(frame) = receiver.outbox.poll(tick, memory, runtime) {
                 frames.push((receiver.link, frame));
             }
             self.frames_due = self.frames_due.min(receiver.outbox.next_deadline());

@@ -194,7 +194,8 @@ impl Peers {
     /// A slot is left out if a fit, linked node of another shard serves it too, because that node sends the new likes
     /// itself. That does not make up for likes that were missed earlier, so it applies only while this node is current.
     fn slots_only_from_own_shard(&self, now: Duration) -> Slots {
-        let mut slots = self.readiness.doubts.serving.outgoing;
+        let serving = &self.readiness.doubts.serving;
+        let mut slots = serving.slots - serving.owned;
         if !slots.is_empty() && self.readiness.health() == Health::Current {
             let of_other_shards = self.links.values().filter(|link| !link.is_same_shard);
             for link in of_other_shards.filter(|link| self.contacts.is_fit(link.peer.node, now)) {

@@ -56,17 +56,21 @@ impl Repair {
         if self.round.is_some() || self.finished_push.is_some() {
             return false;
         }
+        let mut push =
+            PushRepair { link, whole: Slots::NONE, sketched: Slots::NONE, missing: Vec::new() };
+        let numbers: Vec<u16> = slots.iter().map(|slot| slot as u16).collect();
+        // A sketch takes memory for each entry, and sending whole slots does not.
+        if !peers.readiness.memory().has_reserve() {
+            peers.receivers.transfer_slots(node, &View::ALL, &numbers, runtime);
+            push.whole = *slots;
+            self.finished_push = Some(push);
+            return true;
+        }
         let mut round =
             Round::new(node, link, salted(number, runtime.now.as_nanos() as u64), peers, runtime);
-        round.push_repair = Some(PushRepair {
-            link,
-            whole: Slots::NONE,
-            sketched: Slots::NONE,
-            missing: Vec::new(),
-        });
+        round.push_repair = Some(push);
         round.differences_per_slot = 1.0;
-        let slots = slots.iter().map(|slot| slot as u16).collect();
-        round.portions = portions(view_of(peers, link, true), slots, runtime);
+        round.portions = portions(view_of(peers, link, true), numbers, runtime);
         self.next_portion(round, peers, runtime);
         true
     }

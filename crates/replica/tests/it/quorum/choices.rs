@@ -37,7 +37,7 @@ fn a_form_that_is_sent_twice_leaves_a_newer_vote_alone() {
             let mut cluster = Cluster::voting(3, 3);
             let mut version_after = |like, action, seen| {
                 let writes = Writes::one(like, action, seen).with_consistency(consistency);
-                let written = cluster.commit(0, writes).unwrap().outcomes.remove(0).unwrap();
+                let written = cluster.commit(0, writes).unwrap().remove(0).unwrap();
                 written.value.length().value()
             };
             assert_eq!(version_after(first, Action::Like, None), 1);

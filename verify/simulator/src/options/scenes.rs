@@ -1,4 +1,4 @@
-//! The runs about marks. Each has one scene, because a scene needs a certain order of events and lasts about a minute.
+//! The runs about marks and joins. Each has one scene, because a scene needs a certain order of events and lasts about a minute.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ pub const UNMARKED_LAG_MAX: Duration = Duration::from_secs(45);
 /// When a scene begins. The cluster has formed by then.
 pub(crate) const SCENE_START: Duration = JOIN_TIMEOUT.saturating_add(Duration::from_secs(4));
 
-/// What happens in a run about marks. `schedule/scenes.rs` has the events of each scene.
+/// What happens in such a run. `schedule/scenes.rs` has the events of each scene.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scene {
     /// The network splits, perhaps in one direction only.
@@ -40,11 +40,23 @@ pub enum Scene {
     Scaling,
     /// An operator opens a shard, closes it, and stops its nodes.
     OpenAndClose,
+    /// A node is replaced while one or both of its peers can store no more likes.
+    FullPeers,
+    /// A node is replaced and spare nodes start, while the only node that has some likes is away.
+    SpareNodes,
+    /// A node is replaced after a move that was undone. A peer has missed both moves, and has likes that it does not serve.
+    JoinAfterMove,
+    /// The nodes of a second shard get gossip through a firewall, but no links.
+    UnlinkedShard,
 }
 
 impl Scene {
-    /// All scenes.
-    pub const ALL: [Self; 12] = [
+    /// The scenes about joins.
+    pub const OF_JOINS: [Self; 4] =
+        [Self::FullPeers, Self::SpareNodes, Self::JoinAfterMove, Self::UnlinkedShard];
+
+    /// The scenes about marks.
+    pub const OF_MARKS: [Self; 12] = [
         Self::Split,
         Self::RestartAfterSplits,
         Self::ReturnCutOff,
@@ -64,7 +76,11 @@ impl Scene {
     pub const fn is_harmless(self) -> bool {
         matches!(
             self,
-            Self::FailedJoins | Self::RollingRestart | Self::Scaling | Self::OpenAndClose
+            Self::FailedJoins
+                | Self::RollingRestart
+                | Self::Scaling
+                | Self::OpenAndClose
+                | Self::UnlinkedShard
         )
     }
 
@@ -75,18 +91,23 @@ impl Scene {
             Self::ReturnCutOff | Self::JoinInSplit | Self::StalledBridge | Self::SplitInMove => 65,
             Self::Split | Self::LargeMessages | Self::Sleep => 55,
             Self::FailedJoins | Self::RollingRestart => 30,
-            Self::Scaling | Self::OpenAndClose => 20,
+            Self::Scaling | Self::OpenAndClose | Self::UnlinkedShard => 20,
+            Self::FullPeers | Self::SpareNodes => 50,
+            Self::JoinAfterMove => 70,
         })
     }
 }
 
 impl Options {
-    /// Makes this a run about marks. The seeds have the scenes in turn.
-    pub(super) fn with_scene(self) -> Self {
+    /// Gives this run one of these scenes. The seeds have the scenes in turn.
+    pub(super) fn with_scene(self, scenes: &[Scene]) -> Self {
         let mut rng = Rng::new(self.seed, "scene");
-        let scene = Scene::ALL[(self.seed % Scene::ALL.len() as u64) as usize];
+        let scene = scenes[(self.seed % scenes.len() as u64) as usize];
         let mut options = self.with_health();
-        let has_move = matches!(scene, Scene::SplitInMove | Scene::OpenAndClose);
+        let has_move = matches!(
+            scene,
+            Scene::SplitInMove | Scene::OpenAndClose | Scene::JoinAfterMove | Scene::UnlinkedShard
+        );
         let may_have_shards = matches!(scene, Scene::Split | Scene::RollingRestart);
         options.shards = if has_move || may_have_shards && rng.chance(0.25) { 2 } else { 1 };
         options.moves = usize::from(has_move);
@@ -102,11 +123,14 @@ impl Options {
         options.machines = options.shards * nodes;
         options.durability = vec![options.durability[0]; options.machines];
         // Without the setting, the last node that has stopped can't know that it is no cluster by itself.
-        let expects_nodes = scene == Scene::ReturnCutOff || rng.chance(0.5);
+        let expects_nodes =
+            scene == Scene::ReturnCutOff || Scene::OF_JOINS.contains(&scene) || rng.chance(0.5);
         let expect_nodes = if expects_nodes { nodes.min(RECIPE_NODES) } else { 1 };
         options.health = Some(HealthOptions { expect_nodes, replaces_after: None });
-        let removes_machines =
-            matches!(scene, Scene::FailedJoins | Scene::Scaling | Scene::OpenAndClose);
+        let removes_machines = matches!(
+            scene,
+            Scene::FailedJoins | Scene::Scaling | Scene::OpenAndClose | Scene::JoinAfterMove
+        );
         let has_copies = nodes == RECIPE_NODES && !removes_machines && rng.chance(0.3);
         options.copies = has_copies.then_some(CopyOptions {
             min_copies: 2,

@@ -1,0 +1,148 @@
+//! A new node *pulls* the entries that repair does not bring.
+//!
+//! Repair leaves out two things, and either may have the only copy of a like:
+//!
+//! - A stalled peer takes no part in repair, because it has no room for sketches or for the entries of the other side.
+//! - Repair compares only the slots that both nodes serve. But a peer that has missed a move can have entries in other slots.
+//!
+//! ```text
+//! new node ── Pull {slots, digests} ──> peer
+//! new node <── Chunk, Chunk ─────────── peer    some of the slots whose digests differ, as a whole
+//! new node ── Ack ────────────────────> peer
+//! new node <── Pulled {slots} ───────── peer    the new node then asks for the rest
+//! ```
+//!
+//! The peer takes nothing in return, and does not use its disk. It needs memory for one packed slot and for the frames
+//! of its window. So the peer answers even if its memory is exhausted or its disk hangs.
+
+use std::time::Duration;
+
+use likewise_state::digest::Digest;
+use likewise_state::mistake;
+use likewise_state::slot::Slots;
+
+use super::Peers;
+use super::heartbeat::Heartbeat;
+use super::view::View;
+use crate::cluster::member::{LinkId, NodeId};
+use crate::limits::PULLED_SLOTS_MAX;
+use crate::message::{Message, Pull, Pulled};
+use crate::replication::outbox::Outbox;
+use crate::replication::runtime::Runtime;
+
+/// A pull that this node has not answered yet.
+pub(super) struct OpenPull {
+    slots_to_send: Vec<u16>,
+    has_other_floors: bool,
+    /// The link whose outbox has the slots. If that link breaks, the next link sends the slots again.
+    sent_on: Option<LinkId>,
+    reply: Pulled,
+}
+
+/// The side of the new node.
+impl Peers {
+    /// Asks each peer of this shard for the slots that repair will not bring.
+    pub(super) fn send_pulls(&mut self, runtime: &mut Runtime) {
+        let peers: Vec<NodeId> = self.receivers.of_this_shard().collect();
+        for node in peers {
+            let Some(slots) = self.slots_to_pull(node, runtime.now) else { continue };
+            let link = self.receivers.by_node[&node].link;
+            let known = self.links.get_mut(&link).expect("a receiver has a link");
+            if known.is_pulling || !known.peer.answers_pulls {
+                continue;
+            }
+            known.is_pulling = true;
+            let digests = slots.iter().map(|slot| runtime.state.posts_digest(slot)).collect();
+            let is_first = self.contacts.by_node[&node].copied.is_none();
+            let floors = is_first.then(|| runtime.state.user_floors_digest());
+            runtime.send(link, &Message::Pull(Box::new(Pull { slots, digests, floors })));
+        }
+    }
+
+    /// What to ask a linked peer for now. A shard without slots still needs the floors of users, so the set can be empty.
+    fn slots_to_pull(&self, node: NodeId, now: Duration) -> Option<Slots> {
+        if self.has_copied_from(node) || !self.can_take_from(node, now) {
+            return None;
+        }
+        let contact = &self.contacts.by_node[&node];
+        let copied = contact.copied.map_or(Slots::NONE, |copied| copied.slots);
+        let missing = self.readiness.doubts.serving.owned - copied;
+        if contact.heartbeat(now)? == Heartbeat::Stalled {
+            mistake!("a new node skips a full peer" => return None);
+            return Some(missing);
+        }
+        let unserved = missing - self.link_to(node)?.served_by_peer;
+        mistake!("a new node skips the slots that its peer does not serve" => return None);
+        (!unserved.is_empty()).then_some(unserved)
+    }
+
+    /// A peer has answered a pull.
+    pub(super) fn pulled(&mut self, link: LinkId, pulled: &Pulled, now: Duration) {
+        let Some(known) = self.links.get_mut(&link).filter(|known| known.is_pulling) else {
+            return;
+        };
+        known.is_pulling = false;
+        let node = known.peer.node;
+        self.contacts.of(node).note_copy(pulled.slots, pulled.bootstrapped);
+        self.heard_bootstrapped(node, pulled.bootstrapped);
+        self.receivers.repair_unless_planned(node, now);
+        self.readiness.review_soon();
+    }
+}
+
+/// The side of the peer.
+impl Peers {
+    pub(super) fn pull_received(&mut self, link: LinkId, pull: &Pull, runtime: &mut Runtime) {
+        let state = &runtime.state;
+        // The reply also names the empty slots that were not asked for. So the new node does not need this node again
+        // if the shard gets more slots.
+        let is_empty = |&slot: &usize| state.posts_digest(slot) == Digest::default();
+        let mut slots: Slots = Slots::ALL.iter().filter(is_empty).collect();
+        let mut slots_to_send = Vec::new();
+        for (slot, &theirs) in pull.slots.iter().zip(&pull.digests) {
+            if !slots.contains(slot) && state.posts_digest(slot) != theirs {
+                if slots_to_send.len() == PULLED_SLOTS_MAX {
+                    continue;
+                }
+                slots_to_send.push(slot as u16);
+            }
+            slots.insert(slot);
+        }
+        let open = OpenPull {
+            slots_to_send,
+            has_other_floors: pull
+                .floors
+                .is_some_and(|theirs| theirs != state.user_floors_digest()),
+            sent_on: None,
+            reply: Pulled { slots, bootstrapped: self.readiness.is_bootstrapped() },
+        };
+        self.pulls.insert(link, open);
+        // A stalled node begins no rounds. So only the pull tells it that waiting for this peer's likes would be in vain.
+        self.heard_bootstrapped(self.links[&link].peer.node, false);
+        self.answer_pulls(runtime);
+    }
+
+    /// Puts the slots of each open pull into the outbox, and replies once the new node has acknowledged them.
+    #[inline]
+    pub(super) fn answer_pulls(&mut self, runtime: &mut Runtime) {
+        if self.pulls.is_empty() {
+            return;
+        }
+        self.pulls.retain(|link, open| {
+            let node = self.links[link].peer.node;
+            let Some(receiver) = self.receivers.get(&node) else { return true };
+            if open.sent_on != Some(receiver.link) {
+                open.sent_on = Some(receiver.link);
+                if open.has_other_floors {
+                    self.receivers.with_outbox(node, Outbox::push_user_floors);
+                }
+                self.receivers.transfer_slots(node, &View::ALL, &open.slots_to_send, runtime);
+            }
+            let is_done = self.receivers.by_node[&node].outbox.has_delivered_slots();
+            if is_done {
+                runtime.send(*link, &Message::Pulled(Box::new(open.reply.clone())));
+            }
+            !is_done
+        });
+    }
+}
