@@ -68,7 +68,7 @@ fn new_nodes_that_expect_each_other_form_a_cluster() {
 #[test]
 fn new_nodes_wait_for_an_older_member_until_it_is_forgotten() {
     let mut cluster = Cluster::start(2);
-    cluster.nodes[1].stop();
+    cluster.nodes[1].kill();
     let gone = &cluster.nodes[1].setup.name;
     let setup = |name| Setup::new(name, cluster.folder()).join(&cluster.nodes[0].address);
     let new =
@@ -82,6 +82,15 @@ fn new_nodes_wait_for_an_older_member_until_it_is_forgotten() {
     }
     let output = binary::run(&["forget", gone, "--url", &new[0].url]);
     assert!(output.status.success(), "{output:?}");
+    new.iter().for_each(Node::wait_until_ready);
+}
+
+#[test]
+fn a_cluster_that_was_scaled_down_grows_again() {
+    let mut cluster = Cluster::start(2);
+    cluster.nodes[1].stop();
+    let setup = |name| Setup::new(name, cluster.folder()).join(&cluster.nodes[0].address);
+    let new = ["second", "third"].map(|name| setup(name).with(&["--expect-nodes", "3"]).start());
     new.iter().for_each(Node::wait_until_ready);
 }
 

@@ -208,7 +208,8 @@ impl TwinSearch {
         let reason = format!(
             "this node has gone silent, because a process at {twin} was already running with the same node id, so one of \
              the two data folders is a copy; stop this node, save its likes with `likewise data salvage`, and merge them \
-             into the cluster with `likewise restore`; then start it with an empty folder and a name of its own"
+             into the cluster with `likewise restore`; then start it with an empty folder and a name of its own; \
+             only if the other process is gone for good, remove the file `{MARK_NAME}` from the folder instead, and restart"
         );
         tracing::error!("{reason}");
         self.shared.node.silence(reason);

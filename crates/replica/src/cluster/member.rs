@@ -69,6 +69,8 @@ pub struct CountedMembers {
     pub of_other_shards: BTreeMap<Shard, BTreeSet<NodeId>>,
     /// The members of this node's shard that are no learners, even those that don't count. Each may have the only copy of a like.
     pub older: BTreeSet<NodeId>,
+    /// The members that have left. Each has given its likes to the peers that it could reach then.
+    pub left: BTreeSet<NodeId>,
     /// Whether this node's shard has another member that has not left, even if that member is a learner.
     pub has_peer: bool,
     /// A member of this shard that is gone, and that a node of another shard has named to this empty node.

@@ -262,6 +262,9 @@ impl Membership {
         let mut counted = CountedMembers { absent_shard_peer, ..CountedMembers::default() };
         for member in self.members() {
             let node = member.identity.node;
+            if member.state == MemberState::Left {
+                counted.left.insert(node);
+            }
             if member.is_inherited_peer {
                 counted.older.insert(node);
             }

@@ -112,6 +112,8 @@ fn reads_go_on_if_no_node_is_fitter() {
     let mut cluster = Cluster::new(3);
     cluster.recover(0, 1, 1);
     cluster.recover(1, 1, 2);
+    // Otherwise the empty node would get all likes, and so be the fittest.
+    cluster.nodes.iter_mut().for_each(|node| node.answers_pulls = false);
     for (one, other) in [(0, 1), (0, 2), (1, 2)] {
         cluster.connect(one, other);
     }

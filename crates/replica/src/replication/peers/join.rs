@@ -6,7 +6,9 @@
 //! **A new node copies from as many peers as it expects. A peer that is new too counts only if the node has also copied from
 //! every older member that it knows.**
 //!
-//! New peers must count at all, because the nodes of a new cluster have no other peers.
+//! New peers must count at all, because the nodes of a new cluster have no other peers. A member that has left has given its
+//! likes to its peers, so a copy from any old peer counts as a copy from that member. Otherwise a cluster that was scaled down
+//! could not grow again.
 
 use std::time::Duration;
 
@@ -17,7 +19,7 @@ use super::Peers;
 use super::contacts::Contact;
 use super::heartbeat::Heartbeat;
 use crate::cluster::health::Wait;
-use crate::cluster::member::NodeId;
+use crate::cluster::member::{CountedMembers, NodeId};
 
 /// How far a new node is with copying from the peers that it expects.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -81,7 +83,9 @@ impl Peers {
 
         let expected = self.readiness.doubts.expected_nodes;
         mistake!("a new node is ready with the likes of one peer" => let expected = 2);
-        let skipped = self.contacts.members.older.iter().copied().find(|node| !done.contains(node));
+        let CountedMembers { older, left, .. } = &self.contacts.members;
+        let has_likes_of = |node: &NodeId| done.contains(node) || has_source && left.contains(node);
+        let skipped = older.iter().copied().find(|node| !has_likes_of(node));
         mistake!("new nodes count each other" => let skipped = None);
         let counted = done.iter().filter(|&&node| {
             skipped.is_none() || self.is_source(node) || self.cannot_give(node, now)

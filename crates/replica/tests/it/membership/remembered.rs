@@ -41,12 +41,11 @@ fn a_restart_does_not_prolong_the_time_for_which_a_member_is_remembered() {
 }
 
 #[test]
-fn a_member_that_died_before_its_first_link_does_not_count() {
+fn a_member_without_a_first_link_does_not_count_alive_or_dead() {
     let mut world = World::formed(2);
-    assert_eq!(
-        world.nodes[&1].membership.counted_members(&Default::default()).of_own_shard.len(),
-        1
-    );
+    let membership = &world.nodes[&1].membership;
+    assert_eq!(membership.members().count(), 1);
+    assert!(membership.counted_members(&Default::default()).of_own_shard.is_empty());
     world.nodes.remove(&2);
     world.run_for(Duration::from_secs(20));
     let membership = &world.nodes[&1].membership;
