@@ -88,9 +88,13 @@ pub const PROGRESS_PEERS_MAX: usize = 1_024;
 /// rest goes into the next frame.
 pub const FRAME_ENTRIES_MAX: usize = 2_048;
 
-/// Frames that a peer has not acknowledged. The next one waits, so a slow peer slows down its senders. At one frame per
-/// tick, 32 frames cover at least 160 ms, which is longer than most syncs take. Together, 32 full frames have 2 MB.
+/// Frames that a peer has not acknowledged. The next one waits, so a slow peer slows down its senders. Together, 32 full
+/// frames have 2 MB. A peer closes the link if it gets more, so no release can raise this number by itself.
 pub const FRAMES_IN_FLIGHT_MAX: usize = 32;
+
+/// The most frames of changes that leave during one round trip, unless they are full. As many frames of write sets leave, so
+/// both together fill three quarters of the window.
+pub const FRAMES_PER_ROUND_TRIP: u32 = 12;
 
 /// Bytes of these frames at which the next one waits too. The peer holds them in memory, and with the longest ids 32 frames
 /// would have 64 MB.

@@ -8,7 +8,8 @@
 //! it waits is sent with its latest causal length.
 //!
 //! The *window* limits the frames that are unacknowledged, in number and in bytes. While the window is full, changes wait
-//! in the outbox. So a slow peer never delays a client.
+//! in the outbox. So a slow peer never delays a client. Frames to a distant peer are further apart, so that the distance
+//! alone does not fill the window.
 //!
 //! An outbox is bounded too. A full outbox drops all its entries, and repair finds them again.
 //!
@@ -23,7 +24,7 @@ use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 
-use crate::limits::{Bounds, IN_FLIGHT_BYTES_MAX};
+use crate::limits::{Bounds, FRAMES_PER_ROUND_TRIP, IN_FLIGHT_BYTES_MAX, TICK_MAX};
 use crate::message::Message;
 use crate::replication::runtime::Runtime;
 use crate::request::memory::Memory;
@@ -58,6 +59,8 @@ pub(crate) struct Outbox {
     in_flight: VecDeque<SentFrame>,
     in_flight_bytes: usize,
     last_frame: u64,
+    /// How long the last acknowledgement has taken.
+    round_trip: Duration,
     /// When the next frame that is not full may be sent.
     due: Duration,
     /// How many entries have left `entries` in frames. This is also the position of the first entry that still waits.
@@ -80,7 +83,9 @@ struct SentFrame {
     start: Option<u64>,
     entries: Vec<EntryRef>,
     bytes: usize,
+    /// When the oldest entry began to wait.
     since: Duration,
+    sent_at: Duration,
 }
 
 impl Outbox {
@@ -194,9 +199,10 @@ impl Outbox {
     }
 
     /// Notes that the peer has made all frames up to this one durable.
-    pub(crate) fn acknowledged(&mut self, frame: u64) {
+    pub(crate) fn acknowledged(&mut self, frame: u64, now: Duration) {
         while let Some(first) = self.in_flight.pop_front_if(|first| first.number <= frame) {
             self.in_flight_bytes -= first.bytes;
+            self.round_trip = now.saturating_sub(first.sent_at);
         }
         let is_balanced = !self.in_flight.is_empty() || self.in_flight_bytes == 0;
         assert!(is_balanced, "only unacknowledged frames take room in the window");
@@ -208,10 +214,15 @@ impl Outbox {
             && self.in_flight_bytes < IN_FLIGHT_BYTES_MAX
     }
 
+    /// The time between two frames that are not full: `tick`, or more if the peer is so distant that the window would fill.
+    pub(crate) fn frame_interval(&self, tick: Duration) -> Duration {
+        (self.round_trip / FRAMES_PER_ROUND_TRIP).clamp(tick, TICK_MAX)
+    }
+
     /// Returns the next frame if one is due. If the frame has trace contexts, this call returns those, and the next
     /// call returns the frame.
     ///
-    /// Frames of changes are the time `tick` apart, so that many changes share one message and one sync at the peer. A
+    /// Frames of changes are at least `tick` apart, so that many changes share one message and one sync at the peer. A
     /// full frame leaves at once.
     pub(crate) fn poll(
         &mut self,
@@ -232,7 +243,7 @@ impl Outbox {
         );
         let is_due = self.entries.len() >= self.bounds.frame_entries || now >= self.due;
         if !self.entries.is_empty() && is_due {
-            self.due = now + tick;
+            self.due = now + self.frame_interval(tick);
             let since = self.waiting_since.take().unwrap_or(now);
             let taken = self.entries.len().min(self.bounds.frame_entries);
             let mut entries: Vec<EntryRef> = self.entries.drain(..taken).collect();
@@ -241,7 +252,8 @@ impl Outbox {
             entries.dedup();
             self.waiting_since = (!self.entries.is_empty()).then_some(since);
             let delta = state.delta_of(&entries);
-            let frame = self.next_frame(Some(self.taken), entries, delta.as_bytes().len(), since);
+            let frame =
+                self.next_frame(Some(self.taken), entries, delta.as_bytes().len(), since, now);
             self.taken += taken as u64;
             if self.backlog_len > 0 {
                 self.backlog_len = self.backlog_len.saturating_sub(taken);
@@ -264,14 +276,14 @@ impl Outbox {
             }
         };
         self.chunks_sent += 1;
-        let frame = self.next_frame(None, Vec::new(), chunk.len(), now);
+        let frame = self.next_frame(None, Vec::new(), chunk.len(), now, now);
         Some(Message::Chunk { frame, first: self.chunks_sent == 1, chunk })
     }
 
     /// Adds a frame of write sets to the window, and returns its number. Write sets bypass the queue of entries. The
     /// caller must check [`Self::may_send`] first.
     pub(crate) fn add_frame(&mut self, bytes: usize, now: Duration) -> u64 {
-        self.next_frame(Some(self.taken), Vec::new(), bytes, now)
+        self.next_frame(Some(self.taken), Vec::new(), bytes, now, now)
     }
 
     /// Adds a frame to the window, and returns its number.
@@ -281,12 +293,13 @@ impl Outbox {
         entries: Vec<EntryRef>,
         bytes: usize,
         since: Duration,
+        sent_at: Duration,
     ) -> u64 {
         assert!(self.may_send(), "a frame leaves only while the window has room");
         self.in_flight_bytes += bytes;
         self.last_frame += 1;
         let number = self.last_frame;
-        self.in_flight.push_back(SentFrame { number, start, entries, bytes, since });
+        self.in_flight.push_back(SentFrame { number, start, entries, bytes, since, sent_at });
         number
     }
 

@@ -227,7 +227,8 @@ impl Peers {
                     && receiver.link == link
                 {
                     receiver.write_sets.acknowledged(frame);
-                    self.receivers.with_outbox(node, |outbox| outbox.acknowledged(frame));
+                    self.receivers
+                        .with_outbox(node, |outbox| outbox.acknowledged(frame, runtime.now));
                     self.receivers.note_shared(node);
                     self.end_backlog(node, runtime);
                     self.follow_delivery(node, runtime);

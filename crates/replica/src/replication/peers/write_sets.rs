@@ -146,7 +146,7 @@ impl Peers {
                 write_sets.in_flight.push_back((frame, write_sets.sent..end));
                 write_sets.sent = end;
             }
-            write_sets.due = runtime.now + TICK_MIN;
+            write_sets.due = runtime.now + outbox.frame_interval(TICK_MIN);
         }
         for (link, frame) in frames {
             runtime.send(link, &frame);
