@@ -355,7 +355,11 @@ pub const NOT_READY_TIME: Duration = Duration::from_secs(1);
 /// meanwhile. A count can step back at each change of the node, and the doubt about a new link ends with its first heartbeat.
 pub const DOUBT_TIME: Duration = Duration::from_secs(2);
 
-/// How long a node of this node's zone must have been current before forwarded requests return to it. A node that comes
+/// A node is far if its round trip is half as long again as that of another node, plus this time. The round trips within a
+/// region differ by less, so the nodes of a region share the forwarded requests.
+pub const FAR_MARGIN: Duration = Duration::from_millis(20);
+
+/// How long a nearer node must have been current before forwarded requests return to it. A node that comes
 /// and goes must not get them.
 pub const ZONE_RETURN_TIME: Duration = Duration::from_secs(30);
 

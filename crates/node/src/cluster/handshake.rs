@@ -23,7 +23,7 @@
 //! Source: T. Perrin, "The Noise Protocol Framework", revision 34, pattern NNpsk0.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use likewise_replica::cluster::member::PROTOCOL;
 use snow::{Builder, HandshakeState};
@@ -74,6 +74,8 @@ pub struct SecureChannel<S> {
     pub hello: Vec<u8>,
     /// The negotiated version of the protocol.
     pub version: u8,
+    /// The shortest round trip of the handshake, or 0 at the node that has accepted the connection.
+    pub round_trip: Duration,
 }
 
 /// What the accepter replies to a preamble: it accepts the link, or names what the two nodes don't share.
@@ -94,14 +96,19 @@ pub async fn open<S: AsyncRead + AsyncWrite + Unpin>(
 ) -> Result<SecureChannel<S>, LinkError> {
     let keys = secret.first();
     let preamble = preamble(ours, secret.cluster(), keys.tag);
+    let preamble_sent_at = Instant::now();
     io.write_all(&preamble).await?;
     let mut reply = [0; REPLY_BYTES];
     io.read_exact(&mut reply).await?;
+    let first_round_trip = preamble_sent_at.elapsed();
     let version = check_reply(&reply, ours)?;
     let mut noise = noise(keys, &preamble, &reply, true);
+    let key_sent_at = Instant::now();
     send(&mut io, &mut noise).await?;
     receive(&mut io, &mut noise).await?;
-    exchange_hellos(io, noise, hello, version).await
+    let round_trip = key_sent_at.elapsed().min(first_round_trip);
+    let channel = exchange_hellos(io, noise, hello, version).await?;
+    Ok(SecureChannel { round_trip, ..channel })
 }
 
 /// Does the handshake as the node that has accepted the connection. The caller sets the time limit; the preamble has
@@ -234,7 +241,7 @@ async fn exchange_hellos<S: AsyncRead + AsyncWrite + Unpin>(
         let bytes = hello.len() as u64;
         return Err(LinkError::FrameTooLarge { bytes, bytes_max: HELLO_BYTES_MAX });
     }
-    Ok(SecureChannel { reader, writer, hello, version })
+    Ok(SecureChannel { reader, writer, hello, version, round_trip: Duration::ZERO })
 }
 
 #[cfg(test)]

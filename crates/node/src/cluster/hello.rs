@@ -223,6 +223,7 @@ impl Hello {
             shard,
             can_move,
             answers_pulls: self.answers_pulls,
+            round_trip: Duration::ZERO,
             started_empty,
             is_learner: self.is_learner,
             copies,

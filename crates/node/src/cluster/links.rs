@@ -237,7 +237,8 @@ impl Links {
         };
         let opened =
             timeout(HANDSHAKE_TIMEOUT, opening).await.unwrap_or(Err(OpenError::Timeout))?;
-        let (peer, _) = self.check_hello(&opened.hello)?;
+        let (mut peer, _) = self.check_hello(&opened.hello)?;
+        peer.round_trip = opened.round_trip;
         if peer.node == target.identity.node {
             Ok((opened, peer))
         } else {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::time::Duration;
 
 use crate::cluster::copies::CopySettings;
 use crate::cluster::shard::Shard;
@@ -58,6 +59,8 @@ pub struct Peer {
     pub is_learner: bool,
     /// Its zone, and how it stores writes.
     pub copies: CopySettings,
+    /// The shortest round trip of the handshake. Only the node that opens a link measures that, and the other node has 0.
+    pub round_trip: Duration,
 }
 
 /// The other members that count for a majority: those that have not left, and are no learners.
@@ -101,6 +104,7 @@ impl Peer {
             started_empty: false,
             is_learner: false,
             copies: CopySettings::default(),
+            round_trip: Duration::ZERO,
         }
     }
 }

@@ -1,12 +1,12 @@
 //! Which node answers for each slot, for the clients of this one.
 //!
 //! The first question for a slot *chooses* a node that serves the slot. This node comes first, and then the node
-//! with the best [`Rank`]. Usually that is a node of the owning shard in the zone of this node. Among equals, a hash of
-//! both ids decides, which spreads the load.
+//! with the best [`Rank`]. Usually that is a node of the owning shard in the zone of this node, or else a node with a
+//! short round trip. Among equals, a hash of both ids decides, which spreads the load.
 //!
 //! The choice stays as long as it can, even if this node begins to serve the slot itself. The chosen node may have shown a
 //! like that has not arrived here yet, so a change could make a count go back. There are two exceptions: this node
-//! leaves a node that may have old likes, and it returns to its own zone once a node there has been current for a while.
+//! leaves a node that may have old likes, and it returns to a nearer node once that node has been current for a while.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use super::Question;
 use crate::cluster::directory::Directory;
 use crate::cluster::member::{LinkId, NodeId, Peer};
 use crate::cluster::shard::{Shard, Shards};
-use crate::limits::{DOUBT_TIME, HANDOVER_TIME_MAX, NOT_READY_TIME, ZONE_RETURN_TIME};
+use crate::limits::{DOUBT_TIME, FAR_MARGIN, HANDOVER_TIME_MAX, NOT_READY_TIME, ZONE_RETURN_TIME};
 use crate::message::moving::Held;
 use crate::shards::moving::Moving;
 
@@ -82,10 +82,18 @@ struct Rank {
     /// A node of this shard would hand nothing over when this node begins to serve the slot, so a count could go back.
     is_same_shard: bool,
     is_not_owner: bool,
-    /// Another zone is further away, and traffic to it often costs money.
-    is_other_zone: bool,
+    distance: Distance,
     /// Differs from one asking node to the next, which spreads the load.
     hash: u64,
+}
+
+/// How far away a node is. The default is the least distance, and the earlier field decides first.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Distance {
+    /// Traffic to another zone often costs money.
+    is_other_zone: bool,
+    /// Whether a current node of the same shard has a much shorter round trip.
+    is_far: bool,
 }
 
 /// A division of slots between ways. Each slot takes the first way that is offered for it.
@@ -230,7 +238,8 @@ impl Routes {
                 has_changed = true;
             }
         }
-        let is_second_best = |route: &Route| !route.is_current || !self.is_near(route);
+        let is_second_best =
+            |route: &Route| !route.is_current || self.distance(route) > Distance::default();
         let chosen = self.links.iter().filter(|(_, route)| !route.chosen.is_empty());
         let doubted = chosen.filter(|(_, route)| is_second_best(route));
         for link in Vec::from_iter(doubted.map(|(&link, _)| link)) {
@@ -251,9 +260,9 @@ impl Routes {
         let mut found = Slots::NONE;
         for (best, slots) in self.candidates(now) {
             let other = &self.links[&best];
-            let is_home = self.is_near(other) && now >= other.since + ZONE_RETURN_TIME;
-            let is_better =
-                other.is_current && (route.is_given_up(now) || is_home && !self.is_near(route));
+            let is_nearer = self.distance(other) < self.distance(route);
+            let is_steady = now >= other.since + ZONE_RETURN_TIME;
+            let is_better = other.is_current && (route.is_given_up(now) || is_nearer && is_steady);
             if is_better && other.peer.shard == route.peer.shard {
                 found |= left & slots;
             }
@@ -262,9 +271,17 @@ impl Routes {
         found
     }
 
-    /// Whether a node is in the zone of this node. Without zones, all nodes are equally near.
-    fn is_near(&self, route: &Route) -> bool {
-        self.zone.is_none() || route.peer.copies.zone == self.zone
+    /// The distance of a node. O(links).
+    fn distance(&self, Route { peer, .. }: &Route) -> Distance {
+        let is_much_nearer = |other: &Route| {
+            other.peer.round_trip + other.peer.round_trip / 2 + FAR_MARGIN < peer.round_trip
+                && other.is_current
+                && other.peer.shard == peer.shard
+        };
+        Distance {
+            is_other_zone: self.zone.is_some() && peer.copies.zone != self.zone,
+            is_far: peer.round_trip > FAR_MARGIN && self.links.values().any(is_much_nearer),
+        }
     }
 
     /// Whether a node may have old likes of some slots, while another node that serves them is current.
@@ -376,6 +393,7 @@ impl Routes {
         for (&link, route @ Route { peer, held, .. }) in &self.links {
             let slots = held.serving - self.avoided_at(&peer.shard);
             let owned = slots & self.owners.slots(&peer.shard);
+            let distance = self.distance(route);
             for (is_owner, slots) in [(true, owned), (false, slots - owned)] {
                 let rank = Rank {
                     refused_at: route.recent_refusal(now),
@@ -384,7 +402,7 @@ impl Routes {
                     is_doubtful: !route.is_current,
                     is_same_shard: peer.shard == self.own,
                     is_not_owner: !is_owner,
-                    is_other_zone: !self.is_near(route),
+                    distance,
                     hash: salted(peer.node.0, salt),
                 };
                 ranked.push((rank, link, slots));
