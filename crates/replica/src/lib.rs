@@ -3,7 +3,7 @@
 //! Nothing in this crate opens a socket or a file, reads a clock, starts a thread or draws a random number. A node
 //! tells the state machines what has happened, and does what they ask for. So the same code runs in a real node and in
 //! the simulator, where every run can be replayed from its seed. A real node also lends the replica a
-//! [stopwatch](replica::Replica::with_stopwatch), which only sets the pace of moves.
+//! [stopwatch](replica::Replica::with_stopwatch), which only sets the pace of long jobs.
 //!
 //! # How to drive it
 //!

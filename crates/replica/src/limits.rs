@@ -284,8 +284,11 @@ pub const RECENT_CHANGES_MAX: usize = 16_384;
 /// the user at once. A node that hears of it later compares the floor with all users.
 pub const ERASED_ID_TIME: Duration = Duration::from_secs(5);
 
-/// Entries that one step goes through of those that a deletion or an erasure has left. It takes about a millisecond.
-pub const SWEEP_STEP: usize = 1_024;
+/// Entries that one step goes through of those that a deletion or an erasure has left. It takes up to a millisecond.
+pub const SWEEP_STEP: usize = 256;
+
+/// The work, in such entries, of the first step of the search for an erased user. That step finishes the search in a small state.
+pub const FIRST_SEARCH_STEP: usize = 1_024;
 
 /// A deleted post keeps the names of its kinds for one to two times this long, so that event streams can report their counts.
 pub const EMPTY_KINDS_TIME: Duration = Duration::from_secs(5);
@@ -373,15 +376,24 @@ pub const FORWARDED_WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Bytes of the answer to a forwarded query. A longer one is an error, because it would not fit a frame between nodes.
 pub const FORWARDED_ANSWER_BYTES_MAX: usize = 7 << 19;
 
-// Moving slots.
+// Long jobs.
 
-/// How long a node rests after a step of a move, in percent of the time that the step took. A shorter rest makes moves
-/// faster, and likes slower during a move.
-pub const MOVE_REST_PERCENT: u32 = 400;
+/// How long users count as clicking after a click.
+pub const CLICKING_TIME: Duration = Duration::from_secs(1);
+/// How long a job [rests](crate::replication::pace) after a step, in percent of the time that the step took. A shorter rest
+/// makes the job faster, and clicks slower beside the job.
+pub const REST_PERCENT: u32 = 400;
 /// The longest such rest. A step seems very long if the process was suspended during it.
-pub const MOVE_REST_MAX: Duration = Duration::from_millis(50);
+pub const REST_MAX: Duration = Duration::from_millis(50);
+/// An erasure no longer rests when its client has waited this long. The client packages give up after 5 s.
+pub const ERASURE_PATIENCE: Duration = Duration::from_secs(1);
+/// Bytes of a chunk of a bulk transfer while users click. Larger chunks would make better use of a long line.
+pub const CHUNK_BYTES_BESIDE_CLICKS: usize = 16 << 10;
 /// The time between two steps at a replica that has no [stopwatch](crate::replica::Replica::with_stopwatch).
 pub const UNTIMED_STEP_INTERVAL: Duration = Duration::from_millis(2);
+
+// Moving slots.
+
 /// Bytes of a chunk for a node of another shard. That node merges it in one step of about half a millisecond.
 pub const MOVED_CHUNK_BYTES: usize = 4 << 10;
 /// How long such a chunk waits to be synced together with others, or with a like. A sync for each would delay likes.

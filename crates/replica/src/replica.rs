@@ -116,7 +116,7 @@ impl Replica {
         self
     }
 
-    /// Lets the replica time the steps of a move, so that slots move as fast as the machine allows. `stopwatch` returns
+    /// Lets the replica time the steps of long jobs, so that they run as fast as the machine allows. `stopwatch` returns
     /// the time since a fixed moment. Without it, the replica depends on nothing but its inputs.
     #[must_use]
     pub fn with_stopwatch(mut self, stopwatch: fn() -> Duration) -> Self {
@@ -170,6 +170,12 @@ impl Replica {
     #[must_use]
     pub fn shared_batch(&self) -> Option<Arc<SharedBatch>> {
         self.replication.commit.shared.clone()
+    }
+
+    /// Until when users count as clicking, so that long jobs [give way](crate::replication::pace).
+    #[must_use]
+    pub const fn clicks_until(&self) -> Duration {
+        self.replication.runtime.pace.clicks_until
     }
 
     /// Tells request threads where posts are.

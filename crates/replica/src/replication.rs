@@ -23,7 +23,7 @@
 //! | `pending_copies`, `write_set` | with `min_copies` above 1, clients also wait for the disks of other zones |
 //! | `redo` | a click runs again if a peer knows a newer click of its user |
 //! | `repair` | anti-entropy |
-//! | `pace` | how fast slots move |
+//! | [`pace`] | how long jobs give way to clicks |
 //! | `sweeping`, `old_deletions` | the work that deletions leave |
 //! | `write_pause`, `recent` | what the quorum needs: short pauses of writes, and the order of recent changes |
 //!
@@ -43,13 +43,13 @@ use likewise_state::value::Value;
 
 use crate::cluster::directory::Directory;
 use crate::cluster::member::{LinkId, NodeId};
-use crate::limits::{Bounds, ERASED_ID_TIME, PAUSE_BETWEEN_INPUTS, REDO_TIME, SWEEP_STEP};
+use crate::limits::{Bounds, ERASED_ID_TIME, FIRST_SEARCH_STEP, PAUSE_BETWEEN_INPUTS, REDO_TIME};
 use crate::output::{BatchId, Output};
 use crate::replication::group_commit::{GroupCommit, JournalState, Waiter};
 use crate::replication::old_deletions::OldDeletions;
 use crate::replication::peers::Peers;
 use crate::replication::pending_copies::PendingCopies;
-use crate::replication::receiving::{Entries, ReceivedFrame};
+use crate::replication::receiving::ReceivedFrame;
 use crate::replication::recent::RecentChanges;
 use crate::replication::repair::Repair;
 use crate::replication::runtime::Runtime;
@@ -73,7 +73,7 @@ pub(crate) mod pending_copies;
 mod write_set;
 mod redo;
 pub(crate) mod repair;
-pub(crate) mod pace;
+pub mod pace;
 mod sweeping;
 mod old_deletions;
 pub(crate) mod write_pause;
@@ -94,6 +94,8 @@ pub(crate) struct Replication {
     pub(crate) repair: Repair,
     /// Frames of peers that have not been merged yet, in order: at most [`Bounds::frames_in_flight`] a link.
     frames: VecDeque<(LinkId, ReceivedFrame)>,
+    /// How many more entries of these frames may be merged before the next input.
+    entries_to_merge: usize,
     /// When the next chunk from another shard may be merged.
     moved_chunk_due: Duration,
     pub(crate) pauses: WritePauses,
@@ -126,6 +128,7 @@ impl Replication {
             state,
             commit: GroupCommit::new(shared),
             frames: VecDeque::new(),
+            entries_to_merge: 0,
             moved_chunk_due: Duration::ZERO,
             pauses: WritePauses::default(),
             recent: None,
@@ -145,6 +148,10 @@ impl Replication {
         &self.runtime.bounds
     }
 
+    pub(crate) fn note_click(&mut self) {
+        self.runtime.pace.note_click(self.runtime.now);
+    }
+
     pub(crate) fn answer(&mut self, origin: Origin, answer: Answer) {
         self.answers.push_back((origin, answer));
     }
@@ -156,7 +163,7 @@ impl Replication {
         }
         self.runtime.begin_input(now);
         self.peers.receivers.backlogs.expire(now);
-        self.sweeping.begin_input();
+        self.entries_to_merge = self.bounds().frame_entries;
         if self.commit.has_begun_to_hang(now) {
             self.journal_stopped(JournalState::Stalled);
         }
@@ -193,7 +200,7 @@ impl Replication {
         for (entry, value) in entries.entries() {
             state.merge_entry(entry, value, |entry, value, at| self.changed(entry, value, at));
         }
-        state.begin_erased_user_search(SWEEP_STEP);
+        state.begin_erased_user_search(FIRST_SEARCH_STEP);
     }
 
     /// Adds the change of a client to the next batch, and to the outboxes of the peers. `at` refers to the entry in the
@@ -268,11 +275,7 @@ impl Replication {
 
     /// The time of the next timer.
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
-        let frame = self.frames.front().and_then(|(_, frame)| match frame.entries {
-            Entries::Delta(_) | Entries::WriteSet(_) => frame.paused_until,
-            Entries::Chunk { .. } => Some(self.moved_chunk_due),
-        });
-        let frame = frame.filter(|&until| until > self.now());
+        let frame = self.next_merge_at();
         let pause = self.pauses.next_deadline();
         let repair = self.repair.next_deadline(&self.peers, self.runtime.now);
         let sweep = self.sweeping.next_deadline(&self.state);

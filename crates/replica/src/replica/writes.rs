@@ -48,6 +48,9 @@ impl Replica {
     pub(super) fn accept_merged(&mut self, request: RequestId, mut merged: Merged) {
         let min_copies = self.replication.peers.copy_settings.min_copies;
         assert!(min_copies <= 1, "only the replica merges writes that wait for copies");
+        if merged.outcomes.len() == 1 {
+            self.replication.note_click();
+        }
         match merged.division.take() {
             Some(divided) if self.role.forwarding().is_some() => {
                 self.continue_division(request, *divided, merged)

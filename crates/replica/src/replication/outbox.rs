@@ -21,12 +21,13 @@ use std::time::Duration;
 
 use likewise_state::chunk::ChunkWriter;
 use likewise_state::mistake;
-use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 
-use crate::limits::{Bounds, FRAMES_PER_ROUND_TRIP, IN_FLIGHT_BYTES_MAX, TICK_MAX};
+use crate::limits::{
+    Bounds, CHUNK_BYTES_BESIDE_CLICKS, FRAMES_PER_ROUND_TRIP, IN_FLIGHT_BYTES_MAX, TICK_MAX,
+};
 use crate::message::Message;
-use crate::replication::runtime::Runtime;
+use crate::replication::runtime::{Runtime, Steps};
 use crate::request::memory::Memory;
 use crate::request::trace::{TraceContext, WaitingContexts};
 
@@ -34,6 +35,8 @@ use crate::request::trace::{TraceContext, WaitingContexts};
 #[derive(Default)]
 pub(crate) struct Outbox {
     bounds: Bounds,
+    /// Each frame is a step.
+    steps: Steps,
     entries: VecDeque<EntryRef>,
     /// How many entries at the front of `entries` are from the backlog, and so from before this link opened.
     backlog_len: usize,
@@ -241,6 +244,12 @@ impl Outbox {
             self.backlog_len <= self.entries.len(),
             "the backlog is a part of the entries"
         );
+        // Clients can add more than a frame in each turn. The outbox must keep up with them, or it would overflow.
+        let window_entries = self.bounds.frames_in_flight * self.bounds.frame_entries;
+        let is_falling_behind = self.entries.len() - self.backlog_len > window_entries;
+        if now < self.next_frame_at() || !(self.steps.take(runtime) || is_falling_behind) {
+            return None;
+        }
         let is_due = self.entries.len() >= self.bounds.frame_entries || now >= self.due;
         if !self.entries.is_empty() && is_due {
             self.due = now + self.frame_interval(tick);
@@ -267,10 +276,9 @@ impl Outbox {
             return Some(Message::Contexts { frame, contexts });
         }
         let chunk = match self.chunk_due {
-            None => self.next_chunk(state, memory)?,
-            Some(due) if now < due || !self.is_transferring() => return None,
+            None => self.next_chunk(memory, runtime)?,
             Some(_) => {
-                let (chunk, due) = pace.step(now, || self.next_chunk(state, memory));
+                let (chunk, due) = pace.step(now, || self.next_chunk(memory, runtime));
                 self.chunk_due = Some(due);
                 chunk?
             }
@@ -304,16 +312,18 @@ impl Outbox {
     }
 
     /// The next chunk of the bulk transfer. `chunks_sent` is 0 afterwards if the chunk begins a stream.
-    fn next_chunk(&mut self, state: &State, memory: Memory) -> Option<Vec<u8>> {
-        if !self.is_transferring() {
-            return None;
-        }
+    fn next_chunk(&mut self, memory: Memory, runtime: &Runtime) -> Option<Vec<u8>> {
+        let state = &runtime.state;
         let begins_stream = self.stream.as_ref().is_none_or(ChunkWriter::has_standalone_chunks);
         if begins_stream && !mistake!("a second transfer has no start flag") {
             self.chunks_sent = 0;
         }
         let stream = self.stream.get_or_insert_with(|| {
-            let bytes = self.chunk_due.map_or(usize::MAX, |_| self.bounds.moved_chunk_bytes);
+            let bytes = match self.chunk_due {
+                Some(_) => self.bounds.moved_chunk_bytes,
+                None if runtime.pace.has_clicks(runtime.now) => CHUNK_BYTES_BESIDE_CLICKS,
+                None => usize::MAX,
+            };
             let writer = ChunkWriter::with_chunks_of(bytes);
             if memory.has_reserve() { writer } else { writer.with_standalone_chunks() }
         });
@@ -333,11 +343,16 @@ impl Outbox {
 
     /// When [`Self::poll`] will next return a frame, if nothing else happens before.
     pub(crate) fn next_deadline(&self) -> Duration {
+        if self.may_send() { self.next_frame_at() } else { Duration::MAX }
+    }
+
+    /// When the next frame is due, if the window has room.
+    fn next_frame_at(&self) -> Duration {
         let is_full = self.entries.len() >= self.bounds.frame_entries;
         let entries = if is_full { Duration::ZERO } else { self.due };
         let entries = (!self.entries.is_empty()).then_some(entries);
         let chunk = self.is_transferring().then(|| self.chunk_due.unwrap_or_default());
-        entries.into_iter().chain(chunk).min().filter(|_| self.may_send()).unwrap_or(Duration::MAX)
+        entries.into_iter().chain(chunk).min().unwrap_or(Duration::MAX)
     }
 
     /// Whether whole slots are still to be sent.

@@ -1,32 +1,54 @@
-//! How fast slots move to another shard. A node sends, merges and drops them in short steps, and rests after each step in
-//! proportion to the time that the step took. So a faster machine moves faster, and a busy machine leaves more time to likes.
+//! How long jobs give way to clicks.
 //!
-//! ```text
-//! source, for each destination:  make a chunk, rest, make a chunk, rest, ...   until too many frames are unacknowledged
-//! destination:                   merge a chunk, rest, merge a chunk, rest, ...
-//! source, at the end:            drop some posts, rest, drop some posts, rest, ...
-//! ```
+//! Each job works in short steps, and the clicks that have arrived meanwhile go before the next step. Some jobs also rest
+//! after each step, in proportion to the time that the step took. So a faster machine finishes sooner, and a busy machine
+//! leaves more time to clicks.
+//!
+//! | job | a step | rests |
+//! |---|---|---|
+//! | a move | makes, merges or drops a small part of a slot | always |
+//! | the sweep after a deletion or an erasure | removes some likes | while users click |
+//! | an import or a restore, which the node paces | writes a chunk | while users click |
+//! | replication and repair | sends a frame to each peer, merges a frame, and sketches some entries | never, because peers wait with a timeout |
 
 use std::time::Duration;
 
-use crate::limits::{MOVE_REST_MAX, MOVE_REST_PERCENT, UNTIMED_STEP_INTERVAL};
+use crate::limits::{CLICKING_TIME, REST_MAX, REST_PERCENT, UNTIMED_STEP_INTERVAL};
 
-/// Times the steps of a move.
+/// How long a job rests after a step that has taken this time.
+#[must_use]
+pub fn rest_after(step: Duration) -> Duration {
+    (step * REST_PERCENT / 100).min(REST_MAX)
+}
+
+/// Times the steps of jobs, and knows whether users click.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Pace {
     /// Returns the time since a fixed moment. `None` where time is simulated, and so stands still during a step.
     pub(crate) stopwatch: Option<fn() -> Duration>,
+    /// Until when users count as clicking.
+    pub(crate) clicks_until: Duration,
 }
 
 impl Pace {
+    /// Notes a click: a request of a client, or a frame of a peer, that has a single like. The clicks at peers count, because
+    /// the peers must merge whatever this node writes. Larger frames don't count, or an import through a load balancer would
+    /// slow itself down.
+    pub(crate) fn note_click(&mut self, now: Duration) {
+        self.clicks_until = now + CLICKING_TIME;
+    }
+
+    pub(crate) fn has_clicks(self, now: Duration) -> bool {
+        now < self.clicks_until
+    }
+
     /// Does a step that begins at `now`. Returns the result of the step, and the time at which the next step may begin.
     pub(crate) fn step<T>(self, now: Duration, work: impl FnOnce() -> T) -> (T, Duration) {
         let Some(stopwatch) = self.stopwatch else { return (work(), now + UNTIMED_STEP_INTERVAL) };
         let began = stopwatch();
         let result = work();
         let took = stopwatch().saturating_sub(began);
-        let rest = (took * MOVE_REST_PERCENT / 100).min(MOVE_REST_MAX);
-        (result, now + took + rest)
+        (result, now + took + rest_after(took))
     }
 }
 
@@ -44,7 +66,7 @@ mod tests {
 
     /// The rest after a step that takes this long on a fake clock.
     fn rest_after(took: Duration) -> Duration {
-        let pace = Pace { stopwatch: Some(|| CLOCK.get()) };
+        let pace = Pace { stopwatch: Some(|| CLOCK.get()), ..Pace::default() };
         let ((), next) = pace.step(NOW, || CLOCK.set(CLOCK.get() + took));
         next - NOW - took
     }
@@ -52,13 +74,13 @@ mod tests {
     #[test]
     fn the_rest_is_in_proportion_to_the_step() {
         let rest = rest_after(Duration::from_micros(100));
-        assert_eq!(rest, Duration::from_micros(MOVE_REST_PERCENT.into()));
+        assert_eq!(rest, Duration::from_micros(REST_PERCENT.into()));
         assert_eq!(rest_after(Duration::from_millis(1)), 10 * rest);
     }
 
     #[test]
     fn a_step_that_was_suspended_gets_a_bounded_rest() {
-        assert_eq!(rest_after(Duration::from_secs(60)), MOVE_REST_MAX);
+        assert_eq!(rest_after(Duration::from_secs(60)), REST_MAX);
     }
 
     #[test]

@@ -22,7 +22,9 @@ use super::Replication;
 use super::group_commit::Waiter;
 use super::write_set::Report;
 use crate::cluster::member::LinkId;
-use crate::limits::{BATCH_BYTES_WHEN_FULL, MOVED_CHUNK_SYNC_DELAY, SWEEP_STEP, WRITE_PAUSE};
+use crate::limits::{
+    BATCH_BYTES_WHEN_FULL, FIRST_SEARCH_STEP, MOVED_CHUNK_SYNC_DELAY, WRITE_PAUSE,
+};
 use crate::message::{Message, WriteSet};
 use crate::request::memory::Memory;
 
@@ -44,6 +46,17 @@ pub(crate) enum Entries {
     Chunk { first: bool, chunk: Vec<u8> },
 }
 
+impl Entries {
+    /// The entries of a frame that is not a chunk.
+    fn delta(&self) -> Option<&Delta> {
+        match self {
+            Self::Delta(delta) => Some(delta),
+            Self::WriteSet(write_set) => Some(&write_set.entries),
+            Self::Chunk { .. } => None,
+        }
+    }
+}
+
 impl Replication {
     /// Merges entries of another node.
     ///
@@ -63,7 +76,7 @@ impl Replication {
             });
             on_merged(entry, value, raised);
         }
-        state.begin_erased_user_search(SWEEP_STEP);
+        state.begin_erased_user_search(FIRST_SEARCH_STEP);
     }
 
     /// Merges the write sets of a frame, and reports to their sender what this node knows beyond them. The report
@@ -99,10 +112,11 @@ impl Replication {
         }
     }
 
-    /// Merges the frames of peers that may be merged now.
+    /// Merges the frames of peers that may be merged now. After as many entries as fill one frame, the next input goes first.
     #[inline]
     pub(crate) fn merge_frames(&mut self) {
         while !self.frames.is_empty()
+            && self.entries_to_merge > 0
             && self.takes_entries()
             && self.commit.bytes() < self.batch_bytes_from_peers()
             && let Some(index) = self.next_frame()
@@ -116,6 +130,20 @@ impl Replication {
                 self.merge_frame(link, frame);
             }
         }
+    }
+
+    /// When [`Self::merge_frames`] may go on, if nothing else happens before.
+    #[inline]
+    pub(super) fn next_merge_at(&self) -> Option<Duration> {
+        let (_, frame) = self.frames.front()?;
+        if self.entries_to_merge == 0 {
+            return Some(Duration::ZERO);
+        }
+        let until = match frame.entries {
+            Entries::Delta(_) | Entries::WriteSet(_) => frame.paused_until,
+            Entries::Chunk { .. } => Some(self.moved_chunk_due),
+        };
+        until.filter(|&until| until > self.now())
     }
 
     /// The index of the frame to merge next.
@@ -157,11 +185,7 @@ impl Replication {
             return false;
         }
         let Some((_, frame)) = self.frames.get_mut(index) else { return false };
-        let delta = match &frame.entries {
-            Entries::Delta(delta) => delta,
-            Entries::WriteSet(write_set) => &write_set.entries,
-            Entries::Chunk { .. } => return false,
-        };
+        let Some(delta) = frame.entries.delta() else { return false };
         let now = self.runtime.now;
         let until = frame.paused_until.get_or_insert_with(|| {
             let slots = delta.entries().map(|(entry, _)| self.state.slot_of(entry));
@@ -175,6 +199,13 @@ impl Replication {
         if !self.peers.links.contains_key(&link) {
             return;
         }
+        let delta = frame.entries.delta();
+        if delta.is_some_and(|delta| delta.len() == 1 && delta.likes().next().is_some()) {
+            self.note_click();
+        }
+        // A chunk counts as a full frame.
+        self.entries_to_merge =
+            delta.map_or(0, |delta| self.entries_to_merge.saturating_sub(delta.len()));
         let before = self.commit.pushed();
         // Merge the frame. The result is `Ok(Some(len))` for a delta of `len` entries, `Ok(None)` for a chunk, and an
         // error for an invalid chunk.
@@ -236,7 +267,7 @@ impl Replication {
         first_slot
             .into_iter()
             .for_each(|slot| self.peers.reached_slot(link, slot, true, self.runtime.now));
-        self.state.begin_erased_user_search(SWEEP_STEP);
+        self.state.begin_erased_user_search(FIRST_SEARCH_STEP);
         loaded.map(drop).map_err(|error| error.to_string())
     }
 

@@ -56,7 +56,7 @@ use crate::message::{GROUP_SLOTS, GROUPS, Message};
 use crate::replication::peers::catching_up::Compared;
 use crate::replication::peers::view::View;
 use crate::replication::peers::{Peers, RepairMetrics};
-use crate::replication::runtime::Runtime;
+use crate::replication::runtime::{Runtime, Steps};
 
 pub(crate) mod push;
 mod responder;
@@ -75,6 +75,7 @@ pub(crate) struct Repair {
     response: Option<Response>,
     /// The link and the salt of the last round that this node has responded to.
     answered_round: Option<(LinkId, u64)>,
+    steps: Steps,
     /// A cache of the hashes of user ids. This node uses it both as initiator and as responder.
     user_hashes: UserHashes,
     /// When that cache is dropped.
@@ -332,7 +333,7 @@ impl Repair {
         if self.round.is_none() {
             self.begin_round(peers, runtime);
         }
-        if runtime.take_time_for_work() {
+        if self.steps.take(runtime) {
             self.advance_sketch(runtime);
             self.advance_response(peers, runtime);
         }

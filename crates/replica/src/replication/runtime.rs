@@ -21,8 +21,8 @@ pub(crate) struct Runtime {
     /// The time of the present input.
     pub(crate) now: Duration,
     pub(crate) pace: Pace,
-    /// Whether a step of long work, such as hashing entries for a sketch, may be done before the next input.
-    may_work: bool,
+    /// How many inputs have come in.
+    inputs: u64,
     /// What the node has yet to do on its links, in order.
     pub(super) outputs: VecDeque<Output>,
     /// The bytes of all messages that were sent to find differences.
@@ -37,7 +37,7 @@ impl Runtime {
             bounds,
             now: Duration::ZERO,
             pace: Pace::default(),
-            may_work: false,
+            inputs: 0,
             outputs: VecDeque::new(),
             repair_bytes_sent: 0,
         }
@@ -46,12 +46,7 @@ impl Runtime {
     /// An input comes in at `now`.
     pub(super) const fn begin_input(&mut self, now: Duration) {
         self.now = now;
-        self.may_work = true;
-    }
-
-    /// Whether a piece of long work may be done: true once for each input.
-    pub(super) fn take_time_for_work(&mut self) -> bool {
-        std::mem::take(&mut self.may_work)
+        self.inputs += 1;
     }
 
     pub(crate) fn send(&mut self, link: LinkId, message: &Message) {
@@ -69,5 +64,19 @@ impl Runtime {
     /// Asks the node to close a link, usually because the peer has broken the protocol.
     pub(crate) fn close(&mut self, link: LinkId, reason: String) {
         self.outputs.push_back(Output::Close { link, reason });
+    }
+}
+
+/// Lets a long job do one step after each input. The requests that have arrived during a step so go before the next step.
+#[derive(Default)]
+pub(super) struct Steps {
+    /// The number of the input after which the last step was done.
+    last_input: u64,
+}
+
+impl Steps {
+    /// Whether the job may do a step now. If so, the step counts as done.
+    pub(super) const fn take(&mut self, runtime: &Runtime) -> bool {
+        std::mem::replace(&mut self.last_input, runtime.inputs) != runtime.inputs
     }
 }

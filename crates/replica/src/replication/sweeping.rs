@@ -1,4 +1,5 @@
 //! Does the work that deletions leave in the state, one step in each turn. So other likes wait for a step at most.
+//! While users click, the sweep also [rests](super::pace) between its steps.
 //!
 //! A client who erases a user is answered when the likes are gone, and is told how many they were.
 
@@ -8,17 +9,22 @@ use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::state::sweep::{Erased, SweepDue};
 
-use crate::limits::{EMPTY_KINDS_TIME, SWEEP_STEP};
+use crate::limits::{EMPTY_KINDS_TIME, ERASURE_PATIENCE, SWEEP_STEP};
 use crate::replication::pending_copies::FirstRun;
+use crate::replication::runtime::{Runtime, Steps};
 use crate::replication::shared_batch::Merged;
 use crate::request::id::Origin;
+use crate::request::memory::Memory;
 use crate::request::write::Outcome;
 
 /// The progress of [`State::sweep`] at one replica.
 #[derive(Default)]
 pub(crate) struct Sweeping {
-    /// Whether a step may be done before the next input.
-    may_step: bool,
+    steps: Steps,
+    /// When the rest after the last step ends.
+    resting_until: Duration,
+    /// Since when some request has been waiting.
+    waiting_since: Option<Duration>,
     /// When the state looks again at what had to wait.
     later: Option<Duration>,
     /// Requests whose last write erases a user, each with the floor if the request has raised it.
@@ -26,10 +32,6 @@ pub(crate) struct Sweeping {
 }
 
 impl Sweeping {
-    pub(crate) const fn begin_input(&mut self) {
-        self.may_step = true;
-    }
-
     /// Keeps a request until its erasure is done. A request that repeats an erasure has raised no floor, so it waits
     /// until all erasures are done.
     pub(crate) fn wait(&mut self, origin: Origin, merged: Merged, floor: Option<EntryRef>) {
@@ -50,22 +52,26 @@ impl Sweeping {
 
     /// Does a step if one is due, and returns the requests that need not wait any more.
     #[inline]
-    pub(crate) fn advance(&mut self, state: &State, now: Duration) -> Vec<(Origin, Merged)> {
-        if self.waiting.is_empty() && state.sweep_due() == SweepDue::Never {
+    pub(crate) fn advance(&mut self, memory: Memory, runtime: &Runtime) -> Vec<(Origin, Merged)> {
+        if self.waiting.is_empty() && runtime.state.sweep_due() == SweepDue::Never {
             self.later = None;
             return Vec::new();
         }
-        self.step(state, now)
+        self.step(memory, runtime)
     }
 
-    fn step(&mut self, state: &State, now: Duration) -> Vec<(Origin, Merged)> {
+    fn step(&mut self, memory: Memory, runtime: &Runtime) -> Vec<(Origin, Merged)> {
+        let &Runtime { ref state, now, .. } = runtime;
         if self.later.take_if(|later| *later <= now).is_some() {
             state.forget_kinds();
         }
         self.later.get_or_insert(now + EMPTY_KINDS_TIME);
         let mut done = Vec::new();
-        if state.sweep_due() == SweepDue::Now && std::mem::take(&mut self.may_step) {
-            for Erased { floor, likes } in state.sweep(SWEEP_STEP) {
+        if state.sweep_due() == SweepDue::Now
+            && now >= self.resting_until
+            && self.steps.take(runtime)
+        {
+            for Erased { floor, likes } in self.sweep_and_plan_rest(memory, runtime) {
                 let finished = self.waiting.extract_if(.., |(.., raised)| *raised == Some(floor));
                 for (origin, mut merged, _) in finished {
                     if let Some(Ok(erasure)) = merged.outcomes.last_mut() {
@@ -78,14 +84,26 @@ impl Sweeping {
         if !state.is_erasing() {
             done.extend(self.waiting.drain(..).map(|(origin, merged, _)| (origin, merged)));
         }
+        self.waiting_since = (!self.waiting.is_empty()).then(|| self.waiting_since.unwrap_or(now));
         done
+    }
+
+    fn sweep_and_plan_rest(&mut self, memory: Memory, runtime: &Runtime) -> Vec<Erased> {
+        let &Runtime { ref state, now, pace, .. } = runtime;
+        let (erased, rested_at) = pace.step(now, || state.sweep(SWEEP_STEP));
+        let is_urgent = memory != Memory::Available
+            || self.waiting_since.is_some_and(|since| now >= since + ERASURE_PATIENCE);
+        if pace.has_clicks(now) && !is_urgent {
+            self.resting_until = rested_at;
+        }
+        erased
     }
 
     /// When [`Self::advance`] has something to do.
     #[inline]
     pub(crate) fn next_deadline(&self, state: &State) -> Option<Duration> {
         match state.sweep_due() {
-            SweepDue::Now => Some(Duration::ZERO),
+            SweepDue::Now => Some(self.resting_until),
             SweepDue::Later => Some(self.later.unwrap_or_default()),
             SweepDue::Never => None,
         }

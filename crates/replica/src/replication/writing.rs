@@ -31,7 +31,7 @@ use super::pending_copies::{PendingRequest, Unconfirmed};
 use super::shared_batch::Merged;
 use super::write_pause::Paused;
 use super::write_set::write_set_of;
-use crate::limits::{COPIES_TIMEOUT, SWEEP_STEP, WRITES_MAX};
+use crate::limits::{COPIES_TIMEOUT, FIRST_SEARCH_STEP, WRITES_MAX};
 use crate::request::answer::Answer;
 use crate::request::error::RequestError;
 use crate::request::id::Origin;
@@ -73,6 +73,9 @@ impl Replication {
         if let Err(error) = self.admit(&writes) {
             return self.answer(origin, Answer::Write(Err(error)));
         }
+        if writes.len() == 1 && !writes.concerns_floors() {
+            self.note_click();
+        }
         let (mut merged, last_changed) = self.merge_writes(&writes);
         let is_erasing = self.is_still_erasing(&writes);
         if let Some(unconfirmed) = &mut merged.unconfirmed {
@@ -97,7 +100,7 @@ impl Replication {
         });
         // A restored backup can bring the floor of a user without the user's id. The state must then search for that
         // user, to drop the user's likes. Usually there is no such floor, and this call returns at once.
-        state.begin_erased_user_search(SWEEP_STEP);
+        state.begin_erased_user_search(FIRST_SEARCH_STEP);
         let needs_copies =
             self.peers.copy_settings.min_copies > 1 && !mistake!("one disk is enough");
         let unconfirmed = needs_copies.then(|| {
@@ -145,7 +148,8 @@ impl Replication {
     /// is gone.
     #[inline]
     pub(crate) fn sweep(&mut self) {
-        for (origin, merged) in self.sweeping.advance(&self.state, self.runtime.now) {
+        for (origin, merged) in self.sweeping.advance(self.peers.readiness.memory(), &self.runtime)
+        {
             self.accept_merged(origin, merged);
         }
     }
