@@ -68,6 +68,7 @@ mod event_loop;
 mod following;
 mod entries;
 mod moving;
+mod pace;
 mod persisting;
 mod readiness;
 mod causes;
@@ -82,6 +83,7 @@ pub use entries::EntryPages;
 use event_loop::EventLoop;
 pub use following::PAGE_WORK;
 pub use likewise_replica::request::error::RequestError;
+use pace::SharedPace;
 use persisting::Persisting;
 pub use readiness::Status;
 use readiness::{Decided, Readiness};
@@ -112,6 +114,7 @@ struct Shared {
     shared_batch: Option<Arc<SharedBatch>>,
     queued: Arc<AtomicU64>,
     shed: AtomicU64,
+    pace: SharedPace,
     journal: Option<SharedStats>,
     erase_within: Option<Duration>,
     persisting: Persisting,
@@ -283,6 +286,7 @@ impl Node {
             turns: Turns::new(events, !waits_for_syncs),
             queued,
             shed: AtomicU64::new(0),
+            pace: SharedPace::default(),
             journal: writer.as_ref().map(Writer::stats),
             erase_within,
             persisting: Persisting::default(),

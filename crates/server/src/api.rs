@@ -9,12 +9,14 @@ use likewise_access::kinds::KindList;
 use likewise_access::reload::Reloaded;
 use likewise_node::cluster::Cluster;
 use likewise_node::node::Node;
+use parking_lot::Mutex;
 use percent_encoding::{CONTROLS, utf8_percent_encode};
 use prometheus_client::metrics::gauge::Gauge;
 use tokio::sync::Semaphore;
 
 use crate::budgets::Budgets;
 use crate::consistency::Consistency;
+use crate::http::chunks::SharedLimits;
 use crate::limits::{BACKUPS_MAX, CONSUMERS_MAX, EXPORTS_MAX, ServeLimits, WAITING_CONSUMERS_MAX};
 use crate::metrics::Metrics;
 use crate::overload::Overload;
@@ -55,6 +57,7 @@ pub struct Shared {
     pub(crate) metrics: Metrics,
     pub(crate) node_header: HeaderValue,
     pub(crate) bulk_requests: Semaphore,
+    pub(crate) bulk_limits: Mutex<SharedLimits>,
     pub(crate) exports: Arc<Semaphore>,
     pub(crate) backups: Arc<Semaphore>,
     /// Limits the threads that merge blocks of backups to one for each core. More would take turns while they hold locks.
@@ -96,6 +99,7 @@ impl Api {
         Self(Arc::new(Shared {
             node_header: node_header(node.name()),
             bulk_requests: Semaphore::new(limits.bulk_requests_max),
+            bulk_limits: Mutex::default(),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
             backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
             restore_threads: Arc::new(Semaphore::new(cores)),

@@ -216,7 +216,8 @@ impl EventLoop {
         if now >= self.next_measurement && !self.can_skip_measurement(&input, now) {
             self.measure_memory(now);
         }
-        self.replica.handle(input, now);
+        let writes = if let Input::Write { writes, .. } = &input { writes.len() } else { 0 };
+        self.node.0.pace.timed(writes, || self.replica.handle(input, now));
     }
 
     /// Whether this input may skip measuring the memory. Reads between shards keep no memory, and measuring would be much of
@@ -265,6 +266,7 @@ impl EventLoop {
     /// Publishes the state of the replica to the [`Node`] handles, and wakes callers of [`Node::flushed`].
     fn publish_state(&mut self, now: Duration) {
         let shared = &self.node.0;
+        shared.pace.set_clicks_until(self.replica.clicks_until());
         let decided = Decided::by(&self.replica);
         if self.decided != decided {
             self.node.publish(&self.decided, &decided);

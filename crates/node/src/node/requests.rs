@@ -44,7 +44,9 @@ impl Node {
         }
         // This thread merges the writes, unless the replica has more to decide.
         let shared_batch = self.0.shared_batch.as_ref();
-        let event = |reply| match shared_batch.and_then(|batch| batch.merge(&writes)) {
+        let event = |reply| match shared_batch
+            .and_then(|batch| self.0.pace.timed(writes.len(), || batch.merge(&writes)))
+        {
             Some(merged) => Event::Merged { merged, reply },
             None => Event::Write { writes, reply },
         };

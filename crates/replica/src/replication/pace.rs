@@ -9,6 +9,7 @@
 //! | a move | makes, merges or drops a small part of a slot | always |
 //! | the sweep after a deletion or an erasure | removes some likes | while users click |
 //! | an import or a restore, which the node paces | writes a chunk | while users click |
+//! | an image for a new node, which the node paces too | writes a part | while users click |
 //! | replication and repair | sends a frame to each peer, merges a frame, and sketches some entries | never, because peers wait with a timeout |
 
 use std::time::Duration;

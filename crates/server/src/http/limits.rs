@@ -49,8 +49,15 @@ pub(crate) const LINE_BYTES_MAX: usize = 4 << 10;
 /// Bytes of a chunk, the unit in which a bulk body is sent to the node.
 pub(crate) const CHUNK_BYTES_MAX: usize = 64 << 10;
 
-/// Chunks of one bulk request that are being persisted. The server reads on when the oldest is durable.
-pub(crate) const CHUNKS_IN_FLIGHT_MAX: usize = 2;
+/// Writes of a chunk while users click. The node merges them in less than a millisecond.
+pub(crate) const CHUNK_WRITES_BESIDE_CLICKS: usize = 256;
+
+/// The first writes of a bulk request don't give way to clicks. Back ends send the clicks of their users in such batches.
+pub(crate) const WRITES_WITHOUT_REST: usize = 1_000;
+
+/// Full chunks of one bulk request that are being persisted. Small chunks may have as many bytes together. The server reads
+/// on when the oldest is durable.
+pub(crate) const CHUNKS_IN_FLIGHT: usize = 2;
 
 /// Bytes of a chunk of a visitor.
 pub(crate) const VISITOR_CHUNK_BYTES_MAX: usize = 12 << 10;

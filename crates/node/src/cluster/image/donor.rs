@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use likewise_replica::cluster::member::Peer;
 use likewise_replica::membership::MemberState;
+use likewise_replica::replication::pace::rest_after;
 use likewise_state::image;
 use likewise_state::slot::SLOTS;
 use tokio::io::{ReadHalf, WriteHalf};
@@ -158,7 +159,11 @@ fn write_image(node: &Node, frames: &mpsc::Sender<(u8, Vec<u8>)>) -> Result<(), 
     };
     loop {
         let percent = image.percent();
+        let part_began = Instant::now();
         let Some(part) = image.next_part() else { return check() };
+        if node.has_clicks() {
+            std::thread::sleep(rest_after(part_began.elapsed()));
+        }
         for piece in Message::pieces(part, PIECE_BYTES, percent) {
             frames.blocking_send((percent, piece.encode())).map_err(|_| Stopped::Unfit)?;
         }

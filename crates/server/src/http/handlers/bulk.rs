@@ -3,15 +3,14 @@
 //! ```text
 //! body ──> lines ──> chunk 1 ──> node: being persisted
 //!                    chunk 2 ──> node: queued
-//!                    chunk 3     being filled; reading pauses while two chunks are in flight
+//!                    chunk 3     being filled; reading pauses while too much is in flight
 //! ```
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 use axum::body::Body;
 use axum::response::Response;
 use likewise_api::writes::{BulkAnswer, LineError};
-use likewise_replica::limits::WRITES_MAX;
 use likewise_replica::request::write::{Anew, Writes};
 use likewise_state::id::Like;
 use likewise_state::length::{Action, CausalLength};
@@ -20,19 +19,17 @@ use likewise_state::value::Time;
 use crate::api::Api;
 use crate::budgets::pool::{Resource, SMALL_BYTES_MAX};
 use crate::budgets::visitor::Visitor;
+use crate::http::chunks::{ChunkSize, Chunks};
 use crate::http::handlers::bulk::items::Items;
 use crate::http::handlers::bulk::lines::{NumberedLine, WriteLine};
 use crate::http::handlers::bulk::visitor::UncheckedLines;
-use crate::http::limits::{
-    CHUNK_BYTES_MAX, CHUNKS_IN_FLIGHT_MAX, LINE_BYTES_MAX, LINE_ERROR_BYTES_MAX, LINE_ERRORS_MAX,
-};
+use crate::http::limits::{CHUNK_BYTES_MAX, LINE_BYTES_MAX, LINE_ERROR_BYTES_MAX, LINE_ERRORS_MAX};
 use crate::http::request::body::BulkBody;
 use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, query};
 use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
-use crate::http::writes::PendingOutcome;
 
 pub(crate) mod lines;
 mod items;
@@ -103,7 +100,8 @@ struct Bulk<'a> {
     unchecked: UncheckedLines,
     writes: Writes,
     sources: Vec<Source>,
-    in_flight: VecDeque<PendingChunk>,
+    size_max: ChunkSize,
+    in_flight: Chunks<'a, Vec<Source>>,
     tally: Tally,
 }
 
@@ -115,12 +113,6 @@ struct Source {
     seen: Option<CausalLength>,
 }
 
-/// A chunk in flight.
-struct PendingChunk {
-    outcome: PendingOutcome,
-    sources: Vec<Source>,
-}
-
 impl<'a> Bulk<'a> {
     fn new(
         api: &'a Api,
@@ -128,6 +120,7 @@ impl<'a> Bulk<'a> {
         visitor: Option<&'a Visitor>,
         anew: Option<Anew>,
     ) -> Self {
+        let in_flight = Chunks::new(api);
         Self {
             api,
             requester,
@@ -136,7 +129,8 @@ impl<'a> Bulk<'a> {
             unchecked: UncheckedLines::default(),
             writes: Writes::default(),
             sources: Vec::new(),
-            in_flight: VecDeque::new(),
+            size_max: in_flight.size_max(),
+            in_flight,
             tally: Tally::default(),
         }
     }
@@ -204,9 +198,13 @@ impl<'a> Bulk<'a> {
         self.sources.push(source);
     }
 
+    fn chunk_size(&self) -> ChunkSize {
+        ChunkSize { writes: self.writes.len(), bytes: self.writes.bytes() }
+    }
+
     fn chunk_is_full(&self) -> bool {
         self.unchecked.is_full()
-            || self.writes.len() >= WRITES_MAX
+            || self.chunk_size().reaches(self.size_max)
             || self.writes.bytes() + LINE_BYTES_MAX > CHUNK_BYTES_MAX
     }
 
@@ -222,21 +220,24 @@ impl<'a> Bulk<'a> {
         if self.writes.is_empty() {
             return Ok(());
         }
-        while self.in_flight.len() >= CHUNKS_IN_FLIGHT_MAX {
+        let size = self.chunk_size();
+        while !self.in_flight.has_room_for(size) {
             self.wait_for_oldest().await?;
         }
+        self.in_flight.give_way(size).await;
         let writes = std::mem::take(&mut self.writes);
         let outcome = self.api.submit(writes, self.requester.presence.clone()).await;
         let sources = std::mem::take(&mut self.sources);
-        self.in_flight.push_back(PendingChunk { outcome, sources });
+        self.in_flight.push(outcome, size.bytes, sources);
+        self.size_max = self.in_flight.size_max();
         Ok(())
     }
 
     /// Waits for the oldest chunk in flight.
     async fn wait_for_oldest(&mut self) -> Result<(), ApiError> {
-        let Some(chunk) = self.in_flight.pop_front() else { return Ok(()) };
+        let (outcomes, sources) = self.in_flight.pop().await?;
         let mut result = Ok(());
-        for (outcome, source) in chunk.outcome.await?.iter().zip(&chunk.sources) {
+        for (outcome, source) in outcomes.iter().zip(&sources) {
             match outcome {
                 Ok(written) => {
                     self.tally.accepted += 1;

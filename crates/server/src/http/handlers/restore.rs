@@ -8,7 +8,6 @@
 //! A request merges its blocks one after the other, and `likewise restore` sends several requests at once. Neighboring blocks
 //! have posts of the same slot, so threads that shared one request would mostly wait for each other.
 
-use std::collections::VecDeque;
 use std::panic::resume_unwind;
 
 use axum::body::Body;
@@ -27,7 +26,7 @@ use tokio::runtime::Handle;
 use tokio::task::spawn_blocking;
 
 use crate::api::Api;
-use crate::http::limits::CHUNKS_IN_FLIGHT_MAX;
+use crate::http::chunks::{ChunkSize, Chunks};
 use crate::http::request::body::BulkBody;
 use crate::http::request::call::Call;
 use crate::http::request::parameters::Parameters;
@@ -53,11 +52,15 @@ pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, uri, body, .. } = call;
     Parameters::parse(uri, &[])?;
     let _permit = api.bulk_permit(body)?;
-    let mut restore =
-        Restore { api, in_flight: VecDeque::new(), answer: RestoredAnswer::default() };
+    let mut restore = Restore {
+        api,
+        in_flight: Chunks::new(api),
+        is_after_user_floor: false,
+        answer: RestoredAnswer::default(),
+    };
     let read = restore.read(body).await;
     // Always wait for the entries in flight, so that the response counts them.
-    let persisted = restore.wait_until_in_flight(0).await;
+    let persisted = restore.wait_for_all().await;
     match read.and(persisted) {
         Ok(()) => Ok(json(&restore.answer)),
         Err(error) => Err(error.after_accepting("entries", restore.answer.entries)),
@@ -67,8 +70,10 @@ pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
 /// The state of one request.
 struct Restore<'a> {
     api: &'a Api,
-    /// The blocks that are not durable yet, the oldest first.
-    in_flight: VecDeque<Vec<Submitted>>,
+    /// Each chunk has the lengths of its entries.
+    in_flight: Chunks<'a, Vec<CausalLength>>,
+    /// Whether the floor of a user was sent since the last wait for all chunks.
+    is_after_user_floor: bool,
     answer: RestoredAnswer,
 }
 
@@ -83,6 +88,7 @@ struct Entries {
 /// [`Entries`] that are not durable yet.
 struct Submitted {
     outcome: PendingOutcome,
+    bytes: usize,
     lengths: Vec<CausalLength>,
 }
 
@@ -116,8 +122,9 @@ impl Entries {
         if self.writes.is_empty() {
             return None;
         }
+        let bytes = self.writes.bytes();
         let outcome = api.submit(self.writes, Presence::Assumed).await;
-        Some(Submitted { outcome, lengths: self.lengths })
+        Some(Submitted { outcome, bytes, lengths: self.lengths })
     }
 }
 
@@ -130,16 +137,42 @@ impl Restore<'_> {
             reader.push(&data);
             while let Some(part) = reader.next_part().map_err(ApiError::Backup)? {
                 if let Content::Block(block) = part.content {
-                    self.send(block).await?;
+                    self.send_in_chunks(block).await?;
                 }
             }
         }
         reader.pause().map_err(ApiError::Backup)
     }
 
+    /// Sends a block as it is, or as several smaller blocks if a chunk must be small at present.
+    async fn send_in_chunks(&mut self, block: Delta) -> Result<(), ApiError> {
+        let (size, mut size_max) = (chunk_size(&block), self.in_flight.size_max());
+        if size.writes <= size_max.writes && size.bytes <= size_max.bytes {
+            return self.send(block).await;
+        }
+        let mut chunk = Delta::default();
+        for (entry, value) in block.entries() {
+            if chunk_size(&chunk).reaches(size_max) {
+                self.send(std::mem::take(&mut chunk)).await?;
+                size_max = self.in_flight.size_max();
+            }
+            chunk.push(entry, value);
+        }
+        self.send(chunk).await
+    }
+
     /// Merges a block on another thread, which leaves the workers to the clients. Waits while too many blocks are in flight.
     async fn send(&mut self, block: Delta) -> Result<(), ApiError> {
-        self.wait_until_in_flight(CHUNKS_IN_FLIGHT_MAX - 1).await?;
+        if self.is_after_user_floor && block.likes().next().is_some() {
+            // A like of that user must not get ahead of the floor.
+            self.wait_for_all().await?;
+            self.is_after_user_floor = false;
+        }
+        let size = chunk_size(&block);
+        while !self.in_flight.has_room_for(size) {
+            self.wait_for_oldest().await?;
+        }
+        self.in_flight.give_way(size).await;
         let api = self.api.clone();
         let permit = api.restore_threads.clone().acquire_owned().await.expect("it is never closed");
         let merged = spawn_blocking(move || {
@@ -154,29 +187,27 @@ impl Restore<'_> {
                 Ok(panic) => resume_unwind(panic),
                 Err(_) => RequestError::ShuttingDown,
             })?;
-        self.in_flight.push_back(submitted);
-        if has_user_floor {
-            // The next block may have likes of that user too.
-            self.wait_until_in_flight(0).await?;
+        for Submitted { outcome, bytes, lengths } in submitted {
+            self.in_flight.push(outcome, bytes, lengths);
         }
+        self.is_after_user_floor |= has_user_floor;
         Ok(())
     }
 
-    /// Waits until at most `left` blocks are in flight, and returns the first error.
-    async fn wait_until_in_flight(&mut self, left: usize) -> Result<(), ApiError> {
+    /// Waits for all entries in flight, and returns the first error.
+    async fn wait_for_all(&mut self) -> Result<(), ApiError> {
         let mut result = Ok(());
-        while self.in_flight.len() > left {
-            for submitted in self.in_flight.pop_front().unwrap_or_default() {
-                result = result.and(self.count(submitted).await);
-            }
+        while !self.in_flight.is_empty() {
+            result = result.and(self.wait_for_oldest().await);
         }
         result
     }
 
-    /// Waits until some entries are durable, and adds them to the response.
-    async fn count(&mut self, Submitted { outcome, lengths }: Submitted) -> Result<(), ApiError> {
+    /// Waits until the oldest entries are durable, and adds them to the response.
+    async fn wait_for_oldest(&mut self) -> Result<(), ApiError> {
+        let (outcomes, lengths) = self.in_flight.pop().await?;
         let mut first_refusal = None;
-        for (outcome, length) in outcome.await?.into_iter().zip(lengths) {
+        for (outcome, length) in outcomes.into_iter().zip(lengths) {
             match outcome {
                 Ok(written) => {
                     self.answer.entries += 1;
@@ -189,4 +220,8 @@ impl Restore<'_> {
         }
         first_refusal.map_or(Ok(()), |refusal| Err(refusal.into()))
     }
+}
+
+fn chunk_size(block: &Delta) -> ChunkSize {
+    ChunkSize { writes: block.len(), bytes: block.as_bytes().len() }
 }

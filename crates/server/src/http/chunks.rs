@@ -1,0 +1,180 @@
+//! How a bulk request gives its writes to the node: in *chunks*, of which a few are in flight at a time.
+//!
+//! A click waits for all writes that are ahead of it. Two rules keep that wait short:
+//!
+//! - While users click, the chunks are small, and the request [rests](likewise_replica::replication::pace) between them.
+//! - If writes wait for copies, a [`window`] limits the bytes in flight to what the peers confirm quickly.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use likewise_replica::limits::WRITES_MAX;
+use likewise_replica::replication::pace::rest_after;
+use likewise_replica::request::write::Outcome;
+use parking_lot::Mutex;
+use tokio::time::{Instant, sleep_until};
+
+use crate::api::Api;
+use crate::http::limits::{
+    CHUNK_BYTES_MAX, CHUNK_WRITES_BESIDE_CLICKS, CHUNKS_IN_FLIGHT, WRITES_WITHOUT_REST,
+};
+use crate::http::response::error::ApiError;
+use crate::http::writes::PendingOutcome;
+
+mod window;
+
+use window::Window;
+
+/// What all bulk requests share at a node whose writes wait for copies. The event loop of such a node merges all writes,
+/// so the requests take turns. At any other node, each request merges on a thread of its own.
+#[derive(Default)]
+pub(crate) struct SharedLimits {
+    window: Window,
+    rests: Rests,
+}
+
+/// Keeps chunks apart.
+#[derive(Default)]
+struct Rests {
+    next_chunk: Option<Instant>,
+}
+
+impl Rests {
+    /// Reserves the time for a chunk that takes `work`, and for the rest after it. Returns when the chunk may begin.
+    fn reserve(&mut self, work: Duration, now: Instant) -> Instant {
+        let start = self.next_chunk.map_or(now, |next| next.max(now));
+        self.next_chunk = Some(start + work + rest_after(work));
+        start
+    }
+}
+
+/// The size of a chunk.
+#[derive(Clone, Copy)]
+pub(crate) struct ChunkSize {
+    pub(crate) writes: usize,
+    pub(crate) bytes: usize,
+}
+
+impl ChunkSize {
+    pub(crate) const fn reaches(self, limit: Self) -> bool {
+        self.writes >= limit.writes || self.bytes >= limit.bytes
+    }
+}
+
+/// The chunks of one request that are not durable yet. `T` is what the request remembers of each.
+pub(crate) struct Chunks<'a, T> {
+    api: &'a Api,
+    /// `None` if writes wait for no copies.
+    shared: Option<&'a Mutex<SharedLimits>>,
+    own_rests: Rests,
+    in_flight: VecDeque<Chunk<T>>,
+    /// The writes of all chunks so far.
+    writes: usize,
+}
+
+struct Chunk<T> {
+    outcome: PendingOutcome,
+    note: T,
+    bytes: usize,
+    /// The bytes of this chunk, and of those that were in flight ahead of it.
+    bytes_in_flight: usize,
+    sent_at: Instant,
+}
+
+impl<'a, T> Chunks<'a, T> {
+    pub(crate) fn new(api: &'a Api) -> Self {
+        let shared = (api.node.copy_status().wanted > 1).then_some(&api.bulk_limits);
+        Self { api, shared, own_rests: Rests::default(), in_flight: VecDeque::new(), writes: 0 }
+    }
+
+    /// The size at which the next chunk is full.
+    pub(crate) fn size_max(&self) -> ChunkSize {
+        let writes =
+            if self.api.node.has_clicks() { CHUNK_WRITES_BESIDE_CLICKS } else { WRITES_MAX };
+        ChunkSize { writes, bytes: self.window_bytes() / CHUNKS_IN_FLIGHT }
+    }
+
+    /// Whether another chunk may leave before the oldest one is durable.
+    pub(crate) fn has_room_for(&self, size: ChunkSize) -> bool {
+        let bytes_max = self.window_bytes().min(CHUNKS_IN_FLIGHT * CHUNK_BYTES_MAX);
+        self.in_flight.len() < CHUNKS_IN_FLIGHT || self.bytes_in_flight() + size.bytes <= bytes_max
+    }
+
+    /// Waits until a chunk may leave.
+    pub(crate) async fn give_way(&mut self, size: ChunkSize) {
+        self.writes += size.writes;
+        if self.writes <= WRITES_WITHOUT_REST || !self.api.node.has_clicks() {
+            return;
+        }
+        let (work, now) = (self.api.node.time_to_merge(size.writes), Instant::now());
+        let start = match self.shared {
+            Some(shared) => shared.lock().rests.reserve(work, now),
+            None => self.own_rests.reserve(work, now),
+        };
+        if start > now {
+            sleep_until(start).await;
+        }
+    }
+
+    /// Adds a chunk that the node has just got.
+    pub(crate) fn push(&mut self, outcome: PendingOutcome, bytes: usize, note: T) {
+        let bytes_in_flight = self.bytes_in_flight() + bytes;
+        self.in_flight.push_back(Chunk {
+            outcome,
+            note,
+            bytes,
+            bytes_in_flight,
+            sent_at: Instant::now(),
+        });
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.in_flight.is_empty()
+    }
+
+    /// Waits until the oldest chunk is durable, or has failed.
+    pub(crate) async fn pop(&mut self) -> Result<(Vec<Outcome>, T), ApiError> {
+        let mut chunk = self.in_flight.pop_front().expect("the caller has seen a chunk in flight");
+        let (outcomes, has_waited) = match (&mut chunk.outcome).now_or_never() {
+            Some(outcomes) => (outcomes, false),
+            None => (chunk.outcome.await, true),
+        };
+        if let Some(shared) = self.shared {
+            let window = &mut shared.lock().window;
+            match outcomes {
+                Ok(_) => window.confirmed(
+                    chunk.bytes_in_flight,
+                    chunk.sent_at,
+                    Instant::now(),
+                    has_waited,
+                ),
+                Err(_) => window.failed(chunk.sent_at, Instant::now()),
+            }
+        }
+        Ok((outcomes?, chunk.note))
+    }
+
+    fn bytes_in_flight(&self) -> usize {
+        self.in_flight.iter().map(|chunk| chunk.bytes).sum()
+    }
+
+    fn window_bytes(&self) -> usize {
+        self.shared.map_or(usize::MAX, |shared| shared.lock().window.bytes(Instant::now()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn chunks_take_a_fifth_of_the_time_and_save_up_none() {
+        let (work, now) = (Duration::from_millis(1), Instant::now());
+        let mut rests = Rests::default();
+        let starts = [0; 3].map(|_| rests.reserve(work, now));
+        assert_eq!(starts, [now, now + 5 * work, now + 10 * work]);
+        let later = now + 100 * work;
+        assert_eq!([0; 2].map(|_| rests.reserve(work, later)), [later, later + 5 * work]);
+    }
+}

@@ -1,0 +1,132 @@
+//! How many bytes a bulk request may have in flight at a node whose writes wait for copies.
+//!
+//! Peers confirm writes in order, and a write fails after [`COPIES_TIMEOUT`]. With a fixed amount in flight, a slow line or a
+//! busy peer would make the chunks fail, and the clicks behind them too. The client would then repeat its whole request, with
+//! the same result. So the window follows the speed at which chunks are confirmed.
+
+use std::time::Duration;
+
+use likewise_replica::limits::COPIES_TIMEOUT;
+use tokio::time::Instant;
+
+/// The time in which the peers should confirm a window. A line can get four times slower before a write fails.
+const TARGET: Duration = COPIES_TIMEOUT.checked_div(4).expect("4 is not 0");
+
+/// A long line or a slow disk delays even the smallest chunk, and a small window would not help. So the target is at least twice
+/// the fastest confirmation, up to this time.
+const TARGET_MAX: Duration = COPIES_TIMEOUT.saturating_sub(TARGET);
+
+/// The window while the speed is unknown. A new TCP connection carries that much in about two round trips.
+const FIRST_BYTES: usize = 16 << 10;
+
+const BYTES_MIN: usize = 4 << 10;
+
+/// How long a measured speed counts.
+const MEMORY_TIME: Duration = Duration::from_secs(10);
+
+#[derive(Default)]
+pub(super) struct Window(Option<Measured>);
+
+#[derive(Clone, Copy)]
+struct Measured {
+    bytes: usize,
+    /// The time of the fastest confirmation since the window was last at its minimum.
+    fastest: Duration,
+    at: Instant,
+}
+
+impl Window {
+    pub(super) fn bytes(&self, now: Instant) -> usize {
+        self.recent(now).bytes
+    }
+
+    /// The peers have confirmed these bytes, which were in flight at `sent_at`. If `is_exact` is false, the confirmation may have
+    /// come long before `now`, while the request was waiting for its body.
+    pub(super) fn confirmed(
+        &mut self,
+        bytes: usize,
+        sent_at: Instant,
+        now: Instant,
+        is_exact: bool,
+    ) {
+        let (before, took) = (self.recent(now), now - sent_at);
+        if !is_exact && took > TARGET {
+            return;
+        }
+        let fastest = if before.bytes == BYTES_MIN { took } else { before.fastest.min(took) };
+        let target = (2 * fastest).clamp(TARGET, TARGET_MAX);
+        let fitting = (bytes as f64 * target.div_duration_f64(took)) as usize;
+        // Few bytes that were confirmed in time don't show that more would have been late.
+        let bytes =
+            if took <= target { before.bytes.max(fitting) } else { before.bytes.min(fitting) };
+        self.0 = Some(Measured { bytes: bytes.max(BYTES_MIN), fastest, at: now });
+    }
+
+    /// A chunk has failed. If its time had run out, its repetition begins with the smallest window.
+    pub(super) fn failed(&mut self, sent_at: Instant, now: Instant) {
+        if now - sent_at > TARGET_MAX {
+            self.0 = Some(Measured { bytes: BYTES_MIN, fastest: TARGET_MAX, at: now });
+        }
+    }
+
+    fn recent(&self, now: Instant) -> Measured {
+        let unknown = Measured { bytes: FIRST_BYTES, fastest: TARGET_MAX, at: now };
+        self.0.filter(|measured| now < measured.at + MEMORY_TIME).unwrap_or(unknown)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ROUND_TRIP: Duration = Duration::from_millis(160);
+
+    /// Sends 20 windows over a line, and returns the time of each.
+    fn send(window: &mut Window, now: &mut Instant, bytes_per_second: f64) -> [Duration; 20] {
+        std::array::from_fn(|_| {
+            let (bytes, sent_at) = (window.bytes(*now), *now);
+            *now += ROUND_TRIP + Duration::from_secs_f64(bytes as f64 / bytes_per_second);
+            window.confirmed(bytes, sent_at, *now, true);
+            *now - sent_at
+        })
+    }
+
+    #[test]
+    fn no_window_times_out_and_the_line_is_used_whatever_its_speed() {
+        for first_speed in [2e5, 1e6, 1e8] {
+            let (mut window, mut now) = (Window::default(), Instant::now());
+            for speed in [first_speed, first_speed / 3.0, first_speed] {
+                let times = send(&mut window, &mut now, speed);
+                assert!(times.iter().all(|&time| time < COPIES_TIMEOUT), "{speed}: {times:?}");
+                assert!(times[19].abs_diff(TARGET) < TARGET / 10, "{speed}: {times:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_window_opens_again_if_a_slow_disk_delays_chunks_of_any_size() {
+        let (mut window, mut now) = (Window::default(), Instant::now());
+        send(&mut window, &mut now, 1e6);
+        let open = window.bytes(now);
+        for _ in 0..20 {
+            let (bytes, sent_at) = (window.bytes(now), now);
+            now += Duration::from_secs(1);
+            window.confirmed(bytes, sent_at, now, true);
+        }
+        assert!(window.bytes(now) >= open);
+    }
+
+    #[test]
+    fn only_a_pause_or_a_timeout_closes_the_window_of_a_steady_line() {
+        let (mut window, mut now) = (Window::default(), Instant::now());
+        send(&mut window, &mut now, 1e6);
+        let open = window.bytes(now);
+        window.confirmed(50, now - ROUND_TRIP, now, true);
+        window.confirmed(50, now - COPIES_TIMEOUT, now, false);
+        window.failed(now, now);
+        assert_eq!(window.bytes(now), open);
+        assert_eq!(window.bytes(now + MEMORY_TIME), FIRST_BYTES);
+        window.failed(now - COPIES_TIMEOUT, now);
+        assert_eq!(window.bytes(now), BYTES_MIN);
+    }
+}
