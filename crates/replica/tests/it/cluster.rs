@@ -102,6 +102,8 @@ pub(crate) struct TestNode {
     pub(crate) shard: Shard,
     /// What the node tells its peers about its zone and its disk.
     pub(crate) copies: CopySettings,
+    /// What peers measure when they open a link to the node.
+    pub(crate) round_trip: Duration,
 }
 
 impl Cluster {
@@ -317,6 +319,7 @@ impl Cluster {
             is_learner: described.replica.health_report().is_learner,
             shard: described.shard.clone(),
             copies: described.copies.clone(),
+            round_trip: described.round_trip,
             ..peer(described.namesake)
         }
     }
@@ -574,6 +577,7 @@ impl TestNode {
             applied: Vec::new(),
             shard: Shard::default(),
             copies: CopySettings::default(),
+            round_trip: Duration::ZERO,
         }
     }
 

@@ -91,6 +91,22 @@ fn forwarded_reads_return_to_their_zone_once_its_node_has_been_current_for_a_whi
 }
 
 #[test]
+fn without_a_node_in_their_zone_forwarded_reads_go_to_the_nearest_node() {
+    for (near, far) in [(3, 5), (5, 3)] {
+        let mut cluster = recipe(&["a", "b"]);
+        cluster.disconnect_from(0, [1, 3, 5]);
+        cluster.nodes[near].round_trip = Duration::from_millis(160);
+        cluster.nodes[far].round_trip = Duration::from_millis(280);
+        cluster.connect(0, far);
+        cluster.run_for(2 * HEARTBEAT_INTERVAL);
+        assert_eq!(asked(&mut cluster), far as u64);
+        cluster.connect(0, near);
+        cluster.run_for(ZONE_RETURN_TIME + 3 * HEARTBEAT_INTERVAL);
+        assert_eq!(asked(&mut cluster), near as u64);
+    }
+}
+
+#[test]
 fn a_node_whose_disk_returns_is_not_current_while_a_missed_like_waits_behind_other_changes() {
     let narrow = Bounds { frame_entries: 2, frames_in_flight: 2, ..Bounds::default() };
     let mut cluster = Cluster::with_bounds(2, narrow);

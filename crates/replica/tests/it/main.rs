@@ -16,6 +16,7 @@ mod membership;
 mod memory;
 mod messages;
 mod moving;
+mod pace;
 mod pages;
 mod queries;
 mod quorum;

@@ -1,0 +1,81 @@
+//! Clicks wait neither for long jobs nor for the window of frames. All times here are simulated.
+
+use likewise_replica::limits::{
+    Bounds, ERASURE_PATIENCE, FRAME_ENTRIES_MAX, SWEEP_STEP, UNTIMED_STEP_INTERVAL,
+};
+use likewise_replica::request::memory::Memory;
+use likewise_state::floor::{Floor, FloorChange};
+
+use super::cluster::Cluster;
+use super::copies::{in_zone, start};
+use super::*;
+
+#[test]
+fn each_of_many_clicks_takes_about_one_round_trip() {
+    let (round_trip, interval) = (Duration::from_millis(280), Duration::from_millis(4));
+    let mut cluster = start(&[in_zone("x"), in_zone("y")], &["a"], Bounds::default());
+    cluster.latency = round_trip / 2;
+    cluster.commit(0, Writes::one(like("first"), Action::Like, None)).unwrap();
+    let open_max = (round_trip * 9 / 8).div_duration_f64(interval) as usize;
+    for clicks in 1..=500 {
+        cluster.like(0, 0, clicks);
+        cluster.run_for(interval);
+        let open = clicks - cluster.nodes[0].answers.len();
+        assert!(open <= open_max, "{open} of {clicks} clicks have no answer");
+    }
+    assert!(cluster.nodes[0].answers.values().all(|answer| matches!(answer, Answer::Write(Ok(_)))));
+}
+
+#[test]
+fn one_turn_makes_or_merges_one_full_frame() {
+    let mut cluster = Cluster::connected(2);
+    cluster.run_for(Duration::from_secs(3));
+    cluster.disconnect(0, 1);
+    (0..4 * FRAME_ENTRIES_MAX).for_each(|user| cluster.like(0, 0, user));
+    cluster.connect(0, 1);
+    let bytes_of_two_turns = cluster.frame_bytes;
+    // The frames collect at the peer.
+    cluster.handle(1, Input::Memory(Memory::Critical));
+    cluster.run_for(Duration::from_millis(100));
+    assert!(bytes_of_two_turns < cluster.frame_bytes * 3 / 4);
+
+    cluster.nodes[1].disk_is_paused = true;
+    cluster.handle(1, Input::Memory(Memory::Available));
+    assert_eq!(cluster.nodes[1].likes(), FRAME_ENTRIES_MAX as u64);
+    cluster.run_for(Duration::ZERO);
+    assert_eq!(cluster.nodes[1].likes(), 4 * FRAME_ENTRIES_MAX as u64);
+}
+
+/// Two nodes. Node 0 has begun to erase a user, which takes a hundred steps. Before, a user has clicked at these nodes.
+fn erasing_after_clicks_at(nodes: &[usize]) -> Cluster {
+    let mut cluster = Cluster::new(2);
+    (0..2).for_each(|node| (0..100 * SWEEP_STEP).for_each(|post| cluster.recover(node, post, 0)));
+    cluster.connect(0, 1);
+    nodes.iter().for_each(|&node| cluster.like(node, 0, 1));
+    cluster.run_for(Duration::from_millis(100));
+    let mut erasure = Writes::default();
+    erasure.push_floor(Floor::User(like("user-0").user), FloorChange::Close, 1_000_000);
+    cluster.write_all(0, erasure);
+    cluster
+}
+
+fn time_until_erased(mut cluster: Cluster) -> Duration {
+    cluster.run_until("erased", |cluster| !cluster.nodes[0].state.is_erasing())
+}
+
+#[test]
+fn an_erasure_rests_only_while_users_click_at_some_node() {
+    assert_eq!(time_until_erased(erasing_after_clicks_at(&[])), Duration::ZERO);
+    for node in [0, 1] {
+        assert!(time_until_erased(erasing_after_clicks_at(&[node])) > 5 * UNTIMED_STEP_INTERVAL);
+    }
+}
+
+#[test]
+fn an_erasure_that_has_taken_long_rests_no_more() {
+    let mut cluster = erasing_after_clicks_at(&[0]);
+    cluster.now += ERASURE_PATIENCE;
+    cluster.like(0, 0, 2);
+    assert!(cluster.nodes[0].state.is_erasing());
+    assert_eq!(time_until_erased(cluster), Duration::ZERO);
+}
