@@ -25,6 +25,8 @@ mod zones;
 mod slips;
 #[cfg(target_os = "linux")]
 mod partition;
+#[cfg(target_os = "linux")]
+mod slow_line;
 mod cut_links;
 mod choices;
 mod clicks;

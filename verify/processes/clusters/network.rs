@@ -112,6 +112,14 @@ impl Network {
         ip(&[&["-n", &self.namespaces[number], "rule", change], &rule[..]].concat());
     }
 
+    /// Limits the rate at which a node sends to its peers. `rate` has the form of `tc`, such as `400kbit`.
+    pub(crate) fn limit_rate(&self, number: usize, rate: &str) {
+        let command =
+            format!("tc qdisc add dev cluster root tbf rate {rate} burst 4kb latency 10s");
+        let words = Vec::from_iter(command.split(' '));
+        ip(&[&["netns", "exec", &self.namespaces[number]], &words[..]].concat());
+    }
+
     /// Removes every cut.
     pub(crate) fn heal(&self) {
         for number in 0..self.namespaces.len() {
