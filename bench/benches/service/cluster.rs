@@ -65,13 +65,19 @@ pub(crate) fn start_each(
         setup.joins.extend(nodes.first().map(|first| first.child.address.clone()));
         nodes.push(Node::start(adapt(number, setup), durability));
     }
-    for node in &nodes {
+    wait_until_connected(&nodes);
+    nodes
+}
+
+/// Waits until every node is ready and connected with all others.
+pub(crate) fn wait_until_connected(nodes: &[Node]) {
+    let size = nodes.len();
+    for node in nodes {
         node.child.wait_until_ready();
         node.child.wait_for_view("all nodes are connected", TIMEOUT, |view| {
             view.peers().filter(|peer| peer.state == "alive" && peer.linked).count() == size - 1
         });
     }
-    nodes
 }
 
 /// Waits until all nodes have the same digest, and returns the time that it took.

@@ -37,7 +37,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     for (format, header, row) in FORMATS {
         for rows in [scale.likes, 10 * scale.likes] {
             write(&file, header, row, rows).expect("the folder has room");
-            let runs = Vec::from_iter((0..scale.runs.min(3)).map(|_| import(&file, folder)));
+            let runs = Vec::from_iter((0..scale.long_runs).map(|_| import(&file, folder)));
             let (seconds, bytes) = median_by(runs, |&(seconds, _)| seconds);
             let cells = [format!("{seconds:.1} s"), megabytes(bytes as f64)];
             print_row(&format!("{format}, {} rows", grouped(rows)), &cells);
@@ -79,8 +79,8 @@ fn import(file: &Path, folder: &Path) -> (f64, u64) {
     (seconds, peak)
 }
 
-/// `None` for a process that has just ended.
-fn peak_bytes(process: u32) -> Option<u64> {
+/// The highest resident memory of a process, or `None` if the process has just ended.
+pub(crate) fn peak_bytes(process: u32) -> Option<u64> {
     let status = std::fs::read_to_string(format!("/proc/{process}/status")).ok()?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
     line.trim().trim_end_matches(" kB").parse::<u64>().ok().map(|kilobytes| kilobytes << 10)

@@ -17,11 +17,14 @@
 //! - `copies`: likes with `--min-copies 2`, next to one copy and to `consistency=quorum`.
 //! - `overload`: what servers answer in time during a peak, next to nginx and Valkey; see [`overload`].
 //! - `crowd`: likes and live counts while thousands of readers watch one post.
+//! - `mix`: clicks in a mix of requests beside each long job, with a huge post; see [`mix`].
+//! - `regions`: clicks and joins with nodes in three regions.
 //! - `baseline`: likes and counts next to the binary in `LIKEWISE_BENCH_BASELINE`.
 //!
 //! `LIKEWISE_BINARY` names another binary to measure. `LIKEWISE_BENCH_LIKES` is the size of the data, a million by
 //! default. `-- --quick` only checks that everything works. The files need about 15 GB in the target folder, or in the
-//! folder that `LIKEWISE_BENCH_FOLDER` names.
+//! folder that `LIKEWISE_BENCH_FOLDER` names. `LIKEWISE_BENCH_RUNS` replaces the usual 5 runs of a short measurement, and
+//! the 3 runs of a long one.
 //!
 //! `bench/README.md` explains the method and has the results.
 #![expect(clippy::print_stdout, reason = "the tables are the output of this program")]
@@ -39,6 +42,8 @@ mod sql;
 mod load;
 mod paced;
 mod steady;
+mod open_loop;
+mod relay;
 mod restore;
 mod service;
 mod node;
@@ -60,6 +65,8 @@ mod replication;
 mod copies;
 mod overload;
 mod crowd;
+mod mix;
+mod regions;
 mod baseline;
 
 use std::path::Path;
@@ -72,6 +79,8 @@ use likewise_harness::benchmark::Arguments;
 struct Scale {
     /// Runs per measurement. The tables show the median.
     runs: usize,
+    /// The same for measurements that take long.
+    long_runs: usize,
     /// The duration of a run.
     time: Duration,
     /// Likes in the comparison, and in the smaller node of `scaling`.
@@ -89,6 +98,7 @@ struct Scale {
 impl Scale {
     const QUICK: Self = Self {
         runs: 1,
+        long_runs: 1,
         time: Duration::from_millis(100),
         likes: 20_000,
         growth_likes: 50_000,
@@ -99,19 +109,24 @@ impl Scale {
 
     /// Fewer and longer runs, for rates: a long run includes its share of snapshots and other background work.
     fn with_long_runs(self) -> Self {
-        Self { runs: self.runs.min(3), time: self.time * 5, ..self }
+        Self { runs: self.long_runs, time: self.time * 5, ..self }
     }
 
     fn full() -> Self {
         let likes = std::env::var("LIKEWISE_BENCH_LIKES")
             .map_or(1_000_000, |text| text.parse().expect("LIKEWISE_BENCH_LIKES is a number"));
         assert!(likes >= 50_000, "LIKEWISE_BENCH_LIKES is too small; use 50000 or more");
+        let runs = std::env::var("LIKEWISE_BENCH_RUNS").ok();
+        let runs = runs.map(|text| text.parse().expect("LIKEWISE_BENCH_RUNS is a number"));
+        assert!(runs != Some(0), "LIKEWISE_BENCH_RUNS is too small; use 1 or more");
+        let long_runs = runs.unwrap_or(3);
         Self {
-            runs: 5,
+            runs: runs.unwrap_or(5),
+            long_runs,
             time: Duration::from_secs(1),
             likes,
             growth_likes: likes * 100,
-            recovery: recovery::Scale::full(likes * 10),
+            recovery: recovery::Scale::full(likes * 10, long_runs),
             cluster: replication::FULL,
             overload: overload::Scale::FULL,
         }
@@ -121,7 +136,7 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Benchmark); 21] = [
+const PARTS: [(&str, Benchmark); 23] = [
     ("comparison", comparison::run),
     ("more_nodes", more_nodes::run),
     ("scaling", scaling::run),
@@ -142,6 +157,8 @@ const PARTS: [(&str, Benchmark); 21] = [
     ("copies", copies::run),
     ("overload", overload::run),
     ("crowd", crowd::run),
+    ("mix", mix::run),
+    ("regions", regions::run),
     ("baseline", baseline::run),
 ];
 

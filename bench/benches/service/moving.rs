@@ -26,8 +26,8 @@ const LIKES_PER_USER: u32 = 20;
 /// The nodes of each shard.
 const COPIES: usize = 2;
 
-/// How long latency is measured before a move, in times of a run.
-const RUNS_BEFORE: u32 = 30;
+/// How long latency is measured before a move, as a multiple of the time of all runs of a measurement.
+const TIME_BEFORE: u32 = 6;
 
 /// The name of a row, its command, and the `n` of the share 1/n that must move.
 const MOVES: [(&str, [&str; 2], u32); 3] =
@@ -66,7 +66,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         // Snapshots that follow the load or the last move would flatter the ratio.
         steady::wait_until_idle(&cluster);
         let (before, usual, usual_seconds) =
-            measure(0, &|| std::thread::sleep(RUNS_BEFORE * scale.time));
+            measure(0, &|| std::thread::sleep(TIME_BEFORE * scale.runs as u32 * scale.time));
         // The likes of the measurements move too.
         let growth = cluster.entries() as f64 / f64::from(data.likes);
         let (during, all, seconds) = measure(1, &|| _ = cluster.shard(&[change, shard, "--wait"]));

@@ -38,10 +38,10 @@ impl Scale {
         quiet_time: Duration::ZERO,
     };
 
-    pub(crate) const fn full(likes: u32) -> Self {
+    pub(crate) const fn full(likes: u32, runs: usize) -> Self {
         Self {
             likes,
-            runs: 3,
+            runs,
             load_time: Duration::from_secs(20),
             quiet_time: Duration::from_millis(2_500),
         }

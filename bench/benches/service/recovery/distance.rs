@@ -1,14 +1,9 @@
 //! Three healthy nodes under load, on loopback and then 20 ms apart. Nothing is lost, so all repair is waste. But with a delay,
 //! the slots of popular posts always differ by the changes that are on their way.
 
-use std::io::{Read, Write};
-use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream, UdpSocket};
 use std::path::Path;
-use std::sync::mpsc;
-use std::thread::{sleep, spawn};
-use std::time::{Duration, Instant};
-
-use likewise_harness::process::free_address;
+use std::thread::sleep;
+use std::time::Duration;
 
 use super::cost::wait_until_quiet;
 use super::data::Data;
@@ -17,6 +12,7 @@ use crate::cpu::CpuClock;
 use crate::figures::{median, print_head, print_row};
 use crate::node::Node;
 use crate::paced::Load;
+use crate::relay;
 use crate::service::Service;
 
 /// Likes a second at all nodes together.
@@ -38,7 +34,8 @@ pub(super) fn measure(first: Node, folder: &Path, data: Data, scale: Scale) {
     let near = median_time(&nodes);
     for number in 0..nodes.len() {
         let node = &mut nodes[number];
-        let front = relay(node.child.address.parse().expect("a node prints its address"));
+        let back = node.child.address.parse().expect("a node prints its address");
+        let front = relay::start(back, |_| Some(DELAY));
         node.stop();
         node.child.setup.more.extend(["--advertise".to_owned(), front.to_string()]);
         nodes::restart(node);
@@ -78,50 +75,4 @@ fn node_thread_time(
     }
     nodes::wait_until_equal(&nodes.each_ref());
     read() - before
-}
-
-/// Returns an address that leads to a cluster port, and delays its links. Gossip passes at once.
-fn relay(back: SocketAddr) -> SocketAddr {
-    let front = free_address();
-    let listener = TcpListener::bind(front).expect("the port was just free");
-    let gossip = UdpSocket::bind(front).expect("the port was just free");
-    spawn(move || {
-        let mut packet = [0; 2_048];
-        while let Ok(bytes) = gossip.recv(&mut packet) {
-            // Packets may get lost.
-            let _ = gossip.send_to(&packet[..bytes], back);
-        }
-    });
-    spawn(move || {
-        for near in listener.incoming().flatten() {
-            let Ok(far) = TcpStream::connect(back) else { continue };
-            delay(&near, &far);
-            delay(&far, &near);
-        }
-    });
-    front
-}
-
-/// Passes the bytes of one direction on, each after [`DELAY`].
-fn delay(source: &TcpStream, sink: &TcpStream) {
-    let [mut source, mut sink] =
-        [source, sink].map(|end| end.try_clone().expect("the system has descriptors left"));
-    sink.set_nodelay(true).expect("a socket has this option");
-    let (sender, waiting) = mpsc::channel();
-    spawn(move || {
-        let mut buffer = vec![0; 64 << 10];
-        while let Ok(bytes @ 1..) = source.read(&mut buffer)
-            && sender.send((Instant::now() + DELAY, buffer[..bytes].to_vec())).is_ok()
-        {}
-    });
-    spawn(move || {
-        for (due, bytes) in waiting {
-            sleep(due.saturating_duration_since(Instant::now()));
-            if sink.write_all(&bytes).is_err() {
-                return;
-            }
-        }
-        // The other end may have gone.
-        let _ = sink.shutdown(Shutdown::Write);
-    });
 }
