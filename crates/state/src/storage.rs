@@ -26,6 +26,7 @@ pub(crate) mod kinds;
 pub(crate) mod likers;
 pub(crate) mod gaps;
 mod large;
+mod section;
 mod time_column;
 mod recent_times;
 pub(crate) mod ranked_list;

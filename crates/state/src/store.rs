@@ -135,7 +135,8 @@ impl Store {
         read(posts.find_by_key(&self.ids, id.key(&self.ids).as_ref(), kind), posts)
     }
 
-    /// A copy to read without holding the lock. It takes about 10 us for ten thousand likes.
+    /// A copy to read without holding the lock. It takes about 10 us for ten thousand likes of small posts. The entries of
+    /// large posts are shared, and take no time.
     pub(crate) fn copy(&self, slot: usize) -> Posts {
         self.slots[slot].read().posts.clone()
     }

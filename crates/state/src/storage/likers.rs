@@ -9,7 +9,7 @@
 
 use std::ops::{ControlFlow, RangeInclusive};
 
-use roaring::RoaringBitmap;
+use roaring::{MultiOps, RoaringBitmap};
 
 use crate::algebra::floor::Floors;
 use crate::algebra::length::CausalLength;
@@ -17,6 +17,7 @@ use crate::algebra::value::{Time, Value};
 use crate::encoding::digest::Digests;
 use crate::storage::gaps::{self, UserEntry};
 use crate::storage::large::Large;
+use crate::storage::section::{Section, one_if_within};
 
 pub(super) const HAS_POST_FLOOR: u8 = 1;
 pub(super) const HAS_KIND_FLOOR: u8 = 2;
@@ -36,7 +37,7 @@ pub(crate) struct Likers<'a> {
     large: Option<&'a Large>,
 }
 
-/// Entries that were taken out of a post, with the floors that it had.
+/// Entries that were taken or copied out of a post, with the floors that it had.
 pub(crate) struct Taken {
     pub(super) body: Box<[u8]>,
     pub(super) large: Option<Large>,
@@ -83,6 +84,17 @@ impl<'a> Likers<'a> {
         self.large.is_some()
     }
 
+    /// Whether reading all entries takes too long to hold the lock of the slot. Read a [copy](Self::copy) then.
+    #[inline]
+    pub(crate) fn are_huge(self) -> bool {
+        self.large.is_some_and(Large::is_divided)
+    }
+
+    /// A copy to read without the lock. It [shares](super::large) the entries of a large post, so it takes microseconds.
+    pub(crate) fn copy(self) -> Taken {
+        Taken { body: self.body.into(), large: self.large.cloned() }
+    }
+
     /// How many users like the post. O(1).
     #[inline]
     pub(crate) fn count(self) -> u64 {
@@ -125,8 +137,9 @@ impl<'a> Likers<'a> {
     /// The value of a user's entry. O(1), at most a few hundred nanoseconds.
     #[inline]
     pub(crate) fn get(self, user: u32) -> Option<Value> {
-        let stored =
-            self.large.map_or_else(|| gaps::get(self.list(), user), |large| large.get(user));
+        let stored = self
+            .large
+            .map_or_else(|| gaps::get(self.list(), user), |large| large.section_of(user).get(user));
         stored.map(|value| above(value, self.base()))
     }
 
@@ -134,7 +147,9 @@ impl<'a> Likers<'a> {
     #[inline]
     pub(crate) fn length(self, user: u32) -> Option<CausalLength> {
         match self.large {
-            Some(large) => large.length(user).map(|length| length.plus_floor(self.base())),
+            Some(large) => {
+                large.section_of(user).length(user).map(|length| length.plus_floor(self.base()))
+            }
             None => self.get(user).map(Value::length),
         }
     }
@@ -181,7 +196,8 @@ impl<'a> Likers<'a> {
             entries.retain(|(_, value)| value.length() > first && is_wanted(value.length()));
             return entries;
         };
-        let wanted = large.longer.iter().filter(|(_, length)| is_wanted(length.plus_floor(base)));
+        let longer = large.sections().flat_map(|section| &section.longer);
+        let wanted = longer.filter(|(_, length)| is_wanted(length.plus_floor(base)));
         wanted.filter_map(|(&user, _)| Some((user, self.get(user)?))).collect()
     }
 
@@ -203,7 +219,7 @@ impl<'a> Likers<'a> {
     /// The users who like the post. O(likes), at less than a nanosecond each if they are many.
     pub(crate) fn users(self) -> RoaringBitmap {
         match self.large {
-            Some(large) => large.users.clone(),
+            Some(large) => large.sections().map(|section| &section.users).union(),
             None => self.timed().into_iter().map(|(_, user)| user).collect(),
         }
     }
@@ -211,8 +227,14 @@ impl<'a> Likers<'a> {
     /// Those of some users who like the post.
     pub(crate) fn among(self, some: &RoaringBitmap) -> Vec<Liker> {
         match self.large {
-            Some(Large { users, times, .. }) => {
-                (users & some).into_iter().map(|user| (times.get(users, user), user)).collect()
+            Some(large) => {
+                let mut likers = Vec::new();
+                for Section { users, times, .. } in large.sections() {
+                    likers.extend(
+                        (users & some).into_iter().map(|user| (times.get(users, user), user)),
+                    );
+                }
+                likers
             }
             None => self.timed().into_iter().filter(|&(_, user)| some.contains(user)).collect(),
         }
@@ -221,42 +243,37 @@ impl<'a> Likers<'a> {
     /// Times that include those of all likes. O(entries), or a 500th of that if they are many.
     pub(crate) fn times(self) -> RangeInclusive<Option<Time>> {
         if let Some(large) = self.large {
-            return None..=large.times.newest();
+            return None..=large.sections().filter_map(|section| section.times.newest()).max();
         }
         let likes = || gaps::entries(self.list()).filter(|(_, value)| value.liked());
         let times = || likes().map(|(_, value)| value.at());
         times().min().flatten()..=times().max().flatten()
     }
 
-    /// How many likes were given within these times. O(log likes) if the post is very popular, and else O(likes).
+    /// How many likes were given within these times. O(likes) at first. A very popular post then keeps its times sorted.
     #[inline]
     pub(crate) fn count_within(self, times: &RangeInclusive<Time>) -> u64 {
-        if let Some(sorted) = self.large.and_then(|large| large.sorted_since(*times.start())) {
-            return sorted.count_within(times);
-        }
-        let (first, last) = (times.start().seconds(), times.end().seconds());
-        // Without a branch, so that the processor compares several times at once.
-        let is_within = |time: Option<Time>| {
-            let seconds = time.map_or(0, Time::seconds);
-            u32::from((first <= seconds) & (seconds <= last))
-        };
-        let mut likes: u32 = 0;
         match self.large {
-            Some(large) => large.times.visit_since(*times.start(), |block| {
-                likes += block.iter().map(|&time| is_within(time)).sum::<u32>();
-            }),
+            Some(large) => large.sections().map(|section| section.count_within(times)).sum(),
             None => {
-                gaps::entries(self.list()).for_each(|(_, value)| likes += is_within(value.at()))
+                let entries = gaps::entries(self.list());
+                entries.map(|(_, value)| one_if_within(value.at(), times)).sum::<u32>().into()
             }
         }
-        likes.into()
     }
 
     /// Calls `visit` with the times of the likes from `since` on, and with how many likes each time stands for. A very popular
     /// post reports its likes in groups, each with its newest time.
     #[inline]
     pub(crate) fn outline_since(self, since: Time, mut visit: impl FnMut(Time, u32)) {
-        match self.large.and_then(|large| large.sorted_since(since)) {
+        // Huge posts are few, so counting their likes for each query costs less than a fine outline of each section.
+        if self.are_huge() {
+            if let Some(newest) = self.times().end().filter(|&newest| newest >= since) {
+                visit(newest, self.count_within(&(since..=Time::MAX)) as u32);
+            }
+            return;
+        }
+        match self.large.and_then(|large| large.section_of(0).sorted_since(since)) {
             Some(sorted) => sorted.outline(since, visit),
             None => self.for_each_time(&(since..=Time::MAX), |time| visit(time, 1)),
         }
@@ -267,14 +284,16 @@ impl<'a> Likers<'a> {
     pub(crate) fn for_each_time(self, times: &RangeInclusive<Time>, mut visit: impl FnMut(Time)) {
         let mut visit =
             |time: Option<Time>| time.filter(|time| times.contains(time)).map(&mut visit);
-        match self.large {
-            Some(large) => large.times.visit_since(*times.start(), |block| {
+        let Some(large) = self.large else {
+            return gaps::entries(self.list()).for_each(|(_, value)| _ = visit(value.at()));
+        };
+        for section in large.sections() {
+            section.times.visit_since(*times.start(), |block| {
                 // The first test takes few instructions for many times.
                 let is_recent = |any, time: &Option<Time>| any | (*time >= Some(*times.start()));
                 let recent = block.chunks(16).filter(|some| some.iter().fold(false, is_recent));
                 recent.flatten().for_each(|&time| _ = visit(time));
-            }),
-            None => gaps::entries(self.list()).for_each(|(_, value)| _ = visit(value.at())),
+            });
         }
     }
 }

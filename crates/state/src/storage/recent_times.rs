@@ -22,7 +22,7 @@ pub(super) struct SortedTimes {
     times: RankedList<Time>,
 }
 
-/// A post is copied for a snapshot or a transfer, which needs no order.
+/// A writer copies a section while a reader has it, and must not wait for that reader's sort. The next reader sorts anew.
 impl Clone for RecentTimes {
     fn clone(&self) -> Self {
         Self::default()
