@@ -205,7 +205,7 @@ impl State {
             let likers = &lock.read().posts;
             likers.likers(post.number).are_many().then(|| orders.get(key, listing.len()))?
         };
-        let load = || likes_by(lock.read().posts.likers(post.number), SortedBy::Id);
+        let load = || self.likes_to_sort(post, SortedBy::Id);
         let id_of = &|user, id: &mut Vec<u8>| self.append_user(user, id);
         let read = |sorted: &Sorted<'_, u32>| {
             let current = {
@@ -244,8 +244,14 @@ impl State {
         let key = by.key(PostRef::new(slot, number));
         let order = store.likers.get(key, found.likers.count() as usize);
         drop(locked);
-        let load = || likes_by(store.slots[slot].read().posts.likers(number), by);
+        let load = || self.likes_to_sort(PostRef::new(slot, number), by);
         (store.likers.read((key, &order), load, |_| true, id_of, read), open)
+    }
+
+    /// The likes of a large post. They are decoded from a copy, so that writers don't wait for that.
+    fn likes_to_sort(&self, post: PostRef, by: SortedBy) -> Vec<Liker> {
+        let copy = self.store.slots[post.slot()].read().posts.likers(post.number).copy();
+        likes_by(copy.likers(), by)
     }
 
     fn append_user(&self, user: u32, id: &mut Vec<u8>) -> Option<()> {

@@ -8,7 +8,7 @@ use crate::algebra::value::Time;
 use crate::indexes::bounds::{Bound, FAN_OUT};
 use crate::reads::scope::{FEW_POSTS, POST_WORK, Scope};
 use crate::state::State;
-use crate::storage::likers::Likers;
+use crate::storage::likers::{Likers, Taken};
 use crate::storage::slot::SLOTS;
 
 /// Reading this many times is the work of reading one like.
@@ -19,14 +19,32 @@ struct Counts<'a> {
     starts: &'a [Time],
     end: Time,
     likes: Vec<u64>,
+    /// Copies of huge posts, which are counted when no slot is locked any more.
+    huge: Vec<Taken>,
 }
 
 impl<'a> Counts<'a> {
     fn new(starts: &'a [Time], end: Time) -> Self {
-        Self { starts, end, likes: vec![0; starts.len()] }
+        Self { starts, end, likes: vec![0; starts.len()], huge: Vec::new() }
     }
 
+    /// Adds one kind of a post, whose slot is locked.
     fn add(&mut self, likers: Likers<'_>) {
+        if likers.are_huge() {
+            self.huge.push(likers.copy());
+        } else {
+            self.count(likers);
+        }
+    }
+
+    fn finish(mut self) -> Vec<u64> {
+        while let Some(copy) = self.huge.pop() {
+            self.count(copy.likers());
+        }
+        self.likes
+    }
+
+    fn count(&mut self, likers: Likers<'_>) {
         let Some((&first, later)) = self.starts.split_first() else { return };
         likers.for_each_time(&(first..=self.end), |time| {
             self.likes[later.partition_point(|&start| start <= time)] += 1;
@@ -51,7 +69,7 @@ impl State {
     ) -> Vec<u64> {
         let mut counts = Counts::new(starts, end);
         self.store.select(post, kinds, |kinds| kinds.for_each(|kind| counts.add(kind.likers)));
-        counts.likes
+        counts.finish()
     }
 
     /// The history of all posts of a scope together. It skips most posts that got no like since the first step began.
@@ -83,7 +101,7 @@ impl State {
                 numbers.chunks(FAN_OUT).for_each(|run| read(slot, run));
             }
         }
-        counts.likes
+        counts.finish()
     }
 
     /// The work of [`Self::history_of_scope`]. Even a small scope may have a post with most likes of the state.

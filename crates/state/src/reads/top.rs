@@ -19,9 +19,10 @@ use crate::algebra::id::Kind;
 use crate::algebra::value::Time;
 use crate::indexes::bounds::Bound;
 use crate::indexes::leaderboards::{Best, Board, BoardKey};
+use crate::reads::history::TIMES;
 use crate::reads::scope::{FEW_POSTS, Scope};
 use crate::state::State;
-use crate::storage::likers::Likers;
+use crate::storage::likers::{Likers, Taken};
 use crate::storage::posts::{Name, Posts};
 use crate::storage::slot::{PostRef, SLOTS};
 use crate::store::Store;
@@ -53,6 +54,14 @@ struct Search<'a> {
     kind: Option<Kind<'a>>,
     best: Best,
     buffer: Vec<u8>,
+    huge: Vec<HugePost>,
+}
+
+/// A copy of a huge post. Its times are read when its slot is no longer locked, because the first read sorts them.
+struct HugePost {
+    at: PostRef,
+    id: String,
+    kinds: Vec<Taken>,
 }
 
 impl<'a> Ranking<'a> {
@@ -67,6 +76,11 @@ impl<'a> Ranking<'a> {
     fn board_key(&self) -> Option<BoardKey> {
         let len = self.limit.clamp(16, usize::MAX / 8).next_power_of_two() * 2;
         self.after.is_none().then(|| (self.scope.key(), len))
+    }
+
+    /// Whether a post with so many likes comes after the page before.
+    fn is_after_cursor(&self, likes: u64, id: &str) -> bool {
+        self.after.is_none_or(|(last, most)| (Reverse(likes), id) > (Reverse(most), last))
     }
 
     /// What the bound of a post has to reach if it has changed since an epoch, and has this many likes.
@@ -107,7 +121,8 @@ impl State {
     #[must_use]
     pub fn work_of_top(&self, ranking: &Ranking<'_>) -> u64 {
         if let Some(posts) = self.posts_in(ranking.scope.prefix, FEW_POSTS) {
-            return posts.len() as u64;
+            let sorting = ranking.times.as_ref().map_or(0, |_| self.work_of_huge(&posts, ranking));
+            return posts.len() as u64 + sorting;
         }
         if let Some(times) = &ranking.times {
             return self.work_of_period(ranking, times);
@@ -116,6 +131,20 @@ impl State {
         let board = board.unwrap_or_default();
         // Even the shortest search locks each slot.
         SLOTS as u64 + self.work_to_reach(ranking.least(board.epoch, board.likes_min()))
+    }
+
+    /// The work to read the times of the huge posts among these.
+    fn work_of_huge(&self, scope: &[PostRef], ranking: &Ranking<'_>) -> u64 {
+        let mut likes = 0;
+        for post in scope {
+            let posts = &self.store.slots[post.slot()].read().posts;
+            let kinds = posts.select(&self.store.ids, Some(post.number), ranking.scope.kinds);
+            likes += kinds
+                .filter(|kind| kind.likers.are_huge())
+                .map(|kind| kind.likers.count())
+                .sum::<u64>();
+        }
+        likes / TIMES
     }
 
     /// The posts that can have the prefix, if reading them is less than the `work` of a search of the slots.
@@ -133,7 +162,7 @@ impl<'a> Search<'a> {
     /// Selects up to `len` posts that are better than the cut of a board.
     fn new(store: &'a Store, ranking: &'a Ranking<'a>, len: usize, board: &Board) -> Self {
         let (kind, best) = (ranking.scope.kinds.one(), Best::new(len, board));
-        Self { store, ranking, kind, best, buffer: Vec::new() }
+        Self { store, ranking, kind, best, buffer: Vec::new(), huge: Vec::new() }
     }
 
     /// Reads the posts on a board, and those that have changed since its epoch.
@@ -165,6 +194,7 @@ impl<'a> Search<'a> {
     /// Reads some posts, by their default kinds.
     fn in_scope(mut self, scope: &[PostRef]) -> Best {
         self.for_each_of(scope, Self::offer);
+        self.offer_huge();
         self.best
     }
 
@@ -215,16 +245,41 @@ impl<'a> Search<'a> {
     fn offer(&mut self, posts: &Posts, post: PostRef) {
         let Ranking { ref times, after, .. } = *self.ranking;
         let mut likes = 0;
-        self.for_each_kind(posts, post, self.best.likes_min(), |likers| {
-            likes +=
-                times.as_ref().map_or_else(|| likers.count(), |times| likers.count_within(times));
+        let mut is_huge = false;
+        self.for_each_kind(posts, post, self.best.likes_min(), |likers| match times {
+            None => likes += likers.count(),
+            Some(_) if likers.are_huge() => is_huge = true,
+            Some(times) => likes += likers.count_within(times),
         });
+        if is_huge {
+            return self.copy_huge(posts, post);
+        }
         if likes >= self.best.likes_min()
             && after.is_none_or(|(_, most)| likes <= most)
             && let Some(id) = id_in_scope(self.store, self.ranking, posts, post, &mut self.buffer)
-            && after.is_none_or(|(last, most)| (Reverse(likes), id) > (Reverse(most), last))
+            && self.ranking.is_after_cursor(likes, id)
         {
             self.best.offer(likes, id, post);
+        }
+    }
+
+    /// Keeps a copy of a huge post, if the post has the prefix of the ranking.
+    fn copy_huge(&mut self, posts: &Posts, at: PostRef) {
+        let mut kinds = Vec::new();
+        self.for_each_kind(posts, at, 0, |likers| kinds.push(likers.copy()));
+        if let Some(id) = id_in_scope(self.store, self.ranking, posts, at, &mut self.buffer) {
+            self.huge.push(HugePost { at, id: id.to_owned(), kinds });
+        }
+    }
+
+    /// Finishes [`Self::offer`] for the posts that it has copied. No slot may be locked.
+    fn offer_huge(&mut self) {
+        let Some(times) = &self.ranking.times else { return };
+        for HugePost { at, id, kinds } in self.huge.drain(..) {
+            let likes = kinds.iter().map(|kind| kind.likers().count_within(times)).sum();
+            if likes >= self.best.likes_min() && self.ranking.is_after_cursor(likes, &id) {
+                self.best.offer(likes, &id, at);
+            }
         }
     }
 }

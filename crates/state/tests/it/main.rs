@@ -11,6 +11,7 @@ mod generations;
 mod older;
 mod floors;
 mod golden;
+mod huge_posts;
 mod image;
 mod image_copy;
 mod indexes;

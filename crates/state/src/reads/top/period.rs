@@ -8,7 +8,7 @@
 
 use std::ops::RangeInclusive;
 
-use super::{Ranking, Search, id_in_scope};
+use super::{HugePost, Ranking, Search, id_in_scope};
 use crate::algebra::value::Time;
 use crate::indexes::bounds::Bound;
 use crate::indexes::cache::ScopeKey;
@@ -74,7 +74,9 @@ impl State {
                 *tree = ranking.new_tree(times);
             }
             loop {
-                self.update(tree, search());
+                let mut raising = search();
+                self.update(tree, &mut raising);
+                raising.raise_huge(tree);
                 let best = search().in_tree(tree, *times.start());
                 if best.likes_min() >= tree.likes_min {
                     return best;
@@ -96,8 +98,8 @@ impl State {
         SLOTS as u64 + self.work_to_reach(least) + WALK_WORK
     }
 
-    /// Raises a tree for the posts that have changed since its epoch.
-    fn update(&self, tree: &mut Ladders, mut search: Search<'_>) {
+    /// Raises a tree for the posts that have changed since its epoch. It leaves huge posts to [`Search::raise_huge`].
+    fn update(&self, tree: &mut Ladders, search: &mut Search<'_>) {
         let (store, ranking) = (&self.store, search.ranking);
         let mut least = Bound { newest: tree.since, ..ranking.least(tree.epoch, tree.likes_min) };
         tree.epoch = store.epoch.begin_next();
@@ -127,9 +129,16 @@ impl Search<'_> {
     fn raise(&mut self, tree: &mut Ladders, posts: &Posts, post: PostRef, likes: &mut Likes) {
         let Some(since) = tree.since else { return };
         likes.clear();
+        let mut is_huge = false;
         self.for_each_kind(posts, post, tree.likes_min, |likers| {
-            likers.outline_since(since, |time, count| likes.push((time, count)));
+            is_huge |= likers.are_huge();
+            if !is_huge {
+                likers.outline_since(since, |time, count| likes.push((time, count)));
+            }
         });
+        if is_huge {
+            return self.copy_huge(posts, post);
+        }
         if !likes.is_empty()
             && let Some(id) = id_in_scope(self.store, self.ranking, posts, post, &mut self.buffer)
         {
@@ -137,13 +146,30 @@ impl Search<'_> {
         }
     }
 
+    /// Finishes [`Self::raise`] for the posts that it has copied. No slot may be locked.
+    fn raise_huge(self, tree: &mut Ladders) {
+        let Some(since) = tree.since else { return };
+        for HugePost { at, id, kinds } in self.huge {
+            let mut likes = Likes::new();
+            for kind in kinds {
+                kind.likers().outline_since(since, |time, count| likes.push((time, count)));
+            }
+            if likes.iter().any(|&(_, count)| count > 0) {
+                tree.raise(at, &id, &mut likes);
+            }
+        }
+    }
+
     /// Reads the posts of a tree that can be among the best since this time.
     fn in_tree(mut self, tree: &Ladders, since: Time) -> Best {
         let mut walk = tree.walk(since, &self.best);
         while let Some((slot, numbers)) = walk.next(&self.best) {
-            let posts = &self.store.slots[slot].read().posts;
+            let locked = self.store.slots[slot].read();
+            let posts = &locked.posts;
             numbers.iter().for_each(|&number| posts.prefetch(number));
             numbers.iter().for_each(|&number| self.offer(posts, PostRef::new(slot, number)));
+            drop(locked);
+            self.offer_huge();
         }
         self.best
     }
