@@ -13,7 +13,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytesize::ByteSize;
 use likewise_replica::request::memory::Memory;
-use likewise_state::id::ID_BYTES_MAX;
 use likewise_state::state::State;
 
 pub(crate) mod release;
@@ -33,12 +32,9 @@ const DEFAULT_PERCENT: u64 = 90;
 /// repair, batches and frames take about as much, however small the state is.
 const RESERVE_BYTES: u64 = 64 << 20;
 
-/// The least reserve for each like of the largest slot. Repair, exports and backups unpack a slot as a whole, and one
-/// popular post can make it a large part of the state.
-const RESERVE_BYTES_PER_LIKE: u64 = 160;
-
-/// The copies of its ids that come on top: one for a bulk transfer, and up to two for sorting its users.
-const ID_COPIES: u64 = 3;
+/// The least reserve for each like of the largest slot, which one popular post can make a large part of the state. It covers
+/// two sketches of 12 bytes, the 8 bytes of a user's hash, and 16 bytes to sort a list. None of these depends on the ids.
+const RESERVE_BYTES_PER_LIKE: u64 = 48;
 
 /// The part of the limit that the sorted lists of popular posts and busy users may take.
 const SORTED_LISTS_SHARE: u64 = 8;
@@ -63,7 +59,7 @@ pub struct MemoryUsage {
     pub used: u64,
     /// The limit in bytes.
     pub max: u64,
-    /// The bytes that it takes to unpack the largest slot.
+    /// The bytes that it takes to repair and to sort the largest slot.
     slot_reserve: u64,
 }
 
@@ -107,11 +103,10 @@ impl MemoryLimit {
         }
     }
 
-    /// Adapts the reserve to a state with this many likes, and the state to the limit. O(slots).
-    pub(crate) fn adapt_reserve(&self, state: &State, likes: u64) {
+    /// Adapts the reserve to the state, and the state to the limit. O(slots).
+    pub(crate) fn adapt_reserve(&self, state: &State) {
         state.limit_sorted_lists((self.max / SORTED_LISTS_SHARE) as usize);
-        let used = self.used.load(Ordering::Relaxed);
-        let reserve = slot_reserve(state.largest_slot(), likes, used);
+        let reserve = slot_reserve(state.largest_slot());
         self.slot_reserve.store(reserve, Ordering::Relaxed);
     }
 }
@@ -165,10 +160,7 @@ pub(crate) struct Load {
 impl Load {
     /// The load of a node that uses this many bytes, and has this many likes in each slot.
     pub(crate) fn of(used: u64, slots: impl Iterator<Item = u64>) -> Self {
-        let (largest, all) = slots.fold((0_u64, 0_u64), |(largest, all), likes| {
-            (largest.max(likes), all.saturating_add(likes))
-        });
-        Self { used, slot_reserve: slot_reserve(largest, all, used) }
+        Self { used, slot_reserve: slot_reserve(slots.max().unwrap_or(0)) }
     }
 
     /// The bytes at which the node refuses new likes if its limit is `max`.
@@ -183,10 +175,9 @@ impl Load {
     }
 }
 
-/// The reserve for a slot with this many of all likes. The memory of an average like stands for the length of its ids.
-fn slot_reserve(likes: u64, all_likes: u64, used: u64) -> u64 {
-    let id_bytes = (used / all_likes.max(1)).min(ID_BYTES_MAX as u64);
-    likes.saturating_mul(RESERVE_BYTES_PER_LIKE + ID_COPIES * id_bytes)
+/// The reserve for a slot with this many likes.
+const fn slot_reserve(likes: u64) -> u64 {
+    likes.saturating_mul(RESERVE_BYTES_PER_LIKE)
 }
 
 /// The limit of a node that has no setting for it.
@@ -230,13 +221,11 @@ mod tests {
     fn a_very_popular_post_needs_a_larger_reserve() {
         let usage = MemoryUsage { used: 0, max: 256 << 20, slot_reserve: 160 << 20 };
         assert_eq!(usage.threshold(Full), 96 << 20);
-        assert_eq!(slot_reserve(1_000, 2_000, 200_000), 460_000);
-        assert_eq!(slot_reserve(1, 1, 50 << 20), 1_696, "buffers are no ids");
     }
 
     #[test]
     fn the_limit_follows_from_the_capacity() {
-        for load in [Load::default(), Load::of(20 << 20, [200_000, 5].into_iter())] {
+        for load in [Load::default(), Load::of(20 << 20, [1_900_000, 5].into_iter())] {
             for max in [100 << 20, 200 << 20, 4 << 30] {
                 assert_eq!(load.limit(load.capacity(max)), max, "{load:?}");
             }

@@ -183,7 +183,7 @@ pub const REPAIR_TIMEOUT: Duration = Duration::from_secs(10);
 pub const REPAIR_COMPARISONS_MAX: u32 = 8;
 
 /// Entries that are sketched together, a *portion*. A portion has a cost of its own, and a few differences take more symbols each than
-/// many. Both sides need 20 bytes an entry meanwhile, 5 MB. A slot with more entries is a portion of its own.
+/// many. Both sides need 12 to 24 bytes an entry meanwhile, up to 6 MB. A slot with more entries is a portion of its own.
 pub const SKETCH_ENTRIES_MAX: usize = 262_144;
 
 /// Entries that are hashed before the node does its other work: under 1 ms.

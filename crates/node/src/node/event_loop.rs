@@ -241,7 +241,7 @@ impl EventLoop {
             self.next_reserve = now + RESERVE_INTERVAL;
             let state = self.node.state();
             let Totals { posts, likes, users } = state.totals();
-            limit.adapt_reserve(state, likes);
+            limit.adapt_reserve(state);
             let (is_sweeping, is_full) =
                 (state.sweep_due() == SweepDue::Now, before >= Memory::Full);
             let sample = StateSample { size: posts + likes + users, is_sweeping, is_full };

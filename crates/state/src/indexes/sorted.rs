@@ -10,6 +10,10 @@ use std::ops::{Range, RangeInclusive};
 use crate::algebra::value::Time;
 use crate::storage::ranked_list::RankedList;
 
+mod by_id;
+
+use by_id::IdSorter;
+
 /// The time of a like, and the number of its user or its post.
 pub(crate) type Timed<N> = (Option<Time>, N);
 
@@ -33,18 +37,9 @@ impl<N: Copy + Ord> List<N> {
     pub(crate) fn new(mut likes: Vec<Timed<N>>, id_of: IdOf<'_, N>) -> Self {
         likes.sort_unstable();
         likes.dedup();
-        let (mut ids, mut ranges) = (Vec::new(), Vec::new());
+        let mut sorter = IdSorter::new(id_of);
         for tied in likes.chunk_by_mut(|one, other| one.0 == other.0).filter(|run| run.len() > 1) {
-            ids.clear();
-            ranges.extend(tied.iter().map(|&(_, number)| {
-                let start = ids.len();
-                id_of(number, &mut ids);
-                (start, (ids.len() - start) as u32, number)
-            }));
-            ranges.sort_unstable_by_key(|&(start, len, _)| &ids[start..start + len as usize]);
-            tied.iter_mut()
-                .zip(ranges.drain(..))
-                .for_each(|(like, (_, _, number))| like.1 = number);
+            sorter.sort(tied);
         }
         Self(RankedList::new(&likes))
     }

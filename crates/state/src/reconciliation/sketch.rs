@@ -23,7 +23,7 @@
 use std::ops::Range;
 
 use crate::state::State;
-use crate::state::entry_ref::EntryRef;
+use crate::state::entry_ref::{EntryRef, EntryRefs};
 use crate::storage::posts::Posts;
 use crate::storage::slot::PostRef;
 use crate::store::scan::{BLOCK_ENTRIES, Numbered, Scan};
@@ -71,7 +71,7 @@ impl SlotReader {
 pub struct Sketch {
     salt: u64,
     /// The entries, and the element of each one at the same index.
-    entries: Vec<EntryRef>,
+    entries: EntryRefs,
     elements: Vec<u64>,
     block: Vec<Numbered>,
     /// The size of the last attempt, in symbols.
@@ -119,7 +119,7 @@ impl Sketch {
             users.hash_entries(block, &mut self.elements);
             let reference =
                 |entry: &Numbered| EntryRef::new(PostRef::new(*slot, entry.post), entry.user);
-            self.entries.extend(self.block.iter().map(reference));
+            self.block.iter().for_each(|entry| self.entries.push(reference(entry)));
         }
         // So far the new numbers are plain hashes. The salt and the checksum make elements of them.
         for hash in &mut self.elements[before..] {
@@ -130,8 +130,8 @@ impl Sketch {
 
     /// The entries that were read.
     #[must_use]
-    pub fn entries(&self) -> &[EntryRef] {
-        &self.entries
+    pub fn entries(&self) -> impl ExactSizeIterator<Item = EntryRef> {
+        (0..self.elements.len()).map(|index| self.entries.get(index))
     }
 
     /// The size, in symbols, that is likely to reveal this many differences.
@@ -189,10 +189,11 @@ impl Sketch {
         for (word, bit) in halves.iter().copied().map(place) {
             filter[word] |= bit;
         }
-        let is_wanted = |&(element, _): &(u64, EntryRef)| {
+        let is_wanted = |&(_, element): &(usize, u64)| {
             let (word, bit) = place(element as u32);
             filter[word] & bit != 0 && halves.binary_search(&(element as u32)).is_ok()
         };
-        self.elements.iter().copied().zip(self.entries.iter().copied()).filter(is_wanted).collect()
+        let wanted = self.elements.iter().copied().enumerate().filter(is_wanted);
+        wanted.map(|(index, element)| (element, self.entries.get(index))).collect()
     }
 }

@@ -54,3 +54,31 @@ impl EntryRef {
         self.post.slot()
     }
 }
+
+/// A list of references that names a post only once for neighboring entries. An entry of a huge post takes four bytes.
+#[derive(Default)]
+pub(crate) struct EntryRefs {
+    users: Vec<u32>,
+    /// Each post, after the index of its first entry.
+    posts: Vec<(u32, PostRef)>,
+}
+
+impl EntryRefs {
+    pub(crate) fn reserve_exact(&mut self, entries: usize) {
+        self.users.reserve_exact(entries);
+    }
+
+    #[inline]
+    pub(crate) fn push(&mut self, entry: EntryRef) {
+        if self.posts.last().is_none_or(|&(_, post)| post != entry.post) {
+            self.posts.push((self.users.len() as u32, entry.post));
+        }
+        self.users.push(entry.user);
+    }
+
+    /// O(log posts).
+    pub(crate) fn get(&self, index: usize) -> EntryRef {
+        let posts_so_far = self.posts.partition_point(|&(first, _)| first as usize <= index);
+        EntryRef::new(self.posts[posts_so_far - 1].1, self.users[index])
+    }
+}

@@ -222,7 +222,8 @@ fn send_chunks(from: &State, to: &State) {
 
 fn send_deltas(from: &State, to: &State) {
     for slot in 0..SLOTS {
-        let entries = crate::sketches::sketch_of(from, [slot], Sketch::new(7)).entries().to_vec();
+        let entries =
+            crate::sketches::sketch_of(from, [slot], Sketch::new(7)).entries().collect::<Vec<_>>();
         assert_eq!(entries.len(), from.entries_in(slot));
         let delta = from.delta_of(&entries);
         assert_eq!(delta.len(), entries.len());

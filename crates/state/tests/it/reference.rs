@@ -234,7 +234,8 @@ fn run(mut state: State, reference: &mut Reference, step: &Step) -> State {
 }
 
 fn entry_refs(state: &State, slot: usize) -> Vec<EntryRef> {
-    let mut entries = crate::sketches::sketch_of(state, [slot], Sketch::new(7)).entries().to_vec();
+    let mut entries =
+        crate::sketches::sketch_of(state, [slot], Sketch::new(7)).entries().collect::<Vec<_>>();
     assert_eq!(entries.len(), state.entries_in(slot));
     entries.sort_unstable();
     entries
