@@ -13,7 +13,7 @@ use likewise_changes::request::Request;
 use likewise_node::node::RequestError;
 use likewise_replica::cluster::directory::Layout;
 use tokio::sync::SemaphorePermit;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until};
 
 use crate::api::Api;
 use crate::http::request::parameter::{Form, Parameter, query};
@@ -21,6 +21,10 @@ use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::limits::CONSUMERS_MAX;
 use crate::timestamp;
+
+/// A request that has to wait is answered no sooner than this after it came. A follower asks again at once, so at a steady
+/// trickle each like would otherwise get a page of its own, which costs more than the like. A change after a pause is not delayed.
+const WAIT_MIN: Duration = Duration::from_millis(50);
 
 pub(crate) const AFTER: Parameter = query(
     "after",
@@ -54,6 +58,7 @@ pub(crate) async fn read<'a, const N: usize>(
     let patience = duration(parameters, &PATIENCE, Duration::MAX, "a time such as 30s or 5m")?;
     let (patience, end) =
         (patience.unwrap_or(PATIENCE_DEFAULT), Instant::now() + wait.unwrap_or_default());
+    let earliest = end.min(Instant::now() + WAIT_MIN);
     let after = parameters.text(&AFTER).unwrap_or("start");
     let mut layout = api.node.layout();
     let mut cursor = cursor(api, &layout, after, wanted)?;
@@ -95,6 +100,7 @@ pub(crate) async fn read<'a, const N: usize>(
         // A request that only waits must not keep other consumers from reading their pages.
         drop(permit);
         api.node.wait_after(&layout, &page, left).await;
+        sleep_until(earliest).await;
         permit = api.consumers.acquire().await.expect("the semaphore is never closed");
         if api.node.is_draining() {
             return Ok((page, unavailable, permit));
