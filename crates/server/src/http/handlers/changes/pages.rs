@@ -26,6 +26,25 @@ use crate::timestamp;
 /// trickle each like would otherwise get a page of its own, which costs more than the like. A change after a pause is not delayed.
 const WAIT_MIN: Duration = Duration::from_millis(50);
 
+/// The times between which a request that has found no change is answered.
+struct Wait {
+    earliest: Instant,
+    end: Instant,
+}
+
+impl Wait {
+    fn begin(time: Duration) -> Self {
+        let now = Instant::now();
+        Self { earliest: now + time.min(WAIT_MIN), end: now + time }
+    }
+
+    /// Waits for a change, and then for the rest of [`WAIT_MIN`].
+    async fn until(&self, change: impl Future<Output = ()>) {
+        change.await;
+        sleep_until(self.earliest).await;
+    }
+}
+
 pub(crate) const AFTER: Parameter = query(
     "after",
     Form::Text,
@@ -56,9 +75,8 @@ pub(crate) async fn read<'a, const N: usize>(
     let limit = parameters.limit_up_to(LIMIT_DEFAULT as usize, LIMIT_MAX as usize)? as u32;
     let wait = duration(parameters, &WAIT, WAIT_MAX, "a time of at most 30s, such as 10s")?;
     let patience = duration(parameters, &PATIENCE, Duration::MAX, "a time such as 30s or 5m")?;
-    let (patience, end) =
-        (patience.unwrap_or(PATIENCE_DEFAULT), Instant::now() + wait.unwrap_or_default());
-    let earliest = end.min(Instant::now() + WAIT_MIN);
+    let patience = patience.unwrap_or(PATIENCE_DEFAULT);
+    let wait = Wait::begin(wait.unwrap_or_default());
     let after = parameters.text(&AFTER).unwrap_or("start");
     let mut layout = api.node.layout();
     let mut cursor = cursor(api, &layout, after, wanted)?;
@@ -88,7 +106,7 @@ pub(crate) async fn read<'a, const N: usize>(
             // The cursor has no position in that shard yet. The consumer would miss all changes until the shard answers.
             return Err(RequestError::ShardUnreachable(shard).into());
         }
-        let left = end.saturating_duration_since(Instant::now());
+        let left = wait.end.saturating_duration_since(Instant::now());
         // A request with `after=now` never waits, because its consumer has no cursor yet. If this node failed during the
         // wait, the consumer would begin at a later `now`, and miss the changes in between.
         if !page.is_idle() || left.is_zero() || after == "now" {
@@ -99,8 +117,7 @@ pub(crate) async fn read<'a, const N: usize>(
         };
         // A request that only waits must not keep other consumers from reading their pages.
         drop(permit);
-        api.node.wait_after(&layout, &page, left).await;
-        sleep_until(earliest).await;
+        wait.until(api.node.wait_after(&layout, &page, left)).await;
         permit = api.consumers.acquire().await.expect("the semaphore is never closed");
         if api.node.is_draining() {
             return Ok((page, unavailable, permit));
@@ -149,4 +166,19 @@ fn duration<const N: usize>(
         time.ok_or_else(|| parameter.invalid(text, valid))
     };
     parameters.text(parameter).map(parse).transpose()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_change_right_after_the_request_waits_for_further_changes() {
+        for millis in [[30_000, 5, 50], [30_000, 51, 51], [30_000, 900, 900], [20, 5, 20]] {
+            let [wait, change, answer] = millis.map(Duration::from_millis);
+            let began = Instant::now();
+            Wait::begin(wait).until(tokio::time::sleep(change)).await;
+            assert_eq!(began.elapsed(), answer, "{millis:?}");
+        }
+    }
 }
