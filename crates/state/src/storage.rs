@@ -6,7 +6,7 @@
 //! | [`short_id`], `ids` | ids as names of records |
 //! | `names`, `bag` | users and folders, each with the posts that use it |
 //! | [`slot`], `posts`, `kinds` | the posts of a 1,024th of the state, each with its kinds |
-//! | `likers`, `gaps`, `large`, `time_column` | the entries of a post: packed into its record, or apart if they are many |
+//! | `likers`, `gaps`, `large`, `section`, `time_column` | the entries of a post: packed into its record, or apart if they are many |
 //! | `recent_times`, `ranked_list` | the recent times of a very popular post, in order |
 //! | `holds`, `listed` | ids that have to stay because they are being read |
 //! | `user_floors`, `clean_snapshots` | users who were cleared or erased |

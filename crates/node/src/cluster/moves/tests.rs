@@ -116,9 +116,15 @@ fn the_reserve_of_a_popular_post_moves_with_it_also_from_a_node_that_tells_no_fo
     let is_in_b =
         |post: &String| slots.contains(state.slot(Like::new(post, "like", "ann").unwrap().post));
     let post = (0..).map(|n| format!("viral-{n}")).find(is_in_b).unwrap();
-    let likes = Vec::from_iter((0..100_000).map(|user| (post.clone(), user.to_string())));
-    // Together the nodes use 38 of 64 MiB, but unpacking the post needs more than 100.
-    let mut survey = two_shards(20, &likes);
+    let slot = state.slot(Like::new(&post, "like", "ann").unwrap().post);
+    // Together the nodes use at most 40 of 128 MiB, but the reserve for the post is over 100 MiB.
+    let likes = 2_300_000;
+    let mut survey = two_shards(20, &[(post, "ann".to_owned())]);
+    let source = &mut survey.nodes[1];
+    source.inventory.as_mut().unwrap().footprint.slots[slot].likes = likes;
+    let report = source.report.as_mut().unwrap();
+    report.entries[slot] = likes;
+    report.memory = Some((20 * MIB, Load::of(20 * MIB, [likes].into_iter()).capacity(MEMORY_MAX)));
     for _ in 0..2 {
         let refusal = close_b(&survey).unwrap_err();
         assert!(matches!(refusal, ChangeError::NoRoom { has_popular_post: true, .. }), "{refusal}");
