@@ -15,7 +15,7 @@ use std::num::NonZeroUsize;
 
 use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::{DecodeError, Format};
-use likewise_state::image::{self, ImageLoader};
+use likewise_state::image::{self, ImageLoader, ImageWriter};
 use likewise_state::mistake;
 use likewise_state::state::State;
 use likewise_state::table_key::TableKey;
@@ -189,20 +189,18 @@ impl<D: Disk> SnapshotJob<D> {
         out.block.extend_from_slice(&header.encode(&SNAPSHOT));
         let (mut chunks, mut bytes) = (0u64, 0u64);
         let mut image = image::write(state);
-        while let Some(chunk) = image.next_part() {
+        while let Some(piece) = image.next_piece() {
             if !go_on() {
                 return Err(JournalError::Interrupted { file: name.to_owned() });
             }
-            assert!(
-                chunk.len() <= CHUNK_BYTES_MAX,
-                "a slot with so many likes doesn't fit into a snapshot"
-            );
-            let sum = checksum(self.number, chunks, chunk);
-            out.put(&(chunk.len() as u32).to_le_bytes()).map_err(failed)?;
-            out.put(&sum.to_le_bytes()).map_err(failed)?;
-            out.put(chunk).map_err(failed)?;
+            let len = if piece.ends_part {
+                out.put_chunk(self.number, chunks, piece.bytes)
+            } else {
+                let first = piece.bytes.to_vec();
+                out.put_chunk_in_pieces(self.number, chunks, &first, &mut image)
+            };
+            bytes += len.map_err(failed)? as u64;
             chunks += 1;
-            bytes += chunk.len() as u64;
         }
         drop(image);
         let totals = [chunks.to_le_bytes(), bytes.to_le_bytes()].concat();
@@ -219,8 +217,16 @@ impl<D: Disk> SnapshotJob<D> {
 }
 
 pub(crate) fn checksum(number: u64, index: u64, chunk: &[u8]) -> u32 {
-    let header = [number.to_le_bytes(), index.to_le_bytes(), (chunk.len() as u64).to_le_bytes()];
-    crc32c::crc32c_append(crc32c::crc32c(header.as_flattened()), chunk)
+    crc32c::crc32c_append(checksum_before_chunk(number, index, chunk.len()), chunk)
+}
+
+fn checksum_before_chunk(number: u64, index: u64, len: usize) -> u32 {
+    crc32c::crc32c([number, index, len as u64].map(u64::to_le_bytes).as_flattened())
+}
+
+fn chunk_header(len: usize, sum: u32) -> Vec<u8> {
+    assert!(len <= CHUNK_BYTES_MAX, "a slot with so many likes doesn't fit into a snapshot");
+    [(len as u32).to_le_bytes(), sum.to_le_bytes()].concat()
 }
 
 struct Output<'a, F> {
@@ -231,9 +237,50 @@ struct Output<'a, F> {
 }
 
 impl<F: DiskFile> Output<'_, F> {
+    /// Writes the chunk with this index of the snapshot with this number. Returns the length of the chunk.
+    fn put_chunk(&mut self, number: u64, index: u64, chunk: &[u8]) -> std::io::Result<usize> {
+        self.put(&chunk_header(chunk.len(), checksum(number, index, chunk)))?;
+        self.put(chunk)?;
+        Ok(chunk.len())
+    }
+
+    /// Like [`Self::put_chunk`], for a chunk whose pieces after the first are still in the image. The length and the
+    /// checksum are known only at the end, so the header of the chunk is filled in last.
+    fn put_chunk_in_pieces(
+        &mut self,
+        number: u64,
+        index: u64,
+        first: &[u8],
+        image: &mut ImageWriter<'_>,
+    ) -> std::io::Result<usize> {
+        let header_offset = self.written + self.block.len() as u64;
+        self.put(&[0; CHUNK_HEADER_BYTES])?;
+        self.put(first)?;
+        let mut len = first.len();
+        let mut sum = crc32c::crc32c(first);
+        while let Some(piece) = image.next_piece() {
+            self.put(piece.bytes)?;
+            len += piece.bytes.len();
+            sum = crc32c::crc32c_append(sum, piece.bytes);
+            if piece.ends_part {
+                break;
+            }
+        }
+        self.flush()?;
+        let sum = crc32c::crc32c_combine(checksum_before_chunk(number, index, len), sum, len);
+        self.file.write_at(header_offset, &chunk_header(len, sum))?;
+        Ok(len)
+    }
+
     fn put(&mut self, bytes: &[u8]) -> std::io::Result<()> {
-        self.block.extend_from_slice(bytes);
-        if self.block.len() >= BLOCK_BYTES { self.flush() } else { Ok(()) }
+        // The buffer must not grow to the size of a slot with a huge post.
+        for block in bytes.chunks(BLOCK_BYTES) {
+            self.block.extend_from_slice(block);
+            if self.block.len() >= BLOCK_BYTES {
+                self.flush()?;
+            }
+        }
+        Ok(())
     }
 
     fn flush(&mut self) -> std::io::Result<()> {

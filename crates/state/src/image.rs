@@ -21,10 +21,13 @@
 //! The group of a user depends on the table key, so a node keeps the key of its image. If the key of digests has changed, or
 //! the state has another table key, the likes are merged one by one.
 
+use std::ops::Range;
+
 use parking_lot::MutexGuard;
 
 use crate::encoding::codec::{DecodeCause, DecodeError, Reader, put_varint};
 use crate::state::State;
+use crate::state::entries::USER_FLOORS_PER_PAGE;
 use crate::storage::holds::Hold;
 use crate::storage::names::GROUPS;
 use crate::storage::posts::Posts;
@@ -128,12 +131,24 @@ fn note_changes(state: &State, is_on: bool) {
     }
 }
 
+/// Some bytes of a part, and never none. The parts about the floors of users come in pieces, because their text takes more
+/// memory than the floors do.
+#[derive(Clone, Copy, Debug)]
+pub struct Piece<'a> {
+    /// The bytes.
+    pub bytes: &'a [u8],
+    /// Whether these are the last bytes of their part.
+    pub ends_part: bool,
+}
+
 /// The parts of an image, without empty ones. As an iterator, it returns copies of them.
 pub struct ImageWriter<'a> {
     state: &'a State,
     /// A slot that was written can refer to ids that nothing uses any more.
     holds: Vec<Hold>,
     parts: std::vec::IntoIter<ImagePart>,
+    /// A part that has further pieces, and the numbers of the floors for them.
+    unfinished: Option<(ImagePart, Range<usize>)>,
     used: PrefixSet,
     /// The buffers for a slot and for a part. The allocator would get large ones from the system anew for each part, which takes
     /// longer than filling them.
@@ -158,7 +173,7 @@ impl<'a> ImageWriter<'a> {
             [&ids.erased_users, &ids.idle_users, &ids.idle_posts].map(|holds| holds.hold()).into();
         note_changes(state, true);
         let (parts, posts, bytes) = (parts.into_iter(), Posts::default(), Vec::new());
-        Self { state, holds, parts, used: 0, posts, bytes, _alone: alone }
+        Self { state, holds, parts, unfinished: None, used: 0, posts, bytes, _alone: alone }
     }
 
     /// About how much of the image has been written, in percent. Posts and users take about half of the bytes each.
@@ -172,17 +187,45 @@ impl<'a> ImageWriter<'a> {
         }
     }
 
-    /// The next part, or `None` at the end.
+    /// The next part as a whole, or `None` at the end.
     pub fn next_part(&mut self) -> Option<&[u8]> {
-        loop {
-            let part = self.parts.next()?;
-            if self.write(part) {
-                return Some(&self.bytes);
+        self.next_piece()?;
+        while let Some((part, floors)) = self.unfinished.take() {
+            self.append_page(part, floors);
+        }
+        Some(&self.bytes)
+    }
+
+    /// The next piece, or `None` at the end.
+    pub fn next_piece(&mut self) -> Option<Piece<'_>> {
+        if let Some((part, floors)) = self.unfinished.take() {
+            self.bytes.clear();
+            self.append_page(part, floors);
+        } else {
+            let mut part = self.parts.next()?;
+            while !self.write(part) {
+                part = self.parts.next()?;
             }
+        }
+        Some(Piece { bytes: &self.bytes, ends_part: self.unfinished.is_none() })
+    }
+
+    /// Appends what a part says about the first page of these floors of users, and notes the other floors as unfinished.
+    fn append_page(&mut self, part: ImagePart, floors: Range<usize>) {
+        let page = floors.start..floors.end.min(floors.start + USER_FLOORS_PER_PAGE);
+        self.unfinished = (page.end < floors.end).then_some((part, page.end..floors.end));
+        if part == ImagePart::CleanSnapshots {
+            for &snapshot in &self.state.user_floors.read().clean.of_floors[page] {
+                put_varint(&mut self.bytes, snapshot);
+            }
+        } else if !page.is_empty() {
+            let delta = self.state.some_user_floors(page.start as u32, page.len());
+            // All pages together are one delta, so only the first page keeps the byte with the version.
+            self.bytes.extend_from_slice(&delta.as_bytes()[usize::from(page.start > 0)..]);
         }
     }
 
-    /// Writes a part into the buffer, and returns whether the part has any content.
+    /// Writes the first piece of a part into the buffer, and returns whether the part has any content.
     fn write(&mut self, part: ImagePart) -> bool {
         let (State { store, keys, user_floors, .. }, bytes) = (self.state, &mut self.bytes);
         bytes.clear();
@@ -203,18 +246,13 @@ impl<'a> ImageWriter<'a> {
             ImagePart::Users(group) => names::write(&store.ids.users, group, &mut self.used, bytes),
             ImagePart::Folders(group) => names::write(&store.ids.folders, group, &mut 0, bytes),
             ImagePart::Prefixes => store.ids.prefixes.write(self.used, bytes),
-            ImagePart::UserFloors => {
-                let delta = self.state.some_user_floors(0, usize::MAX);
-                bytes.extend_from_slice(if delta.is_empty() { &[] } else { delta.as_bytes() });
-            }
-            ImagePart::CleanSnapshots => {
-                for &snapshot in &user_floors.read().clean.of_floors {
-                    put_varint(bytes, snapshot);
-                }
+            ImagePart::UserFloors | ImagePart::CleanSnapshots => {
+                let floors = 0..user_floors.read().len();
+                self.append_page(part, floors);
             }
             ImagePart::OlderPosts(_) | ImagePart::OlderLinks(_) | ImagePart::OlderUsers(_) => {}
         }
-        bytes.len() > head
+        self.bytes.len() > head
     }
 }
 

@@ -4,6 +4,8 @@ use likewise_journal::disk::Disk;
 use likewise_journal::disk::memory::{Faults, MemoryDisk};
 use likewise_journal::error::JournalError;
 use likewise_journal::journal::{Journal, Options};
+use likewise_state::floor::{Floor, FloorChange};
+use likewise_state::id::UserId;
 
 use crate::{
     assert_holds_exactly, commit, names, open, options, state, take_snapshot, with_snapshots,
@@ -160,4 +162,19 @@ fn an_older_snapshot_that_begins_after_the_newest_is_ignored() {
     for _ in 0..2 {
         assert_holds_exactly(&open(&disk).unwrap().1, 210);
     }
+}
+
+#[test]
+fn a_snapshot_has_the_erased_users_of_many_pages() {
+    let disk = MemoryDisk::default();
+    let (mut journal, state, _) = open(&disk).unwrap();
+    commit(&mut journal, &state, 0..10);
+    for number in 0..20_000 {
+        let user = format!("erased-{number}");
+        state.change_floor(Floor::User(UserId::new(&user).unwrap()), FloorChange::Close, 1);
+    }
+    take_snapshot(&mut journal, &state);
+    let (_, recovered, recovery) = open(&disk).unwrap();
+    assert_eq!(recovery.snapshot_entries, 20_010);
+    assert_eq!(recovered.root_digest(), state.root_digest());
 }

@@ -17,6 +17,9 @@ use crate::storage::slot::{PostRef, Slots};
 use crate::store::scan::{Scan, UsersOfBlock};
 use crate::store::{KIND_FLOOR, POST_FLOOR, floor_entries, floor_of};
 
+/// The floors of users on one page. Such a page has about 75 kB.
+pub(crate) const USER_FLOORS_PER_PAGE: usize = 1_024;
+
 /// Where a page of entries begins. It is only valid in the process that returned it: see [`State::instance_id`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Position {
@@ -85,7 +88,7 @@ impl State {
         slot: usize,
         mut visit: impl FnMut(Entry<'_>, Value) -> ControlFlow<B>,
     ) -> ControlFlow<B> {
-        for (pseudonym, floor) in self.copy_user_floors(slot) {
+        for (pseudonym, floor) in self.user_floors_of_slot(slot) {
             pseudonym.with_entry(None, |entry| visit(entry, floor.into()))?;
         }
         let first = Position::start_of(slot);
@@ -186,7 +189,7 @@ impl State {
     #[must_use]
     pub fn floors(&self, slot: usize) -> Delta {
         let mut floors = Delta::default();
-        for (pseudonym, length) in self.copy_user_floors(slot) {
+        for (pseudonym, length) in self.user_floors_of_slot(slot) {
             pseudonym.with_entry(None, |entry| floors.push(entry, length));
         }
         let first = Position::start_of(slot);
@@ -261,12 +264,21 @@ impl State {
     /// Up to `max` floors of users, after the first `skipped`. They keep their order as long as the process runs.
     #[must_use]
     pub fn some_user_floors(&self, skipped: u32, max: usize) -> Delta {
-        let (floors, mut delta) = (self.user_floors.read(), Delta::default());
-        for number in (skipped..floors.len() as u32).take(max) {
-            let (pseudonym, floor) = floors.get(number);
+        let mut delta = Delta::default();
+        let end = self.user_floors.read().len() as u32;
+        for number in (skipped..end).take(max) {
+            let (pseudonym, floor) = self.user_floors.read().get(number);
             pseudonym.with_entry(None, |entry| delta.push(entry, floor));
         }
         delta
+    }
+
+    /// The floors of all users who have one now, page by page.
+    pub fn pages_of_user_floors(&self) -> impl Iterator<Item = Delta> {
+        let end = self.user_floors.read().len() as u32;
+        (0..end)
+            .step_by(USER_FLOORS_PER_PAGE)
+            .map(|first| self.some_user_floors(first, USER_FLOORS_PER_PAGE))
     }
 
     /// References to the floors of all users.

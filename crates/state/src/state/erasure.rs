@@ -193,9 +193,12 @@ impl State {
         if slot == USER_FLOORS_SLOT { self.user_floors.read().len() } else { 0 }
     }
 
-    /// A copy of the floors of users among the entries of a slot.
-    pub(crate) fn copy_user_floors(&self, slot: usize) -> Vec<(Pseudonym, CausalLength)> {
-        if slot == USER_FLOORS_SLOT { self.user_floors.read().iter().collect() } else { Vec::new() }
+    /// The floors of users among the entries of a slot. No lock is held between two of them.
+    pub(crate) fn user_floors_of_slot(
+        &self,
+        slot: usize,
+    ) -> impl Iterator<Item = (Pseudonym, CausalLength)> {
+        (0..self.user_floors_in(slot) as u32).map(|number| self.user_floors.read().get(number))
     }
 
     /// The highest position of a user's entries, if that is at least `least`. It skips the slots that have no such entry.

@@ -154,8 +154,9 @@ fn produce(
     // The floors are written a second time, at the end. A post or a user may have been deleted after the first pass has
     // written their likes, and without the floor a restore would bring these likes back.
     for wanted in [WantedEntries::Everything, WantedEntries::Floors] {
-        let floors = api.node.state().some_user_floors(0, usize::MAX);
-        writer.push_all(&floors).try_for_each(send)?;
+        for floors in api.node.state().pages_of_user_floors() {
+            writer.push_all(&floors).try_for_each(send)?;
+        }
         let mut pages = api.node.entries(wanted);
         while let Some(page) = Handle::current().block_on(pages.next()).map_err(Stopped::Missing)? {
             writer.push_all(&page).try_for_each(send)?;
