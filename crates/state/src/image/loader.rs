@@ -11,6 +11,7 @@ use crate::algebra::entry::Entry;
 use crate::algebra::floor::Floor;
 use crate::encoding::codec::{DecodeCause, DecodeError, Format, Reader};
 use crate::encoding::delta::Delta;
+use crate::indexes::scopes::is_left_out;
 use crate::reconciliation::chunk::{ChunkLoader, ChunkWriter};
 use crate::state::{Keys, State, Totals};
 use crate::storage::names::{GROUPS, number_of};
@@ -166,6 +167,8 @@ impl LoadedImage<'_> {
         let ImageLoader { state, other, found, .. } = self.loader;
         if let Some(other) = other {
             move_entries(&other, state);
+        } else {
+            set_deleted_posts_aside(&state.store);
         }
         let (found, mut floors) = (found.into_inner(), state.user_floors.write());
         for ((entry, _), snapshot) in found.user_floors.entries().zip(found.clean_snapshots) {
@@ -201,6 +204,23 @@ fn link_folders(store: &Store, group: usize, Unchecked { changed, .. }: Unchecke
         text.clear();
         if !ids.folders.remove_unused(folder) && ids.append_folder(folder, &mut text).is_some() {
             store.scopes.add(ids, &String::from_utf8_lossy(&text), folder);
+        }
+    }
+}
+
+/// An image does not tell which links of a folder were set aside.
+fn set_deleted_posts_aside(store: &Store) {
+    for (slot, lock) in store.slots.iter().enumerate() {
+        let Slot { posts, totals, .. } = &*lock.read();
+        if totals.floors == 0 {
+            continue;
+        }
+        for number in 0..posts.end() {
+            if let Some((Name::Post(Some(folder), _), likers)) = posts.get(number)
+                && is_left_out(likers.floors())
+            {
+                store.ids.folders.set_aside(folder, PostRef::new(slot, number).to_link());
+            }
         }
     }
 }

@@ -1,5 +1,10 @@
 //! The folders within each folder, to find the posts whose ids begin with a prefix.
+//!
+//! A deleted post keeps its record permanently, for its floor. Its folder [sets the link aside](crate::storage::names), so
+//! that the post is not found here.
 
+use crate::algebra::floor::Floors;
+use crate::algebra::generation::LIKE_MAX;
 use crate::storage::ids::{Ids, folder_ends};
 use crate::storage::names::Names;
 use crate::storage::slot::PostRef;
@@ -11,6 +16,12 @@ pub(crate) struct Scopes(Names);
 /// The shorter folders that contain one.
 fn around(folder: &str) -> impl Iterator<Item = &str> {
     folder_ends(folder.as_bytes()).filter(|&len| len < folder.len()).map(|len| &folder[..len])
+}
+
+/// Whether a post with these floors can have no like until its floor rises. A closed floor is not enough, because a like
+/// can beat a deletion that [follows the clock](crate::algebra::floor::Rule::Clock).
+pub(crate) const fn is_left_out(floors: Floors) -> bool {
+    floors.post.parts().position > LIKE_MAX
 }
 
 impl Scopes {
@@ -32,8 +43,8 @@ impl Scopes {
         }
     }
 
-    /// The default kinds of some posts, which include all whose ids are longer than `prefix` and begin with it. `None` if the
-    /// prefix has no `/`, or if they are more than `max`. O(the posts), or at most O(`max`).
+    /// The default kinds of some posts, which include all liked posts whose ids are longer than `prefix` and begin with it.
+    /// `None` if the prefix has no `/`, or if they are more than `max`. O(the posts), or at most O(`max`).
     pub(crate) fn posts(&self, ids: &Ids, prefix: &str, max: usize) -> Option<Vec<PostRef>> {
         let key = ids.folder_key(&prefix[..folder_ends(prefix.as_bytes()).last()?]);
         let mut folders = match self.0.find(&key) {

@@ -163,7 +163,8 @@ impl State {
         posts * POST_WORK
     }
 
-    /// The default kinds of some posts, which include all with a prefix. `None` if it has no `/`, or if they are more than `max`.
+    /// The default kinds of some posts, which include all liked posts with a prefix.
+    /// `None` if it has no `/`, or if they are more than `max`.
     pub(super) fn posts_in(&self, prefix: &str, max: usize) -> Option<Vec<PostRef>> {
         let store = &self.store;
         let mut posts = store.scopes.posts(&store.ids, prefix, max)?;

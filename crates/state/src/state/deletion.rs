@@ -138,7 +138,7 @@ impl State {
         let known = || {
             let covered = number.iter().chain(&others).map(|&number| writer.posts().likers(number));
             let of_floors = own.max(floors.post).parts().position;
-            let position = covered.map(highest_position).fold(of_floors, u64::max);
+            let position = covered.map(Likers::highest_position).fold(of_floors, u64::max);
             Known { present: floors.post, position }
         };
         // Floors merge by the maximum, like all lengths. So an old floor that arrives late changes nothing.
@@ -172,15 +172,4 @@ impl State {
         let entry = EntryRef::new(holder.at, if is_of_post { POST_FLOOR } else { KIND_FLOOR });
         Raised { after: to.into(), entry: Some(entry), ..Raised::unchanged(own.into(), 0) }
     }
-}
-
-/// The highest position of the entries and floors of one kind of a post. O(entries that have changed more than once).
-fn highest_position(likers: Likers<'_>) -> u64 {
-    let first = if likers.count() > 0 { CausalLength::LIKED_ONCE } else { CausalLength::UNTOUCHED };
-    let mut highest = first.plus_floor(likers.base()).parts().position;
-    likers.changed(|length| {
-        highest = highest.max(length.parts().position);
-        false
-    });
-    highest
 }

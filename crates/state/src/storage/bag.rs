@@ -50,16 +50,17 @@ impl Bag {
         self.len += 1;
     }
 
-    /// Removes a number once, if it is there.
-    pub(super) fn remove(&mut self, number: u64) {
+    /// Removes a number once. Returns whether it was there.
+    pub(super) fn remove(&mut self, number: u64) -> bool {
         let at = self.list_of(number);
-        let Some(list) = self.lists.get_mut(at) else { return };
-        let Some(range) = find(list, number) else { return };
+        let Some(list) = self.lists.get_mut(at) else { return false };
+        let Some(range) = find(list, number) else { return false };
         list.drain(range);
         if list.len() < list.capacity() / 2 {
             list.shrink_to_fit();
         }
         self.len -= 1;
+        true
     }
 
     /// Returns the memory that removed numbers have left.

@@ -187,16 +187,46 @@ impl<'a> Likers<'a> {
         entries
     }
 
-    /// The entries that have changed more than once since the floors and whose length `is_wanted`. O(those that have).
-    pub(crate) fn changed(self, mut is_wanted: impl FnMut(CausalLength) -> bool) -> Vec<UserEntry> {
+    /// The highest position of the floors and entries. In a large post, an entry that was erased may still count.
+    pub(crate) fn highest_position(self) -> u64 {
         let base = self.base();
+        let position = |stored: CausalLength| stored.plus_floor(base).parts().position;
+        let first =
+            if self.count() > 0 { CausalLength::LIKED_ONCE } else { CausalLength::UNTOUCHED };
+        let mut highest = position(first);
+        let Some(large) = self.large else {
+            return gaps::entries(self.list())
+                .map(|(_, value)| position(value.length()))
+                .fold(highest, u64::max);
+        };
+        for Section { longer, longest, .. } in large.sections() {
+            // The greatest length has the highest position only within one generation.
+            highest = if longest.plus_floor(base).has_later_generation_than(base) {
+                longer.values().copied().map(position).fold(highest, u64::max)
+            } else {
+                highest.max(position(*longest))
+            };
+        }
+        highest
+    }
+
+    /// The entries that have changed more than once since the floors, and whose length is above `floor` and `is_wanted`.
+    /// It skips the sections that have no entry above `floor`.
+    pub(crate) fn changed_above(
+        self,
+        floor: CausalLength,
+        is_wanted: impl Fn(CausalLength) -> bool,
+    ) -> Vec<UserEntry> {
+        let base = self.base();
+        let is_wanted = |length| length > floor && is_wanted(length);
         let Some(large) = self.large else {
             let first = CausalLength::LIKED_ONCE.plus_floor(base);
             let mut entries = self.entries();
             entries.retain(|(_, value)| value.length() > first && is_wanted(value.length()));
             return entries;
         };
-        let longer = large.sections().flat_map(|section| &section.longer);
+        let sections = large.sections().filter(|section| section.longest.plus_floor(base) > floor);
+        let longer = sections.flat_map(|section| &section.longer);
         let wanted = longer.filter(|(_, length)| is_wanted(length.plus_floor(base)));
         wanted.filter_map(|(&user, _)| Some((user, self.get(user)?))).collect()
     }

@@ -4,6 +4,9 @@
 //! both the way back from the name, and the count that tells when it can be removed. A few links are the body of the name's
 //! record, and more are in a [`Bag`].
 //!
+//! A link in a bag can be *set aside*. Such a link still keeps its name, and images have it, but it is neither listed nor
+//! counted. So the deleted posts of a folder cost its readers nothing.
+//!
 //! There are 64 groups with a lock each. The number of a name is its position in its group times 64, plus the group.
 
 use std::collections::BTreeMap;
@@ -39,6 +42,8 @@ pub(crate) struct Names {
 struct Group {
     table: Table,
     bags: BTreeMap<u32, Bag>,
+    /// The links that were set aside. No bag in this map is empty.
+    aside: BTreeMap<u32, Bag>,
     /// The links that came or went while an image is written, each after the position of its name.
     changes: Option<Vec<(u32, u64)>>,
 }
@@ -192,7 +197,7 @@ impl Names {
     /// Removes a link once. Returns the name, and whether it has no links now. O(1).
     pub(crate) fn unlink(&self, number: u32, link: u64) -> (Named, bool) {
         let (group, position) = place_of(number);
-        let Group { table, bags, changes } = &mut *self.groups[group].write();
+        let Group { table, bags, changes, .. } = &mut *self.groups[group].write();
         changes.iter_mut().for_each(|changes| changes.push((position, link)));
         let (has_many, is_unused) = match table.records.get(position) {
             None => (false, false),
@@ -209,6 +214,29 @@ impl Names {
             }
         };
         (Named { number, has_many }, is_unused)
+    }
+
+    /// Sets a link aside, unless its name has only a few links. Call [`Self::put_back`] before removing the link. O(1).
+    pub(crate) fn set_aside(&self, number: u32, link: u64) {
+        let (group, position) = place_of(number);
+        let Group { bags, aside, .. } = &mut *self.groups[group].write();
+        let Some(bag) = bags.get_mut(&position) else { return };
+        if bag.remove(link) {
+            aside.entry(position).or_default().insert(link);
+        }
+    }
+
+    /// Lists a link again, if it was set aside. O(1).
+    pub(crate) fn put_back(&self, number: u32, link: u64) {
+        let (group, position) = place_of(number);
+        let Group { bags, aside, .. } = &mut *self.groups[group].write();
+        let Some(bag) = aside.get_mut(&position) else { return };
+        if bag.remove(link) {
+            bags.entry(position).or_default().insert(link);
+        }
+        if bag.len() == 0 {
+            aside.remove(&position);
+        }
     }
 
     /// How many links a name has. O(1).
@@ -238,8 +266,9 @@ impl Names {
     pub(crate) fn remove_if(&self, number: u32, agrees: impl FnOnce(bool) -> bool) -> bool {
         let (group, position) = place_of(number);
         let mut group = self.groups[group].write();
-        let is_removed =
-            group.links_len(position) == Some(0) && agrees(group.table.is_short_of_numbers());
+        let is_removed = group.links_len(position) == Some(0)
+            && !group.aside.contains_key(&position)
+            && agrees(group.table.is_short_of_numbers());
         if is_removed {
             group.bags.remove(&position);
             group.table.remove(&self.key, position);
@@ -276,7 +305,11 @@ impl Names {
         for position in positions {
             match group.table.records.get(position) {
                 Some(record) if is_in_bag(record) => {
-                    visit(record.name, &group.bags[&position].to_list())
+                    let mut links = group.bags[&position].to_list();
+                    if let Some(aside) = group.aside.get(&position) {
+                        links.append(&mut aside.to_list());
+                    }
+                    visit(record.name, &links);
                 }
                 Some(Record { name, body }) => visit(name, body),
                 None => visit(&[], &[]),
@@ -287,7 +320,7 @@ impl Names {
     pub(crate) fn set_group(&self, group: usize, GroupBuilder { mut records, bags }: GroupBuilder) {
         records.expect(0, || 0);
         *self.groups[group].write() =
-            Group { table: Table::of(records, &self.key), bags, changes: None };
+            Group { table: Table::of(records, &self.key), bags, ..Group::default() };
     }
 
     /// Calls `read` with the index and the name of each of these numbers, in no order, unless the name was removed.

@@ -26,6 +26,8 @@ pub(super) struct Section {
     recent: RecentTimes,
     /// The lengths of 2 and more, including those of users who have removed their like.
     pub(super) longer: BTreeMap<u32, CausalLength>,
+    /// No length in `longer` is greater.
+    pub(super) longest: CausalLength,
     pub(super) likes: u64,
     pub(super) entries: u64,
 }
@@ -49,6 +51,7 @@ impl Section {
         let users = RoaringBitmap::from_sorted_iter(users).expect("the entries are sorted");
         let (likes, times) = (users.len(), TimeColumn::new(&users, times.into_iter()));
         let mut section = Self { users, times, likes, entries: len, ..Self::default() };
+        section.longest = longer.iter().map(|&(_, length)| length).max().unwrap_or_default();
         section.longer.extend(longer);
         section
     }
@@ -89,6 +92,7 @@ impl Section {
         }
         if value.length() > CausalLength::LIKED_ONCE {
             self.longer.insert(user, value.length());
+            self.longest = self.longest.max(value.length());
         }
         self.entries += 1;
     }

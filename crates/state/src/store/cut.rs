@@ -28,9 +28,7 @@ impl Cut {
 
     /// The entries that were cut although their length is above the floor: those of reopened users.
     pub(crate) fn above_floor(&self) -> Vec<UserEntry> {
-        self.taken
-            .likers()
-            .changed(|length| length > self.floor && !Self::keeps(self.floor, length))
+        self.taken.likers().changed_above(self.floor, |length| !Self::keeps(self.floor, length))
     }
 
     pub(crate) fn len(&self) -> u64 {

@@ -8,6 +8,7 @@ use crate::algebra::length::CausalLength;
 use crate::algebra::value::{Time, Value};
 use crate::encoding::digest::{Digests, PostHasher};
 use crate::indexes::bounds::{Bound, kind_bits};
+use crate::indexes::scopes::is_left_out;
 use crate::indexes::totals::SlotTotals;
 use crate::storage::ids::split_folder;
 use crate::storage::names::Named;
@@ -191,10 +192,11 @@ impl Writer<'_> {
             self.store.floor_digests(floor, to) - self.store.floor_digests(floor, from);
     }
 
-    /// Raises the floors of one kind of a post, and takes out the entries under them. Their users are still linked. O(1) for
-    /// each entry that has changed more than once, and nothing for the others.
+    /// Raises the floors of one kind of a post, and takes out the entries under them. Their users are still linked.
+    /// Of a large post, it reads only the sections that have an entry above the new floors.
     pub(crate) fn cut(&mut self, target: &OpenPost<'_>, floors: Floors) -> Option<Cut> {
         let (number, floor) = (target.at.number, floors.post.max(floors.kind));
+        self.update_folder(target.at, floors);
         let likers = self.slot.posts.likers(number);
         // The record already has a floor that is as high, so all its entries are above the new one.
         if floor <= likers.base() {
@@ -203,7 +205,7 @@ impl Writer<'_> {
         }
         // Few entries survive a floor. So all entries are taken out at once, and the survivors are put back. An entry that has
         // changed only once is 1 above the old floor, and can't survive.
-        let kept = likers.changed(|length| Cut::keeps(floor, length));
+        let kept = likers.changed_above(floor, |length| Cut::keeps(floor, length));
         let digests = self.store.digests_of_all(&target.hasher, &kept);
         let void = self.store.digests(&target.hasher, likers) - digests;
         self.slot.digests -= void;
@@ -224,6 +226,7 @@ impl Writer<'_> {
     /// Takes all entries and floors out of one kind of a post. The users are still linked.
     pub(crate) fn empty(&mut self, post: PostId<'_>, target: &OpenPost<'_>) -> Option<Cut> {
         let (store, number) = (self.store, target.at.number);
+        self.update_folder(target.at, Floors::default());
         let likers = self.slot.posts.likers(number);
         let mut digests = store.digests(&target.hasher, likers);
         for (floor, length) in floor_entries(likers.floors(), target.kind) {
@@ -265,6 +268,18 @@ impl Writer<'_> {
             self.remove_unused(default);
         }
         true
+    }
+
+    /// Tells the folder of a post if these new floors delete or reopen the post.
+    fn update_folder(&self, post: PostRef, floors: Floors) {
+        let Some((Name::Post(Some(folder), _), likers)) = self.slot.posts.get(post.number) else {
+            return;
+        };
+        match (is_left_out(likers.floors()), is_left_out(floors)) {
+            (false, true) => self.store.ids.folders.set_aside(folder, post.to_link()),
+            (true, false) => self.store.ids.folders.put_back(folder, post.to_link()),
+            _ => {}
+        }
     }
 
     fn unlink_folder(&self, folder: u32, post: u32) {
