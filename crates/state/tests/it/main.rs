@@ -2,7 +2,9 @@
 
 #![expect(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
+mod ageing;
 mod bulk;
+mod steps;
 mod by_time;
 mod dropping;
 mod erasure;
