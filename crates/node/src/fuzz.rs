@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use likewise_replica::cluster::member::Peer;
 use likewise_state::digest::DigestKey;
+use likewise_state::image::Piece;
 use likewise_state::state::State;
 use snow::{Builder, StatelessTransportState};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -126,7 +127,8 @@ pub fn image<'a>(
 pub fn image_frames(parts: impl Iterator<Item = Vec<u8>>, piece_bytes: usize) -> Vec<Vec<u8>> {
     let mut frames = Vec::new();
     for part in parts {
-        frames.extend(Message::pieces(&part, piece_bytes, 0).map(|piece| piece.encode()));
+        let whole = Piece { bytes: &part, ends_part: true };
+        frames.extend(Message::pieces(whole, piece_bytes, 0).map(|piece| piece.encode()));
     }
     frames.push(Message::End.encode());
     frames

@@ -159,12 +159,12 @@ fn write_image(node: &Node, frames: &mpsc::Sender<(u8, Vec<u8>)>) -> Result<(), 
     };
     loop {
         let percent = image.percent();
-        let part_began = Instant::now();
-        let Some(part) = image.next_part() else { return check() };
+        let step_began = Instant::now();
+        let Some(written) = image.next_piece() else { return check() };
         if node.has_clicks() {
-            std::thread::sleep(rest_after(part_began.elapsed()));
+            std::thread::sleep(rest_after(step_began.elapsed()));
         }
-        for piece in Message::pieces(part, PIECE_BYTES, percent) {
+        for piece in Message::pieces(written, PIECE_BYTES, percent) {
             frames.blocking_send((percent, piece.encode())).map_err(|_| Stopped::Unfit)?;
         }
     }

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use likewise_state::codec::{DecodeCause, DecodeError, Reader, put_varint};
+use likewise_state::image::Piece;
 
 /// The addresses in a refusal. A frame with more is invalid.
 pub(crate) const REFERRALS_MAX: usize = 8;
@@ -25,16 +26,16 @@ pub(crate) enum Message<'a> {
 }
 
 impl<'a> Message<'a> {
-    /// Divides a part into pieces of at most this many bytes.
+    /// Divides some bytes of a part into pieces of at most this many bytes.
     pub(crate) fn pieces(
-        part: &'a [u8],
+        whole: Piece<'a>,
         piece_bytes: usize,
         percent: u8,
     ) -> impl Iterator<Item = Self> {
-        let count = part.len().div_ceil(piece_bytes);
-        let numbered = (1..).zip(part.chunks(piece_bytes));
+        let count = whole.bytes.len().div_ceil(piece_bytes);
+        let numbered = (1..).zip(whole.bytes.chunks(piece_bytes));
         numbered.map(move |(number, bytes)| Self::Piece {
-            ends_part: number == count,
+            ends_part: whole.ends_part && number == count,
             percent,
             bytes,
         })
