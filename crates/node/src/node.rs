@@ -134,8 +134,8 @@ struct Shared {
     /// Runs bundles, and long reads for other shards. `None` if the node was started outside of a runtime, and so without links.
     runtime: Option<Handle>,
     cluster: Mutex<ClusterView>,
-    /// The names of the other members, for messages.
-    member_names: Mutex<BTreeMap<NodeId, String>>,
+    /// The other members, for messages.
+    members: Mutex<Vec<Member>>,
     traces: OnceLock<Traces>,
     stream_log: Arc<StreamLog>,
     watchlist: Arc<Watchlist>,
@@ -302,7 +302,7 @@ impl Node {
             directory: replica.directory(),
             own_shard,
             runtime: Handle::try_current().ok(),
-            member_names: Mutex::default(),
+            members: Mutex::default(),
             cluster: Mutex::new(ClusterView {
                 moves: replica.move_status(),
                 ..ClusterView::default()
@@ -354,9 +354,7 @@ impl Node {
 
     /// Tells the replica who the other members are: all of them, and those that count for its health.
     pub(crate) fn set_members(&self, members: &[Member], counted: CountedMembers) {
-        let names =
-            members.iter().filter_map(|member| Some((member.identity.node, member.name.clone()?)));
-        *self.0.member_names.lock() = names.collect();
+        *self.0.members.lock() = members.to_vec();
         let all = members.iter().map(|member| member.identity.node).collect();
         self.0.turns.events.send(Event::Input(Input::Members(all)));
         self.0.turns.events.send(Event::Input(Input::CountedMembers(counted)));

@@ -68,9 +68,10 @@ fn new_nodes_that_expect_each_other_form_a_cluster() {
 #[test]
 fn new_nodes_wait_for_an_older_member_until_it_is_forgotten() {
     let mut cluster = Cluster::start(2);
-    cluster.nodes[1].kill();
-    let gone = &cluster.nodes[1].setup.name;
-    let setup = |name| Setup::new(name, cluster.folder()).join(&cluster.nodes[0].address);
+    // The first node was never new, so its peer knows from the first link on that it may have likes.
+    cluster.nodes[0].kill();
+    let gone = &cluster.nodes[0].setup.name;
+    let setup = |name| Setup::new(name, cluster.folder()).join(&cluster.nodes[1].address);
     let new =
         ["replacement", "spare"].map(|name| setup(name).with(&["--expect-nodes", "3"]).start());
     for node in &new {

@@ -25,6 +25,8 @@ impl Node {
             return Some(format!("{} is {}: {cause}", self.name(), report.health.name()));
         };
         let image = self.0.readiness.copying.lock().as_ref().map(|(doing, _)| doing.clone());
+        // A node without a link has nothing to store yet.
+        let stall = stall.filter(|_| !self.0.cluster.lock().peers.is_empty());
         let cause = stall.or(image).unwrap_or_else(|| match report.catch_up {
             Some(progress) => format!("{} ({progress})", self.describe(wait)),
             None => self.describe(wait),
@@ -40,16 +42,16 @@ impl Node {
 
     pub(super) fn describe(&self, wait: Wait) -> String {
         match wait {
-            Wait::AnyPeer => match self.0.cluster.lock().peers.len() {
-                0 => "no link to any member yet".to_owned(),
-                linked => format!("{} linked, but this node has not caught up with any yet", counted(linked as u64, "member")),
-            },
+            Wait::AnyPeer => self.describe_search(),
             Wait::Nodes { expected, found } => {
                 let scope = if self.has_shards() { " for this shard" } else { "" };
                 format!(
                     "expect-nodes is {expected}{scope}, but this node has found only {found}, itself included; start or \
                      reconnect the others"
                 )
+            }
+            Wait::Absent(member) if self.name_of(member) == self.name() => {
+                "an earlier node with the name of this node still counts as running; if that lasts, stop that node".to_owned()
             }
             Wait::Absent(member) => {
                 let name = self.name_of(member);
@@ -73,8 +75,31 @@ impl Node {
         }
     }
 
+    /// Why this node still looks for a peer to catch up with.
+    fn describe_search(&self) -> String {
+        let linked = self.0.cluster.lock().peers.len() as u64;
+        if linked == 0 {
+            return "no link to any member yet".to_owned();
+        }
+        // A member tells its shard with its first link.
+        let members = self.0.members.lock();
+        match members.iter().find(|member| member.state.is_active() && member.shard.is_none()) {
+            Some(member) => format!(
+                "no link yet to the member at {}, which may have likes; if that lasts, let this node reach that TCP port, or \
+                 stop that member",
+                member.identity.address
+            ),
+            None => format!(
+                "{} linked, but this node has not caught up with any yet",
+                counted(linked, "member")
+            ),
+        }
+    }
+
     /// The name of a member, or else its id. `likewise forget` takes both.
     fn name_of(&self, member: NodeId) -> String {
-        self.0.member_names.lock().get(&member).cloned().unwrap_or_else(|| member.to_string())
+        let members = self.0.members.lock();
+        let known = members.iter().find(|known| known.identity.node == member);
+        known.and_then(|known| known.name.clone()).unwrap_or_else(|| member.to_string())
     }
 }
