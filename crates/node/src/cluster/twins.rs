@@ -30,7 +30,7 @@ use likewise_journal::disk::replace::{Readers, replace_file};
 use parking_lot::Mutex;
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use super::Shared;
 use super::handshake::{self, SecureChannel, Versions};
@@ -45,6 +45,9 @@ const MARK_NAME: &str = "duplicate";
 /// How long a start waits for the answer at the previous address. A copy that gets the answer in time disturbs no peer. The
 /// wait is short, because an address that is out of use may never answer. A later answer still counts.
 const START_DELAY_MAX: Duration = Duration::from_millis(500);
+
+/// The time between two questions at the address that this node advertises.
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Hints that wait for their turn. Further ones are dropped: twins keep causing new hints.
 const HINTS_MAX: usize = 8;
@@ -142,23 +145,36 @@ impl TwinSearch {
         let (asked, has_asked) = oneshot::channel();
         let mut left = self.shared.left.subscribe();
         tokio::spawn(async move {
-            if let Some(address) = previous {
-                self.settle_with(address).await;
+            // A copy that advertises the address of its twin gets no gossip, and so no hints. It asks until it has an answer.
+            let mut unanswered = None;
+            if let Some(address) = previous
+                && !self.settle_with(address).await
+            {
+                unanswered = self.shared.address.filter(|&own| own == address && own != self.bound);
             }
             let _ = asked.send(());
             loop {
-                tokio::select! {
+                let retry = async move {
+                    sleep(RETRY_INTERVAL).await;
+                    unanswered
+                };
+                let address = tokio::select! {
                     biased;
                     _ = left.changed() => return,
-                    Some(address) = hints.recv() => self.settle_with(address).await,
+                    Some(address) = hints.recv() => address,
+                    Some(address) = retry => address,
+                };
+                if self.settle_with(address).await {
+                    unanswered.take_if(|unanswered| *unanswered == address);
                 }
             }
         });
         let _ = timeout(START_DELAY_MAX, has_asked).await;
     }
 
-    /// Goes silent if an earlier twin runs at this address. A later twin is made to ask this node.
-    async fn settle_with(&self, address: SocketAddr) {
+    /// Goes silent if an earlier twin runs at this address. A later twin is made to ask this node. Returns whether a
+    /// process with the id of this node has answered.
+    async fn settle_with(&self, address: SocketAddr) -> bool {
         let mut answer = self.ask(address).await;
         let keeps_id =
             |answer: &Option<Answer>| answer.as_ref().is_some_and(|answer| answer.keeps_id);
@@ -170,7 +186,7 @@ impl TwinSearch {
         } else if answer.is_some() {
             self.shared.report_twin(address);
         }
-        let Some(Answer { mut channel, keeps_id }) = answer else { return };
+        let Some(Answer { mut channel, keeps_id }) = answer else { return false };
         let own_address = self.shared.address.expect("a member has an address").to_string();
         if channel.writer.write(own_address.as_bytes()).is_ok() {
             // A twin of release 0.6.0 has hung up.
@@ -180,6 +196,7 @@ impl TwinSearch {
             self.go_silent(&address.to_string());
             self.mark_folder(address).await;
         }
+        true
     }
 
     /// Does a handshake. Returns `None` unless a process with the id of this node answers.
