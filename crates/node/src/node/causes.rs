@@ -27,7 +27,9 @@ impl Node {
         let image = self.0.readiness.copying.lock().as_ref().map(|(doing, _)| doing.clone());
         // A node without a link has nothing to store yet.
         let stall = stall.filter(|_| !self.0.cluster.lock().peers.is_empty());
-        let cause = stall.or(image).unwrap_or_else(|| match report.catch_up {
+        // Beside a cause that needs the operator, a percentage would suggest that waiting helps.
+        let progress = report.catch_up.filter(|_| matches!(wait, Wait::AnyPeer | Wait::Likes(_)));
+        let cause = stall.or(image).unwrap_or_else(|| match progress {
             Some(progress) => format!("{} ({progress})", self.describe(wait)),
             None => self.describe(wait),
         });
