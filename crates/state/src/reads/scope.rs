@@ -11,6 +11,7 @@ use crate::algebra::id::{Kind, Kinds, PostId};
 use crate::indexes::bounds::{Bound, FAN_OUT, kind_bits};
 use crate::indexes::cache::ScopeKey;
 use crate::indexes::tallies::{Run, Tally};
+use crate::query::SHORT_WORK_MAX;
 use crate::reads::page::{Listed, Merger, Order, PageRequest, overlap};
 use crate::state::State;
 use crate::storage::ids::Ids;
@@ -124,6 +125,8 @@ impl State {
     #[must_use]
     pub fn likes_of_scope(&self, scope: Scope<'_>, page: &PageRequest) -> Vec<Listed> {
         let (mut merger, mut buffer) = (Merger::new(page), Vec::new());
+        // Posts that take long to sort are read last, when other readers no longer wait for the tally.
+        let mut unsorted = Vec::new();
         let mut read = |(first, run): (PostRef, &Run)| {
             if page.order == Order::Newest && run.times.end() < merger.times().start() {
                 return None;
@@ -136,7 +139,12 @@ impl State {
                 let slot = self.store.slots[first.slot()].read();
                 let post = slot.posts.ids(&self.store.ids, number, &mut buffer).map(|(id, _)| id);
                 drop(slot);
-                if let Some(post) = post.filter(|post| merger.wants(post.as_str(), &run.times)) {
+                let Some(post) = post.filter(|post| merger.wants(post.as_str(), &run.times)) else {
+                    continue;
+                };
+                if self.work_of_kinds(post, scope.kinds, page.order, 1) > SHORT_WORK_MAX {
+                    unsorted.push(post.as_str().to_owned());
+                } else {
                     self.merge_likes(&mut merger, page, (post, post.as_str()), scope.kinds);
                 }
             }
@@ -146,6 +154,10 @@ impl State {
             Order::Newest => tally.runs().rev().try_for_each(&mut read),
             Order::Oldest | Order::ById => tally.runs().try_for_each(&mut read),
         });
+        for name in &unsorted {
+            let post = PostId::new(name).expect("only valid ids are stored");
+            self.merge_likes(&mut merger, page, (post, name), scope.kinds);
+        }
         merger.finish()
     }
 

@@ -203,6 +203,13 @@ impl State {
 
     /// The highest position of a user's entries, if that is at least `least`. It skips the slots that have no such entry.
     fn highest_position(&self, user: u32, least: u64) -> u64 {
+        // Usually no slot has such an entry. For a user with many likes, the slots tell that sooner than the likes do.
+        let slots = &self.store.slots;
+        if self.store.ids.users.links_len(user) > slots.len()
+            && slots.iter().all(|slot| slot.read().position_max < least)
+        {
+            return 0;
+        }
         let posts = self.store.ids.users.links(user).into_iter().map(PostRef::from_link);
         let lengths = posts.filter_map(|post| {
             let slot = self.store.slots[post.slot()].read();
