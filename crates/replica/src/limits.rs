@@ -187,7 +187,13 @@ pub const REPAIR_COMPARISONS_MAX: u32 = 8;
 pub const SKETCH_ENTRIES_MAX: usize = 262_144;
 
 /// Entries that are hashed before the node does its other work: under 1 ms.
-pub const SKETCH_STEP: usize = 8_192;
+pub const SKETCH_STEP: usize = 2_048;
+
+/// How many entries of a sketch are looked up in the time that hashing one takes.
+pub const LOOKUPS_PER_HASH: usize = 32;
+
+/// The work on a sketch no longer rests after this time, because the peer waits only for [`REPAIR_TIMEOUT`].
+pub const SKETCH_PATIENCE: Duration = Duration::from_secs(3);
 
 /// How long a node keeps the hashes of users after its last sketch. The next portion of a round comes within a round trip.
 pub const USER_HASHES_TIME: Duration = Duration::from_secs(2);
@@ -285,7 +291,7 @@ pub const RECENT_CHANGES_MAX: usize = 16_384;
 pub const ERASED_ID_TIME: Duration = Duration::from_secs(5);
 
 /// Entries that one step goes through of those that a deletion or an erasure has left. It takes up to a millisecond.
-pub const SWEEP_STEP: usize = 256;
+pub const SWEEP_STEP: usize = 128;
 
 /// The work, in such entries, of the first step of the search for an erased user. That step finishes the search in a small state.
 pub const FIRST_SEARCH_STEP: usize = 1_024;

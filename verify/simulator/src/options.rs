@@ -428,7 +428,7 @@ fn bounds(rng: &mut Rng) -> Bounds {
         frames_in_flight: *rng.choose(&[1, 2, 4, 32]),
         outbox_entries: *rng.choose(&[2, 8, 40, 1_000_000]),
         sketch_entries: *rng.choose(&[64, 128, 262_144]),
-        sketch_step: *rng.choose(&[1, 5, 8_192]),
+        sketch_step: *rng.choose(&[1, 5, 2_048]),
         forwarded: Bounds::default().forwarded,
         moved_chunk_bytes: 2 << 10,
         rest_per_entry: Duration::from_millis(1),

@@ -10,7 +10,8 @@
 //! | the sweep after a deletion or an erasure | removes some likes | while users click |
 //! | an import or a restore, which the node paces | writes a chunk | while users click |
 //! | an image for a new node, which the node paces too | writes a part | while users click |
-//! | replication and repair | sends a frame to each peer, merges a frame, and sketches some entries | never, because peers wait with a timeout |
+//! | a sketch of repair | hashes or looks up some entries | while users click, unless a node is catching up |
+//! | replication | sends a frame to each peer, and merges a frame | never |
 
 use std::time::Duration;
 

@@ -25,7 +25,7 @@
 //! times. Each round mixes a new number, its *salt*, into the fingerprints and the hashes. So a later round finds that
 //! difference.
 //!
-//! This file is the initiator, and [`responder`] is the other side. Both use [`sketch`]. [`push`] is a round for slots
+//! This file is the initiator, and [`responder`] is the other side. Both make a [`sketch`] in [`steps`]. [`push`] is a round for slots
 //! that move. The initiator goes through these stages:
 //!
 //! | stage           | waits for       | then                                                                  |
@@ -36,21 +36,22 @@
 //! | confirming      | a moment        | comparing again; only slots that differ every time count              |
 //! | sketching       | the sketch      | sends it, and is in stage *sent*                                      |
 //! | sent            | `More`          | sketching with more symbols                                           |
-//! | sent            | `Want`          | sends those entries; the next slots, or done                          |
+//! | sent            | `Want`          | looking up                                                            |
+//! | looking up      | those entries   | sends them; the next slots, or done                                   |
 //! | sketching, sent | `TransferSlots` | sends the slots as a whole; the next slots, or done                   |
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use likewise_state::digest::Digest;
-use likewise_state::sketch::{Sketch, UserHashes, salted};
+use likewise_state::sketch::{Lookup, Sketch, UserHashes, salted};
 use likewise_state::slot::SLOTS;
 use likewise_state::state::State;
 
 use crate::cluster::member::{Direction, LinkId, NodeId};
 use crate::limits::{
     CATCH_UP_INTERVAL, REPAIR_CHECK_DELAY, REPAIR_COMPARISONS_MAX, REPAIR_RETRY_INTERVAL,
-    REPAIR_TIMEOUT, SYMBOLS_MAX, USER_HASHES_TIME,
+    REPAIR_TIMEOUT, SYMBOLS_MAX,
 };
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
 use crate::replication::peers::catching_up::Compared;
@@ -61,6 +62,7 @@ use crate::replication::runtime::{Runtime, Steps};
 pub(crate) mod push;
 mod responder;
 mod sketch;
+mod steps;
 
 use push::{PushRepair, view_of};
 use responder::{RepairRequest, Response, compare};
@@ -76,6 +78,8 @@ pub(crate) struct Repair {
     /// The link and the salt of the last round that this node has responded to.
     answered_round: Option<(LinkId, u64)>,
     steps: Steps,
+    /// When the rest after the last step ends.
+    resting_until: Duration,
     /// A cache of the hashes of user ids. This node uses it both as initiator and as responder.
     user_hashes: UserHashes,
     /// When that cache is dropped.
@@ -133,6 +137,8 @@ enum Stage {
     /// The symbols for a sketch of this size are being made.
     Sketching(SlotSketch, usize),
     Sent(SlotSketch),
+    /// The entries that the responder wants are being looked up.
+    LookingUp(SlotSketch, Lookup),
 }
 
 impl Round {
@@ -230,7 +236,7 @@ impl Round {
     fn deadline(&self) -> Duration {
         match self.stage {
             Stage::Confirming(at) => at,
-            Stage::Sketching(..) => Duration::ZERO,
+            Stage::Sketching(..) | Stage::LookingUp(..) => Duration::ZERO,
             Stage::Comparing | Stage::Sent(_) => self.last_message_at + REPAIR_TIMEOUT,
         }
     }
@@ -326,17 +332,14 @@ impl Repair {
         self.user_hashes = UserHashes::default();
     }
 
-    /// Does what is due. Sketches take long, so they advance by only one step for each input of the replica.
+    /// Does what is due.
     #[inline]
     pub(crate) fn advance(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
         self.advance_round(peers, runtime);
         if self.round.is_none() {
             self.begin_round(peers, runtime);
         }
-        if self.steps.take(runtime) {
-            self.advance_sketch(runtime);
-            self.advance_response(peers, runtime);
-        }
+        self.work_on_sketches(peers, runtime);
         if self.user_hashes_until.take_if(|until| *until <= runtime.now).is_some() {
             self.user_hashes = UserHashes::default();
         }
@@ -344,8 +347,8 @@ impl Repair {
 
     /// When [`Self::advance`] has something to do, if nothing else happens before.
     pub(crate) fn next_deadline(&self, peers: &Peers, now: Duration) -> Option<Duration> {
-        if self.response.as_ref().is_some_and(Response::has_work) {
-            return Some(Duration::ZERO);
+        if self.working_since().is_some() {
+            return Some(self.resting_until);
         }
         match &self.round {
             Some(round) => Some(round.deadline()),
@@ -384,7 +387,7 @@ impl Repair {
                 round.last_message_at = runtime.now;
                 round.send_compare(peers, runtime);
             }
-            Stage::Sketching(..) => {}
+            Stage::Sketching(..) | Stage::LookingUp(..) => {}
             Stage::Comparing | Stage::Sent(_) => {
                 let (link, node) = (round.link, round.node);
                 self.round = None;
@@ -439,16 +442,12 @@ impl Repair {
                 round.found =
                     round.found.saturating_add(elements.len() as u64).saturating_add(missing);
                 round.entries_done += slot_sketch.len();
-                // The responder lacks some entries, and `elements` has the lower 32 bits of the hash of each. This node
-                // looks these entries up, and sends them.
-                let found = slot_sketch.sketch.find(elements).into_iter().map(|(_, entry)| entry);
-                match &mut round.push_repair {
-                    Some(push_repair) => push_repair.add(slot_sketch.set(), found),
-                    None => peers.receivers.send_missing(round.node, found.collect(), runtime.now),
-                }
-                // In the other direction, the responder is sending `missing` entries that this node lacks.
+                // The responder is sending `missing` entries that this node lacks.
                 round.missing = round.missing.saturating_add(missing);
-                self.next_portion(round, peers, runtime);
+                // The responder lacks some entries too, and `elements` has the lower 32 bits of the hash of each.
+                round.stage = Stage::LookingUp(slot_sketch, Lookup::new(elements));
+                self.round = Some(round);
+                self.advance_lookup(peers, runtime);
             }
             (
                 Stage::Sent(slot_sketch) | Stage::Sketching(slot_sketch, _),
@@ -551,23 +550,5 @@ impl Repair {
         let size = Sketch::size_for(differences).min(SYMBOLS_MAX);
         round.stage = Stage::Sketching(slot_sketch, size);
         self.round = Some(round);
-    }
-
-    /// Does a part of the work on a sketch, and sends its symbols after the last part.
-    fn advance_sketch(&mut self, runtime: &mut Runtime) {
-        let Some(round) = &mut self.round else { return };
-        let Stage::Sketching(slot_sketch, size) = &mut round.stage else { return };
-        self.user_hashes_until = Some(runtime.now + USER_HASHES_TIME);
-        if !slot_sketch.advance(&runtime.state, &mut self.user_hashes, Some(*size)) {
-            return;
-        }
-        let message = Message::Sketch { first: 0, symbols: slot_sketch.sketch.take_symbols() };
-        let link = round.link;
-        round.last_message_at = runtime.now;
-        let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
-        if let Stage::Sketching(slot_sketch, _) = stage {
-            round.stage = Stage::Sent(slot_sketch);
-        }
-        runtime.send(link, &message);
     }
 }

@@ -8,7 +8,7 @@
 //!    is added twice, and cancels out. So the number of symbols that are needed depends only on the size of the difference.
 //! 4. That node [decodes](Sketch::decode) the rest into single elements. If the symbols were too few, the nodes try again
 //!    with more.
-//! 5. An element is only a hash. So each node [looks up](Sketch::find) which of the decoded elements are its own, and sends
+//! 5. An element is only a hash. So each node [looks up](Lookup) which of the decoded elements are its own, and sends
 //!    their entries.
 //!
 //! Two entries with the same element hide each other. The digests then still differ, and the next round of repair finds
@@ -19,6 +19,7 @@
 //! | `element` | the number that stands for an entry |
 //! | `hashes` | the hash of an entry, from the hashes of its post and its user |
 //! | `table` | the symbols |
+//! | `lookup` | the entries behind the decoded elements |
 
 use std::ops::Range;
 
@@ -31,9 +32,11 @@ use crate::store::scan::{BLOCK_ENTRIES, Numbered, Scan};
 mod element;
 mod hashes;
 mod table;
+mod lookup;
 
 pub use element::{element, salted};
 pub use hashes::UserHashes;
+pub use lookup::Lookup;
 
 /// Some entries of a copy of a slot.
 #[derive(Clone, Copy)]
@@ -172,28 +175,5 @@ impl Sketch {
         let mut symbols = self.take_symbols();
         symbols.iter_mut().zip(theirs).for_each(|(ours, theirs)| *ours ^= theirs);
         table::decode(symbols)
-    }
-
-    /// Finds the entries of this node whose elements have one of these values as their lower 32 bits. Returns each element
-    /// with its entry. O(entries).
-    ///
-    /// A node asks its peer for entries by these halves, to save traffic. A false match only sends an entry that the peer
-    /// already has.
-    #[must_use]
-    pub fn find(&self, mut halves: Vec<u32>) -> Vec<(u64, EntryRef)> {
-        halves.sort_unstable();
-        // Nearly all elements are not wanted. One look at this filter rules out most of them, without a search.
-        let mut filter = vec![0u64; halves.len().next_power_of_two()];
-        let mask = filter.len() - 1;
-        let place = |half: u32| ((half >> 6) as usize & mask, 1 << (half % 64));
-        for (word, bit) in halves.iter().copied().map(place) {
-            filter[word] |= bit;
-        }
-        let is_wanted = |&(_, element): &(usize, u64)| {
-            let (word, bit) = place(element as u32);
-            filter[word] & bit != 0 && halves.binary_search(&(element as u32)).is_ok()
-        };
-        let wanted = self.elements.iter().copied().enumerate().filter(is_wanted);
-        wanted.map(|(index, element)| (element, self.entries.get(index))).collect()
     }
 }

@@ -76,6 +76,13 @@ impl EntryRefs {
         self.users.push(entry.user);
     }
 
+    /// Keeps only the first `len` entries, and frees the memory of the others.
+    pub(crate) fn shrink_to(&mut self, len: usize) {
+        self.users.truncate(len);
+        self.users.shrink_to_fit();
+        self.posts.truncate(self.posts.partition_point(|&(first, _)| (first as usize) < len));
+    }
+
     /// O(log posts).
     pub(crate) fn get(&self, index: usize) -> EntryRef {
         let posts_so_far = self.posts.partition_point(|&(first, _)| first as usize <= index);

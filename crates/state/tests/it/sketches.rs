@@ -3,7 +3,7 @@
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Like, PostId, UserId};
 use likewise_state::length::CausalLength;
-use likewise_state::sketch::{Sketch, SlotReader, UserHashes};
+use likewise_state::sketch::{Lookup, Sketch, SlotReader, UserHashes};
 use likewise_state::slot::SLOTS;
 use likewise_state::state::{Keys, State};
 use likewise_state::value::{Time, Value};
@@ -39,8 +39,10 @@ fn reconcile(states: [&State; 2]) -> usize {
         }
         assert!(size < 100_000, "no size is enough");
     };
-    let deltas = [(states[0], ours), (states[1], theirs)].map(|(state, sketch)| {
-        let entries = sketch.find(found.iter().map(|&element| element as u32).collect());
+    let deltas = [(states[0], ours), (states[1], theirs)].map(|(state, mut sketch)| {
+        let mut lookup = Lookup::new(found.iter().map(|&element| element as u32).collect());
+        while !lookup.advance(&mut sketch, 7) {}
+        let entries = lookup.found;
         state.delta_of(&Vec::from_iter(entries.into_iter().map(|(_, entry)| entry)))
     });
     states[0].merge_delta(&deltas[1]);

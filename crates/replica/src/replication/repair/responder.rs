@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use likewise_state::digest::Digest;
 use likewise_state::mistake;
-use likewise_state::sketch::Sketch;
+use likewise_state::sketch::{Lookup, Sketch};
 use likewise_state::state::entry_ref::EntryRef;
 
 use super::push::view_of;
@@ -29,19 +29,21 @@ pub(super) struct RepairRequest {
 /// for each entry.
 pub(super) struct Response {
     pub(super) link: LinkId,
-    slot_sketch: SlotSketch,
+    pub(super) slot_sketch: SlotSketch,
     /// How many entries the initiator has in these slots.
     theirs: u64,
     is_push: bool,
     /// Symbols of the initiator that have not been decoded yet.
     received: Option<Vec<u64>>,
+    /// The sorted elements that only one of the two nodes has, and the lookup of their entries here.
+    decoded: Option<(Vec<u64>, Lookup)>,
     last_heard: Duration,
 }
 
 impl Response {
     /// Whether there is something to do before anything else arrives.
     pub(super) fn has_work(&self) -> bool {
-        !self.slot_sketch.is_read() || self.received.is_some()
+        !self.slot_sketch.is_read() || self.received.is_some() || self.decoded.is_some()
     }
 }
 
@@ -156,6 +158,7 @@ impl Repair {
             theirs,
             is_push,
             received: None,
+            decoded: None,
             last_heard: runtime.now,
         });
     }
@@ -167,7 +170,8 @@ impl Repair {
     /// has replied to its sketch. If both rounds begin at the same time, the node with the smaller id keeps its round.
     fn is_repairing_with(&self, node: NodeId, runtime: &Runtime) -> bool {
         self.round.as_ref().is_some_and(|round| {
-            let is_sketching = matches!(round.stage, Stage::Sketching(..) | Stage::Sent(_));
+            let is_sketching =
+                matches!(round.stage, Stage::Sketching(..) | Stage::Sent(_) | Stage::LookingUp(..));
             let goes_first = round.is_accepted || runtime.me < node;
             round.node == node && round.push_repair.is_none() && is_sketching && goes_first
         })
@@ -184,7 +188,7 @@ impl Repair {
         let response = self.response.as_mut().filter(|response| response.link == link);
         // Without a response, this node has replied `TransferSlots` or `Busy` while the symbols were on their way.
         let Some(response) = response else { return };
-        if response.received.is_some() || first != 0 {
+        if response.received.is_some() || response.decoded.is_some() || first != 0 {
             self.response = None;
             let reason = "symbols of a sketch out of order".to_owned();
             return runtime.close(link, reason);
@@ -198,6 +202,9 @@ impl Repair {
         let Some(response) = self.response.as_mut().filter(|open| open.has_work()) else {
             return;
         };
+        if response.decoded.is_some() {
+            return self.advance_reply(peers, runtime);
+        }
         let size = response.received.as_ref().map(Vec::len);
         self.user_hashes_until = Some(runtime.now + USER_HASHES_TIME);
         if response.slot_sketch.advance(&runtime.state, &mut self.user_hashes, size)
@@ -212,7 +219,7 @@ impl Repair {
         }
     }
 
-    /// Replies with the difference if the symbols show it, or else asks for more of them.
+    /// Goes on with the difference if the symbols show it, or else asks for more of them.
     fn compare_symbols(
         &mut self,
         mut response: Response,
@@ -243,16 +250,31 @@ impl Repair {
                 return runtime.send(link, &Message::More { until: size as u64 });
             }
         };
-        // `found` has the elements that only one of the two nodes has. If an element belongs to an entry here, the peer
-        // lacks that entry. Every other element belongs to an entry of the peer, and this node asks for it.
-        // `find` matches only the lower half of an element, so the result is checked against the whole elements.
-        let mut matches = sketch.find(found.iter().map(|&element| element as u32).collect());
+        let lookup = Lookup::new(found.iter().map(|&element| element as u32).collect());
+        response.decoded = Some((found, lookup));
+        self.response = Some(response);
+        self.advance_reply(peers, runtime);
+    }
+
+    /// Looks up a part of the decoded elements, and replies after the last part.
+    ///
+    /// If an element belongs to an entry here, the peer lacks that entry. Every other element belongs to an entry of the peer,
+    /// and this node asks for it.
+    fn advance_reply(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
+        let finished = self.response.take_if(|Response { slot_sketch, decoded, .. }| {
+            decoded.as_mut().is_some_and(|(_, lookup)| slot_sketch.look_up(lookup))
+        });
+        let Some(Response { link, is_push, decoded: Some((found, lookup)), .. }) = finished else {
+            return;
+        };
+        // The lookup matches only the lower half of an element, so the result is checked against the whole elements.
+        let mut matches = lookup.found;
         matches.retain(|(element, _)| found.binary_search(element).is_ok());
         let (mut own_elements, entries): (Vec<u64>, Vec<EntryRef>) = matches.into_iter().unzip();
         own_elements.sort_unstable();
         let wanted = found.iter().filter(|element| own_elements.binary_search(element).is_err());
         let elements = wanted.map(|&element| element as u32).collect();
-        let entries = if response.is_push { Vec::new() } else { entries };
+        let entries = if is_push { Vec::new() } else { entries };
         let missing = entries.len() as u64;
         peers.receivers.send_announced(peers.links[&link].peer.node, entries, runtime.now);
         runtime.send(link, &Message::Want { elements, missing });

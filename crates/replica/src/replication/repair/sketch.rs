@@ -2,12 +2,15 @@
 //!
 //! To hash a large state takes seconds. So a sketch is made in steps, and the node does its other work in between.
 
-use likewise_state::sketch::{Sketch, SlotReader, UserHashes};
+use std::time::Duration;
+
+use likewise_state::sketch::{Lookup, Sketch, SlotReader, UserHashes};
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
 use super::push::{sketch_step, view_of};
 use crate::cluster::member::LinkId;
+use crate::limits::LOOKUPS_PER_HASH;
 use crate::replication::peers::Peers;
 use crate::replication::peers::view::View;
 use crate::replication::runtime::Runtime;
@@ -23,6 +26,7 @@ pub(crate) struct SlotSketch {
     /// Reads the present slot.
     reader: Option<SlotReader>,
     pub(crate) sketch: Sketch,
+    pub(super) began_at: Duration,
 }
 
 impl SlotSketch {
@@ -38,7 +42,15 @@ impl SlotSketch {
         let mut sketch = Sketch::new(salt);
         let view = view_of(peers, link, is_push);
         sketch.reserve(view.entries_in_all(&runtime.state, &slots));
-        Self { view, step: sketch_step(is_push, runtime), slots, read: 0, reader: None, sketch }
+        Self {
+            view,
+            step: sketch_step(is_push, runtime),
+            slots,
+            read: 0,
+            reader: None,
+            sketch,
+            began_at: runtime.now,
+        }
     }
 
     pub(crate) fn slots(&self) -> &[u16] {
@@ -58,6 +70,11 @@ impl SlotSketch {
     /// Whether all slots have been read.
     pub(crate) fn is_read(&self) -> bool {
         self.read == self.slots.len()
+    }
+
+    /// Does one step of a lookup, and returns whether that was the last one.
+    pub(super) fn look_up(&mut self, lookup: &mut Lookup) -> bool {
+        lookup.advance(&mut self.sketch, self.step.saturating_mul(LOOKUPS_PER_HASH))
     }
 
     /// Does one step of the work: reads the slots, then makes the symbols for this `size`, if that is known.
@@ -109,8 +126,15 @@ mod tests {
         let slots: Vec<u16> = (0..SLOTS as u16).collect();
         let sketch_in_steps_of = |step| {
             let (view, slots, mut users) = (View::ALL, slots.clone(), UserHashes::default());
-            let mut slot_sketch =
-                SlotSketch { view, step, slots, read: 0, reader: None, sketch: Sketch::new(7) };
+            let mut slot_sketch = SlotSketch {
+                view,
+                step,
+                slots,
+                read: 0,
+                reader: None,
+                sketch: Sketch::new(7),
+                began_at: Duration::ZERO,
+            };
             let steps = (1..).find(|_| slot_sketch.advance(&state, &mut users, Some(100)));
             assert_eq!(slot_sketch.len(), 3 * STEP);
             (steps, slot_sketch.sketch.take_symbols())

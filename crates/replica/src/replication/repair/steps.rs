@@ -1,0 +1,77 @@
+//! The work on sketches, which takes long. It advances by one step for each input of the replica.
+//!
+//! While users click, the work also [rests](crate::replication::pace), unless some node needs repair to become ready.
+
+use std::time::Duration;
+
+use super::{Repair, Stage};
+use crate::limits::{SKETCH_PATIENCE, USER_HASHES_TIME};
+use crate::message::Message;
+use crate::replication::peers::Peers;
+use crate::replication::runtime::Runtime;
+
+impl Repair {
+    /// When the oldest sketch began that has work left.
+    #[inline]
+    pub(super) fn working_since(&self) -> Option<Duration> {
+        let of_round = self.round.as_ref().and_then(|round| match &round.stage {
+            Stage::Sketching(sketch, _) | Stage::LookingUp(sketch, _) => Some(sketch.began_at),
+            Stage::Comparing | Stage::Confirming(_) | Stage::Sent(_) => None,
+        });
+        let response = self.response.as_ref().filter(|response| response.has_work());
+        of_round.into_iter().chain(response.map(|response| response.slot_sketch.began_at)).min()
+    }
+
+    /// Does a step as initiator and as responder, if one is due.
+    #[inline]
+    pub(super) fn work_on_sketches(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
+        let Some(since) = self.working_since() else { return };
+        let (now, pace) = (runtime.now, runtime.pace);
+        if now < self.resting_until || !self.steps.take(runtime) {
+            return;
+        }
+        let ((), rested_at) = pace.step(now, || {
+            self.advance_sketch(runtime);
+            self.advance_lookup(peers, runtime);
+            self.advance_response(peers, runtime);
+        });
+        let is_urgent = || peers.links.keys().any(|&link| peers.is_repair_urgent(link, now));
+        if pace.has_clicks(now) && now < since + SKETCH_PATIENCE && !is_urgent() {
+            self.resting_until = rested_at;
+        }
+    }
+
+    /// Looks up a part of the entries that the responder wants, and sends the entries after the last part.
+    pub(super) fn advance_lookup(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
+        let Some(round) = &mut self.round else { return };
+        let Stage::LookingUp(slot_sketch, lookup) = &mut round.stage else { return };
+        if !slot_sketch.look_up(lookup) {
+            return;
+        }
+        let found = lookup.found.iter().map(|&(_, entry)| entry);
+        match &mut round.push_repair {
+            Some(push_repair) => push_repair.add(slot_sketch.set(), found),
+            None => peers.receivers.send_missing(round.node, found.collect(), runtime.now),
+        }
+        let round = self.round.take().expect("the round has just been used");
+        self.next_portion(round, peers, runtime);
+    }
+
+    /// Does a part of the work on a sketch, and sends its symbols after the last part.
+    fn advance_sketch(&mut self, runtime: &mut Runtime) {
+        let Some(round) = &mut self.round else { return };
+        let Stage::Sketching(slot_sketch, size) = &mut round.stage else { return };
+        self.user_hashes_until = Some(runtime.now + USER_HASHES_TIME);
+        if !slot_sketch.advance(&runtime.state, &mut self.user_hashes, Some(*size)) {
+            return;
+        }
+        let message = Message::Sketch { first: 0, symbols: slot_sketch.sketch.take_symbols() };
+        let link = round.link;
+        round.last_message_at = runtime.now;
+        let stage = std::mem::replace(&mut round.stage, Stage::Comparing);
+        if let Stage::Sketching(slot_sketch, _) = stage {
+            round.stage = Stage::Sent(slot_sketch);
+        }
+        runtime.send(link, &message);
+    }
+}
