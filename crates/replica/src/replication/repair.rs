@@ -276,6 +276,12 @@ fn fingerprint(digest: Digest, salt: u64) -> u8 {
     salted(digest.low(), salt) as u8
 }
 
+/// Whether repair on a link waits until this node has removed the likes of an erased user. Each node removes them at its own
+/// speed, so a sketch would find many differences that need no repair.
+fn waits_for_erasure(link: LinkId, peers: &Peers, runtime: &Runtime) -> bool {
+    runtime.state.is_erasing() && !peers.is_repair_urgent(link, runtime.now)
+}
+
 /// Divides slots into portions with a bounded number of entries.
 fn portions(view: View, slots: Vec<u16>, runtime: &Runtime) -> VecDeque<Vec<u16>> {
     let mut portions = VecDeque::new();
@@ -497,6 +503,9 @@ impl Repair {
         // A sketch would only find the entries of a backlog, which are on their way already.
         if peers.receivers.has_backlog_for(round.node) || peers.awaits_backlogs(runtime.now) {
             return peers.receivers.repair_again(round.node, CATCH_UP_INTERVAL, runtime.now);
+        }
+        if waits_for_erasure(round.link, peers, runtime) {
+            return peers.receivers.found_busy(round.node, runtime.now);
         }
         round.is_quiet &= peers.receivers.quiet_time(runtime.now) > REPAIR_RETRY_INTERVAL;
         if !round.is_quiet && is_narrowing && round.comparisons < REPAIR_COMPARISONS_MAX {

@@ -46,11 +46,12 @@ fn one_turn_makes_or_merges_one_full_frame() {
     assert_eq!(cluster.nodes[1].likes(), 4 * FRAME_ENTRIES_MAX as u64);
 }
 
-/// Two nodes. Node 0 has begun to erase a user, which takes a hundred steps. Before, a user has clicked at these nodes.
+/// Two nodes. Node 0 has begun to erase a user, which takes 250 steps. Before, a user has clicked at these nodes.
 fn erasing_after_clicks_at(nodes: &[usize]) -> Cluster {
     let mut cluster = Cluster::new(2);
-    (0..2).for_each(|node| (0..100 * SWEEP_STEP).for_each(|post| cluster.recover(node, post, 0)));
+    (0..2).for_each(|node| (0..250 * SWEEP_STEP).for_each(|post| cluster.recover(node, post, 0)));
     cluster.connect(0, 1);
+    cluster.run_for(Duration::from_secs(3));
     nodes.iter().for_each(|&node| cluster.like(node, 0, 1));
     cluster.run_for(Duration::from_millis(100));
     let mut erasure = Writes::default();
@@ -78,4 +79,17 @@ fn an_erasure_that_has_taken_long_rests_no_more() {
     cluster.like(0, 0, 2);
     assert!(cluster.nodes[0].state.is_erasing());
     assert_eq!(time_until_erased(cluster), Duration::ZERO);
+}
+
+#[test]
+fn healthy_nodes_sketch_nothing_while_they_erase() {
+    let mut cluster = erasing_after_clicks_at(&[0]);
+    let sketched = cluster.sketched_slots;
+    // A node that is about to leave compares its state with those of its peers.
+    cluster.handle(0, Input::Leaving);
+    while cluster.nodes[0].state.is_erasing() {
+        assert_eq!(cluster.sketched_slots, sketched);
+        cluster.run_for(UNTIMED_STEP_INTERVAL);
+    }
+    cluster.run_until_equal();
 }

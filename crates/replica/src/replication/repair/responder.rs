@@ -9,7 +9,7 @@ use likewise_state::state::entry_ref::EntryRef;
 
 use super::push::view_of;
 use super::sketch::SlotSketch;
-use super::{Repair, Stage, fingerprint, group_digest};
+use super::{Repair, Stage, fingerprint, group_digest, waits_for_erasure};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{REPAIR_TIMEOUT, SYMBOLS_MAX, USER_HASHES_TIME};
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
@@ -118,7 +118,11 @@ impl Repair {
             // While this node sends the peer a backlog, a sketch would only find entries that are on their way. So this
             // node refuses sketches. It still answers comparisons, which are the quickest way for the peer to learn
             // that nothing else is missing.
-            false => peers.receivers.has_backlog_for(node) || peers.is_busy_for(link, runtime.now),
+            false => {
+                peers.receivers.has_backlog_for(node)
+                    || peers.is_busy_for(link, runtime.now)
+                    || waits_for_erasure(link, peers, runtime)
+            }
         };
         let is_new_round = self.answered_round != Some((link, salt));
         // A new round must wait while this node's own round with the peer does the same work. It must also wait until
