@@ -1,7 +1,13 @@
 //! Imports of so many lines that the command and the node divide them into several parts.
 
+use std::collections::BTreeSet;
+
+use likewise_harness::client::{agent, send};
+use likewise_harness::cluster::Cluster;
 use likewise_harness::command::{output, run_with_input};
 use likewise_harness::node::Node;
+use likewise_harness::random::Random;
+use likewise_harness::wait::TIMEOUT;
 use serde_json::{Value, json};
 
 fn json_output(url: &str, arguments: &[&str]) -> Value {
@@ -67,4 +73,66 @@ fn an_import_applies_lines_in_order() {
     assert_eq!(run_with_input(&node.url, &["import", "-"], &input).code, Some(0));
     let last = json_output(&node.url, &["unlike", "x", "u", "--json"]);
     assert_eq!((&last["version"], &last["changed"]), (&json!(200), &json!(false)));
+}
+
+/// The users who like the post `p`.
+type Model = BTreeSet<String>;
+
+/// Runs a job while other users like the post `p`, unlike it, and are erased. Returns those who like it in the end.
+fn beside_clicks(url: &str, random: &mut Random, job: impl FnOnce() + Send) -> Model {
+    let (client, mut likers) = (agent(TIMEOUT), Model::new());
+    let call = |method, path: &str| {
+        let (status, body) = send(&client, method, &format!("{url}/v1/{path}"), "").unwrap();
+        assert_eq!(status, 200, "{body}");
+    };
+    std::thread::scope(|scope| {
+        let job = scope.spawn(job);
+        while !job.is_finished() {
+            let user = format!("clicker-{}", random.next());
+            let like = format!("posts/p/likes/{user}");
+            call("PUT", &like);
+            match random.below(4) {
+                0 => call("DELETE", &like),
+                1 => call("DELETE", &format!("users/{user}")),
+                _ => _ = likers.insert(user),
+            }
+        }
+    });
+    likers
+}
+
+fn exported_likers(url: &str) -> Model {
+    let export = output(url, &["export", "-"]);
+    let lines = export.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let likes = lines.filter(|line| line["post"] == "p" && line["liked"] != false);
+    likes.map(|like| like["user"].as_str().unwrap().to_owned()).collect()
+}
+
+#[test]
+fn bulk_writes_and_restores_in_small_chunks_agree_with_a_model() {
+    for copies in 1..=2 {
+        let mut random = Random::new(copies);
+        let (mut model, mut body) = (Model::new(), String::new());
+        for _ in 0..20_000 {
+            let (user, liked) = (random.below(6_000).to_string(), random.below(10) < 7);
+            body += &format!("{}\n", json!({ "post": "p", "user": user, "liked": liked }));
+            _ = if liked { model.insert(user) } else { model.remove(&user) };
+        }
+        let clusters =
+            [0; 2].map(|_| Cluster::start_with(2, &["--min-copies", &copies.to_string()]));
+        let [first, second] = clusters.each_ref().map(|cluster| &cluster.nodes[0].url);
+        model.extend(beside_clicks(first, &mut random, || {
+            let (status, answer) =
+                send(&agent(TIMEOUT), "POST", &format!("{first}/v1/likes"), &body).unwrap();
+            assert_eq!(status, 200, "{answer}");
+        }));
+        assert_eq!(exported_likers(first), model);
+
+        let backup = clusters[0].folder().join("backup").display().to_string();
+        output(first, &["backup", &backup]);
+        model.extend(beside_clicks(second, &mut random, || {
+            _ = output(second, &["restore", &backup])
+        }));
+        assert_eq!(exported_likers(second), model);
+    }
 }

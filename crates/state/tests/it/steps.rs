@@ -11,6 +11,7 @@ use likewise_state::image::copy::Audit;
 use likewise_state::length::{Action, CausalLength};
 use likewise_state::sketch::{Sketch, SlotReader, UserHashes, salted};
 use likewise_state::slot::Slots;
+use likewise_state::state::dropping::Remainder;
 use likewise_state::state::entries::{Position, Visit};
 use likewise_state::state::{Keys, State};
 use likewise_state::value::{Time, Value};
@@ -212,12 +213,50 @@ fn image(site: &mut Site) -> Vec<String> {
     likers_of(&copy)
 }
 
+/// Erases a user who likes the huge post and many others. The sweep does the steps.
+fn erasure(site: &mut Site) -> Vec<String> {
+    let user = format!("bot-{}", site.erased.len());
+    let posts = (0..5 * STEP).map(|post| post.to_string());
+    for post in posts.chain(["viral".to_owned()]) {
+        let like = Like::new(&post, "like", &user).unwrap();
+        site.state
+            .write(like, |held: Value| Some(Value::new(held.length().target(Action::Like)?, None)));
+    }
+    site.raise(Floor::User(UserId::new(&user).unwrap()), FloorChange::Close);
+    while site.state.is_erasing() {
+        site.between_steps();
+    }
+    assert_eq!(site.state.totals().likes, site.likers.len() as u64);
+    likers_of(&site.state)
+}
+
+/// Drops another slot, whose post has the same users, as a node does after a move.
+fn drop_after_move(site: &mut Site) -> Vec<String> {
+    let slot = site.state.slot(PostId::new("moved").unwrap());
+    assert_ne!(slot, site.state.slot(post()));
+    for user in &site.likers {
+        site.state
+            .raise(Like::new("moved", "like", user).unwrap(), |_| Some(CausalLength::LIKED_ONCE));
+    }
+    // A drop ends early if an erasure changes its slot, and the node then begins again.
+    let mut left = None;
+    while site.state.entries_in(slot) > 0 {
+        let remainder = left.unwrap_or_else(|| Remainder::all(slot, site.state.posts_digest(slot)));
+        left = site.state.drop_step(remainder, STEP);
+        site.between_steps();
+    }
+    assert_eq!(site.state.totals().likes, site.likers.len() as u64);
+    likers_of(&site.state)
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 1, max_shrink_iters: 0, ..ProptestConfig::default() })]
 
     #[test]
     fn each_job_finds_each_unchanged_like_once_and_outlasts_a_clear(seed: u64, steps in 0..4u32) {
-        for job in [pages_of_entries, scan, members, list_by_id, list_by_time, sketch, transfer, image] {
+        let reads = [pages_of_entries, scan, members, list_by_id, list_by_time];
+        let background = [sketch, transfer, image, erasure, drop_after_move];
+        for job in reads.into_iter().chain(background) {
             let mut site = Site::new(seed);
             site.check(job);
             site.steps_until_clear = Some(steps);
