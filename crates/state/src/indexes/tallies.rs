@@ -91,6 +91,11 @@ impl Tally {
 }
 
 impl Run {
+    /// The likes of all its posts.
+    pub(crate) fn count(&self) -> u64 {
+        self.likes.iter().map(|(_, likes)| likes).sum()
+    }
+
     fn bytes(&self) -> usize {
         RUN_BYTES + KIND_BYTES * self.likes.len()
     }

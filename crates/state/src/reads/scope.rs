@@ -11,7 +11,6 @@ use crate::algebra::id::{Kind, Kinds, PostId};
 use crate::indexes::bounds::{Bound, FAN_OUT, kind_bits};
 use crate::indexes::cache::ScopeKey;
 use crate::indexes::tallies::{Run, Tally};
-use crate::query::SHORT_WORK_MAX;
 use crate::reads::page::{Listed, Merger, Order, PageRequest, overlap};
 use crate::state::State;
 use crate::storage::ids::Ids;
@@ -25,6 +24,9 @@ pub(super) const FEW_POSTS: usize = 256;
 
 /// Counting a post is the work of reading this many likes.
 pub(super) const POST_WORK: u64 = 8;
+
+/// The most likes of a post that are sorted while the tally is locked.
+const LOCKED_SORT_MAX: u64 = 2_000;
 
 /// The work of a search is estimated from one of this many slots.
 const SAMPLED: usize = 64;
@@ -142,7 +144,9 @@ impl State {
                 let Some(post) = post.filter(|post| merger.wants(post.as_str(), &run.times)) else {
                     continue;
                 };
-                if self.work_of_kinds(post, scope.kinds, page.order, 1) > SHORT_WORK_MAX {
+                if run.count() > LOCKED_SORT_MAX
+                    && self.work_of_kinds(post, scope.kinds, page.order, 1) > LOCKED_SORT_MAX
+                {
                     unsorted.push(post.as_str().to_owned());
                 } else {
                     self.merge_likes(&mut merger, page, (post, post.as_str()), scope.kinds);

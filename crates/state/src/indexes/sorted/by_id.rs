@@ -5,7 +5,6 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::collections::binary_heap::PeekMut;
-use std::ops::Range;
 
 use super::{IdOf, Timed};
 
@@ -16,8 +15,8 @@ const BLOCK_LEN: usize = 16_384;
 pub(super) struct IdSorter<'a, N> {
     id_of: IdOf<'a, N>,
     ids: Vec<u8>,
-    /// Where `ids` has the id of each number.
-    ranges: Vec<(Range<usize>, N)>,
+    /// The start and the length of each id in `ids`, and its number.
+    ranges: Vec<(usize, u32, N)>,
 }
 
 impl<'a, N: Copy> IdSorter<'a, N> {
@@ -40,10 +39,10 @@ impl<'a, N: Copy> IdSorter<'a, N> {
         for &(_, number) in likes.iter() {
             let start = self.ids.len();
             (self.id_of)(number, &mut self.ids);
-            self.ranges.push((start..self.ids.len(), number));
+            self.ranges.push((start, (self.ids.len() - start) as u32, number));
         }
-        self.ranges.sort_unstable_by_key(|(range, _)| &self.ids[range.clone()]);
-        for (like, (_, number)) in likes.iter_mut().zip(self.ranges.drain(..)) {
+        self.ranges.sort_unstable_by_key(|&(start, len, _)| &self.ids[start..start + len as usize]);
+        for (like, (_, _, number)) in likes.iter_mut().zip(self.ranges.drain(..)) {
             like.1 = number;
         }
     }
