@@ -76,8 +76,8 @@ fn an_erasure_rests_only_while_users_click_at_some_node() {
 fn an_erasure_that_has_taken_long_rests_no_more() {
     let mut cluster = erasing_after_clicks_at(&[0]);
     cluster.now += ERASURE_PATIENCE;
-    cluster.like(0, 0, 2);
     assert!(cluster.nodes[0].state.is_erasing());
+    cluster.like(0, 0, 2);
     assert_eq!(time_until_erased(cluster), Duration::ZERO);
 }
 

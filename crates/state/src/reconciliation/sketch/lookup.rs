@@ -12,7 +12,7 @@ pub struct Lookup {
     halves: Vec<u32>,
     /// Nearly all elements are not wanted. One look at these bits rules out most of them, without a search.
     filter: Vec<u64>,
-    /// The matching elements so far, each with its entry.
+    /// The matching elements so far, each with its entry, in the order of the sketch. So the floors of users stay ahead of likes.
     pub found: Vec<(u64, EntryRef)>,
 }
 
@@ -32,6 +32,7 @@ impl Lookup {
     /// Takes up to `max` entries out of the sketch, and keeps those that match. Returns whether the sketch is empty.
     pub fn advance(&mut self, sketch: &mut Sketch, max: usize) -> bool {
         let left = sketch.elements.len().saturating_sub(max);
+        let later_matches = self.found.len();
         for (index, &element) in (left..).zip(&sketch.elements[left..]) {
             let half = element as u32;
             let (word, bit) = place_in(&self.filter, half);
@@ -39,6 +40,7 @@ impl Lookup {
                 self.found.push((element, sketch.entries.get(index)));
             }
         }
+        self.found.rotate_left(later_matches);
         sketch.elements.truncate(left);
         sketch.elements.shrink_to_fit();
         sketch.entries.shrink_to(left);
