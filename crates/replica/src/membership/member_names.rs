@@ -22,7 +22,7 @@ impl Membership {
     #[must_use]
     pub fn first_notices(&self, peer: &Peer, own: &Shard, now: Duration) -> Vec<Vec<u8>> {
         let mut notices = vec![self.view_for(peer, own)];
-        let mut members = self.remembered(now);
+        let mut members = self.described(now);
         members.retain(|member| member.name.is_some() && member.identity.node != peer.node);
         let is_same_shard = peer.shard == *own;
         for member in &mut members {

@@ -44,9 +44,17 @@ impl Member {
 }
 
 impl Membership {
-    /// The members to remember.
+    /// The members to remember. The node that this one replaces is left out. After a restart, this node would not recognize
+    /// that member as its predecessor, and would wait for the member's return.
     #[must_use]
     pub fn remembered(&self, now: Duration) -> Vec<Remembered> {
+        let mut members = self.described(now);
+        members.retain(|member| member.name.is_none() || member.name != self.own_name);
+        members
+    }
+
+    /// The members of which this node knows more than gossip tells.
+    pub(super) fn described(&self, now: Duration) -> Vec<Remembered> {
         let remember = |member: &Member| Remembered {
             identity: member.identity,
             name: member.name.clone(),
