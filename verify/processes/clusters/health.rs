@@ -18,6 +18,8 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use crate::hanging_disk::HangingDisk;
 use crate::voters::request;
 
+/// A node knows its own cause, and its peers know only the possible ones.
+const HANGS: &str = "c is behind: the disk of this node hangs";
 const BEHIND: &str = "c is behind: its disk hangs, has failed or is full, or its memory is full";
 
 const UNSURE: &str =
@@ -80,9 +82,9 @@ fn a_node_whose_disk_hangs_names_its_disk_and_is_avoided() {
     sick.wait_for_log("writes are refused, and reads go on: the disk of this node hangs");
     like(&a, "bob");
     let probe = wait_until_failing(&sick, "/readyz/reads");
-    assert!(probe.contains(BEHIND) && probe.contains("the disk of this node hangs"), "{probe}");
+    assert!(probe.contains(HANGS), "{probe}");
     sick.wait_for_log(BEHIND);
-    assert!(run(&sick.url, &["health"]).stderr.contains(BEHIND));
+    assert!(run(&sick.url, &["health"]).stderr.contains(HANGS));
     for node in [&a, &sick] {
         wait_until("members names the node", TIMEOUT, || {
             let members = output(&node.url, &["members"]);
@@ -113,7 +115,7 @@ fn a_node_that_is_stuck_in_a_write_leaves_the_load_balancer_unless_all_are() {
     disk_of_c.hang_writes();
     like(&a, "ann");
     let probe = wait_until_failing(&c, "/readyz/reads");
-    assert!(probe.contains(BEHIND), "{probe}");
+    assert!(probe.contains(HANGS), "{probe}");
     assert_eq!(metric(&c.url, "likewise_behind"), Ok(1.0));
 
     disk_of_a.hang_writes();

@@ -69,6 +69,7 @@ fn new_nodes_that_expect_each_other_form_a_cluster() {
 fn new_nodes_wait_for_an_older_member_until_it_is_forgotten() {
     let mut cluster = Cluster::start(2);
     // The first node was never new, so its peer knows from the first link on that it may have likes.
+    let id = cluster.nodes[0].id();
     cluster.nodes[0].kill();
     let gone = &cluster.nodes[0].setup.name;
     let setup = |name| Setup::new(name, cluster.folder()).join(&cluster.nodes[1].address);
@@ -81,6 +82,7 @@ fn new_nodes_wait_for_an_older_member_until_it_is_forgotten() {
             check(body.contains(&format!("`likewise forget {gone}`")), || body)
         });
     }
+    new.iter().for_each(|node| node.wait_until_member(&id, "down"));
     let output = binary::run(&["forget", gone, "--url", &new[0].url]);
     assert!(output.status.success(), "{output:?}");
     new.iter().for_each(Node::wait_until_ready);

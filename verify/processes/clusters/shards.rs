@@ -146,7 +146,10 @@ fn an_empty_node_does_not_answer_for_its_shard_while_the_other_node_is_down() {
         std::thread::sleep(Duration::from_millis(200));
     }
     let (status, body) = fetch(&format!("{}/v1/total", b2.url)).unwrap();
-    assert!(status == 503 && body.contains("waits for the likes of a member"), "{body}");
+    assert!(
+        status == 503 && body.contains("can't reach b1, which may have the only copy"),
+        "{body}"
+    );
     b1.restart();
     wait_until_formed(&nodes.iter().collect::<Vec<_>>());
     for node in &nodes {
