@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use likewise_replica::cluster::health::{Doubt, Health, Wait};
 use likewise_replica::cluster::member::NodeId;
+use likewise_replica::limits::{HEARTBEAT_INTERVAL, NEW_MEMBER_TIME};
 use likewise_replica::request::memory::Memory;
 
 use super::{Event, World};
@@ -44,6 +45,17 @@ pub(crate) struct Observed {
     pub(super) was_unmarked: bool,
     /// Since when each condition has held at every check.
     holds_since: BTreeMap<Condition, Duration>,
+}
+
+impl Observed {
+    /// Gossip can bring back a member that was replaced a moment ago. Like every member that has just appeared, that member gets
+    /// some time to open its link.
+    pub(super) fn note_new_member(&mut self, member: NodeId, now: Duration) {
+        let doubt_due = now + NEW_MEMBER_TIME + 2 * HEARTBEAT_INTERVAL;
+        if let Some(heard) = self.heard.get_mut(&member) {
+            *heard = doubt_due.saturating_sub(NOTICE_TIME).max(*heard);
+        }
+    }
 }
 
 /// A situation that must have a consequence if it lasts.

@@ -72,6 +72,9 @@ impl World {
         let Some(node) = &mut self.machines[machine].node else { return };
         let counted = node.membership.counted_members(&node.me.shard);
         if counted != node.counted {
+            for &member in counted.of_own_shard.difference(&node.counted.of_own_shard) {
+                node.observed.note_new_member(member, self.now);
+            }
             node.counted = counted.clone();
             self.enqueue(machine, Input::CountedMembers(counted));
         }
