@@ -151,8 +151,8 @@ fn likes_when_current_again(hears_of_gaps: bool) -> u64 {
     assert_eq!(health(&cluster, 1), Health::Unsure);
 
     cluster.connect(0, 1);
-    // These changes leave the number of likes as it is.
-    for action in [Action::Like, Action::Unlike].repeat(3_000) {
+    // These changes leave the number of likes as it is. Each round of repair sends a random few of the missing likes.
+    for action in [Action::Like, Action::Unlike].repeat(10_000) {
         if health(&cluster, 1) == Health::Current {
             break;
         }
