@@ -1,6 +1,6 @@
 //! How the simulator finds each planted mistake.
 
-use crate::scenario::Scenario::{self, Copies, Default, Health, Moving};
+use crate::scenario::Scenario::{self, Copies, Default, Health, Joins, Moving};
 
 mod asserted;
 mod clicks;
@@ -296,7 +296,7 @@ const CHECKED: &[Mistake] = &[
         run: (Default, 77),
         found_by: &["no removed like leaves"],
     },
-    Mistake { name: "runs are counted", run: (Default, 823_786), found_by: CONSUMER },
+    Mistake { name: "runs are counted", run: (Default, 217), found_by: CONSUMER },
     Mistake {
         name: "a reader is accepted if its position exists",
         run: (Default, 104_717),
@@ -508,7 +508,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a new node is ready with the likes of one peer",
-        run: (Health, 35_823),
+        run: (Joins, 1),
         found_by: &[EACH_LIKE, JOINED, "replacing a ready node"],
     },
     Mistake {

@@ -13,7 +13,7 @@ pub(super) const OF_MARKS: &[Mistake] = &[
     unmarked_in(297, "a heartbeat proves that likes arrive"),
     unmarked_in(298, "only the own shard counts in a move"),
     unmarked_in(298, "a forwarded answer loses its mark"),
-    unmarked_in(1618, "the last linked node speaks for its shard"),
+    unmarked_in(1462, "the last linked node speaks for its shard"),
     unmarked_in(77_007_127, "a learner counts before it has met a majority"),
     Mistake {
         name: "a node counts before it was ready",

@@ -6,7 +6,6 @@
 /// options and faults of its old seed still suit it. So a few dozen runs of that seed, each with other parts left out, usually
 /// find the mistake again.
 pub const VARIANTS: &[(&str, &str)] = &[
-    ("runs are counted", "--only 1,2,3,4,5,6,7,8,9,10,11,12,13,14"),
     (
         "a scan goes on in another process",
         "--only 0,1,2,6,7,8,10,11,12 --without votes,clients-of-votes",
@@ -14,13 +13,12 @@ pub const VARIANTS: &[(&str, &str)] = &[
     ("replication follows the map only", "--without tail,loss,merged,padding,all-but-two-users"),
     ("a node that is cut off calls itself current", "--without duplicates"),
     ("the floors of a user differ between shards", "--without tail,duplicates,snapshots"),
-    ("a confirmation is given before the sync", "--without snapshots"),
+    ("a confirmation is given before the sync", "--without merged,all-but-two-users"),
     ("a node answers for a slot that it has stopped serving", "--without snapshots"),
     ("the length of a like is not written back", "--without duplicates,all-but-two-users"),
     ("a deletion is a floor at the clock", "--without duplicates,clients-of-votes"),
     ("the feed sends the values in the journal", "--without link-spare,merged,posts-at-once"),
     ("a node that has missed a reopening drops an unlike", "--without loss,clients-of-votes"),
-    ("an untouched like is confirmed alone", "--without tail,troubles"),
     (
         "a node that does not sync counts as a copy",
         "--without snapshots,all-but-one-client,machines-without-a-vote",
@@ -31,12 +29,56 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "--without drift,merged,all-but-ten-requests",
     ),
     ("the floor of a user stays in one shard", "--without all-but-two-users"),
-    ("a node stops serving before its outbox has arrived", "--without all-but-one-client"),
-    ("replies of replaced voters count", "--without tail,snapshots,all-but-two-users,last-move"),
     (
-        "a write without copies is acknowledged at its deadline",
-        "--without drift,troubles,votes,machines-without-a-vote",
+        "a node stops serving before its outbox has arrived",
+        "--without batches,all-but-two-machines,machines-without-a-vote",
     ),
+    (
+        "replies of replaced voters count",
+        "--without batches,duplicates,clients-of-votes,all-but-two-users,merged",
+    ),
+    ("a write without copies is acknowledged at its deadline", "--without snapshots,drift"),
     ("an entry does not prove its generations", "--without loss,padding"),
-    ("readers join a round that has started", "--without tail,posts-at-once"),
+    (
+        "readers join a round that has started",
+        "--without all-but-two-users,padding,all-but-one-client,link-spare",
+    ),
+    ("the feed skips a void unlike", "--without drift,all-but-one-post,bounds,all-but-one-client"),
+    ("a displaced choice is not journaled", "--without all-but-ten-requests"),
+    ("a removal takes likes of any version", "--without all-but-ten-requests,votes,troubles"),
+    ("a read returns the merged state", "--without all-but-ten-requests"),
+    (
+        "a slot is served after its first chunk",
+        "--without drift,clears,all-but-two-machines,snapshots",
+    ),
+    ("the own disk counts before its sync", "--without duplicates"),
+    ("a learner counts before it has met a majority", "--without all-but-ten-requests"),
+    (
+        "voters compare a post without its floors",
+        "--without weak-disks,padding,link-spare,clients-of-votes",
+    ),
+    (
+        "the choice that arrives first wins",
+        "--without all-but-two-users,drift,clears,clients-of-votes",
+    ),
+    ("voters compare a choice without its group", "--without troubles,duplicates,drift,merged"),
+    (
+        "voters confirm a displaced choice without its winner",
+        "--without snapshots,weak-disks,shards",
+    ),
+    ("a write by majority needs no copies", "--without all-but-one-post,shards,bounds"),
+    (
+        "a snapshot does not sync the journal",
+        "--without last-move,tail,machines-without-a-vote,loss",
+    ),
+    ("a second transfer has no start flag", "--without last-move,batches,bounds,posts-at-once"),
+    (
+        "a reader is accepted if its position exists",
+        "--without all-but-one-post,last-move,all-but-two-users,batches,duplicates,merged",
+    ),
+    (
+        "a member that is back has still left",
+        "--without duplicates,all-but-one-post,bounds,snapshots,link-spare",
+    ),
+    ("a wiped voter is active at once", "--without posts-at-once,clears,duplicates,loss,bounds"),
 ];

@@ -225,6 +225,12 @@ impl Script {
                 }
                 self.at += SECOND * 9;
             }
+            // Only one old node can save the new map before the split, and so only that node hands over.
+            _ if of_old_shard == 0 => {
+                for machine in [2, 4] {
+                    self.add(Fault::HungDisk { machine, lasts: SECOND * 5 });
+                }
+            }
             _ => {}
         }
         let machine = 2 * self.rng.below(3);
