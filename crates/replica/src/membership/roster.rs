@@ -70,6 +70,7 @@ pub struct Member {
     /// Whether it is a [learner](crate::cluster::health::Standing), as far as this node has heard.
     pub is_learner: bool,
     /// Whether a peer of this node's shard has [told](super::member_names) that the member is of that shard, and no learner.
+    /// This node also [assumes](Membership::with_remembered) that of a peer whose join it has not seen to the end.
     pub(super) is_inherited_peer: bool,
     /// The name that another member has reported, if this member is a [shard peer](super::Membership::absent_shard_peers) of this node.
     pub(super) name_as_shard_peer: Option<String>,

@@ -1,5 +1,6 @@
 //! Members that are down stay known through a restart, and are still dialled.
 
+use likewise_replica::cluster::start::Start;
 use likewise_replica::limits::LOST_AFTER;
 
 use super::*;
@@ -15,7 +16,11 @@ fn after_restart(ago: Duration) -> World {
     world.nodes.clear();
     world.start(1, 2, address(1));
     let node = world.nodes.get_mut(&1).unwrap();
-    node.membership = Membership::new(*node.membership.me(), 1, world.now).with_remembered(saved);
+    node.membership = Membership::new(*node.membership.me(), 1, world.now).with_remembered(
+        saved,
+        Start::ALONE,
+        &Default::default(),
+    );
     world
 }
 
@@ -93,7 +98,28 @@ fn a_new_node_does_not_list_the_member_that_it_replaces() {
         world.nodes.remove(&3);
         world.run_for(ago);
         inherit(&mut world, "third");
+        let saved = world.nodes[&4].membership.remembered(world.now);
+        assert!(saved.iter().all(|member| member.identity.node != NodeId(3)));
         world.run_for(Duration::from_secs(20));
         assert_eq!(world.state(4, 3), None);
+    }
+}
+
+#[test]
+fn a_peer_that_was_joining_when_an_old_node_stopped_counts_as_an_older_member() {
+    let mut world = World::formed(2);
+    world.introduce(1, 2, "second");
+    let before = &world.nodes[&1].membership;
+    let mut saved = before.remembered(world.now);
+    saved[0].is_learner = true;
+    for was_learner in [false, true] {
+        let (start, shard) =
+            (Start { was_learner: Some(was_learner), ..Start::ALONE }, Default::default());
+        let after = Membership::new(*before.me(), 1, world.now).with_remembered(
+            saved.clone(),
+            start,
+            &shard,
+        );
+        assert_eq!(after.counted_members(&shard).older.is_empty(), was_learner);
     }
 }
