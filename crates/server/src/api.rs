@@ -15,8 +15,8 @@ use prometheus_client::metrics::gauge::Gauge;
 use tokio::sync::Semaphore;
 
 use crate::budgets::Budgets;
+use crate::bulk_limits::SharedLimits;
 use crate::consistency::Consistency;
-use crate::http::chunks::SharedLimits;
 use crate::limits::{BACKUPS_MAX, CONSUMERS_MAX, EXPORTS_MAX, ServeLimits, WAITING_CONSUMERS_MAX};
 use crate::metrics::Metrics;
 use crate::overload::Overload;

@@ -25,7 +25,7 @@ mod quorum;
 pub mod middleware;
 pub(crate) mod transport;
 pub mod monitoring_port;
-pub(crate) mod chunks;
+mod chunks;
 mod limits;
 mod openapi;
 pub mod assets;

@@ -13,6 +13,7 @@ pub mod listener;
 pub mod tls;
 pub mod limits;
 pub mod budgets;
+mod bulk_limits;
 mod overload;
 mod readers;
 mod client_key;

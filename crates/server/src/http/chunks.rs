@@ -3,51 +3,23 @@
 //! A click waits for all writes that are ahead of it. Two rules keep that wait short:
 //!
 //! - While users click, the chunks are small, and the request [rests](likewise_replica::replication::pace) between them.
-//! - If writes wait for copies, a [`window`] limits the bytes in flight to what the peers confirm quickly.
+//! - If writes wait for copies, a window limits the bytes in flight to what the peers confirm quickly.
 
 use std::collections::VecDeque;
-use std::time::Duration;
 
 use futures_util::FutureExt;
 use likewise_replica::limits::WRITES_MAX;
-use likewise_replica::replication::pace::rest_after;
 use likewise_replica::request::write::Outcome;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep_until};
 
 use crate::api::Api;
+use crate::bulk_limits::{Rests, SharedLimits};
 use crate::http::limits::{
     CHUNK_BYTES_MAX, CHUNK_WRITES_BESIDE_CLICKS, CHUNKS_IN_FLIGHT, WRITES_WITHOUT_REST,
 };
 use crate::http::response::error::ApiError;
 use crate::http::writes::PendingOutcome;
-
-mod window;
-
-use window::Window;
-
-/// What all bulk requests share at a node whose writes wait for copies. The event loop of such a node merges all writes,
-/// so the requests take turns. At any other node, each request merges on a thread of its own.
-#[derive(Default)]
-pub(crate) struct SharedLimits {
-    window: Window,
-    rests: Rests,
-}
-
-/// Keeps chunks apart.
-#[derive(Default)]
-struct Rests {
-    next_chunk: Option<Instant>,
-}
-
-impl Rests {
-    /// Reserves the time for a chunk that takes `work`, and for the rest after it. Returns when the chunk may begin.
-    fn reserve(&mut self, work: Duration, now: Instant) -> Instant {
-        let start = self.next_chunk.map_or(now, |next| next.max(now));
-        self.next_chunk = Some(start + work + rest_after(work));
-        start
-    }
-}
 
 /// The size of a chunk.
 #[derive(Clone, Copy)]
@@ -161,20 +133,5 @@ impl<'a, T> Chunks<'a, T> {
 
     fn window_bytes(&self) -> usize {
         self.shared.map_or(usize::MAX, |shared| shared.lock().window.bytes(Instant::now()))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn chunks_take_a_fifth_of_the_time_and_save_up_none() {
-        let (work, now) = (Duration::from_millis(1), Instant::now());
-        let mut rests = Rests::default();
-        let starts = [0; 3].map(|_| rests.reserve(work, now));
-        assert_eq!(starts, [now, now + 5 * work, now + 10 * work]);
-        let later = now + 100 * work;
-        assert_eq!([0; 2].map(|_| rests.reserve(work, later)), [later, later + 5 * work]);
     }
 }

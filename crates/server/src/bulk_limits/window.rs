@@ -25,7 +25,7 @@ const BYTES_MIN: usize = 4 << 10;
 const MEMORY_TIME: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
-pub(super) struct Window(Option<Measured>);
+pub(crate) struct Window(Option<Measured>);
 
 #[derive(Clone, Copy)]
 struct Measured {
@@ -36,13 +36,13 @@ struct Measured {
 }
 
 impl Window {
-    pub(super) fn bytes(&self, now: Instant) -> usize {
+    pub(crate) fn bytes(&self, now: Instant) -> usize {
         self.recent(now).bytes
     }
 
     /// The peers have confirmed these bytes, which were in flight at `sent_at`. If `is_exact` is false, the confirmation may have
     /// come long before `now`, while the request was waiting for its body.
-    pub(super) fn confirmed(
+    pub(crate) fn confirmed(
         &mut self,
         bytes: usize,
         sent_at: Instant,
@@ -63,7 +63,7 @@ impl Window {
     }
 
     /// A chunk has failed. If its time had run out, its repetition begins with the smallest window.
-    pub(super) fn failed(&mut self, sent_at: Instant, now: Instant) {
+    pub(crate) fn failed(&mut self, sent_at: Instant, now: Instant) {
         if now - sent_at > TARGET_MAX {
             self.0 = Some(Measured { bytes: BYTES_MIN, fastest: TARGET_MAX, at: now });
         }
