@@ -57,10 +57,4 @@ impl Start {
     pub(crate) fn is_learner(self) -> bool {
         self.was_learner.unwrap_or(self.is_new)
     }
-
-    /// Whether the node goes on alone if it finds no peer in time. After a donor has failed, the node would otherwise take
-    /// itself for the first node of its shard, and would serve wrong counts.
-    pub(crate) const fn may_give_up(self) -> bool {
-        !self.is_alone() && !self.has_met_donor
-    }
 }

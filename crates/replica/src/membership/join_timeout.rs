@@ -15,6 +15,9 @@ use crate::cluster::start::Start;
 #[derive(Clone, Debug)]
 pub struct JoinTimeout {
     is_running: bool,
+    /// After a donor has failed, the node must not take itself for the first node of its shard, and serve wrong counts. So the
+    /// timeout runs only when the older members have been forgotten.
+    has_met_donor: bool,
     /// Whether the node has its own data, and remembers its members. Such a node needs nothing from other shards.
     knows_its_shard: bool,
     since: Duration,
@@ -29,7 +32,8 @@ impl JoinTimeout {
     #[must_use]
     pub const fn new(start: Start, now: Duration, length: Duration) -> Self {
         Self {
-            is_running: start.may_give_up(),
+            is_running: !start.is_alone(),
+            has_met_donor: start.has_met_donor,
             knows_its_shard: !start.is_new && start.was_learner.is_some(),
             since: now,
             length,
@@ -62,6 +66,10 @@ impl JoinTimeout {
         // `--expect-nodes` says that more peers exist, so not finding them is no reason to start without their likes.
         let mut is_awaiting =
             report.wait != Some(Wait::AnyPeer) || membership.absent_shard_peers().next().is_some();
+        if self.has_met_donor {
+            let has_older = !membership.counted_members(own).older.is_empty();
+            is_awaiting |= has_older || !membership.roster.has_forgotten();
+        }
         for member in membership.roster.active() {
             let node = member.identity.node;
             let is_elsewhere = member.shard.as_ref().is_some_and(|shard| shard != own);

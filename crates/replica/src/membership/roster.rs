@@ -155,6 +155,10 @@ impl Roster {
         self.seen().filter(|member| member.state.is_active())
     }
 
+    pub(super) fn has_forgotten(&self) -> bool {
+        self.0.values().any(|member| member.is_forgotten)
+    }
+
     pub(super) fn is_active(&self, node: NodeId) -> bool {
         self.find(node).is_some_and(|member| member.state.is_active())
     }

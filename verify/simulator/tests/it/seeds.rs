@@ -27,6 +27,8 @@ const FOUND: &[(Scenario, u64, &str)] = &[
     (Default, 95, "a repair larger than the outbox sent the same entries repeatedly"),
     (Default, 114, "the same"),
     (Default, 163, "a node with a new incarnation did not notice that its only peer was down"),
+    (Default, 234, "a node whose donor was destroyed kept waiting after `forget`"),
+    (Health, 9_301_886, "a new node remembered its predecessor as an older member"),
     (Default, 539, "frames of closed links kept waiting for the disk"),
     (Default, 869, "an identity of an earlier process deactivated the next one"),
     (Default, 964, "two nodes with new incarnations marked each other down repeatedly"),
