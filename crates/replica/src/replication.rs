@@ -71,6 +71,7 @@ pub(crate) mod outbox;
 mod backlogs;
 pub(crate) mod pending_copies;
 mod write_set;
+mod ties;
 mod redo;
 pub(crate) mod repair;
 pub mod pace;

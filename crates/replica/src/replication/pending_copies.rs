@@ -14,7 +14,7 @@
 //! - A retry changes nothing, and so adds nothing to the outbox. Yet the first attempt may be on one disk only.
 //! - An outbox holds references. If a floor removes the entry first, the frame leaves without the entry.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -59,6 +59,8 @@ pub(super) struct FirstRun {
     pub(super) writes: Writes,
     /// Until when a plain click may change a like again.
     pub(super) redo_until: Duration,
+    /// The positions of the votes that have won a [tie](super::ties).
+    pub(super) ties: BTreeSet<usize>,
 }
 
 /// A request that waits for its copies.
@@ -153,6 +155,12 @@ impl PendingCopies {
     pub(super) fn first_runs(&self) -> impl Iterator<Item = (&FirstRun, &[Outcome])> {
         let requests = self.requests.iter();
         requests.filter_map(|request| Some((request.first_run.as_ref()?, &request.outcomes[..])))
+    }
+
+    /// Like [`Self::first_runs`], for a caller that changes the first runs.
+    pub(super) fn first_runs_mut(&mut self) -> impl Iterator<Item = (&mut FirstRun, &[Outcome])> {
+        let requests = self.requests.iter_mut();
+        requests.filter_map(|request| Some((request.first_run.as_mut()?, &request.outcomes[..])))
     }
 
     /// The write sets of the next frame for a link that has sent the pieces before `sent`. Also returns the link's next value

@@ -27,14 +27,18 @@
 //!
 //! The last condition is only for a plain click whose wish is not met. A write with `seen` keeps its target, and a click whose
 //! wish is met changes nothing. These two run again only so that their answers show the merged state.
+//!
+//! Under the same conditions, a vote that has won a [tie](super::ties) is *lifted* to the next round. Otherwise that vote
+//! keeps its outcome, because its wish is met.
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use likewise_state::id::{PostId, UserId};
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
+use likewise_state::value::Value;
 
 use super::Replication;
 use super::pending_copies::{FirstRun, PendingRequest};
@@ -43,13 +47,23 @@ use crate::request::answer::Answer;
 use crate::request::client::ClientRef;
 use crate::request::write::{Outcome, Refusal, Write, Writes};
 
-/// An outdated click.
+/// A click whose outcome a report has outdated.
 struct Click<'a> {
     /// Its position in its request.
     position: usize,
     write: Write<'a>,
-    /// False if `write` is only what later writes have left of the click. The click then keeps its first outcome.
-    is_whole: bool,
+    rerun: Rerun,
+}
+
+/// How a click runs again.
+#[derive(Clone, Copy)]
+enum Rerun {
+    /// The first run has had no lasting effect, so the outcome of the second run describes the whole click.
+    Whole,
+    /// Later writes have left only a part of the click. The click keeps its first outcome.
+    Rest,
+    /// The click is a vote that has won a tie with this value. The first outcome gets the new version.
+    Lift(Value),
 }
 
 /// The outdated clicks of one request, by their post and user.
@@ -63,7 +77,7 @@ impl Replication {
         let is_of_unknown_age = writes.client.is_none() && self.now() < self.waking_until;
         let redo_until = if is_of_unknown_age { Duration::ZERO } else { self.now() + REDO_TIME };
         self.first_runs += 1;
-        FirstRun { number: self.first_runs, writes, redo_until }
+        FirstRun { number: self.first_runs, writes, redo_until, ties: BTreeSet::new() }
     }
 
     /// Goes on with a request that has its copies, after this node has merged a report that may concern it. Answers the
@@ -74,24 +88,31 @@ impl Replication {
         let mut again = first_run.writes.without_writes();
         let mut redone = Vec::new();
         let may_change = self.may_change_likes(&first_run);
-        for click in self.clicks_to_redo(&first_run, &outcomes) {
-            let write = click.write;
+        for Click { position, write, rerun } in self.clicks_to_redo(&first_run, &outcomes) {
+            let is_answered = answered.contains(self.state.slot_of(write.entry()));
             let is_harmless = !write.is_plain_click() || write.is_met(&self.state, again.now);
-            if answered.contains(self.state.slot_of(write.entry())) && (may_change || is_harmless) {
-                again.add(write);
-                redone.push((click.position, click.is_whole));
-            } else {
-                outcomes[click.position] = Err(Refusal::NotRedone);
+            match rerun {
+                Rerun::Lift(value) if is_answered && may_change => {
+                    again.add(write.lifted_from(value))
+                }
+                Rerun::Lift(_) => continue,
+                _ if is_answered && (may_change || is_harmless) => again.add(write),
+                _ => {
+                    outcomes[position] = Err(Refusal::NotRedone);
+                    continue;
+                }
             }
+            redone.push((position, rerun));
         }
         if again.is_empty() {
             return self.answer(origin, Answer::written(outcomes));
         }
         let (mut merged, _) = self.merge_writes(&again);
-        // The first run has had no lasting effect, so the second run describes the click as a whole.
-        for ((position, is_whole), outcome) in redone.into_iter().zip(merged.outcomes) {
-            if is_whole || outcome.is_err() {
-                outcomes[position] = outcome;
+        for ((position, rerun), second) in redone.into_iter().zip(merged.outcomes) {
+            match (rerun, &mut outcomes[position], second) {
+                (Rerun::Lift(_), Ok(first), Ok(lifted)) => first.value = lifted.value,
+                (Rerun::Lift(_), ..) | (Rerun::Rest, _, Ok(_)) => {}
+                (_, first, second) => *first = second,
             }
         }
         merged.outcomes = outcomes;
@@ -117,12 +138,19 @@ impl Replication {
         let mut clicks = Clicks::new();
         for (position, (write, outcome)) in first_run.writes.iter().zip(outcomes).enumerate() {
             remove_overridden(&mut clicks, write, outcome);
-            if let Ok(written) = outcome
-                && let Some(like) = write.outdated_like(written, &self.state)
-            {
-                let click = Click { position, write, is_whole: true };
-                clicks.entry((like.post, like.user)).or_default().push(click);
-            }
+            let (Ok(written), Some(like)) = (outcome, write.entry().like()) else { continue };
+            let rerun = if write.is_outdated(written, &self.state) {
+                Rerun::Whole
+            } else if first_run.ties.contains(&position) {
+                Rerun::Lift(written.value)
+            } else {
+                continue;
+            };
+            clicks.entry((like.post, like.user)).or_default().push(Click {
+                position,
+                write,
+                rerun,
+            });
         }
         // Requests are answered in order, so all later ones still wait: for their copies, or for the sweep of an erasure.
         let waiting = self.pending_copies.first_runs().chain(self.sweeping.first_runs());
@@ -136,7 +164,7 @@ impl Replication {
                 }
             }
         }
-        let mut clicks = Vec::from_iter(clicks.into_values().flatten());
+        let mut clicks: Vec<_> = clicks.into_values().flatten().collect();
         clicks.sort_unstable_by_key(|click| click.position);
         clicks
     }
@@ -148,8 +176,10 @@ fn remove_overridden<'a>(clicks: &mut Clicks<'a>, later: Write<'a>, outcome: &Ou
     let is_any_left = |of_user: &mut Vec<Click<'a>>| {
         of_user.retain_mut(|click| {
             let Some(left) = later.leaves_of(written, click.write) else { return false };
-            click.is_whole &= left == click.write;
-            click.write = left;
+            if left != click.write {
+                click.write = left;
+                click.rerun = Rerun::Rest;
+            }
             true
         });
         !of_user.is_empty()

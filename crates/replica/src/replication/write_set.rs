@@ -16,6 +16,7 @@ use likewise_state::mistake;
 use likewise_state::state::{Raised, State};
 use likewise_state::value::Value;
 
+use super::ties::wins_tie;
 use crate::limits::REPORT_BYTES;
 use crate::message::WriteSet;
 use crate::request::write::{Outcome, Write, Writes};
@@ -77,7 +78,7 @@ fn entry_of(like: Like<'_>, state: &State) -> Delta {
     entry
 }
 
-/// The entries of this node that are newer than the write sets of one frame.
+/// The entries of this node that the writer of one frame of write sets may have missed.
 #[derive(Default)]
 pub(super) struct Report {
     /// One for each message. The list is empty in the usual case.
@@ -85,6 +86,15 @@ pub(super) struct Report {
 }
 
 impl Report {
+    /// Adds the entries that are about to lose a [tie](super::ties) against these entries of a write set.
+    pub(super) fn add_losers_of_ties(&mut self, entries: &Delta, state: &State) {
+        for (like, value) in entries.likes().filter(|(like, _)| like.kind.is_choice()) {
+            if state.rival_entry(like).likes().any(|rival| wins_tie((like, value), rival)) {
+                self.add(like, state);
+            }
+        }
+    }
+
     /// Notes how the state has taken an entry of a write set, which had this value.
     pub(super) fn entry_merged(
         &mut self,

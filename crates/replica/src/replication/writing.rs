@@ -29,6 +29,7 @@ use super::Replication;
 use super::group_commit::Waiter;
 use super::pending_copies::{PendingRequest, Unconfirmed};
 use super::shared_batch::Merged;
+use super::ties::mark_ties;
 use super::write_pause::Paused;
 use super::write_set::write_set_of;
 use crate::limits::{COPIES_TIMEOUT, FIRST_SEARCH_STEP, WRITES_MAX};
@@ -222,6 +223,7 @@ impl Replication {
             if is_reported && self.takes_entries() {
                 let reported = self.pending_copies.take_reported_entries();
                 self.merge(&reported);
+                mark_ties(&mut self.pending_copies, &reported);
                 let request = self.pending_copies.pop().expect("the queue has a first request");
                 self.redo(request, &answered());
                 continue;

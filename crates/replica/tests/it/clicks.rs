@@ -105,6 +105,42 @@ fn a_switch_and_the_unlike_of_a_group_name_the_choice_that_their_node_has_missed
     }
 }
 
+const DOWNVOTED: &[(&str, Action)] = &[("vote:down", Likes)];
+
+#[test]
+fn a_vote_gets_a_greater_version_than_the_vote_that_its_node_has_missed() {
+    for missed in [DOWNVOTED, &[("vote:down", Likes), ("vote:", Unlike)]] {
+        let mut cluster = after_missed(missed);
+        let written = commit(&mut cluster, LAGGING, click("vote:up", Likes).made_at(Time::new(7)));
+        assert_eq!(written.clone().unwrap().value.at(), Time::new(7));
+        assert_eq!(summary(written), (3, true, 1));
+        assert_eq!(cluster.nodes[PEER].state.length(of_ann("vote:up")).value(), 3);
+    }
+}
+
+#[test]
+fn an_unconfirmed_vote_does_not_undo_the_unlike_that_follows_its_retry() {
+    let mut cluster = after_missed(DOWNVOTED);
+    cluster.write_all(AHEAD, click("vote:up", Likes));
+    cluster.disconnect(AHEAD, PEER);
+    commit(&mut cluster, LAGGING, click("vote:up", Likes)).unwrap();
+    commit(&mut cluster, LAGGING, click("vote:", Unlike)).unwrap();
+    assert_eq!(cluster.nodes[AHEAD].state.length(of_ann("vote:up")).value(), 3);
+    assert_eq!(final_version(&mut cluster, "vote:up").value(), 4);
+}
+
+#[test]
+fn a_vote_that_is_late_or_names_its_version_is_not_lifted() {
+    for (seen, delay) in [(None, REDO_TIME), (Some(CausalLength::UNTOUCHED), Duration::ZERO)] {
+        let mut cluster = after_missed(DOWNVOTED);
+        cluster.nodes[LAGGING].disk_is_paused = true;
+        let request = cluster.write_all(LAGGING, Writes::one(of_ann("vote:up"), Likes, seen));
+        cluster.run_for(delay);
+        cluster.resume_disk(LAGGING);
+        assert_eq!(summary(outcome(&mut cluster, LAGGING, request)), (1, true, 1));
+    }
+}
+
 #[test]
 fn a_write_with_seen_keeps_its_target_and_is_answered_with_the_merged_state() {
     let mut cluster = after_missed(UNLIKED);

@@ -67,6 +67,7 @@ const FOUND: &[(Scenario, u64, &str)] = &[
     (Copies, 658, "the simulator expected new likes in a slot that a full disk had saved late"),
     (Marks, 914, "five new nodes repaired each other for ever, and never the old nodes"),
     (Clicks, 794, "a new node was ready without the likes in a slot that its peer awaited again"),
+    (Clicks, 9_600_984, "the retry of a vote got a lower version than its first attempt"),
 ];
 
 /// The number of other seeds, starting at 1.

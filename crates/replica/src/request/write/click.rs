@@ -5,6 +5,7 @@
 //! that lacks the user's previous click, and when it runs after the user's next click. This module has the questions that a
 //! node asks about a single write to prevent both. [`crate::replication`] acts on the answers.
 
+use likewise_state::exclusive;
 use likewise_state::floor::{Floor, FloorChange, Floors};
 use likewise_state::id::Like;
 use likewise_state::length::Action;
@@ -22,7 +23,7 @@ impl Writes {
     }
 }
 
-impl<'a> Write<'a> {
+impl Write<'_> {
     /// Whether this is a like or an unlike without `seen`. A like with a condition counts too.
     pub(crate) const fn is_plain_click(self) -> bool {
         matches!(
@@ -31,14 +32,14 @@ impl<'a> Write<'a> {
         )
     }
 
-    /// The like of a click, with or without `seen`, if the state no longer has the value that the click was answered with.
+    /// Whether this is a click, with or without `seen`, and the state no longer has the value of its outcome.
     ///
     /// The writes of a restore and writes [anew](super::Anew) are no clicks. They run only once.
-    pub(crate) fn outdated_like(self, written: &Written, state: &State) -> Option<Like<'a>> {
+    pub(crate) fn is_outdated(self, written: &Written, state: &State) -> bool {
         let Self::Like(like, Change::Action { .. } | Change::Conditional { .. }) = self else {
-            return None;
+            return false;
         };
-        (present_value(like, state) != written.value).then_some(like)
+        present_value(like, state) != written.value
     }
 
     /// Whether the state fulfils the wish of this click already, so that the click would change nothing.
@@ -46,6 +47,16 @@ impl<'a> Write<'a> {
         let Self::Like(like, change) = self else { return false };
         let held = present_value(like, state);
         change.target(held, Floors::default(), now).is_ok_and(|target| target <= held)
+    }
+
+    /// The write that raises this vote from `value` to the next round, and keeps its time.
+    pub(crate) fn lifted_from(self, value: Value) -> Self {
+        let Self::Like(vote, _) = self else { return self };
+        let round_end = exclusive::value(vote.kind.or_group(), vote.kind, value).length();
+        Self::Like(
+            vote,
+            Change::Action { action: Action::Like, seen: Some(round_end), at: value.at() },
+        )
     }
 
     /// What may still run of an earlier click, now that this write has run with the outcome `written`.

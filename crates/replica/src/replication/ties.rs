@@ -1,0 +1,53 @@
+//! Finds the plain votes that have used the version of the user's previous vote again.
+//!
+//! A plain vote begins a new [round](likewise_state::exclusive), so `vote:up` gets version 3 after `vote:down` at version 1.
+//! A node that has missed the downvote gives the upvote version 1. That is a *tie*, which the upvote wins by its name.
+//! The version is still wrong: a late removal of the downvote would remove the upvote, and another node that has got the
+//! same click may hold it at version 3, above the user's next unlike.
+//!
+//! So a peer [reports](super::write_set) the loser of a tie, and the writer [lifts](super::redo) its vote to the next round.
+//! A peer knows the loser only until it has merged the winner. If that one report is lost or late, the version stays.
+
+use std::collections::BTreeMap;
+
+use likewise_state::delta::Delta;
+use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::value::Value;
+
+use super::pending_copies::PendingCopies;
+
+/// Whether a vote beats another entry of its user and group only by its name.
+pub(super) fn wins_tie(
+    (vote, value): (Like<'_>, Value),
+    (rival, entry): (Like<'_>, Value),
+) -> bool {
+    let round = |value: Value| value.length().value().div_ceil(2);
+    value.liked() && round(value) == round(entry) && vote.kind > rival.kind
+}
+
+/// Marks each waiting plain vote that has won a tie against a reported entry. O(waiting writes) if any choice is reported.
+pub(super) fn mark_ties(pending: &mut PendingCopies, reported: &Delta) {
+    let choices = reported.likes().filter(|(like, _)| like.kind.is_choice());
+    let rivals: BTreeMap<_, _> = choices.map(|rival| (group_of(rival.0), rival)).collect();
+    if rivals.is_empty() {
+        return;
+    }
+    for (first_run, outcomes) in pending.first_runs_mut() {
+        for (position, (write, outcome)) in first_run.writes.iter().zip(outcomes).enumerate() {
+            // A vote that was only repeated keeps its version.
+            if let Ok(written) = outcome
+                && written.is_new
+                && write.is_plain_click()
+                && let Some(vote) = write.entry().like()
+                && let Some(&rival) = rivals.get(&group_of(vote))
+                && wins_tie((vote, written.value), rival)
+            {
+                first_run.ties.insert(position);
+            }
+        }
+    }
+}
+
+fn group_of(like: Like<'_>) -> (PostId<'_>, Kind<'_>, UserId<'_>) {
+    (like.post, like.kind.or_group(), like.user)
+}
