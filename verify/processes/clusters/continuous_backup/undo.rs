@@ -94,6 +94,25 @@ fn clicks_between_the_last_restore_point_and_an_import_stay() {
 }
 
 #[test]
+fn a_log_of_clicks_brings_back_the_likes_that_the_wrong_file_has_hidden() {
+    let site = Site::new();
+    let follower = site.follow(&[]);
+    let since = site.save(&follower, &["like q ann"]);
+    let wrong = "post,user,kind\nhello,ann,like\nhello,test,like\npoll,cid,vote:down\n";
+    assert_eq!(run_with_input(&site.node.url, &["import", "-"], wrong).code, Some(0));
+    let until = site.save(&follower, &["like q bob"]);
+    site.write(&["like hello ann", "like hello bob", "unlike hello bob"]);
+    site.write(&["like poll cid --kind vote:down"]);
+    let ended = site.undo("import -", [&since, &until], wrong);
+    assert!(ended.stderr.contains("import that log with --again"), "{ended:?}");
+
+    let log = MANUAL.split("```").find_map(|block| block.strip_prefix("csv\n")).unwrap();
+    assert_eq!(run_with_input(&site.node.url, &["import", "-", "--again"], log).code, Some(0));
+    assert_eq!(users(&site.node, "hello", "like"), ["ann"]);
+    assert_eq!(users(&site.node, "poll", "vote:down"), ["cid"]);
+}
+
+#[test]
 fn a_period_can_span_full_backups_and_later_deletions_stay() {
     let site = Site::new();
     let since = site.save(&site.follow(&[]), &["like p ann", "like twice ann", "delete old"]);

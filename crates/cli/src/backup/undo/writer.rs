@@ -156,6 +156,10 @@ impl<'a> Writer<'a> {
                 "a plain import skips the likes that an undo has removed; if the right file has some of them, import it \
                  with --again",
             );
+            note(
+                "if a user has repeated a like of the wrong file, that click left no trace, and the undo removes the \
+                 like; if you have a log of the clicks since the mistake, import that log with --again after the undo",
+            );
         }
         Ok(())
     }
