@@ -203,7 +203,8 @@ impl JournalError {
     /// The error of a failed operation. A full disk and too many open files have errors of their own, because the
     /// operation can be retried.
     pub(crate) fn failed(action: &'static str, file: &str, error: io::Error) -> Self {
-        let (file, source) = (file.to_owned(), Arc::new(error));
+        let file = file.to_owned();
+        let source = Arc::new(error);
         if is_no_space(&source) {
             Self::NoSpace { file, source }
         } else if is_too_many_open_files(&source) {

@@ -91,7 +91,8 @@ impl Draft {
     }
 
     pub(crate) fn publish<D: Disk>(self, disk: &D) -> Result<Snapshot, JournalError> {
-        let (number, name) = (self.snapshot.number, name(self.snapshot.number));
+        let number = self.snapshot.number;
+        let name = name(number);
         let renamed = disk.rename(&temporary(number), &name).and_then(|()| disk.sync_folder());
         renamed.map(|()| self.snapshot).map_err(|error| JournalError::failed("write", &name, error))
     }
@@ -469,7 +470,8 @@ impl<F: DiskFile> Input<F> {
 
     /// The next chunks with their offsets. A single thread gets one, which is then still in the cache.
     fn some_chunks(&mut self, threads: NonZeroUsize) -> Result<Vec<(u64, Vec<u8>)>, JournalError> {
-        let (mut some, mut bytes) = (Vec::new(), 0);
+        let mut some = Vec::new();
+        let mut bytes = 0;
         while bytes < MERGED_BYTES && (some.is_empty() || threads.get() > 1) {
             let Some((offset, chunk)) = self.chunk()? else { break };
             bytes += chunk.len();
@@ -487,7 +489,8 @@ impl<F: DiskFile> Input<F> {
             self.is_at_end = true;
             return self.check_footer(sum).map(|()| None);
         }
-        let (number, index) = (self.snapshot.number, self.chunks);
+        let number = self.snapshot.number;
+        let index = self.chunks;
         let chunk = self.take_owned(len)?;
         if checksum(number, index, &chunk) != sum {
             return Err(self.corrupt((offset, Corruption::Checksum)));
@@ -535,7 +538,8 @@ impl<F: DiskFile> Input<F> {
     /// The next `len` bytes.
     fn take(&mut self, len: usize) -> Result<&[u8], JournalError> {
         if self.block.len() - self.taken < len {
-            let (left, offset) = (self.snapshot.bytes - self.read, self.offset());
+            let left = self.snapshot.bytes - self.read;
+            let offset = self.offset();
             self.block.drain(..self.taken);
             self.taken = 0;
             let missing = len - self.block.len();

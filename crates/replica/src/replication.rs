@@ -284,7 +284,8 @@ impl Replication {
             let send_at = self.peers.next_write_sets_at(&self.pending_copies, self.runtime.now);
             send_at.map_or(first.deadline, |at| at.min(first.deadline))
         });
-        let (peers, disk) = (self.peers.next_deadline(), self.commit.next_deadline());
+        let peers = self.peers.next_deadline();
+        let disk = self.commit.next_deadline();
         let deletions = self.old_deletions.next_deadline();
         let timers =
             [peers, disk, repair, pause, frame, sweep, copies, deletions, self.forget_ids_at];

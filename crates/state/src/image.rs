@@ -172,8 +172,16 @@ impl<'a> ImageWriter<'a> {
         let holds =
             [&ids.erased_users, &ids.idle_users, &ids.idle_posts].map(|holds| holds.hold()).into();
         note_changes(state, true);
-        let (parts, posts, bytes) = (parts.into_iter(), Posts::default(), Vec::new());
-        Self { state, holds, parts, unfinished: None, used: 0, posts, bytes, _alone: alone }
+        Self {
+            state,
+            holds,
+            parts: parts.into_iter(),
+            unfinished: None,
+            used: 0,
+            posts: Posts::default(),
+            bytes: Vec::new(),
+            _alone: alone,
+        }
     }
 
     /// About how much of the image has been written, in percent. Posts and users take about half of the bytes each.
@@ -227,7 +235,8 @@ impl<'a> ImageWriter<'a> {
 
     /// Writes the first piece of a part into the buffer, and returns whether the part has any content.
     fn write(&mut self, part: ImagePart) -> bool {
-        let (State { store, keys, user_floors, .. }, bytes) = (self.state, &mut self.bytes);
+        let State { store, keys, user_floors, .. } = self.state;
+        let bytes = &mut self.bytes;
         bytes.clear();
         if part == ImagePart::Users(0) {
             // Users must not be linked to posts that had lost their entries when their slots were written.

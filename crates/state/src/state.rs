@@ -294,7 +294,8 @@ impl State {
         found: Found<'_>,
         posts: &Posts,
     ) -> Digest {
-        let (store, kind) = (&self.store, kinds.named().map(Kind::or_group));
+        let store = &self.store;
+        let kind = kinds.named().map(Kind::or_group);
         mistake!("voters compare a choice without its group" => let kind = kinds.named());
         let kinds = kind.map_or(Kinds::ALL, Kinds::from);
         let mut digests = Digests::default();

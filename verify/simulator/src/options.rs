@@ -151,7 +151,8 @@ impl Options {
         let some = |rng: &mut Rng, rate: f64| if rng.chance(0.5) { 0.0 } else { rate };
         let millis = |n: u64| Duration::from_millis(n);
         let latency = rng.duration(Duration::from_micros(100)..millis(15));
-        let (tail, loss) = (rng.u64() % 20, rng.u64() % 25);
+        let tail = rng.u64() % 20;
+        let loss = rng.u64() % 25;
         let duplicates = rng.u64() % 50;
         let kinds = rng.u64() as u32 | rng.u64() as u32;
         let is_gentle = rng.chance(0.1);
@@ -253,7 +254,8 @@ impl Options {
 
     /// A consumer follows journals. The log that stands in for a missing one is part of the node, which is not simulated.
     fn with_journals(mut self) -> Self {
-        let (voters, has_feed) = (self.voters(), self.has_feed());
+        let voters = self.voters();
+        let has_feed = self.has_feed();
         for (machine, durability) in self.durability.iter_mut().enumerate().filter(|_| has_feed) {
             durability.get_or_insert(if machine < voters {
                 Durability::Always

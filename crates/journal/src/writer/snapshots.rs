@@ -37,7 +37,9 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
         };
         self.snapshot_began = Instant::now();
         self.state.begin_snapshot(job.number());
-        let (sender, state, stop) = (self.sender.clone(), self.state.clone(), self.stop.clone());
+        let sender = self.sender.clone();
+        let state = self.state.clone();
+        let stop = self.stop.clone();
         let barrier = self.barrier.clone();
         self.snapshot_job = Some(start("journal-snapshot", move || {
             // The time counts from the first chunk, because the job may first wait hours for an image that a new node copies.

@@ -106,7 +106,8 @@ fn in_older_version(chunk: &[u8], version: u8) -> Vec<u8> {
     if version == 2 {
         return [&[version], &chunk[1..]].concat();
     }
-    let (mut reader, mut older) = (Reader::new(&chunk[1..]), vec![version]);
+    let mut reader = Reader::new(&chunk[1..]);
+    let mut older = vec![version];
     let copy_number = |reader: &mut Reader<'_>, older: &mut Vec<u8>| {
         let number = reader.varint().unwrap();
         put_varint(older, number);
@@ -148,8 +149,9 @@ fn change(disk: &MemoryDisk, name: &str, change: impl FnOnce(&mut Vec<u8>)) {
 }
 
 fn salvage(disk: &MemoryDisk) -> Salvage {
-    let files =
-        || Vec::from_iter(names(disk, "").into_iter().map(|name| (disk.bytes(&name), name)));
+    let files = || -> Vec<_> {
+        names(disk, "").into_iter().map(|name| (disk.bytes(&name), name)).collect()
+    };
     let before = files();
     let salvage = Salvage::read(disk, Keys::for_tests(), NonZeroUsize::MIN).unwrap().unwrap();
     assert!(files() == before, "the folder has changed");

@@ -157,7 +157,8 @@ impl Notice {
                 Self::Forget { node, incarnation: bytes.try_get_u64_le()? }
             }
             5 => {
-                let (receiver, mut members) = (read_text(&mut bytes)?, Vec::new());
+                let receiver = read_text(&mut bytes)?;
+                let mut members = Vec::new();
                 while !bytes.is_empty() && members.len() < MEMBERS_MAX {
                     members.push(read_inherited(&mut bytes)?);
                 }

@@ -218,7 +218,8 @@ pub(super) fn compare_one(
     // A goodbye holds for one incarnation. A restart can lower that number, so a later run may be below or equal to it.
     let has_left = known.leaving == Some(identity.incarnation);
     mistake!("a member that is back has still left" => let has_left = known.leaving >= Some(identity.incarnation));
-    let (state, was) = (state_of(member.state(), has_left), known.state);
+    let state = state_of(member.state(), has_left);
+    let was = known.state;
     let is_same = known.identity == identity;
     known.identity = identity;
     if state == was && is_same {

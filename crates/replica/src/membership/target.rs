@@ -55,9 +55,11 @@ impl Membership {
     pub fn targets(&self) -> LinkTargets {
         let targets = self.members().filter(|member| member.state != MemberState::Left);
         let mine = self.me().address;
-        let taken = BTreeSet::from_iter(self.roster.active().map(|member| member.identity.address));
+        let taken: BTreeSet<_> =
+            self.roster.active().map(|member| member.identity.address).collect();
         let targets = targets.map(|member| {
-            let (identity, is_down) = (member.identity, !member.state.is_active());
+            let identity = member.identity;
+            let is_down = !member.state.is_active();
             let is_replaced =
                 identity.address == mine || is_down && taken.contains(&identity.address);
             mistake!("a member that is down is not dialled" => let is_replaced = is_replaced || is_down);

@@ -25,7 +25,6 @@ use crate::request::answer::Answer;
 use crate::request::error::RequestError;
 use crate::request::id::{Origin, RequestId};
 use crate::request::majority::{Agreed, NoMajority, Operation, OperationKind, WriteTarget};
-use crate::request::memory::Memory;
 use crate::request::trace::TraceContext;
 use crate::request::write::{Refusal, is_past_deletion, target};
 
@@ -194,7 +193,7 @@ impl Quorum {
         }
         let held = replication.state.value(like);
         let memory = replication.peers.readiness.memory();
-        if memory >= Memory::Critical || is_change && memory.admit(held, length.into()).is_err() {
+        if !memory.has_reserve() || is_change && memory.admit(held, length.into()).is_err() {
             return self.finish(request, Err(Refusal::MemoryFull.into()), replication);
         }
         if !replication.takes_entries() {
@@ -355,7 +354,8 @@ impl Quorum {
             let majority = (self.reachable(replication).len() + usize::from(self.is_active())) / 2 + 1);
         let Some(write) = self.writes.get_mut(&id) else { return };
         write.replies.insert(voter, identity);
-        let (request, length) = (write.request, write.length);
+        let request = write.request;
+        let length = write.length;
         if write.replies.len() >= majority {
             self.writes.remove(&id);
             self.metrics.writes += 1;

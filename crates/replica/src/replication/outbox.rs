@@ -170,7 +170,7 @@ impl Outbox {
 
     /// Returns `entries` without those that wait in the outbox already. O(waiting entries).
     pub(crate) fn not_waiting(&self, entries: Vec<EntryRef>) -> Vec<EntryRef> {
-        let mut entries = BTreeSet::from_iter(entries);
+        let mut entries: BTreeSet<_> = entries.into_iter().collect();
         for waiting in &self.entries {
             entries.remove(waiting);
         }
@@ -268,7 +268,8 @@ impl Outbox {
                 self.backlog_len = self.backlog_len.saturating_sub(taken);
                 self.last_backlog_frame = frame;
             }
-            let (contexts, delta) = (self.contexts.take(taken), Message::Delta { frame, delta });
+            let contexts = self.contexts.take(taken);
+            let delta = Message::Delta { frame, delta };
             if contexts.is_empty() {
                 return Some(delta);
             }

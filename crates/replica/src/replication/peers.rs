@@ -268,7 +268,8 @@ impl Peers {
         assert!(known.frames > 0, "each frame is acknowledged only once");
         known.frames -= 1;
         while let Some(traced) = known.traced.pop_front_if(|traced| traced.frame <= frame) {
-            let (peer, TracedFrame { contexts, since, .. }) = (known.peer.name.clone(), traced);
+            let peer = known.peer.name.clone();
+            let TracedFrame { contexts, since, .. } = traced;
             runtime.outputs.push_back(Output::Applied { peer, since, contexts });
         }
         runtime.send(link, &Message::Ack { frame });
@@ -321,7 +322,8 @@ impl Peers {
         let Some(known) = self.links.get_mut(&link) else { return };
         let before = std::mem::replace(&mut known.view.slots, ours & theirs);
         known.served_by_peer = theirs;
-        let (node, common) = (known.peer.node, known.view.slots);
+        let node = known.peer.node;
+        let common = known.view.slots;
         if known.is_same_shard && !before.includes(&common) {
             self.deliver_again(node, now);
             self.copy_again(node, now);
@@ -352,7 +354,8 @@ impl Peers {
         if self.readiness.is_stalled() {
             return;
         }
-        for node in Vec::from_iter(self.receivers.of_this_shard()) {
+        let nodes: Vec<_> = self.receivers.of_this_shard().collect();
+        for node in nodes {
             self.receivers.needs_repair(node, now);
         }
     }

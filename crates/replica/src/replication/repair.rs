@@ -283,7 +283,8 @@ fn waits_for_erasure(link: LinkId, peers: &Peers, runtime: &Runtime) -> bool {
 /// Divides slots into portions with a bounded number of entries.
 fn portions(view: View, slots: Vec<u16>, runtime: &Runtime) -> VecDeque<Vec<u16>> {
     let mut portions = VecDeque::new();
-    let (mut portion, mut entries) = (Vec::new(), 0);
+    let mut portion = Vec::new();
+    let mut entries = 0;
     for slot in slots {
         let more = view.entries_in(&runtime.state, slot);
         if !portion.is_empty() && entries + more > runtime.bounds.sketch_entries {
@@ -393,7 +394,8 @@ impl Repair {
             }
             Stage::Sketching(..) | Stage::LookingUp(..) => {}
             Stage::Comparing | Stage::Sent(_) => {
-                let (link, node) = (round.link, round.node);
+                let link = round.link;
+                let node = round.node;
                 self.round = None;
                 self.metrics.failed += 1;
                 let reason = format!("node {node} did not answer a repair for {REPAIR_TIMEOUT:?}");
@@ -476,7 +478,8 @@ impl Repair {
         peers: &mut Peers,
         runtime: &mut Runtime,
     ) {
-        let (mut differing, view) = (Vec::new(), peers.view(round.link));
+        let mut differing = Vec::new();
+        let view = peers.view(round.link);
         for (group, fingerprints) in groups {
             let first = usize::from(*group) * GROUP_SLOTS;
             let slots = (first..).zip(fingerprints);
@@ -546,7 +549,8 @@ impl Repair {
         }
         let entries = view.entries_in_all(&runtime.state, &slots);
         let differences = round.differences_in(slots.len(), entries);
-        let (salt, entries) = (round.salt, entries as u64);
+        let salt = round.salt;
+        let entries = entries as u64;
         let request = match is_push {
             true => Message::PushSlots { salt, entries, slots: slots.clone() },
             false => Message::SketchSlots { salt, entries, slots: slots.clone() },

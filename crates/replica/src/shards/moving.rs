@@ -201,7 +201,8 @@ impl Moving {
 
     pub(crate) fn link_opened(&mut self, link: LinkId, replication: &mut Replication) {
         let Some(known) = replication.peers.links.get(&link) else { return };
-        let (node, shard) = (known.peer.node, known.peer.shard.clone());
+        let node = known.peer.node;
+        let shard = known.peer.shard.clone();
         // Once the map has changed, a peer counts as serving nothing until its `Holding` arrives.
         let held = match self.placement.needs_telling() {
             true => Held::default(),
@@ -433,7 +434,8 @@ impl Moving {
 
     /// What the health of this node needs to know about moves.
     fn serving(&self) -> Serving {
-        let (slots, owners) = (self.placement.serving, &self.placement.owners);
+        let slots = self.placement.serving;
+        let owners = &self.placement.owners;
         let outgoing = slots - self.placement.owned();
         let owners = owners.iter().filter(|(_, owned)| owned.intersects(&outgoing));
         let sharing = self.served_by_shards.iter().filter(|(_, served)| served.intersects(&slots));

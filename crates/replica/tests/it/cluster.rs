@@ -148,7 +148,8 @@ impl Cluster {
         restarts: u64,
         identities: Option<PersistedIdentities>,
     ) {
-        let (name, me) = (self.peer(node).name, NodeId(id));
+        let name = self.peer(node).name;
+        let me = NodeId(id);
         let voters = self.voters.clone().unwrap();
         let voting = QuorumConfig { voters, name, restarts, persisted: identities };
         let started = &mut self.nodes[node];
@@ -160,7 +161,8 @@ impl Cluster {
 
     /// Starts a node of a shard with its current state, its settings for copies and its last placement.
     pub(crate) fn start_in_shard(&mut self, number: usize, list: Option<Shards>) {
-        let (node, me) = (&mut self.nodes[number], NodeId(number as u64));
+        let node = &mut self.nodes[number];
+        let me = NodeId(number as u64);
         let saved = node.placement.as_ref().map(|bytes| Saved::decode(bytes, &node.state).unwrap());
         let own = OwnShard { list, shard: node.shard.clone() };
         let replica = Replica::with_bounds(me, node.state.clone(), self.bounds);
@@ -287,9 +289,11 @@ impl Cluster {
         self.links += 1;
         self.nodes[from].links.insert(here, (to, there));
         self.nodes[to].links.insert(there, (from, here));
-        let (peer, direction) = (self.peer(to), Direction::Outgoing);
+        let peer = self.peer(to);
+        let direction = Direction::Outgoing;
         self.handle(from, Input::LinkOpened { link: here, peer, direction });
-        let (peer, direction) = (self.peer(from), Direction::Incoming);
+        let peer = self.peer(from);
+        let direction = Direction::Incoming;
         self.handle(to, Input::LinkOpened { link: there, peer, direction });
     }
 
@@ -444,7 +448,8 @@ impl Cluster {
         node: usize,
         all: impl IntoIterator<Item = Writes>,
     ) -> Vec<u64> {
-        let (writer, mut requests) = (&mut self.nodes[node], Vec::new());
+        let writer = &mut self.nodes[node];
+        let mut requests = Vec::new();
         for writes in all {
             writer.requests += 1;
             requests.push(writer.requests);

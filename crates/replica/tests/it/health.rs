@@ -20,7 +20,8 @@ const SILENCE: Duration = CONTACT_TIMEOUT.saturating_add(HEARTBEAT_INTERVAL);
 /// Three nodes in three zones for each of these shards, which know their members. They belong to the shards in turn.
 fn recipe(shards: &[&str]) -> Cluster {
     let zones = ["x", "y", "z"].into_iter().flat_map(|zone| vec![in_zone(zone); shards.len()]);
-    let mut cluster = start(&Vec::from_iter(zones), shards, Bounds::default());
+    let zones: Vec<_> = zones.collect();
+    let mut cluster = start(&zones, shards, Bounds::default());
     cluster.count_all();
     cluster.run_for(2 * HEARTBEAT_INTERVAL);
     cluster

@@ -56,7 +56,8 @@ fn every_message() -> Vec<Message> {
 
 /// The quorum messages, which were added later.
 fn every_quorum_message() -> Vec<Message> {
-    let (voters_hash, id) = (0x0102_0304_0506_0708, RoundId(300));
+    let voters_hash = 0x0102_0304_0506_0708;
+    let id = RoundId(300);
     let digest = Digest::from_bytes(std::array::from_fn(|at| at as u8));
     let post = PostKey::new(like("ann").post, Kind::new("heart").unwrap());
     let mut entries = Delta::default();

@@ -93,7 +93,8 @@ fn posts_of_b(cluster: &Cluster) -> Vec<usize> {
 #[test]
 fn opening_divides_the_likes_and_closing_brings_them_back() {
     let mut cluster = cluster(Bounds::default());
-    let (all, moved) = (POSTS as u64, posts_of_b(&cluster).len() as u64);
+    let all = POSTS as u64;
+    let moved = posts_of_b(&cluster).len() as u64;
     assert_eq!(likes(&cluster), [all, all, 0, 0]);
     cluster.handle(3, Input::Map(grown()));
     settle(&mut cluster, &grown());
@@ -220,7 +221,8 @@ fn a_node_whose_offers_are_refused_relays_nothing() {
     (2..4).for_each(|node| cluster.handle(node, Input::Memory(Memory::Critical)));
     cluster.handle(0, Input::Map(grown()));
     cluster.run_for(Duration::from_secs(8));
-    let (post, before) = (posts_of_b(&cluster)[0], cluster.frame_bytes);
+    let post = posts_of_b(&cluster)[0];
+    let before = cluster.frame_bytes;
     cluster.like(0, post, 1);
     cluster.run_for(Duration::from_millis(500));
     let bytes = cluster.frame_bytes - before;
@@ -253,7 +255,8 @@ fn a_confirmation_ends_with_its_link() {
 #[test]
 fn a_like_goes_at_once_to_all_that_serve_its_slot_whoever_owns_it() {
     let mut cluster = stuck();
-    let (post, before) = (posts_of_b(&cluster)[0], likes(&cluster));
+    let post = posts_of_b(&cluster)[0];
+    let before = likes(&cluster);
     cluster.like(2, post, 1);
     cluster.like(0, post, 2);
     cluster.run_for(Duration::from_millis(50));
@@ -263,7 +266,8 @@ fn a_like_goes_at_once_to_all_that_serve_its_slot_whoever_owns_it() {
 #[test]
 fn a_node_that_was_away_hands_over_what_only_it_has_and_serves_no_old_counts() {
     let mut cluster = cluster(Bounds::default());
-    let (post, moved) = (posts_of_b(&cluster)[0], posts_of_b(&cluster).len() as u64);
+    let post = posts_of_b(&cluster)[0];
+    let moved = posts_of_b(&cluster).len() as u64;
     cluster.disconnect_from(1, [0, 2, 3]);
     cluster.like(1, post, 1);
     cluster.handle(0, Input::Map(grown()));
@@ -472,7 +476,8 @@ fn answered(cluster: &mut Cluster, question: Question) -> Slots {
 #[test]
 fn a_whole_question_goes_to_one_node_although_other_reads_stay_at_two() {
     let were_at_two = [2, 3].map(|absent| {
-        let (mut cluster, closed) = (cluster(Bounds::default()), grown().closed(&Shard::default()));
+        let mut cluster = cluster(Bounds::default());
+        let closed = grown().closed(&Shard::default());
         cluster.handle(0, Input::Map(grown()));
         settle(&mut cluster, &grown());
         cluster.disconnect(0, absent);
@@ -549,7 +554,8 @@ fn nodes_that_ran_out_of_memory_during_a_transfer_drop_it_when_the_move_is_undon
     // So the slots that have arrived differ, and take sketches.
     (0..POSTS).for_each(|post| cluster.like(0, post, POSTS * 300));
     cluster.run_for(Duration::from_secs(5));
-    let (all, undone) = (likes(&cluster)[0], grown().closed(&b()));
+    let all = likes(&cluster)[0];
+    let undone = grown().closed(&b());
     cluster.handle(0, Input::Map(undone.clone()));
     cluster.run_until("dropped", |cluster| likes(cluster) == [all, all, 0, 0]);
     (2..4).for_each(|node| cluster.handle(node, Input::Memory(Memory::Available)));

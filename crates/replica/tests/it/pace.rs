@@ -12,7 +12,8 @@ use super::*;
 
 #[test]
 fn each_of_many_clicks_takes_about_one_round_trip() {
-    let (round_trip, interval) = (Duration::from_millis(280), Duration::from_millis(4));
+    let round_trip = Duration::from_millis(280);
+    let interval = Duration::from_millis(4);
     let mut cluster = start(&[in_zone("x"), in_zone("y")], &["a"], Bounds::default());
     cluster.latency = round_trip / 2;
     cluster.commit(0, Writes::one(like("first"), Action::Like, None)).unwrap();

@@ -83,8 +83,11 @@ impl<'a> ImageLoader<'a> {
     /// # Errors
     /// If the part is invalid. The state must not be used then.
     pub fn load(&self, part: &[u8]) -> Result<u64, DecodeError> {
-        let (state, mut reader) = (self.target(), Reader::new(part));
-        let (part, mut entries, mut used) = (ImagePart::read(&mut reader)?, 0, 0);
+        let state = self.target();
+        let mut reader = Reader::new(part);
+        let part = ImagePart::read(&mut reader)?;
+        let mut entries = 0;
+        let mut used = 0;
         if !self.found.lock().parts.insert(part) {
             return Err(reader.error(DecodeCause::Image("number of a part")));
         }
@@ -150,7 +153,8 @@ impl LoadedImage<'_> {
     /// # Errors
     /// If the parts contradict each other. The state must not be used then.
     pub fn link(&self, share: usize, shares: usize) -> Result<u64, DecodeError> {
-        let (loader, state) = (&self.loader, self.loader.target());
+        let loader = &self.loader;
+        let state = self.loader.target();
         if !self.older.is_empty() {
             return self.older.merge(loader.state, &state.store.ids.prefixes, loader.format, true);
         }
@@ -170,7 +174,8 @@ impl LoadedImage<'_> {
         } else {
             set_deleted_posts_aside(&state.store);
         }
-        let (found, mut floors) = (found.into_inner(), state.user_floors.write());
+        let found = found.into_inner();
+        let mut floors = state.user_floors.write();
         for ((entry, _), snapshot) in found.user_floors.entries().zip(found.clean_snapshots) {
             let Entry::Floor(Floor::Pseudonym(text, _)) = entry else { continue };
             let Some(pseudonym) = Pseudonym::parse(text.0.as_str()) else { continue };
@@ -192,7 +197,8 @@ fn link_users(State { store, sweep_tasks, .. }: &State, Unchecked { changed, unu
 }
 
 fn link_folders(store: &Store, group: usize, Unchecked { changed, .. }: Unchecked) {
-    let (ids, mut text) = (&store.ids, Vec::new());
+    let ids = &store.ids;
+    let mut text = Vec::new();
     for (folder, link) in changed {
         let post = PostRef::from_link(link);
         let posts = &store.slots[post.slot()].read().posts;
@@ -227,7 +233,8 @@ fn set_deleted_posts_aside(store: &Store) {
 
 /// Merges all entries into another state, slot by slot, and frees them.
 fn move_entries(from: &State, to: &State) {
-    let (mut writer, mut loader) = (ChunkWriter::default(), ChunkLoader::default());
+    let mut writer = ChunkWriter::default();
+    let mut loader = ChunkLoader::default();
     let mut merge = |chunk: Vec<u8>| {
         let chunk = loader.resolve(to, &chunk).expect("it was just written");
         loader.merge(to, &chunk).expect("it was just written");

@@ -143,8 +143,8 @@ impl<N: Copy + Ord> Sorted<'_, N> {
                 [removed.first(), removed.last()].map(|like| like.and_then(|&(time, _)| time));
             let ranks = self.between(first, last);
             let ranked = ranks.clone().zip(self.range(ranks));
-            let ranks =
-                Vec::from_iter(ranked.filter(|(_, like)| removed.binary_search(like).is_ok()));
+            let ranks: Vec<_> =
+                ranked.filter(|(_, like)| removed.binary_search(like).is_ok()).collect();
             ranks.into_iter().rev().for_each(|(rank, _)| self.list.remove(rank));
         }
         for like in likes(true) {

@@ -199,8 +199,10 @@ impl State {
     /// Some users of a listing, among whom are those of a page: the next ones in the order of its post, and all who have left
     /// that. `None` if the post has no order, or if it has changed while it was read.
     fn candidates(&self, listing: &Listing, after: Option<&str>, limit: usize) -> Option<Vec<u32>> {
-        let (post, orders) = (listing.post?, &self.store.likers);
-        let (key, lock) = (SortedBy::Id.key(post), &self.store.slots[post.slot()]);
+        let post = listing.post?;
+        let orders = &self.store.likers;
+        let key = SortedBy::Id.key(post);
+        let lock = &self.store.slots[post.slot()];
         let order = {
             let likers = &lock.read().posts;
             likers.likers(post.number).are_many().then(|| orders.get(key, listing.len()))?
@@ -231,9 +233,10 @@ impl State {
         by: SortedBy,
         read: impl FnOnce(&Sorted<'_, u32>) -> T,
     ) -> (T, OpenList) {
-        let (store, slot) = (&self.store, self.slot(post));
-        let (open, id_of) =
-            (store.ids.lists.open(), &|user, id: &mut Vec<u8>| self.append_user(user, id));
+        let store = &self.store;
+        let slot = self.slot(post);
+        let open = store.ids.lists.open();
+        let id_of = &|user, id: &mut Vec<u8>| self.append_user(user, id);
         let locked = store.slots[slot].read();
         let found = locked.posts.find(&store.ids, post, kind);
         let Some(number) = found.number.filter(|_| found.likers.are_many()) else {

@@ -77,9 +77,11 @@ impl State {
     /// It locks a slot for at most sixteen posts at a time, so a write never waits for the whole slot to be read.
     #[must_use]
     pub fn history_of_scope(&self, scope: Scope<'_>, starts: &[Time], end: Time) -> Vec<u64> {
-        let (mut counts, mut id) = (Counts::new(starts, end), Vec::new());
+        let mut counts = Counts::new(starts, end);
+        let mut id = Vec::new();
         let mut read = |slot: usize, numbers: &[u32]| {
-            let (posts, ids) = (&self.store.slots[slot].read().posts, &self.store.ids);
+            let posts = &self.store.slots[slot].read().posts;
+            let ids = &self.store.ids;
             for &number in numbers {
                 let post = scope.has(posts, ids, number, &mut id).then_some(number);
                 posts.select(ids, post, scope.kinds).for_each(|kind| counts.add(kind.likers));

@@ -99,7 +99,7 @@ impl<'a> Scope<'a> {
             return 0;
         }
         let slots = self.slots.into_iter().flat_map(Slots::iter);
-        let slots = Vec::from_iter(slots.flat_map(|slot| (slot as u16).to_le_bytes()));
+        let slots: Vec<_> = slots.flat_map(|slot| (slot as u16).to_le_bytes()).collect();
         let slots = self.slots.map_or(0, |_| key.hash(&slots).rotate_left(2));
         key.hash(self.kinds.as_str().as_bytes())
             ^ key.hash(self.prefix.as_bytes()).rotate_left(1)
@@ -126,7 +126,8 @@ impl State {
     /// that have likes before and after them.
     #[must_use]
     pub fn likes_of_scope(&self, scope: Scope<'_>, page: &PageRequest) -> Vec<Listed> {
-        let (mut merger, mut buffer) = (Merger::new(page), Vec::new());
+        let mut merger = Merger::new(page);
+        let mut buffer = Vec::new();
         // Posts that take long to sort are read last, when other readers no longer wait for the tally.
         let mut unsorted = Vec::new();
         let mut read = |(first, run): (PostRef, &Run)| {
@@ -233,7 +234,8 @@ impl State {
         let mut tally = Tally::default();
         posts.sort_unstable();
         for run in posts.chunk_by(|one, other| run_of(one) == run_of(other)) {
-            let (first, slot) = (run_of(&run[0]), self.store.slots[run[0].slot()].read());
+            let first = run_of(&run[0]);
+            let slot = self.store.slots[run[0].slot()].read();
             let numbers = run.iter().map(|post| post.number);
             self.count_run(&mut tally, scope, &slot.posts, first, numbers);
         }
@@ -252,8 +254,10 @@ impl State {
         if !scope.reaches(first.slot()) {
             return;
         }
-        let (ids, mut id) = (&self.store.ids, Vec::new());
-        let (mut liked, mut likes) = (0, BTreeMap::new());
+        let ids = &self.store.ids;
+        let mut id = Vec::new();
+        let mut liked = 0;
+        let mut likes = BTreeMap::new();
         let (mut newest, mut oldest) = PageRequest::ALL_TIMES.into_inner();
         for number in numbers {
             let is_in_scope = scope.has(posts, ids, number, &mut id);

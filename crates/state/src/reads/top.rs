@@ -94,7 +94,8 @@ impl State {
     /// The posts of a ranking, with their likes.
     #[must_use]
     pub fn top(&self, ranking: &Ranking<'_>) -> Vec<(String, u64)> {
-        let (leaderboards, limit) = (&self.store.leaderboards, ranking.limit);
+        let leaderboards = &self.store.leaderboards;
+        let limit = ranking.limit;
         let search = |len, board: &Board| Search::new(&self.store, ranking, len, board);
         if let Some(few) = self.posts_in(ranking.scope.prefix, FEW_POSTS) {
             return search(limit, &Board::default()).in_scope(&few).finish(limit, 0).0;
@@ -161,13 +162,15 @@ impl State {
 impl<'a> Search<'a> {
     /// Selects up to `len` posts that are better than the cut of a board.
     fn new(store: &'a Store, ranking: &'a Ranking<'a>, len: usize, board: &Board) -> Self {
-        let (kind, best) = (ranking.scope.kinds.one(), Best::new(len, board));
+        let kind = ranking.scope.kinds.one();
+        let best = Best::new(len, board);
         Self { store, ranking, kind, best, buffer: Vec::new(), huge: Vec::new() }
     }
 
     /// Reads the posts on a board, and those that have changed since its epoch.
     fn in_slots(mut self, board: &Board) -> Best {
-        let (store, ranking) = (self.store, self.ranking);
+        let store = self.store;
+        let ranking = self.ranking;
         for &post in &board.posts {
             self.offer(&store.slots[post.slot()].read().posts, post);
         }

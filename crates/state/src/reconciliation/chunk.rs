@@ -119,7 +119,8 @@ impl ChunkLoader {
     ) -> Result<ResolvedChunk<'a>, DecodeError> {
         let (format, mut reader) = Format::read(chunk)?;
         mistake!("each chunk starts with an empty user table" => self.users.clear());
-        let (ids, first) = (&state.store.ids, self.users.len());
+        let ids = &state.store.ids;
+        let first = self.users.len();
         self.hold.get_or_insert_with(|| ids.idle_users.hold());
         let read = (0..reader.varint()?).try_for_each(|_| {
             let id = reader.user()?;
@@ -158,7 +159,8 @@ impl ChunkLoader {
         let mut likes = Vec::new();
         while !reader.is_at_end() {
             let len = reader.varint()?;
-            let (post, kind) = (reader.post(len)?, reader.kind()?);
+            let post = reader.post(len)?;
+            let kind = reader.kind()?;
             likes.clear();
             entries += read_group(*format, &mut reader, |number, value| {
                 let known = usize::try_from(number).ok().and_then(|at| self.users.get(at));

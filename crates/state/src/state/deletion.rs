@@ -154,7 +154,8 @@ impl State {
         // This removes the likes: `cut` stores the new floor in a record, and takes out the entries under that floor.
         // `note_cut` notes the removal for the change feed. The loop does the same for the other records.
         let cut = writer.cut(&holder, raise(floors)).inspect(|cut| self.note_cut(post, kind, cut));
-        let (mut cuts, mut buffer) = (Vec::from_iter(cut), Vec::new());
+        let mut cuts: Vec<_> = cut.into_iter().collect();
+        let mut buffer = Vec::new();
         for &other in &others {
             let Some((_, kind)) = writer.posts().ids(&self.store.ids, other, &mut buffer) else {
                 continue;

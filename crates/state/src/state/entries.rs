@@ -121,9 +121,12 @@ impl State {
         if which != Visit::All {
             return self.visit_posts(from, which, visit);
         }
-        let (ids, slot) = (&self.store.ids, usize::from(from.slot));
-        let (posts, mut post_id) = (self.store.copy(slot), Vec::new());
-        let (mut scan, mut block) = (Scan { post: from.post, after: from.after }, Vec::new());
+        let ids = &self.store.ids;
+        let slot = usize::from(from.slot);
+        let posts = self.store.copy(slot);
+        let mut post_id = Vec::new();
+        let mut scan = Scan { post: from.post, after: from.after };
+        let mut block = Vec::new();
         // The blocks grow, because a caller may want only a few entries.
         let mut block_entries = UsersOfBlock::ENTRIES / 64;
         while scan.read(&posts, block_entries, &mut block) {
@@ -156,15 +159,17 @@ impl State {
         which: Visit,
         mut visit: impl FnMut(Entry<'_>, Value) -> ControlFlow<B>,
     ) -> ControlFlow<(Position, B)> {
-        let (ids, slot) = (&self.store.ids, from.slot());
+        let ids = &self.store.ids;
+        let slot = from.slot();
         let only_floors = which == Visit::Floors;
         if only_floors && self.store.slots[slot].read().totals.floors == 0 {
             return ControlFlow::Continue(());
         }
-        let (posts, mut post_id) = (self.store.copy(slot), Vec::new());
+        let posts = self.store.copy(slot);
+        let mut post_id = Vec::new();
         for number in from.post..posts.end() {
-            let (likers, after) =
-                (posts.likers(number), from.after.filter(|_| number == from.post));
+            let likers = posts.likers(number);
+            let after = from.after.filter(|_| number == from.post);
             if only_floors && likers.base().value() == 0 {
                 continue;
             }
@@ -228,13 +233,16 @@ impl State {
     /// A delta of these entries with their current values. It is smallest if the references are sorted. O(entries).
     #[must_use]
     pub fn delta_of(&self, entries: &[EntryRef]) -> Delta {
-        let (mut delta, mut post_id, mut user_id) = (Delta::default(), Vec::new(), Vec::new());
+        let mut delta = Delta::default();
+        let mut post_id = Vec::new();
+        let mut user_id = Vec::new();
         for group in entries.chunk_by(|one, other| one.post == other.post) {
             if group[0].is_of_user_floor() {
                 group.iter().for_each(|entry| self.push_user_floor(entry.user, &mut delta));
                 continue;
             }
-            let (ids, at) = (&self.store.ids, group[0].post);
+            let ids = &self.store.ids;
+            let at = group[0].post;
             let posts = &self.store.slots[at.slot()].read().posts;
             let Some((post, kind)) = posts.ids(ids, at.number, &mut post_id) else { continue };
             let likers = posts.likers(at.number);
@@ -297,10 +305,11 @@ impl State {
         entries_max: usize,
         recent: impl DoubleEndedIterator<Item = EntryRef>,
     ) -> Vec<EntryRef> {
-        let (slot, kind) = (self.slot(post), kind.or_group());
+        let slot = self.slot(post);
+        let kind = kind.or_group();
         let mut entries = self.store.read(post, kind, |found, posts| {
             let mut entries = floor_refs(slot, found);
-            let kinds = Vec::from_iter(posts.select(&self.store.ids, found.post, kind.into()));
+            let kinds: Vec<_> = posts.select(&self.store.ids, found.post, kind.into()).collect();
             let at = |kind: &Selected<'_>| PostRef::new(slot, kind.number);
             let len: u64 = kinds.iter().map(|kind| kind.likers.entries_len()).sum();
             if len <= entries_max as u64 {

@@ -147,7 +147,8 @@ mod tests {
         fn a_bag_is_a_list_in_no_order(
             steps in prop::collection::vec((0..4u8, 0..300u64, 0..30u32), 0..1_000)
         ) {
-            let (mut bag, mut model) = (Bag::of(&[1, 0x81, 1]), vec![1, 129]);
+            let mut bag = Bag::of(&[1, 0x81, 1]);
+            let mut model = vec![1, 129];
             for (what, number, shift) in steps {
                 let number = number << (shift / 10 * 14);
                 if what > 0 {
@@ -158,7 +159,7 @@ mod tests {
                     model.iter().position(|&other| other == number).map(|at| model.swap_remove(at));
                 }
             }
-            let mut all = Vec::from_iter(bag.iter());
+            let mut all: Vec<_> = bag.iter().collect();
             all.sort_unstable();
             model.sort_unstable();
             prop_assert_eq!((bag.len(), all), (model.len(), model));

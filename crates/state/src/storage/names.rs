@@ -382,7 +382,8 @@ impl Group {
 
     /// Returns whether the name has many links.
     fn link(&mut self, position: u32, link: u64) -> Option<bool> {
-        let (record, varint) = (self.table.records.get(position)?, Varint::new(link));
+        let record = self.table.records.get(position)?;
+        let varint = Varint::new(link);
         self.changes.iter_mut().for_each(|changes| changes.push((position, link)));
         let len = record.body.len();
         if !is_in_bag(record) {

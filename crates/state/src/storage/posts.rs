@@ -315,7 +315,9 @@ impl Posts {
     #[inline]
     pub(crate) fn set(&mut self, number: u32, user: u32, value: Option<Value>, change: Digests) {
         let likers = self.likers(number);
-        let (flags, base, digests) = (likers.flags(), likers.base(), likers.digests());
+        let flags = likers.flags();
+        let base = likers.base();
+        let digests = likers.digests();
         let stored = value.map(|value| Value::new(value.length().without(base), value.at()));
         if likers.are_many() || likers.entries_len() == LIST_ENTRIES_MAX {
             let large = self.make_large(number);
@@ -324,13 +326,15 @@ impl Posts {
                 return drop(self.take(number, self.likers(number).floors()));
             }
         } else {
-            let (edit, at) = (gaps::edit(likers.list(), user, stored), entries_at(flags));
+            let edit = gaps::edit(likers.list(), user, stored);
+            let at = entries_at(flags);
             let records = &mut self.table.records;
             records.splice(number, at + edit.range.start..at + edit.range.end, edit.new_bytes());
             let counts =
                 |entry: Option<Value>| entry.map_or([0, 0], |value| [u8::from(value.liked()), 1]);
-            let (body, before, after) =
-                (records.body_mut(number), counts(edit.before), counts(stored));
+            let body = records.body_mut(number);
+            let before = counts(edit.before);
+            let after = counts(stored);
             body[1] = body[1] - before[0] + after[0];
             body[2] = body[2] - before[1] + after[1];
         }
@@ -393,7 +397,8 @@ impl Posts {
     /// Sets the entries of a record that has none. They must be sorted.
     pub(crate) fn fill(&mut self, number: u32, entries: &[UserEntry], digests: Option<Digests>) {
         let likers = self.likers(number);
-        let (base, old) = (likers.base(), 0..entries_at(likers.flags()));
+        let base = likers.base();
+        let old = 0..entries_at(likers.flags());
         let mut body = start(likers.floors(), digests);
         let stored = entries
             .iter()
@@ -461,7 +466,8 @@ impl PostsBuilder {
     /// Adds the next record, which has this many likes.
     #[inline]
     pub(crate) fn push(&mut self, stored: &Stored<'_>, likes: u64) {
-        let (number, mut list) = (self.records.end(), stored.list);
+        let number = self.records.end();
+        let mut list = stored.list;
         self.body.clear();
         write_start(stored.floors, stored.digests, &mut self.body);
         if stored.entries > LIST_ENTRIES_MAX {

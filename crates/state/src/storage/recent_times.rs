@@ -65,7 +65,8 @@ impl SortedTimes {
     /// Divides the times from `since` on into groups, and calls `visit` with the newest time and the size of each. Older groups
     /// are larger, so that there are O(log n) of them.
     pub(super) fn outline(&self, since: Time, mut visit: impl FnMut(Time, u32)) {
-        let (start, mut end) = (self.times.partition_point(|time| time < since), self.times.len());
+        let start = self.times.partition_point(|time| time < since);
+        let mut end = self.times.len();
         while end > start {
             let newer = self.times.len() - end;
             let len = (1 + newer / OUTLINE_PARTS).min(end - start);
@@ -89,7 +90,8 @@ mod tests {
             later in 0..300u32,
         ) {
             let time = |seconds| Time::new(seconds).unwrap();
-            let (recent, mut outlined) = (RecentTimes::default(), 0);
+            let recent = RecentTimes::default();
+            let mut outlined = 0;
             let sorted = recent.since(time(1), || seconds.iter().copied().map(time).collect());
             sorted.outline(time(since), |newest, likes| {
                 outlined += if newest >= time(since + later) { likes as usize } else { 0 };

@@ -35,8 +35,9 @@ pub(super) struct Section {
 impl Section {
     /// The entries must be sorted. O(entries).
     pub(super) fn of(entries: impl Iterator<Item = UserEntry>) -> Self {
-        let (mut users, mut times, mut longer) =
-            (Vec::new(), Vec::<Option<Time>>::new(), Vec::new());
+        let mut users = Vec::new();
+        let mut times = Vec::<Option<Time>>::new();
+        let mut longer = Vec::new();
         let mut len = 0;
         for (user, value) in entries {
             if value.liked() {
@@ -49,7 +50,8 @@ impl Section {
             len += 1;
         }
         let users = RoaringBitmap::from_sorted_iter(users).expect("the entries are sorted");
-        let (likes, times) = (users.len(), TimeColumn::new(&users, times.into_iter()));
+        let likes = users.len();
+        let times = TimeColumn::new(&users, times.into_iter());
         let mut section = Self { users, times, likes, entries: len, ..Self::default() };
         section.longest = longer.iter().map(|&(_, length)| length).max().unwrap_or_default();
         section.longer.extend(longer);

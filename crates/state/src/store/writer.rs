@@ -110,7 +110,8 @@ impl Writer<'_> {
     }
 
     fn insert_post(&mut self, post: PostId<'_>) -> u32 {
-        let (ids, (folder, rest)) = (&self.store.ids, split_folder(post.as_str()));
+        let ids = &self.store.ids;
+        let (folder, rest) = split_folder(post.as_str());
         let link = PostRef::new(self.number, self.slot.posts.end()).to_link();
         let on_new = |number| self.store.scopes.add(ids, folder, number);
         let folder = (!folder.is_empty())
@@ -140,13 +141,15 @@ impl Writer<'_> {
             entry.map(|value| target.hasher.digests(id, value)).unwrap_or_default()
         };
         // A digest is a sum over entries, so it follows a change without reading any other entry.
-        let (digests, number) = (digests(after) - digests(before), target.at.number);
+        let digests = digests(after) - digests(before);
+        let number = target.at.number;
         self.slot.digests += digests;
         let newest = after.and_then(Value::at);
         let were_many =
             self.change(target, newest, |posts| posts.set(number, user.number, after, digests));
         let likers = self.slot.posts.likers(number);
-        let (likes, are_many) = (likers.count(), likers.are_many());
+        let likes = likers.count();
+        let are_many = likers.are_many();
         if likers.entries_len() >= DIGEST_ENTRIES_MIN && likers.digests().is_none() {
             let digests = self.store.digests(&target.hasher, likers);
             self.slot.posts.add_digests(number, digests);
@@ -195,7 +198,8 @@ impl Writer<'_> {
     /// Raises the floors of one kind of a post, and takes out the entries under them. Their users are still linked.
     /// Of a large post, it reads only the sections that have an entry above the new floors.
     pub(crate) fn cut(&mut self, target: &OpenPost<'_>, floors: Floors) -> Option<Cut> {
-        let (number, floor) = (target.at.number, floors.post.max(floors.kind));
+        let number = target.at.number;
+        let floor = floors.post.max(floors.kind);
         self.update_folder(target.at, floors);
         let likers = self.slot.posts.likers(number);
         // The record already has a floor that is as high, so all its entries are above the new one.
@@ -225,7 +229,8 @@ impl Writer<'_> {
 
     /// Takes all entries and floors out of one kind of a post. The users are still linked.
     pub(crate) fn empty(&mut self, post: PostId<'_>, target: &OpenPost<'_>) -> Option<Cut> {
-        let (store, number) = (self.store, target.at.number);
+        let store = self.store;
+        let number = target.at.number;
         self.update_folder(target.at, Floors::default());
         let likers = self.slot.posts.likers(number);
         let mut digests = store.digests(&target.hasher, likers);
@@ -249,7 +254,8 @@ impl Writer<'_> {
     /// Removes one kind of a post if nothing would be lost, and then the post and its folder if they are unused too.
     /// Returns false if it has to stay for a reader.
     pub(crate) fn remove_unused(&mut self, number: u32) -> bool {
-        let (ids, posts) = (&self.store.ids, &mut self.slot.posts);
+        let ids = &self.store.ids;
+        let posts = &mut self.slot.posts;
         let can_go = posts.is_unused(number) && !posts.table.is_short_of_numbers();
         let Some((name, _)) = posts.get(number).filter(|_| can_go) else { return true };
         if !ids.idle_posts.is_free() {
@@ -283,7 +289,8 @@ impl Writer<'_> {
     }
 
     fn unlink_folder(&self, folder: u32, post: u32) {
-        let (ids, mut text) = (&self.store.ids, Vec::new());
+        let ids = &self.store.ids;
+        let mut text = Vec::new();
         ids.append_folder(folder, &mut text);
         let (_, is_unused) = ids.folders.unlink(folder, PostRef::new(self.number, post).to_link());
         if is_unused && ids.folders.remove_unused(folder) {
@@ -299,12 +306,16 @@ impl Writer<'_> {
         newest: Option<Time>,
         change: impl FnOnce(&mut Posts),
     ) -> bool {
-        let (slot, number, kind) = (&mut *self.slot, target.at.number, target.kind);
+        let slot = &mut *self.slot;
+        let number = target.at.number;
+        let kind = target.kind;
         let likers = slot.posts.likers(number);
-        let (before, were_many) = (SlotTotals::of(likers, kind), likers.are_many());
+        let before = SlotTotals::of(likers, kind);
+        let were_many = likers.are_many();
         change(&mut slot.posts);
         let after = SlotTotals::of(slot.posts.likers(number), kind);
-        let (kinds, changed) = (kind_bits(target.kind), self.store.epoch.current());
+        let kinds = kind_bits(target.kind);
+        let changed = self.store.epoch.current();
         let bound = Bound { likes: 0, newest, kinds, changed };
         slot.count((number, target.default), before, after, bound);
         were_many
@@ -320,7 +331,8 @@ impl Writer<'_> {
         is_present: bool,
         are_many: bool,
     ) {
-        let (store, at) = (self.store, value.at());
+        let store = self.store;
+        let at = value.at();
         self.slot.position_max = self.slot.position_max.max(value.length().parts().position);
         if value.liked() && are_many {
             store.likers.note(SortedBy::Time.key(target.at), (at, user.number), is_present);

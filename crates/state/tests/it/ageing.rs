@@ -55,7 +55,7 @@ fn erased_users_are_written_in_small_pieces_that_add_up_to_one_delta() {
         state.change_floor(Floor::User(UserId::new(&user).unwrap()), FloorChange::Close, 1);
     }
     let all = state.some_user_floors(0, usize::MAX);
-    let pages = Vec::from_iter(state.pages_of_user_floors());
+    let pages: Vec<_> = state.pages_of_user_floors().collect();
     assert!(pages.len() > 1 && pages.iter().flat_map(|page| page.entries()).eq(all.entries()));
 
     let whole_parts = write(&state);

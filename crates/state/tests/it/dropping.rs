@@ -35,7 +35,8 @@ fn state(slots: Slots) -> State {
             continue;
         }
         for user in 0..=number % 7 {
-            let (kind, name) = (["like", "heart"][user as usize / 5], format!("user-{user}"));
+            let kind = ["like", "heart"][user as usize / 5];
+            let name = format!("user-{user}");
             let value = Value::new(CausalLength::LIKED_ONCE, Time::new(1 + number % 20));
             state.raise(Like::new(&post, kind, &name).unwrap(), |_| Some(value));
         }
@@ -83,10 +84,11 @@ fn queries_about_some_slots_have_the_answers_of_a_node_with_only_those() {
         assert_eq!(answer_within(&query, all, &odd_slots()), query.answer(part));
     }
     let states = &[state(Slots::ALL), state(odd_slots())];
-    let (user, kind) = (UserId::new("user-3").unwrap(), Kind::LIKE);
+    let user = UserId::new("user-3").unwrap();
+    let kind = Kind::LIKE;
     let after = Some(Listed { post: "0".to_owned(), at: Time::new(9), ..Listed::default() });
-    let (scope, page) =
-        (Scope::everywhere(kind), PageRequest { after, ..PageRequest::first(Order::Newest, 30) });
+    let scope = Scope::everywhere(kind);
+    let page = PageRequest { after, ..PageRequest::first(Order::Newest, 30) };
     check(states, PageOfScope { scope, user: Some(user), page });
     check(states, LikedPostsTotal);
     let times = Time::new(15).zip(Time::new(u32::MAX)).map(|(since, until)| since..=until);

@@ -211,7 +211,8 @@ fn run(step: &Step, nodes: &mut [(State, Model)]) {
 }
 
 fn send_chunks(from: &State, to: &State) {
-    let (mut writer, mut loader) = (ChunkWriter::default(), ChunkLoader::default());
+    let mut writer = ChunkWriter::default();
+    let mut loader = ChunkLoader::default();
     // From the last slot on, so that floors come after the likes under them.
     let full = (0..SLOTS).rev().flat_map(|slot| writer.slot(from, slot)).collect::<Vec<_>>();
     for chunk in full.into_iter().chain(writer.finish()) {

@@ -97,7 +97,8 @@ fn clearing_a_kind_keeps_the_others_and_versions_never_go_back() {
         let state = state();
         fill(&state, 20);
         let like = Like::new("p", kind, "user-0").unwrap();
-        let (before, kind) = (state.length(like), Kind::new(kind).unwrap());
+        let before = state.length(like);
+        let kind = Kind::new(kind).unwrap();
         let floor = Floor::Kind(post(), kind);
         assert!(state.change_floor(floor, FloorChange::Clear, NOW).changed());
         assert_eq!(counts(&state), left);

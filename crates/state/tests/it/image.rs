@@ -60,11 +60,13 @@ proptest! {
         before in prop::collection::vec(any_step(), 0..30),
         during in prop::collection::vec((1..15usize, any_step()), 0..30),
     ) {
-        let (state, mut model) = (State::new(Keys::for_tests()), Model::default());
+        let state = State::new(Keys::for_tests());
+        let mut model = Model::default();
         for step in &before {
             let _ = erasure::change(step, &state, &mut model);
         }
-        let (mut image, mut journal) = (Vec::new(), Vec::new());
+        let mut image = Vec::new();
+        let mut journal = Vec::new();
         // Empty parts are left out, so steps come between parts that have something.
         for part in likewise_state::image::write(&state) {
             image.push(part);

@@ -212,7 +212,8 @@ fn run(mut state: State, reference: &mut Reference, step: &Step) -> State {
             }
         }
         Step::Snapshot => {
-            let (read, mut loader) = (State::new(Keys::for_tests()), ChunkLoader::default());
+            let read = State::new(Keys::for_tests());
+            let mut loader = ChunkLoader::default();
             for chunk in state.chunks() {
                 assert!(loader.load(&read, &chunk).unwrap() > 0);
             }
@@ -244,7 +245,8 @@ fn entry_refs(state: &State, slot: usize) -> Vec<EntryRef> {
 pub(crate) fn check(state: &State, reference: &Reference) {
     let mut slots = vec![[Digest::default(); 2]; SLOTS];
     for ((post, kind), users) in &reference.0 {
-        let (id, of_kind) = (PostId::new(post).unwrap(), Kind::new(kind).unwrap());
+        let id = PostId::new(post).unwrap();
+        let of_kind = Kind::new(kind).unwrap();
         let digests = users.iter().map(|(user, &value)| entry_digests(post, kind, user, value));
         let [digest, values] =
             digests.fold([Digest::default(); 2], |[a, b], [c, d]| [a + c, b + d]);
@@ -331,7 +333,8 @@ proptest! {
 
     #[test]
     fn the_state_equals_the_reference(steps in prop::collection::vec(any_step(), 0..60)) {
-        let (mut state, mut reference) = (State::new(Keys::for_tests()), Reference::default());
+        let mut state = State::new(Keys::for_tests());
+        let mut reference = Reference::default();
         for step in &steps {
             state = run(state, &mut reference, step);
         }
@@ -341,7 +344,8 @@ proptest! {
 
 #[test]
 fn ids_at_the_edges_of_the_encoding_are_distinguished() {
-    let (mut state, mut reference) = (State::new(Keys::for_tests()), Reference::default());
+    let mut state = State::new(Keys::for_tests());
+    let mut reference = Reference::default();
     let ids = ids();
     for (n, post) in ids.iter().enumerate() {
         for (m, user) in ids.iter().enumerate() {
@@ -376,7 +380,8 @@ fn a_post_can_have_a_thousand_kinds_of_reactions() {
 /// The post takes every form of a user set, and some users remove their like and like it again.
 #[test]
 fn a_post_with_five_thousand_users_equals_the_reference_in_every_form() {
-    let (mut state, mut reference) = (State::new(Keys::for_tests()), Reference::default());
+    let mut state = State::new(Keys::for_tests());
+    let mut reference = Reference::default();
     let like = |state: &State, reference: &mut Reference, user: u32, length| {
         let name = format!("user-{user}");
         let like = Like::new("post-1", "like", &name).unwrap();

@@ -42,8 +42,8 @@ fn reconcile(states: [&State; 2]) -> usize {
     let deltas = [(states[0], ours), (states[1], theirs)].map(|(state, mut sketch)| {
         let mut lookup = Lookup::new(found.iter().map(|&element| element as u32).collect());
         while !lookup.advance(&mut sketch, 7) {}
-        let entries = lookup.found;
-        state.delta_of(&Vec::from_iter(entries.into_iter().map(|(_, entry)| entry)))
+        let entries: Vec<_> = lookup.found.into_iter().map(|(_, entry)| entry).collect();
+        state.delta_of(&entries)
     });
     states[0].merge_delta(&deltas[1]);
     states[1].merge_delta(&deltas[0]);
@@ -108,7 +108,8 @@ proptest! {
     fn one_exchange_makes_any_two_states_equal(
         steps in prop::collection::vec((0..2usize, any_step()), 0..40),
     ) {
-        let (states, mut models) = ([1, 2].map(node), [Model::default(), Model::default()]);
+        let states = [1, 2].map(node);
+        let mut models = [Model::default(), Model::default()];
         for (node, step) in &steps {
             let _ = erasure::change(step, &states[*node], &mut models[*node]);
         }

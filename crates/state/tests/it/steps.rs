@@ -104,7 +104,8 @@ impl Site {
         found.sort_unstable();
         assert!(found.iter().eq(self.likers.difference(&self.changed)));
         self.state.settle();
-        assert_eq!(BTreeSet::from_iter(likers_of(&self.state)), self.likers);
+        let likers: BTreeSet<_> = likers_of(&self.state).into_iter().collect();
+        assert_eq!(likers, self.likers);
         assert_eq!(Audit::of(&self.state, 0, 1).damage(), None);
         self.changed.clear();
     }
@@ -188,7 +189,8 @@ fn sketch(site: &mut Site) -> Vec<String> {
     while sketch.read(&mut reader, &site.state, &mut hashes, STEP) > 0 {
         site.between_steps();
     }
-    let delta = site.state.delta_of(&Vec::from_iter(sketch.entries()));
+    let entries: Vec<_> = sketch.entries().collect();
+    let delta = site.state.delta_of(&entries);
     let likes = delta.likes().filter(|(_, value)| value.liked());
     likes.map(|(like, _)| like.user.as_str().to_owned()).collect()
 }
@@ -206,8 +208,8 @@ fn transfer(site: &mut Site) -> Vec<String> {
 
 fn image(site: &mut Site) -> Vec<String> {
     let state = Arc::clone(&site.state);
-    let parts =
-        Vec::from_iter(likewise_state::image::write(&state).inspect(|_| site.between_steps()));
+    let parts: Vec<_> =
+        likewise_state::image::write(&state).inspect(|_| site.between_steps()).collect();
     let copy = crate::image::load(&parts, Keys::for_tests()).unwrap();
     assert_eq!(Audit::of(&copy, 0, 1).damage(), None);
     likers_of(&copy)

@@ -99,8 +99,10 @@ impl Script {
 
     fn split(&mut self) {
         self.wait_up_to(3_000);
-        let (machine, lasts) = (self.any_machine(), UNTIL_THE_END);
-        let (side, is_inbound) = (self.rng.u64() as u32, self.rng.chance(0.5));
+        let machine = self.any_machine();
+        let lasts = UNTIL_THE_END;
+        let side = self.rng.u64() as u32;
+        let is_inbound = self.rng.chance(0.5);
         let other = (machine + 1) % self.machines;
         let fault = match self.rng.below(4) {
             0 => Fault::OneWayLinks { machine, is_inbound, lasts },
@@ -203,7 +205,8 @@ impl Script {
 
     /// Comparisons and heartbeats pass, and the frames of a burst don't.
     fn large_messages(&mut self) {
-        let (machine, bytes_max) = (self.any_machine(), 160 + self.rng.below(100));
+        let machine = self.any_machine();
+        let bytes_max = 160 + self.rng.below(100);
         self.add(Fault::LargeMessageLoss { machine, bytes_max });
         self.wait_up_to(3_000);
         let machine = self.any_machine();
@@ -242,7 +245,8 @@ impl Script {
 
     /// The network of the machine returns some seconds after the machine does.
     fn sleep(&mut self) {
-        let (machine, lasts) = (self.any_machine(), self.rng.duration(SECOND * 5..SECOND * 50));
+        let machine = self.any_machine();
+        let lasts = self.rng.duration(SECOND * 5..SECOND * 50);
         self.add(Fault::Sleep { machine, lasts });
         let without_network = lasts + self.rng.duration(Duration::ZERO..SECOND * 6);
         self.cut_off(1 << machine, without_network);

@@ -136,7 +136,7 @@ impl World {
             }
             Fault::OneWayLinks { machine, is_inbound, lasts } => {
                 let pair = |other| if is_inbound { (other, machine) } else { (machine, other) };
-                let pairs = Vec::from_iter((0..self.machines.len()).map(pair));
+                let pairs: Vec<_> = (0..self.machines.len()).map(pair).collect();
                 self.network.set_firewall(&pairs, true);
                 self.end_after(lasts, FaultEnd::Firewall(pairs))
             }

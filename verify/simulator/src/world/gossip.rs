@@ -30,7 +30,8 @@ impl World {
     pub(super) fn handle_gossip(&mut self, machine: usize, epoch: u64, input: GossipInput) {
         let now = self.now;
         let host = &mut self.machines[machine];
-        let (is_paused, local) = (host.is_paused(), host.monotonic.shows(now));
+        let is_paused = host.is_paused();
+        let local = host.monotonic.shows(now);
         let Some(node) = host.node.as_mut().filter(|_| host.epoch == epoch) else { return };
         if is_paused {
             if node.deferred.len() < DEFERRED_MAX {
@@ -114,7 +115,8 @@ impl World {
         match output {
             Output::Packet { to, packet } => self.send_packet(machine, to, &packet),
             Output::FindSeeds => {
-                let (epoch, wait) = (self.machines[machine].epoch, self.network.one_way());
+                let epoch = self.machines[machine].epoch;
+                let wait = self.network.one_way();
                 let input = GossipInput::Seeds(self.seeds(machine));
                 self.after(wait, Event::GossipInput { machine, epoch, input });
             }

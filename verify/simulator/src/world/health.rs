@@ -98,7 +98,8 @@ impl World {
     /// Checks all nodes, and plans the next check.
     pub(super) fn check_health(&mut self) {
         self.after(CHECK_INTERVAL, Event::CheckHealth);
-        for machine in Vec::from_iter(self.running()) {
+        let running: Vec<_> = self.running().collect();
+        for machine in running {
             if self.machines[machine].node.is_some() {
                 self.check_doubt(machine);
                 self.check_service(machine);
@@ -124,7 +125,8 @@ impl World {
 
     /// A node that has a reason for doubt says so in time.
     fn check_doubt(&mut self, machine: usize) {
-        let (now, is_unmarked) = (self.now, self.machines[machine].answers_unmarked(self.now));
+        let now = self.now;
+        let is_unmarked = self.machines[machine].answers_unmarked(self.now);
         let Node { membership, me, observed, .. } =
             self.machines[machine].node.as_mut().expect("the node runs");
         let members = membership.counted_members(&me.shard).of_own_shard;

@@ -93,7 +93,8 @@ impl World {
         }
         dial.attempt += 1;
         dial.stage = Stage::Trying;
-        let (attempt, address) = (dial.attempt, dial.target.identity.address);
+        let attempt = dial.attempt;
+        let address = dial.target.identity.address;
         let takes = match self.at_address(address) {
             Some(to) if self.network.connects(machine, to) => {
                 let ways = if self.machines[to].node.is_some() { HANDSHAKE_WAYS } else { 1 };
@@ -122,7 +123,8 @@ impl World {
         if dial.attempt != attempt || dial.stage != Stage::Trying {
             return;
         }
-        let (me, address) = (node.hello(), dial.target.identity.address);
+        let me = node.hello();
+        let address = dial.target.identity.address;
         let answers = |&to: &usize| {
             let there = &self.machines[to];
             let is_open = self.network.connects(machine, to);
@@ -137,7 +139,8 @@ impl World {
     }
 
     fn connect(&mut self, from: (usize, Peer), to: (usize, Peer)) {
-        let (connection, now) = (self.connections_opened, self.now);
+        let connection = self.connections_opened;
+        let now = self.now;
         self.connections_opened += 1;
         let sides = [from, to];
         let mut links = [LinkId(0); 2];
@@ -161,7 +164,8 @@ impl World {
             self.replace(old);
         }
         for side in [0, 1] {
-            let (machine, peer) = (sides[side].0, sides[1 - side].1.clone());
+            let machine = sides[side].0;
+            let peer = sides[1 - side].1.clone();
             self.note_what_to_copy(machine, sides[1 - side].0);
             self.opened(machine, ConnectionEnd { connection, side }, links[side], peer);
         }

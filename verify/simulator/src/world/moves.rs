@@ -104,7 +104,8 @@ impl World {
 
     /// Opens or closes a shard by what one node knows, without the checks that spare real operators a stuck move.
     pub(super) fn change_shard(&mut self, machine: usize, shard: usize, copies_of_new: u8) {
-        let (copies, shard) = (self.copies() as u8, self.shard_of(shard));
+        let copies = self.copies() as u8;
+        let shard = self.shard_of(shard);
         let moves = self.moves.as_mut().expect("the run has an operator");
         let host = &self.machines[machine];
         let knows_first = host.own.first_shards().is_some() || host.is_ready();
@@ -273,7 +274,8 @@ impl World {
 
     /// The map in the file of a machine, and the slots that it serves by the file. `None` if it has no disk.
     fn saved(&self, machine: usize) -> Option<Saved> {
-        let (host, node) = (&self.machines[machine], self.machines[machine].node.as_ref()?);
+        let host = &self.machines[machine];
+        let node = host.node.as_ref()?;
         let decode = |bytes| Saved::decode(bytes, &node.state).expect("the node has written it");
         Some(
             node.storage
@@ -297,14 +299,15 @@ impl World {
     /// A node has dropped these slots.
     pub(super) fn check_dropped(&mut self, machine: usize, slots: Slots) {
         let Some(node) = &self.machines[machine].node else { return };
-        let (status, peers) =
-            (node.replica.move_status().expect("it has no voters"), node.replica.peers());
+        let status = node.replica.move_status().expect("it has no voters");
+        let peers = node.replica.peers();
         let have_disks = self.machines.iter().all(|host| host.durability.is_some());
         for slot in slots.iter() {
-            let (owner, entries) = (status.owners.owner(slot), self.model.drop_slot(machine, slot));
-            let owners = Vec::from_iter(
-                (0..self.machines.len()).filter(|&other| self.machines[other].own.shard == *owner),
-            );
+            let owner = status.owners.owner(slot);
+            let entries = self.model.drop_slot(machine, slot);
+            let owners: Vec<_> = (0..self.machines.len())
+                .filter(|&other| self.machines[other].own.shard == *owner)
+                .collect();
             let linked =
                 peers.iter().filter(|view| view.outgoing && view.peer.shard == *owner).count();
             let copies = status.map.copies(owner);
@@ -330,7 +333,8 @@ impl World {
     /// Checks that all nodes have the same map, and hold the slots of their shards and no others.
     pub(super) fn check_settled(&mut self) -> Result<(), String> {
         let mut maps = Vec::new();
-        for machine in Vec::from_iter(self.running().filter(|_| self.moves.is_some())) {
+        let running: Vec<_> = self.running().filter(|_| self.moves.is_some()).collect();
+        for machine in running {
             let node = self.machines[machine]
                 .node
                 .as_ref()

@@ -106,7 +106,8 @@ impl World {
                 was_empty: true,
             });
         };
-        let (disk, segment_bytes) = (disk.clone(), self.options.segment_bytes);
+        let disk = disk.clone();
+        let segment_bytes = self.options.segment_bytes;
         let options = Options {
             durability,
             segment_bytes,
@@ -131,8 +132,9 @@ impl World {
                     synced.merge_delta(&entries_in(&state, self.model.slots()));
                 }
                 let storage = Some(storage);
-                let (store, incarnation, identities) =
-                    (recovery.store.0, recovery.incarnation, recovery.voter_state);
+                let store = recovery.store.0;
+                let incarnation = recovery.incarnation;
+                let identities = recovery.voter_state;
                 self.record(machine, "recovered", incarnation, || {
                     let torn = if recovery.torn.is_some() {
                         ", incomplete last record dropped"
@@ -213,7 +215,9 @@ impl World {
         host.monotonic = host.clock;
         // The id 0 is reserved for an unknown node.
         let id = u64::from_le_bytes(*found.store.first_chunk().expect("an id has 16 bytes")).max(1);
-        let (node, incarnation, address) = (NodeId(id), found.incarnation, host.address);
+        let node = NodeId(id);
+        let incarnation = found.incarnation;
+        let address = host.address;
         let identity = Identity { node, incarnation, address };
         let remembered = host.remembered.clone();
         let me = self.peer(machine, node, &found);

@@ -32,8 +32,8 @@ impl World {
                 format!("only n{machine} had {lost:?}"),
             );
         }
-        let (epoch, down) =
-            (self.machines[machine].epoch, self.rng.duration(Duration::ZERO..DOWN_MAX));
+        let epoch = self.machines[machine].epoch;
+        let down = self.rng.duration(Duration::ZERO..DOWN_MAX);
         self.after(down, Event::Start { machine, epoch });
         self.after(rest, Event::Replace);
     }

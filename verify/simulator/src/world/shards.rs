@@ -65,7 +65,8 @@ impl ShardRequests {
 
 /// The settings of a machine. Some nodes of later shards have the list of the first ones too.
 pub(super) fn own_shard(options: &Options, machine: usize) -> OwnShard {
-    let (number, first) = (machine % options.shards, options.first_shards);
+    let number = machine % options.shards;
+    let first = options.first_shards;
     let name = |number| format!("shard-{number}");
     let list = Shards::new((0..first).map(name)).ok();
     let shard = if first == 1 && number == 0 { Shard::default() } else { name(number).into() };
@@ -133,7 +134,8 @@ impl World {
 
     /// The same for a given like and machine.
     pub(super) fn read_like(&mut self, machine: usize, key: Key) {
-        let (host, slot) = (&self.machines[machine], self.model.slot(key.0));
+        let host = &self.machines[machine];
+        let slot = self.model.slot(key.0);
         let Some(node) = host.node.as_ref().filter(|_| host.is_open()) else { return };
         let least = node.shards.read.get(&key).copied().unwrap_or_default();
         if node.replica.directory().has(slot) {

@@ -180,9 +180,11 @@ impl World {
         if !self.machines[machine].is_ready() {
             return;
         }
-        let (now, has_deletions) = (self.now, self.options.has_deletions());
+        let now = self.now;
+        let has_deletions = self.options.has_deletions();
         let host = &self.machines[machine];
-        let (epoch, node) = (host.epoch, host.node.as_ref().expect("the node is ready"));
+        let epoch = host.epoch;
+        let node = host.node.as_ref().expect("the node is ready");
         let is_local = node.replica.directory().has(self.slot_of_story(number));
         let is_beyond_the_promise = self.is_beyond_the_promise(number);
         let Stories { rng, posts, .. } = self.stories();
@@ -198,7 +200,8 @@ impl World {
             // Two forwarded requests may go to different nodes, and then have no order.
             _ => Step::draw(rng, post.story, is_local, has_deletions),
         };
-        let (story, proxy) = (post.story, Proxy::draw(rng, now));
+        let story = post.story;
+        let proxy = Proxy::draw(rng, now);
         let mut requests = BTreeSet::new();
         for writes in step.writes(story, now) {
             let node = self.machines[machine].node.as_mut().expect("the node is ready");
@@ -268,7 +271,8 @@ impl World {
         };
         open.requests.remove(&request.0);
         open.endings.push(Ending::of(result));
-        let (is_last, click) = (open.requests.is_empty(), open.step.only_click());
+        let is_last = open.requests.is_empty();
+        let click = open.step.only_click();
         self.record(machine, "clicked", request.0, || format!("{result:?}"));
         if let (Some(click), Ok(durable)) = (click, result)
             && let [Ok(written)] = &durable.outcomes[..]
@@ -315,7 +319,7 @@ impl World {
     fn is_beyond_the_promise(&self, post: usize) -> bool {
         let slot = self.slot_of_story(post);
         let serving = self.machines.iter().filter(|host| host.serving.contains(slot));
-        let shards = BTreeSet::from_iter(serving.map(|host| &host.own.shard));
+        let shards: BTreeSet<_> = serving.map(|host| &host.own.shard).collect();
         let nodes = || self.machines.iter().filter(|host| shards.contains(&host.own.shard));
         let is_moving = shards.len() > 1;
         let has_more_nodes = nodes().count() > RECIPE_NODES;

@@ -40,7 +40,8 @@ impl World {
     /// Schedules the next turn: at once if there are inputs, otherwise when the replica has a deadline.
     pub(super) fn schedule_turn(&mut self, machine: usize) {
         let host = &mut self.machines[machine];
-        let (epoch, takes) = (host.epoch, host.slow_turn.unwrap_or(TURN));
+        let epoch = host.epoch;
+        let takes = host.slow_turn.unwrap_or(TURN);
         let Some(node) = &mut host.node else { return };
         let deadline = node.replica.next_deadline().map(|at| host.clock.when(at, self.now));
         let soon = self.now + takes;
@@ -60,7 +61,8 @@ impl World {
         let inputs = 1 + self.rng.below(TURN_INPUTS_MAX);
         let now = self.now;
         let host = &mut self.machines[machine];
-        let (is_paused, local) = (host.is_paused(), host.clock.shows(now));
+        let is_paused = host.is_paused();
+        let local = host.clock.shows(now);
         let Some(node) = host.node.as_mut().filter(|_| host.epoch == epoch) else { return };
         if node.turn_at != Some(now) {
             return;
@@ -186,7 +188,8 @@ impl World {
     /// Starts the work that the disk can do.
     pub(super) fn schedule_disk(&mut self, machine: usize) {
         let host = &mut self.machines[machine];
-        let (epoch, slow) = (host.epoch, host.slow_sync);
+        let epoch = host.epoch;
+        let slow = host.slow_sync;
         let Some(storage) = host.node.as_mut().and_then(|node| node.storage.as_mut()) else {
             return;
         };
@@ -331,8 +334,8 @@ impl World {
         let Some(node) = &mut self.machines[machine].node else { return };
         if node.leaving.is_none() {
             let until = local + FLUSH_TIME;
-            let (is_flushed, is_doubtful) = (false, false);
-            node.leaving = Some(Leaving { until, is_flushed, is_doubtful, back_after });
+            node.leaving =
+                Some(Leaving { until, is_flushed: false, is_doubtful: false, back_after });
             self.record(machine, "leaving", 0, || "begins to leave".to_owned());
             self.enqueue(machine, Input::Leaving);
         }

@@ -51,8 +51,12 @@ pub(crate) struct Serving {
 
 impl Default for Serving {
     fn default() -> Self {
-        let (owners, sharing) = Default::default();
-        Self { slots: Slots::ALL, owned: Slots::ALL, owners, sharing }
+        Self {
+            slots: Slots::ALL,
+            owned: Slots::ALL,
+            owners: BTreeSet::new(),
+            sharing: BTreeSet::new(),
+        }
     }
 }
 
@@ -171,7 +175,7 @@ impl Peers {
     pub(super) fn vouch_for_learners(&mut self, runtime: &mut Runtime) {
         let now = runtime.now;
         let learners = self.contacts.by_node.iter().filter(|(_, peer)| peer.is_candidate(now));
-        let learners = Vec::from_iter(learners.map(|(&node, _)| node));
+        let learners: Vec<_> = learners.map(|(&node, _)| node).collect();
         for node in learners {
             let told = self.receivers.get(&node).and_then(|receiver| receiver.told_standing);
             if told != Some(Standing::Vouching)

@@ -64,7 +64,8 @@ impl Peers {
     pub(super) fn send_heartbeats(&mut self, runtime: &mut Runtime) {
         let state = runtime.state.clone();
         let mut root = root_digests(&state);
-        for node in Vec::from_iter(self.receivers.by_node.keys().copied()) {
+        let nodes: Vec<_> = self.receivers.by_node.keys().copied().collect();
+        for node in nodes {
             self.send_heartbeat_with(node, &mut root, runtime);
         }
     }
@@ -110,7 +111,8 @@ impl Peers {
             Heartbeat::Fit(root(self.view(receiver.link)))
         };
         let link = receiver.link;
-        let (root, standing) = (heartbeat.encode(), self.standing_for(node, runtime.now));
+        let root = heartbeat.encode();
+        let standing = self.standing_for(node, runtime.now);
         let receiver = self.receivers.get_mut(&node).expect("the receiver was just read");
         let has_gap = std::mem::take(&mut receiver.has_untold_gap);
         receiver.told_standing = Some(standing);
@@ -130,15 +132,19 @@ impl Peers {
         runtime: &Runtime,
     ) {
         let Some(known) = self.links.get_mut(&link) else { return };
-        (known.has_sent_heartbeat, known.catch_up) = (true, None);
+        known.has_sent_heartbeat = true;
+        known.catch_up = None;
         let node = known.peer.node;
-        let (heartbeat, now) = (Heartbeat::decode(root), runtime.now);
+        let heartbeat = Heartbeat::decode(root);
+        let now = runtime.now;
         let contact = self.contacts.of(node);
-        let (before, took_part) = (contact.heartbeat(now), contact.takes_part(now));
+        let before = contact.heartbeat(now);
+        let took_part = contact.takes_part(now);
         let standing_before = contact.standing(now);
         let is_as_before = standing_before == Some(standing)
             && matches!((before, heartbeat), (Some(Heartbeat::Fit(_)), Heartbeat::Fit(_)));
-        (contact.last_heartbeat, contact.heard_at) = (Some((heartbeat, standing)), now);
+        contact.last_heartbeat = Some((heartbeat, standing));
+        contact.heard_at = now;
         let has_become_fit = contact.takes_part(now) && !took_part;
         if heartbeat == Heartbeat::CatchingUp {
             // A restart explains why the old links have closed.
@@ -180,7 +186,8 @@ impl Peers {
     /// A stalled node merges no changes of the peer. So a heartbeat keeps it in touch only if the digest is equal.
     fn note_whether_ahead(&mut self, link: LinkId, heartbeat: Heartbeat, runtime: &Runtime) {
         let known = &self.links[&link];
-        let (node, view) = (known.peer.node, known.view);
+        let node = known.peer.node;
+        let view = known.view;
         // During a move, a peer of another shard may serve the same slots.
         let can_take_over = !view.slots.is_empty();
         mistake!("a stalled node looks only at its own shard" => let can_take_over = known.is_same_shard);
@@ -209,8 +216,10 @@ impl Peers {
         has_become_fit: bool,
         runtime: &Runtime,
     ) {
-        let (known, now) = (&self.links[&link], runtime.now);
-        let (node, is_same_shard) = (known.peer.node, known.is_same_shard);
+        let known = &self.links[&link];
+        let now = runtime.now;
+        let node = known.peer.node;
+        let is_same_shard = known.is_same_shard;
         let is_equal = heartbeat == Heartbeat::Fit(known.view.root_digest(&runtime.state));
         let differs = !is_equal && matches!(heartbeat, Heartbeat::Fit(_));
         let is_unexplained = differs && !self.has_changes_in_transit(node);

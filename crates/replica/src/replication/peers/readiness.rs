@@ -223,8 +223,9 @@ impl Peers {
 
     /// Brings the health and the status of copies up to date, and tells the peers. O(links and members).
     pub(crate) fn review(&mut self, runtime: &mut Runtime) {
-        let (now, is_stalled) = (runtime.now, self.readiness.is_stalled());
-        let linked = BTreeSet::from_iter(self.links.values().map(|link| link.peer.node));
+        let now = runtime.now;
+        let is_stalled = self.readiness.is_stalled();
+        let linked: BTreeSet<_> = self.links.values().map(|link| link.peer.node).collect();
         self.contacts.by_node.retain(|node, contact| {
             // Only a stalled node is behind. Once the node takes changes again, outboxes and repair bring what it lacks.
             contact.slots_ahead.take_if(|_| !is_stalled);
@@ -235,7 +236,8 @@ impl Peers {
         });
         self.answer_pulls(runtime);
         let wait = self.review_start(runtime);
-        let (readiness, contacts) = (&mut self.readiness, &self.contacts);
+        let readiness = &mut self.readiness;
+        let contacts = &self.contacts;
         readiness.doubts.count_nodes(contacts, now);
         let facts = Facts {
             must_copy: readiness.health == Health::Joining

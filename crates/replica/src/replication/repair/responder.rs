@@ -78,7 +78,8 @@ pub(super) fn compare(
         let digest = |slot| view.slot_digest(&runtime.state, first + slot);
         (number, std::array::from_fn(|slot| fingerprint(digest(slot), salt)))
     });
-    let (bootstrapped, groups) = (peers.helps_to_catch_up(link), groups.collect());
+    let bootstrapped = peers.helps_to_catch_up(link);
+    let groups = groups.collect();
     runtime.send(link, &Message::Slots { bootstrapped, groups });
 }
 
@@ -234,7 +235,8 @@ impl Repair {
             response.slot_sketch.is_read(),
             "a sketch is compared only when it has all its slots"
         );
-        let (link, ours) = (response.link, response.slot_sketch.len() as u64);
+        let link = response.link;
+        let ours = response.slot_sketch.len() as u64;
         let sketch = &mut response.slot_sketch.sketch;
         let found = match sketch.decode(&response.received.take().unwrap_or_default()) {
             Ok(found) => found,

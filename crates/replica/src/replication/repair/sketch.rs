@@ -125,11 +125,11 @@ mod tests {
         }
         let slots: Vec<u16> = (0..SLOTS as u16).collect();
         let sketch_in_steps_of = |step| {
-            let (view, slots, mut users) = (View::ALL, slots.clone(), UserHashes::default());
+            let mut users = UserHashes::default();
             let mut slot_sketch = SlotSketch {
-                view,
+                view: View::ALL,
                 step,
-                slots,
+                slots: slots.clone(),
                 read: 0,
                 reader: None,
                 sketch: Sketch::new(7),

@@ -26,7 +26,8 @@ impl Repair {
     #[inline]
     pub(super) fn work_on_sketches(&mut self, peers: &mut Peers, runtime: &mut Runtime) {
         let Some(since) = self.working_since() else { return };
-        let (now, pace) = (runtime.now, runtime.pace);
+        let now = runtime.now;
+        let pace = runtime.pace;
         if !self.steps.take(runtime) {
             return;
         }

@@ -276,7 +276,8 @@ impl Asking {
         let open = self.open.get_mut(&number).expect("only open questions are routed");
         open.link = None;
         open.is_sent = false;
-        let (open, routes) = (&self.open[&number], &self.routes);
+        let open = &self.open[&number];
+        let routes = &self.routes;
         let question = &open.question;
         let (way, slots) = routes.way_of(question, now);
         // A question for one node does not wait for other nodes to take over.
@@ -477,7 +478,9 @@ impl Asking {
     pub(crate) fn poll_message(&mut self) -> Option<(LinkId, Message)> {
         let (&link, route) =
             self.routes.links.iter_mut().find(|(_, route)| !route.unsent.is_empty())?;
-        let (mut questions, mut bytes, mut taken) = (Numbered::new(), 0, 0);
+        let mut questions = Numbered::new();
+        let mut bytes = 0;
+        let mut taken = 0;
         for number in &route.unsent {
             if bytes >= FORWARDED_MESSAGE_BYTES {
                 break;

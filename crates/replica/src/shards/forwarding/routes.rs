@@ -242,7 +242,8 @@ impl Routes {
             |route: &Route| !route.is_current || self.distance(route) > Distance::default();
         let chosen = self.links.iter().filter(|(_, route)| !route.chosen.is_empty());
         let doubted = chosen.filter(|(_, route)| is_second_best(route));
-        for link in Vec::from_iter(doubted.map(|(&link, _)| link)) {
+        let doubted: Vec<_> = doubted.map(|(&link, _)| link).collect();
+        for link in doubted {
             let slots = self.better_served_elsewhere(link, now);
             self.links.get_mut(&link).expect("it was just found").chosen -= slots;
             has_changed |= !slots.is_empty();
@@ -306,7 +307,8 @@ impl Routes {
 
     /// Writes to the directory which slots request threads may use here, and which shards answer for the others.
     pub(super) fn publish(&mut self, now: Duration) {
-        let (mut parts, mut here) = (Vec::new(), Slots::NONE);
+        let mut parts = Vec::new();
+        let mut here = Slots::NONE;
         self.asks_doubtful_node = false;
         for (way, mut slots) in self.plan(Slots::ALL, now) {
             match way {

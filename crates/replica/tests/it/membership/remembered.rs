@@ -64,7 +64,8 @@ fn no_node_waits_for_a_member_that_is_only_remembered() {
 
 fn inherit(world: &mut World, name: &str) {
     world.start(4, 1, address(4));
-    let (now, peer) = (world.now, Peer { started_empty: true, ..Peer::named(NodeId(4), name) });
+    let now = world.now;
+    let peer = Peer { started_empty: true, ..Peer::named(NodeId(4), name) };
     for notice in world.nodes[&1].membership.first_notices(&peer, &Default::default(), now) {
         world.notify(4, &notice);
     }

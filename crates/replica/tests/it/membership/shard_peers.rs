@@ -16,7 +16,8 @@ fn peer(number: u64, name: &str) -> Peer {
 /// Starts an empty node, which gets the first notice of a link from node 1.
 fn join(world: &mut World, number: u64, name: &str) {
     world.start(number, 1, address(number));
-    let (now, peer) = (world.now, peer(number, name));
+    let now = world.now;
+    let peer = peer(number, name);
     let teller = &mut world.nodes.get_mut(&1).unwrap().membership;
     teller.handle_introduction(&peer, now);
     let notice = teller.view_for(&peer, &"a".into());

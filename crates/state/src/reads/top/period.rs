@@ -100,7 +100,8 @@ impl State {
 
     /// Raises a tree for the posts that have changed since its epoch. It leaves huge posts to [`Search::raise_huge`].
     fn update(&self, tree: &mut Ladders, search: &mut Search<'_>) {
-        let (store, ranking) = (&self.store, search.ranking);
+        let store = &self.store;
+        let ranking = search.ranking;
         let mut least = Bound { newest: tree.since, ..ranking.least(tree.epoch, tree.likes_min) };
         tree.epoch = store.epoch.begin_next();
         let mut likes = Likes::new();
