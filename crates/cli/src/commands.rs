@@ -41,7 +41,7 @@ pub fn run(command: &Command) -> Result<(), ClientError> {
         Command::Watch(args) => watch::run(args),
         Command::Changes(args) => consumers::changes::run(args),
         Command::Mirror(args) => consumers::mirror::run(args),
-        Command::Import(args) => import::run(args, backup::floors::download),
+        Command::Import(args) => import::run(args),
         Command::Export(args) => transfer::export(args),
         Command::Backup(args) => backup::take::run(args),
         Command::Restore(args) => backup::restore::run(args),

@@ -29,10 +29,7 @@ mod verify;
 /// # Errors
 /// If the file can't be read, has no likes or leaves a doubt, the node can't be reached or refuses the request, or lines
 /// were rejected.
-pub(crate) fn run(
-    args: &ImportArgs,
-    download_floors: versions::DownloadFloors,
-) -> Result<(), ClientError> {
+pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let (source, mut analysis) = analyze(&args.file, &args.reading)?;
     let refused = |fault| unusable(&source, fault);
@@ -47,7 +44,7 @@ pub(crate) fn run(
     }
     source.bar.suspend(|| note(&(plan + &analysis.warnings())));
     match args.verify {
-        true => verify::run(&client, &source, &mut analysis, args.json, download_floors),
+        true => verify::run(&client, &source, &mut analysis, args.json),
         false => write::run(args, &client, &source, &mut analysis),
     }
 }

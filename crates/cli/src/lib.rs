@@ -9,6 +9,8 @@ pub mod signals;
 pub mod port_variable;
 pub mod client;
 mod transfer;
+mod backup_reader;
+mod floors;
 mod import;
 pub mod backup;
 mod merge;

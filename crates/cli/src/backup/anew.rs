@@ -16,20 +16,19 @@ use likewise_api::wording::counted;
 use likewise_args::backup::RestoreArgs;
 use likewise_import::batch::REQUEST_BYTES_MAX;
 use likewise_import::like::LINE_BYTES_MAX;
-use likewise_state::digest::DigestKey;
 use likewise_state::entry::Entry;
 use likewise_state::floor::{is_closed, is_deletion_or_reopening};
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
 use likewise_state::slot::SLOTS;
-use likewise_state::state::{Keys, State};
-use likewise_state::table_key::TableKey;
+use likewise_state::state::State;
 use likewise_state::value::Value;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
+use crate::floors::scratch_state;
 use crate::output::{note, print};
 
 /// A user without likes. The version of such a user's like is the floor of the post.
@@ -184,12 +183,6 @@ impl<'a> Chosen<'a> {
         });
         flow.break_value().map_or(Ok(()), Err)
     }
-}
-
-/// An empty state for the entries of a backup.
-pub(super) fn scratch_state() -> State {
-    // The state serves no client, so its keys need not be secret.
-    State::new(Keys { digest: DigestKey::new([0; 16]), table: TableKey::new([0; 16]), instance: 0 })
 }
 
 /// The floor that a post has in the cluster.

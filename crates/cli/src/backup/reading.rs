@@ -1,17 +1,15 @@
-//! Reads and checks the bytes of one backup, which may be a file, a download or a piece of a continuous backup.
+//! Checks that one backup is complete and undamaged, and summarizes the backup.
 
-use std::io::{self, Read};
+use std::io::Read;
 
 use likewise_backup::error::BackupError;
 use likewise_backup::format::{Footer, Header};
-use likewise_backup::reader::{Content, Part, Reader};
-use likewise_state::entry::Entry;
-use likewise_state::value::Value;
+use likewise_backup::reader::{Content, Reader};
 use serde_json::json;
 
 use crate::backup::anonymous::Anonymous;
+use crate::backup_reader::{damaged, read_to_end};
 use crate::error::ClientError;
-use crate::transfer::BLOCK_BYTES;
 
 /// Checks a backup while its bytes arrive, using little memory.
 #[derive(Default)]
@@ -77,56 +75,6 @@ pub(super) fn check(name: &str, input: impl Read) -> Result<Summary, ClientError
     let summary = checker.finish().map_err(damaged(name))?;
     checker.anonymous.remind();
     Ok(summary)
-}
-
-/// Passes each part of a backup to `visit`. Only the end shows whether the backup is complete, so `visit` may have got
-/// some parts of a backup for which this function fails.
-pub(super) fn for_each_part(
-    mut reader: Reader,
-    name: &str,
-    input: impl Read,
-    mut visit: impl FnMut(Part) -> Result<(), ClientError>,
-) -> Result<(), ClientError> {
-    read_to_end(name, input, |bytes| {
-        reader.push(bytes);
-        while let Some(part) = reader.next_part().map_err(damaged(name))? {
-            visit(part)?;
-        }
-        Ok(())
-    })?;
-    reader.finish().map(drop).map_err(damaged(name))
-}
-
-/// Like [`for_each_part`], for the entries of all blocks.
-pub(crate) fn for_each_entry(
-    name: &str,
-    input: impl Read,
-    mut visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
-) -> Result<(), ClientError> {
-    for_each_part(Reader::default(), name, input, |part| match part.content {
-        Content::Block(block) => block.entries().try_for_each(|(entry, value)| visit(entry, value)),
-        Content::Header(_) | Content::Footer(_) => Ok(()),
-    })
-}
-
-fn read_to_end(
-    name: &str,
-    mut input: impl Read,
-    mut take: impl FnMut(&[u8]) -> Result<(), ClientError>,
-) -> Result<(), ClientError> {
-    let mut buffer = vec![0; BLOCK_BYTES];
-    loop {
-        match input.read(&mut buffer) {
-            Ok(0) => return Ok(()),
-            Ok(bytes) => take(&buffer[..bytes])?,
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(ClientError::file(format!("read {name}"))(error)),
-        }
-    }
-}
-
-fn damaged(name: &str) -> impl FnOnce(BackupError) -> ClientError {
-    move |error| ClientError::Damaged { file: name.to_owned(), error }
 }
 
 /// Formats milliseconds since 1970 as a date. The maximum is the end of the year 9999.

@@ -20,8 +20,8 @@ use likewise_import::batch::REQUEST_BYTES_MAX;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
-use crate::backup::reading::for_each_part;
 use crate::backup::selection::Selection;
+use crate::backup_reader::for_each_part;
 use crate::client::Client;
 use crate::client::answer::Answer;
 use crate::error::ClientError;

@@ -14,9 +14,9 @@ use likewise_state::entry::Entry;
 use likewise_state::value::Value;
 
 use crate::backup::piece::{Piece, compact, id_of};
-use crate::backup::reading::{for_each_entry, for_each_part};
 use crate::backup::s3::is_denied;
 use crate::backup::target::Target;
+use crate::backup_reader::{for_each_entry, for_each_part};
 use crate::error::ClientError;
 use crate::error::target::TargetError;
 

@@ -20,9 +20,9 @@ use likewise_state::entry::Entry;
 use likewise_state::id::PostId;
 use likewise_state::value::Value;
 
-use crate::backup::reading::for_each_entry;
 use crate::backup::s3::{RETRY_TIMEOUT, S3};
 use crate::backup::target::Target;
+use crate::backup_reader::for_each_entry;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::import::parts::Parts;

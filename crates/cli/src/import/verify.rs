@@ -13,7 +13,7 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::import::parts::Parts;
 use crate::import::unusable;
-use crate::import::versions::{DownloadFloors, Versions};
+use crate::import::versions::Versions;
 use crate::output::{note, print_and_go_on};
 use crate::transfer::BLOCK_BYTES;
 
@@ -48,7 +48,6 @@ pub(super) fn run(
     source: &Source,
     analysis: &mut Analysis,
     as_json: bool,
-    download_floors: DownloadFloors,
 ) -> Result<(), ClientError> {
     let mut parts = Parts::new()?;
     analysis.for_each_line(
@@ -60,7 +59,7 @@ pub(super) fn run(
     let apart = add_cluster(client, analysis, &mut parts)?;
     let rejected = analysis.rejected();
     let mut tally = Tally { apart, is_file_incomplete: rejected.count > 0, ..Tally::default() };
-    let mut versions = Versions::new(client, download_floors);
+    let mut versions = Versions::new(client);
     parts.for_each_like(|lines| {
         let differences = tally.compare(&mut versions, lines, as_json)?;
         if differences.is_empty() { Ok(()) } else { print_and_go_on(differences) }

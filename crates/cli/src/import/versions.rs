@@ -10,24 +10,22 @@ use likewise_state::state::State;
 
 use crate::client::Client;
 use crate::error::ClientError;
+use crate::floors;
 use crate::import::stored::Stored;
 use crate::output::note;
-
-/// Gets the floors of the cluster. The caller passes this function, because the module for backups builds on the import.
-pub(crate) type DownloadFloors = fn(&Client) -> Result<State, ClientError>;
 
 /// The source of the versions. It sends no request before the first fix.
 pub(super) struct Versions<'a> {
     client: &'a Client,
-    /// `None` after its only call.
-    download_floors: Option<DownloadFloors>,
+    /// A download that has failed is not repeated.
+    has_tried_download: bool,
     /// This state has only floors.
     floors: Option<State>,
 }
 
 impl<'a> Versions<'a> {
-    pub(super) const fn new(client: &'a Client, download_floors: DownloadFloors) -> Self {
-        Self { client, download_floors: Some(download_floors), floors: None }
+    pub(super) const fn new(client: &'a Client) -> Self {
+        Self { client, has_tried_download: false, floors: None }
     }
 
     /// The version for the fix of a like. `exported` is the like's line in the export, if it has one.
@@ -52,8 +50,9 @@ impl<'a> Versions<'a> {
 
     /// `None` if the node gives no backup, for example because the token lacks the permission `admin`.
     fn floor_of(&mut self, line: &Line<'_>) -> Option<u64> {
-        if let Some(download_floors) = self.download_floors.take() {
-            match download_floors(self.client) {
+        if !self.has_tried_download {
+            self.has_tried_download = true;
+            match floors::download(self.client) {
                 Ok(floors) => self.floors = Some(floors),
                 Err(error) => note(&format!(
                     "each difference takes one request, because no backup can be read: {error}"

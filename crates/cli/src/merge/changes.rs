@@ -5,7 +5,7 @@ use likewise_api::wording::sanitized;
 use likewise_state::entry::Entry;
 use likewise_state::value::Value;
 
-use crate::backup::reading::for_each_entry;
+use crate::backup_reader::for_each_entry;
 use crate::client::{Client, header_text};
 use crate::error::ClientError;
 use crate::error::consumer::ConsumerError;

@@ -16,16 +16,15 @@ use std::thread;
 
 use likewise_args::merge::Side;
 use likewise_state::delta::Delta;
-use likewise_state::digest::DigestKey;
 use likewise_state::entry::Entry;
 use likewise_state::id::Kind;
-use likewise_state::state::{Keys, State};
-use likewise_state::table_key::TableKey;
+use likewise_state::state::State;
 use likewise_state::value::Value;
 
-use crate::backup::reading::for_each_entry;
+use crate::backup_reader::for_each_entry;
 use crate::client::Client;
 use crate::error::ClientError;
+use crate::floors::scratch_state;
 use crate::merge::buckets::{BUCKETS, Buckets};
 use crate::merge::changes::Changes;
 use crate::merge::mover::{Mover, Progress};
@@ -116,14 +115,11 @@ impl<'a> Scan<'a> {
             new_ids.insert(pair.old.as_str(), pair.new.as_str());
             new_ids.insert(pair.new.as_str(), pair.new.as_str());
         }
-        // The state serves no client, so its keys need not be secret.
-        let keys =
-            Keys { digest: DigestKey::new([0; 16]), table: TableKey::new([0; 16]), instance: 0 };
         let buckets = Buckets::new().map_err(temporary_file_error)?;
         Ok(Self {
             side: plan.side,
             new_ids,
-            floors: State::new(keys),
+            floors: scratch_state(),
             buckets,
             entries: 0,
             has_votes: false,

@@ -11,8 +11,8 @@ use likewise_state::state::State;
 use likewise_state::value::Value;
 
 use super::period::Moment;
-use crate::backup::anew::scratch_state;
 use crate::error::ClientError;
+use crate::floors::scratch_state;
 
 /// Three states that have floors, and no likes. Only `now` has the floors of users, because no undo overrules those.
 pub(super) struct FloorHistory {

@@ -1,9 +1,10 @@
 //! Reads the clears and deletions of a cluster from a backup.
 
-use likewise_state::state::State;
+use likewise_state::digest::DigestKey;
+use likewise_state::state::{Keys, State};
+use likewise_state::table_key::TableKey;
 
-use crate::backup::anew::scratch_state;
-use crate::backup::reading::for_each_entry;
+use crate::backup_reader::for_each_entry;
 use crate::client::Client;
 use crate::error::ClientError;
 
@@ -18,4 +19,10 @@ pub(crate) fn download(client: &Client) -> Result<State, ClientError> {
         Ok(())
     })?;
     Ok(floors)
+}
+
+/// An empty state for the entries of a backup.
+pub(crate) fn scratch_state() -> State {
+    // The state serves no client, so its keys need not be secret.
+    State::new(Keys { digest: DigestKey::new([0; 16]), table: TableKey::new([0; 16]), instance: 0 })
 }
