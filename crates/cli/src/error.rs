@@ -232,6 +232,14 @@ impl ClientError {
     pub fn file(what: impl Into<String>) -> impl FnOnce(io::Error) -> Self {
         |source| Self::File { what: what.into(), source }
     }
+
+    /// The error for a temporary file that can't be created, written or read.
+    pub(crate) fn temporary_file(source: io::Error) -> Self {
+        let folder = std::env::temp_dir();
+        let what =
+            format!("use a temporary file in {} (TMPDIR names another folder)", folder.display());
+        Self::File { what, source }
+    }
 }
 
 fn connection_remedy(url: &str, error: &ureq::Error) -> &'static str {

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use jiff::Timestamp;
 use likewise_api::time::At;
 use likewise_state::id::{Kind, Like};
-use likewise_state::value::Time;
+use likewise_state::value::{Time, Value};
 use serde::{Deserialize, Serialize};
 
 use crate::doubt::excerpt;
@@ -38,7 +38,20 @@ pub struct Line<'a> {
     pub at: Option<At>,
 }
 
-impl Line<'_> {
+impl<'a> Line<'a> {
+    /// The line for a like or an unlike with exactly this version and time.
+    #[must_use]
+    pub fn of(like: Like<'a>, value: Value) -> Self {
+        Self {
+            post: like.post.as_str().into(),
+            user: like.user.as_str().into(),
+            kind: (!like.kind.is_like()).then(|| like.kind.as_str().into()),
+            liked: value.liked(),
+            seen: Some(value.length().value()),
+            at: value.at().map(At),
+        }
+    }
+
     /// The name of the kind.
     #[must_use]
     pub fn kind(&self) -> &str {

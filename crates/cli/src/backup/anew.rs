@@ -26,13 +26,10 @@ use likewise_state::value::Value;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::client::{Client, encoded};
+use crate::client::{Client, NO_USER, encoded};
 use crate::error::ClientError;
 use crate::floors::scratch_state;
 use crate::output::{note, print};
-
-/// A user without likes. The version of such a user's like is the floor of the post.
-pub(super) const NO_USER: &str = "likewise-restore";
 
 /// The likes of the named posts and users in a backup.
 pub(super) struct Chosen<'a> {

@@ -11,10 +11,10 @@ use likewise_state::floor::{Floor, Floors, is_closed, is_deletion_or_reopening};
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
 
-use crate::backup::anew::{Chosen, NO_USER, present_floor};
+use crate::backup::anew::{Chosen, present_floor};
 use crate::backup::selection::Selection;
 use crate::backup::target::Target;
-use crate::client::Client;
+use crate::client::{Client, NO_USER};
 use crate::error::ClientError;
 use crate::output::note;
 

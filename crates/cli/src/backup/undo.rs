@@ -12,7 +12,6 @@
 use std::hash::{BuildHasher, RandomState};
 use std::path::Path;
 
-use likewise_api::time::At;
 use likewise_args::undo::UndoCommand;
 use likewise_import::like::Line;
 use likewise_import::reading::Reading;
@@ -136,15 +135,7 @@ impl Evidence {
             self.floors.add(moment, entry, value);
             return Ok(());
         };
-        let line = Line {
-            post: like.post.as_str().into(),
-            user: like.user.as_str().into(),
-            kind: (!like.kind.is_like()).then(|| like.kind.as_str().into()),
-            liked: value.liked(),
-            seen: Some(value.length().value()),
-            at: value.at().map(At),
-        };
-        self.likes.add(Label::Saved(moment), &line)
+        self.likes.add(Label::Saved(moment), &Line::of(like, value))
     }
 
     fn undo(

@@ -9,7 +9,7 @@ use likewise_api::headers::{STALE, TEMPORARY};
 use ureq::http::{HeaderMap, Response};
 use ureq::{Body, BodyReader};
 
-use super::{ANSWER_TIMEOUT, Client, accepted, encoded, header_text, unreachable};
+use super::{ANSWER_TIMEOUT, Client, NO_USER, accepted, encoded, header_text, unreachable};
 use crate::error::ClientError;
 use crate::output::note;
 
@@ -112,9 +112,9 @@ impl Client {
     /// Why the node may have missed a deletion or a like, if the node knows that it is not current.
     pub(crate) fn why_stale(&self) -> Result<Option<String>, ClientError> {
         // All shards take part in a read about any user. The first request waits for a node that is starting or busy.
-        let path = "/v1/users/nobody";
-        self.get(path)?;
-        let fetched = self.fetch(path, Duration::ZERO)?;
+        let path = format!("/v1/users/{NO_USER}");
+        self.get(&path)?;
+        let fetched = self.fetch(&path, Duration::ZERO)?;
         Ok(fetched.is_stale().then(|| may_be_old(&fetched.url)))
     }
 

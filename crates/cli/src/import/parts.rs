@@ -27,7 +27,7 @@ impl<L: Copy + Serialize + DeserializeOwned> Parts<L> {
     /// The files have no names, so nothing is left of them if the process is killed.
     pub(crate) fn new() -> Result<Self, ClientError> {
         let files = (0..PARTS).map(|_| tempfile::tempfile().map(BufWriter::new));
-        let files = files.collect::<Result<_, _>>().map_err(unwritten)?;
+        let files = files.collect::<Result<_, _>>().map_err(ClientError::temporary_file)?;
         Ok(Self { files, label: PhantomData })
     }
 
@@ -40,7 +40,7 @@ impl<L: Copy + Serialize + DeserializeOwned> Parts<L> {
             serde_json::to_writer(&mut *file, &(label, line))?;
             file.write_all(b"\n")
         };
-        write().map_err(unwritten)
+        write().map_err(ClientError::temporary_file)
     }
 
     /// Calls `visit` with the lines of each post, user and group, in the order in which these lines were added.
@@ -49,7 +49,7 @@ impl<L: Copy + Serialize + DeserializeOwned> Parts<L> {
         mut visit: impl FnMut(&[(L, Line<'_>)]) -> Result<(), ClientError>,
     ) -> Result<(), ClientError> {
         for file in self.files {
-            let bytes = read(file).map_err(unwritten)?;
+            let bytes = read(file).map_err(ClientError::temporary_file)?;
             let parsed = serde_json::Deserializer::from_slice(&bytes).into_iter();
             let mut lines: Vec<(L, Line<'_>)> =
                 parsed.map(|line| line.expect("this process wrote the line")).collect();
@@ -70,12 +70,4 @@ fn read(file: BufWriter<File>) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     file.rewind()?;
     file.read_to_end(&mut bytes).map(|_| bytes)
-}
-
-fn unwritten(source: io::Error) -> ClientError {
-    let folder = std::env::temp_dir();
-    ClientError::file(format!(
-        "use {} for the comparison (TMPDIR names another folder)",
-        folder.display()
-    ))(source)
 }

@@ -5,7 +5,6 @@
 //! - Every line names a version. So a request can be repeated, and a removal spares a click that came after the read.
 
 use indicatif::ProgressBar;
-use likewise_api::time::At;
 use likewise_api::writes::BulkAnswer;
 use likewise_import::batch::REQUEST_BYTES_MAX;
 use likewise_import::like::{LINE_BYTES_MAX, Line};
@@ -135,14 +134,7 @@ impl<'a> Mover<'a> {
 
 /// The line that raises a like to exactly this value. Because `seen` is odd, an unknown time stays unknown.
 fn line(Held { like, value }: Held<'_>) -> Line<'_> {
-    Line {
-        post: like.post.as_str().into(),
-        user: like.user.as_str().into(),
-        kind: (!like.kind.is_like()).then(|| like.kind.as_str().into()),
-        liked: true,
-        seen: Some(value.length().value()),
-        at: value.at().map(At),
-    }
+    Line { liked: true, ..Line::of(like, value) }
 }
 
 fn lines_of(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {

@@ -9,7 +9,6 @@
 
 use std::cmp::Reverse;
 use std::collections::HashMap;
-use std::io;
 use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
@@ -115,7 +114,7 @@ impl<'a> Scan<'a> {
             new_ids.insert(pair.old.as_str(), pair.new.as_str());
             new_ids.insert(pair.new.as_str(), pair.new.as_str());
         }
-        let buckets = Buckets::new().map_err(temporary_file_error)?;
+        let buckets = Buckets::new().map_err(ClientError::temporary_file)?;
         Ok(Self {
             side: plan.side,
             new_ids,
@@ -135,13 +134,13 @@ impl<'a> Scan<'a> {
         if self.new_ids.contains_key(id) {
             self.entries += 1;
             self.has_votes |= like.kind.or_group().is_group();
-            self.buckets.push(staying_id, like, value).map_err(temporary_file_error)?;
+            self.buckets.push(staying_id, like, value).map_err(ClientError::temporary_file)?;
         }
         Ok(())
     }
 
     fn move_bucket(&self, number: usize, mover: &mut Mover<'_>) -> Result<(), ClientError> {
-        let blocks = self.buckets.load(number).map_err(temporary_file_error)?;
+        let blocks = self.buckets.load(number).map_err(ClientError::temporary_file)?;
         let entries = self.sorted_entries(&blocks);
         let mut sources = Vec::new();
         for meeting in entries.chunk_by(|first, second| first.destination == second.destination) {
@@ -186,12 +185,4 @@ impl<'a> Scan<'a> {
         entries.dedup_by_key(|found| (found.id, found.destination));
         entries
     }
-}
-
-fn temporary_file_error(error: io::Error) -> ClientError {
-    let folder = std::env::temp_dir();
-    ClientError::file(format!(
-        "use a temporary file in {} (TMPDIR names another folder)",
-        folder.display()
-    ))(error)
 }

@@ -9,15 +9,12 @@ use likewise_state::floor::Floors;
 use likewise_state::length::CausalLength;
 use serde_json::json;
 
-use crate::client::{Client, encoded};
+use crate::client::{Client, NO_USER, encoded};
 use crate::error::ClientError;
 use crate::merge::plan::{Plan, described};
 
 /// The posts in one query. So many fit into a request, even if every byte of their ids is escaped.
 const QUERY_POSTS_MAX: usize = 250;
-
-/// A user whom no site has. No read says whether a post is deleted, but the version of this user's like is the post's floor.
-const STRANGER: &str = "likewise merge: no user";
 
 struct Status {
     likes: u64,
@@ -68,6 +65,7 @@ fn statuses(
     }
 }
 
+/// No read says whether a post is deleted, so this function gets the floor of each post by asking for [`NO_USER`].
 fn of_posts(client: &Client, posts: &[&str]) -> Result<Vec<Status>, ClientError> {
     let status = |post: &QueriedPost<'_>| {
         let floor = post.version.and_then(CausalLength::new).unwrap_or_default();
@@ -76,7 +74,7 @@ fn of_posts(client: &Client, posts: &[&str]) -> Result<Vec<Status>, ClientError>
     };
     let mut statuses = Vec::new();
     for posts in posts.chunks(QUERY_POSTS_MAX) {
-        let query = json!({ "posts": posts, "kind": "*", "user": STRANGER }).to_string();
+        let query = json!({ "posts": posts, "kind": "*", "user": NO_USER }).to_string();
         let answer =
             client.post("/v1/query?consistency=local", "application/json", query.as_bytes())?;
         statuses.extend(answer.read::<QueryAnswer<'_>>()?.posts.iter().map(status));

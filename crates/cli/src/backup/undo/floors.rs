@@ -11,6 +11,7 @@ use likewise_state::state::State;
 use likewise_state::value::Value;
 
 use super::period::Moment;
+use crate::client::NO_USER;
 use crate::error::ClientError;
 use crate::floors::scratch_state;
 
@@ -54,7 +55,7 @@ impl FloorHistory {
         mut reopen: impl FnMut(&str) -> Result<(), ClientError>,
     ) -> Result<(), ClientError> {
         for post in &self.deleted {
-            let like = Like::new(post, "like", "anyone").expect("a backup has only valid ids");
+            let like = Like::new(post, "like", NO_USER).expect("a backup has only valid ids");
             let [start, end, now] =
                 [&self.start, &self.end, &self.now].map(|state| state.floors_of(like).post);
             if end == start || !is_closed(end) {
