@@ -58,13 +58,14 @@ impl Database {
         let problem =
             Vec::from_iter(failures.iter().map(|failure| failure.problem.as_str())).join("; ");
         // Another attempt is worthwhile as long as any host may come back.
-        let mildest = failures.into_iter().min_by_key(|failure| failure.nature == Nature::Lasting);
+        let mildest =
+            failures.into_iter().min_by_key(|failure| failure.nature == Nature::Permanent);
         Err(Failure { problem, ..mildest.expect("there is a host") })
     }
 
     /// Adds the name of the database to a failure.
     pub(super) fn error(&self, Failure { problem, remedy, nature }: Failure) -> ConsumerError {
-        let is_transient = matches!(nature, Nature::Conflict | Nature::Passing);
+        let is_transient = matches!(nature, Nature::Conflict | Nature::Transient);
         ConsumerError::Database { target: self.target.clone(), problem, remedy, is_transient }
     }
 }
@@ -82,16 +83,16 @@ impl Server {
     async fn connect(&self) -> Result<Client, Failure> {
         let timeout = self.config.get_connect_timeout().copied().unwrap_or(Duration::MAX);
         let ([Host::Tcp(name)], []) = (self.config.get_hosts(), self.config.get_hostaddrs()) else {
-            return Failure::unless_within(timeout, self.log_in(self.config.clone())).await;
+            return Failure::with_timeout(timeout, self.log_in(self.config.clone())).await;
         };
         let mut failure = None;
-        for address in Failure::unless_within(timeout, lookup_host((name.as_str(), 0))).await? {
+        for address in Failure::with_timeout(timeout, lookup_host((name.as_str(), 0))).await? {
             let mut config = self.config.clone();
             config.hostaddr(address.ip());
-            match Failure::unless_within(timeout, self.log_in(config)).await {
+            match Failure::with_timeout(timeout, self.log_in(config)).await {
                 Ok(client) => return Ok(client),
                 // The server has refused the login, and its other addresses would only hide that.
-                Err(refusal) if refusal.nature == Nature::Lasting => return Err(refusal),
+                Err(refusal) if refusal.nature == Nature::Permanent => return Err(refusal),
                 Err(other) => failure = Some(other),
             }
         }

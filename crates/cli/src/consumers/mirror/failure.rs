@@ -1,4 +1,4 @@
-//! Tells the errors of PostgreSQL that pass from those that need an operator.
+//! Tells the transient errors of PostgreSQL from the permanent errors, which need an operator.
 
 use std::error::Error as _;
 use std::io;
@@ -14,7 +14,7 @@ pub(super) const POLICY_REMEDY: &str = "give the role a policy with USING (true)
     give the role BYPASSRLS; or, if the policies already let the mirror read and change all rows, run \
     `ALTER ROLE name SET row_security = on` for the mirror's user";
 
-/// A pooler gives all its errors the same SQLSTATE, so only these words show that one lasts.
+/// A pooler gives all its errors the same SQLSTATE, so only these words show that an error is permanent.
 const POOLER_REFUSALS: [&str; 9] = [
     "authentication failed",
     "login rejected",
@@ -40,20 +40,20 @@ pub(super) enum Nature {
     /// The transaction gave way to another one, and can be repeated on the same connection.
     Conflict,
     /// A new connection may succeed.
-    Passing,
+    Transient,
     /// Row-level security applies to a table while `row_security` is off. The transaction may succeed with that setting on.
     RowSecurity,
     /// An operator must act.
-    Lasting,
+    Permanent,
 }
 
 impl Failure {
     pub(super) fn unreachable(problem: String) -> Self {
-        Self { problem, remedy: CHECK_SERVER, nature: Nature::Passing }
+        Self { problem, remedy: CHECK_SERVER, nature: Nature::Transient }
     }
 
     /// Awaits an answer of the server for a limited time.
-    pub(super) async fn unless_within<T, E: Into<Self>>(
+    pub(super) async fn with_timeout<T, E: Into<Self>>(
         limit: Duration,
         answer: impl Future<Output = Result<T, E>>,
     ) -> Result<T, Self> {
@@ -82,8 +82,8 @@ impl From<io::Error> for Failure {
 
 /// The remedy and the nature of an error that the server has sent.
 fn judge_refusal(refusal: &DbError) -> (&'static str, Nature) {
-    let passing = ("see the log of the server, and start again", Nature::Passing);
-    let lasting = |remedy| (remedy, Nature::Lasting);
+    let transient = ("see the log of the server, and start again", Nature::Transient);
+    let permanent = |remedy| (remedy, Nature::Permanent);
     let state = refusal.code().code();
     match (state.get(..2).unwrap_or_default(), state) {
         // A lock was not free, a statement has waited too long for one, or there was a deadlock.
@@ -93,27 +93,31 @@ fn judge_refusal(refusal: &DbError) -> (&'static str, Nature) {
         (_, "08P01" | "XX000")
             if POOLER_REFUSALS.iter().any(|words| refusal.message().contains(words)) =>
         {
-            lasting("check the address, the password, and the settings of the pooler")
+            permanent("check the address, the password, and the settings of the pooler")
         }
         // A lost connection, a rollback, a lack of resources, or a restart.
-        ("08" | "40" | "53" | "57", _) => passing,
+        ("08" | "40" | "53" | "57", _) => transient,
         // A primary has become a standby, or has ended a transaction that was idle or too long.
-        (_, "25006" | "25P03" | "25P04" | "72000") => passing,
+        (_, "25006" | "25P03" | "25P04" | "72000") => transient,
         // An object is in use, or there was an I/O error or an internal error.
-        (_, "55006" | "58000" | "58030" | "XX000") => passing,
+        (_, "55006" | "58000" | "58030" | "XX000") => transient,
         // The next session creates a missing table of the mirror. An error with a context is about the table of a trigger.
-        (_, "42P01") if refusal.where_().is_none() => passing,
-        ("28", _) => lasting("check the user, the password, sslmode and the server's pg_hba.conf"),
-        ("3D", _) => lasting("create the database, or correct its name"),
-        ("3F", _) if refusal.where_().is_none() => lasting("choose a schema with --schema"),
+        (_, "42P01") if refusal.where_().is_none() => transient,
+        ("28", _) => {
+            permanent("check the user, the password, sslmode and the server's pg_hba.conf")
+        }
+        ("3D", _) => permanent("create the database, or correct its name"),
+        ("3F", _) if refusal.where_().is_none() => permanent("choose a schema with --schema"),
         (_, "42501") if refusal.routine() == Some("check_enable_rls") => {
             (POLICY_REMEDY, Nature::RowSecurity)
         }
         (_, "42501") if refusal.routine() == Some("ExecWithCheckOptions") => {
-            lasting("change the policies of that table so that the mirror may write every row")
+            permanent("change the policies of that table so that the mirror may write every row")
         }
-        (_, "42501") => lasting("grant that to the user, or choose another --schema"),
-        _ => lasting("check the triggers and constraints on the mirror's tables, and start again"),
+        (_, "42501") => permanent("grant that to the user, or choose another --schema"),
+        _ => {
+            permanent("check the triggers and constraints on the mirror's tables, and start again")
+        }
     }
 }
 
@@ -121,11 +125,14 @@ fn judge_refusal(refusal: &DbError) -> (&'static str, Nature) {
 fn judge_failure(error: &Error) -> (&'static str, Nature) {
     if is_of_tls(error) {
         let remedy = "check sslmode, sslrootcert, and that the server's certificate names the host";
-        (remedy, Nature::Lasting)
+        (remedy, Nature::Permanent)
     } else if error.source().is_some_and(|cause| cause.is::<io::Error>()) || error.is_closed() {
-        (CHECK_SERVER, Nature::Passing)
+        (CHECK_SERVER, Nature::Transient)
     } else {
-        ("check the address, sslmode, and the password in PGPASSWORD or ~/.pgpass", Nature::Lasting)
+        (
+            "check the address, sslmode, and the password in PGPASSWORD or ~/.pgpass",
+            Nature::Permanent,
+        )
     }
 }
 

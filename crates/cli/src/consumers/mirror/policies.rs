@@ -106,7 +106,7 @@ pub(super) async fn check(transaction: &Transaction<'_>, lease: &Lease) -> Resul
     for (description, result) in descriptions.iter().zip(results) {
         if result != Some(true) {
             let problem = format!("row-level security may hide rows from {description}");
-            return Err(Failure { problem, remedy: POLICY_REMEDY, nature: Nature::Lasting });
+            return Err(Failure { problem, remedy: POLICY_REMEDY, nature: Nature::Permanent });
         }
     }
     Ok(())

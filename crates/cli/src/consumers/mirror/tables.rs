@@ -246,8 +246,11 @@ impl Tables {
         // this transaction ends.
         if !self.lease.advance(&transaction, self.cursor.as_deref(), page).await? {
             let problem = "another client has taken over, changed the cursor, or replaced a table";
-            let (remedy, nature) = ("start again", Nature::Passing);
-            return Err(Failure { problem: problem.to_owned(), remedy, nature });
+            return Err(Failure {
+                problem: problem.to_owned(),
+                remedy: "start again",
+                nature: Nature::Transient,
+            });
         }
         if self.has_rows {
             apply_likes(&transaction, &self.likes, batch).await?;

@@ -109,7 +109,7 @@ impl Connection {
     pub(super) async fn begin(&mut self, waits: Waits) -> Result<Transaction<'_>, Failure> {
         let builder =
             self.client.build_transaction().isolation_level(IsolationLevel::ReadCommitted);
-        let inner = Failure::unless_within(BEGIN_TIMEOUT, builder.start()).await?;
+        let inner = Failure::with_timeout(BEGIN_TIMEOUT, builder.start()).await?;
         let row_security = if self.policies == Policies::Unseen { "off" } else { "on" };
         let settings = format!("{NO_WAITING}; SET LOCAL row_security = {row_security}; {SETTINGS}");
         inner.batch_execute(&settings).await?;
