@@ -300,7 +300,8 @@ pub(crate) fn header_text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a 
 
 /// The error for a refusal whose body is `text`.
 fn refused(url: &str, response: &Response<Body>, text: &str) -> ClientError {
-    let (status, headers) = (response.status(), response.headers());
+    let status = response.status();
+    let headers = response.headers();
     let (problem, detail) = match serde_json::from_str::<ProblemDocument>(text) {
         _ if status.is_redirection() => (String::new(), redirects::explanation(headers)),
         Ok(document) => (document.r#type, document.detail),

@@ -58,7 +58,9 @@ pub fn run(command: &Command) -> Result<(), ClientError> {
 
 fn write(args: &WriteArgs, like: bool) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
-    let (post, user, kind) = (encoded(&args.post), encoded(&args.user), encoded(&args.kind));
+    let post = encoded(&args.post);
+    let user = encoded(&args.user);
+    let kind = encoded(&args.kind);
     let seen = args.seen.map_or_else(String::new, |seen| format!("&seen={seen}"));
     let level = consistency(&args.consistency);
     let path = format!("/v1/posts/{post}/likes/{user}?kind={kind}{seen}{level}");

@@ -50,7 +50,8 @@ impl Analysis {
     /// # Errors
     /// If the file can't be read, has no likes, or leaves a doubt that is more than a warning.
     pub fn of(source: &Source, reading: &Reading, command: &[String]) -> Result<Self, Fault> {
-        let (layout, now) = (Layout::of(source, reading)?, Timestamp::now());
+        let layout = Layout::of(source, reading)?;
+        let now = Timestamp::now();
         let plan_for = |pass: &Pass| Plan::of(&layout, &pass.names, &pass.survey, reading);
         let first = Pass::over(source, &layout, None, FIRST_ROWS)?;
         let tried = (first.survey.rows > 0).then(|| plan_for(&first).ok()).flatten();
@@ -124,7 +125,8 @@ impl Analysis {
     /// Whether a like could come from this file: its ids fit the templates, and the file has its kind or its group.
     #[must_use]
     pub fn may_give(&self, line: &Line<'_>) -> bool {
-        let (summary, plan) = (&self.pass.summary, &self.plan);
+        let summary = &self.pass.summary;
+        let plan = &self.plan;
         let group = line.group();
         let mut later = summary.kinds.range::<str, _>((Included(group), Unbounded));
         let has_group = later.next().is_some_and(|(kind, _)| {
@@ -181,7 +183,8 @@ impl Pass {
         plan: Option<(&Plan, Timestamp)>,
         limit: u64,
     ) -> Result<Self, Fault> {
-        let (mut survey, mut summary) = (Survey::default(), Summary::default());
+        let mut survey = Survey::default();
+        let mut summary = Summary::default();
         let mut rows = Rows::new(source, layout)?;
         let mut history = History::new(Filter::new(source.bytes, rows.estimate(source.bytes)));
         let inspect = |row: &Row| {

@@ -114,7 +114,8 @@ impl History {
             line.kind = Some(kinds.find(|kind| hash_of(kind) == entry.choice)?.into());
         }
         let choice = if line.group() == line.kind() { 0 } else { hash_of(line.kind()) };
-        let (is_liked, is_other) = (entry.version % 2 == 1, entry.choice != choice);
+        let is_liked = entry.version % 2 == 1;
+        let is_other = entry.choice != choice;
         // `seen` is the version that the line builds on. A node raises the like to the first version from `seen` on
         // that says what the line says: an odd version for a like, and an even version for an unlike.
         let seen = match line.liked {

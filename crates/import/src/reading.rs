@@ -76,7 +76,8 @@ pub enum DateOrder {
 
 fn pair(text: &str) -> Result<(String, String), String> {
     let (value, kind) = text.split_once('=').ok_or("write it like 1=vote:up,-1=vote:down")?;
-    let (value, kind) = (value.trim(), kind.trim());
+    let value = value.trim();
+    let kind = kind.trim();
     if !kind.is_empty() {
         likewise_state::id::Kind::new(kind).map_err(|error| error.to_string())?;
     }

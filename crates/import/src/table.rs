@@ -138,9 +138,9 @@ impl Table {
                 rest.split_once('\n').map_or((rest, true), |(line, _)| (line, false));
             let texts = || row.cells().map(|cell| cell.text);
             let fields = |line| str::split(line, self.dialect.separator).take(columns + 1);
-            let first = Vec::from_iter(texts().take(column).chain(fields(first)));
+            let first: Vec<_> = texts().take(column).chain(fields(first)).collect();
             let after = texts().skip(column + 1).filter(|_| is_last);
-            let second = Vec::from_iter(fields(second).chain(after));
+            let second: Vec<_> = fields(second).chain(after).collect();
             let is_alike = |at: usize| at == column || shape(first[at]) == shape(second[at]);
             let have_all_fields = [first.len(), second.len()] == [columns; 2];
             cell.form == Form::Broken || (have_all_fields && (0..columns).all(is_alike))
@@ -150,7 +150,8 @@ impl Table {
 
     /// Why a row is no like.
     fn problem(&self, row: &Row, end: End, text: &mut Text) -> Result<Option<String>, Fault> {
-        let (fields, columns) = (row.len(), self.names.len());
+        let fields = row.len();
+        let columns = self.names.len();
         let other = if self.header_lines > 0 { "header" } else { "first line" };
         // Spreadsheets add empty fields, but never with vertical bars.
         let is_extra = |cell: Cell<'_>| self.dialect.separator == "|" || !name(cell).is_empty();

@@ -26,8 +26,8 @@ struct Flags {
 
 /// The first pass over a file, or why it refuses the file. Flags have no spaces.
 fn analyze(file: &[u8], flags: &str) -> Result<(Source, Analysis), String> {
-    let command =
-        Vec::from_iter(["import"].into_iter().chain(flags.split_whitespace()).map(str::to_owned));
+    let command: Vec<_> =
+        ["import"].into_iter().chain(flags.split_whitespace()).map(str::to_owned).collect();
     let Flags { reading } = Flags::parse_from(&command);
     let source = Source::of_bytes(file, reading.encoding);
     let analysis = Analysis::of(&source, &reading, &command).map_err(|Fault(problem)| problem)?;
@@ -76,7 +76,7 @@ fn likes(file: impl AsRef<[u8]>, flags: &str) -> Vec<String> {
             (like["seen"] != 0).then(|| format!("seen {}", like["seen"])),
             text("at").map(|at| at[..10].to_owned()),
         ];
-        Vec::from_iter(parts.into_iter().flatten()).join(" ")
+        parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
     };
     let file = file.as_ref();
     let found =

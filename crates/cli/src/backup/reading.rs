@@ -56,7 +56,8 @@ impl Summary {
 
     pub(super) fn sentence(&self) -> String {
         let Self { header, footer } = self;
-        let (likes, others) = (footer.likes, footer.entries.saturating_sub(footer.likes));
+        let likes = footer.likes;
+        let others = footer.entries.saturating_sub(footer.likes);
         format!(
             "{likes} likes and {others} unlikes from node {} of cluster {}, started {}, finished {}",
             // The file is untrusted, and terminals interpret control characters.

@@ -83,10 +83,12 @@ fn from_file(
         return anew::run(args, client, &chosen);
     }
     let summary = check(&name, progress(size).wrap_read(&mut file))?;
-    let (json, sentence) = (summary.json(), summary.sentence());
+    let json = summary.json();
+    let sentence = summary.sentence();
     let Some(client) = client else { return report_check(args, &json, &sentence) };
     file.rewind().map_err(ClientError::file(format!("read {name}")))?;
-    let (sender, blocks) = (Sender::new(client, progress(size)), summary.footer.blocks);
+    let sender = Sender::new(client, progress(size));
+    let blocks = summary.footer.blocks;
     sender.send_file(&name, file, size).map_err(|cause| {
         cause.after(format!(
             "{} of {blocks} blocks of {name} were restored",
@@ -129,7 +131,8 @@ fn from_target(
         Ok(())
     })?;
     anonymous.remind();
-    let (summary, sentence) = (selection.summary(), selection.sentence());
+    let summary = selection.summary();
+    let sentence = selection.sentence();
     let Some(client) = client else { return report_check(args, &summary, &sentence) };
     let sender = Sender::new(client, ProgressBar::hidden());
     sender.send_selection(&selection).map_err(|cause| {

@@ -114,7 +114,9 @@ impl<'a> Selection<'a> {
     /// A summary as text.
     pub(super) fn sentence(&self) -> String {
         let pieces = counted(self.state.pieces.len() as u64, "piece");
-        let (point, entries, series) = (self.point, self.entries(), self.state.name);
+        let point = self.point;
+        let entries = self.entries();
+        let series = self.state.name;
         format!(
             "the state of {point:.3}, from {entries} entries in {pieces} of the series {series}"
         )

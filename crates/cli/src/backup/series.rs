@@ -55,7 +55,7 @@ impl SeriesName {
     /// The series of a target, the oldest first.
     pub(super) fn all(target: &Target) -> Result<Vec<Self>, ClientError> {
         let listed = target.list("")?;
-        let mut names = Vec::from_iter(listed.iter().filter_map(|name| Self::parse(name)));
+        let mut names: Vec<_> = listed.iter().filter_map(|name| Self::parse(name)).collect();
         names.sort_unstable();
         Ok(names)
     }
@@ -78,7 +78,7 @@ impl<'a> Series<'a> {
     pub(super) fn list(target: &'a Target, name: SeriesName) -> Result<Self, ClientError> {
         let list = || {
             let names = target.list(&name.to_string())?;
-            let mut pieces = Vec::from_iter(names.iter().filter_map(|name| Piece::parse(name)));
+            let mut pieces: Vec<_> = names.iter().filter_map(|name| Piece::parse(name)).collect();
             pieces.sort_unstable();
             Ok::<_, ClientError>(Self { target, name, pieces })
         };
@@ -113,7 +113,8 @@ impl<'a> Series<'a> {
     /// A missing piece is known only from the name of its successor, which does not tell the time of the missing piece.
     /// So every time after the last piece with a lower number counts as affected.
     pub(super) fn check(&self, until: Timestamp) -> Result<(), TargetError> {
-        let present = BTreeSet::from_iter(self.pieces.iter().map(|piece| (piece.number, piece.id)));
+        let present: BTreeSet<_> =
+            self.pieces.iter().map(|piece| (piece.number, piece.id)).collect();
         let predecessor = |piece: &Piece| Some((piece.number.checked_sub(1)?, piece.previous));
         let mut named = self.pieces.iter().filter_map(predecessor);
         let Some((number, id)) = named.find(|piece| !present.contains(piece)) else {
@@ -136,7 +137,8 @@ impl<'a> Series<'a> {
             None => "missing",
         };
         let before = piece.time.checked_sub(SignedDuration::from_millis(1)).unwrap_or(piece.time);
-        let (piece, problem) = (format!("{self}/{piece}"), problem.to_owned());
+        let piece = format!("{self}/{piece}");
+        let problem = problem.to_owned();
         Err(TargetError::Broken { piece, problem, before }.into())
     }
 

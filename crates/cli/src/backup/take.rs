@@ -85,7 +85,9 @@ fn download(
     client: &Client,
     write: impl FnMut(&[u8]) -> Result<(), ClientError>,
 ) -> Result<Summary, ClientError> {
-    let (mut checker, mut checked, mut spool) = (Checker::default(), Ok(()), Spool::new(write));
+    let mut checker = Checker::default();
+    let mut checked = Ok(());
+    let mut spool = Spool::new(write);
     copy(client, client.backup()?, |bytes| {
         if checked.is_ok() {
             checked = checker.push(bytes);

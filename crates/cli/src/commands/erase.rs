@@ -64,7 +64,7 @@ fn wait(client: &Client, node: &NodeArgs, path: &str) -> Result<(), ClientError>
     }
     print_and_go_on("no member has the id any more\n")?;
     let names: BTreeSet<&str> = erasure.members.values().map(Member::name).collect();
-    note(&format!("confirmed by {}", Vec::from_iter(names).join(", ")));
+    note(&format!("confirmed by {}", names.into_iter().collect::<Vec<_>>().join(", ")));
     Ok(())
 }
 

@@ -173,7 +173,7 @@ mod tests {
         assert!(table.lines().all(|line| line.len() <= 80), "{table}");
         let cells = |line: usize| {
             let cells = table.lines().nth(line).unwrap().split("  ").map(str::trim);
-            Vec::from_iter(cells.filter(|cell| !cell.is_empty()))
+            cells.filter(|cell| !cell.is_empty()).collect::<Vec<_>>()
         };
         assert_eq!(
             cells(1),

@@ -89,8 +89,10 @@ fn expect(
 
 pub(super) fn users(args: &UsersArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
-    let (post, kind) = (encoded(&args.post), encoded(&args.kind));
-    let (level, times) = (consistency(&args.consistency), times(&args.times));
+    let post = encoded(&args.post);
+    let kind = encoded(&args.kind);
+    let level = consistency(&args.consistency);
+    let times = times(&args.times);
     let order = if args.newest { "&order=newest" } else { "" };
     let path = format!("/v1/posts/{post}/likes?kind={kind}&limit={PAGE_MAX}{level}{order}{times}");
     print_pages(&client, &path, |LikersAnswer { users, likes, next }| match likes {
@@ -103,8 +105,10 @@ pub(super) fn users(args: &UsersArgs) -> Result<(), ClientError> {
 
 pub(super) fn likes(args: &LikesArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
-    let (user, kind) = (encoded(&args.user), encoded(&args.kind));
-    let (prefix, times) = (parameters([("prefix", &args.prefix)]), times(&args.times));
+    let user = encoded(&args.user);
+    let kind = encoded(&args.kind);
+    let prefix = parameters([("prefix", &args.prefix)]);
+    let times = times(&args.times);
     let path = format!("/v1/users/{user}/likes?kind={kind}&limit={PAGE_MAX}{prefix}{times}");
     print_pages(&client, &path, |LikedPostsAnswer { likes, next }| {
         (lines(&likes, args.json, |like| timed(like.at, &like.post, like.kind.as_ref())), next)
@@ -113,7 +117,8 @@ pub(super) fn likes(args: &LikesArgs) -> Result<(), ClientError> {
 
 pub(super) fn received(args: &ReceivedArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
-    let (prefix, times) = (parameters([("prefix", &args.prefix)]), times(&args.times));
+    let prefix = parameters([("prefix", &args.prefix)]);
+    let times = times(&args.times);
     let path = format!("/v1/likes?kind={}&limit={PAGE_MAX}{prefix}{times}", encoded(&args.kind));
     print_pages(&client, &path, |ReceivedAnswer { likes, next }| {
         let text = lines(&likes, args.json, |like| {
@@ -137,7 +142,8 @@ pub(super) fn total(args: &TotalArgs) -> Result<(), ClientError> {
 
 pub(super) fn history(args: &HistoryArgs) -> Result<(), ClientError> {
     let steps = parameters([("since", &args.since), ("step", &args.step), ("tz", &args.tz)]);
-    let (post, kind) = (encoded(&args.post), encoded(&args.kind));
+    let post = encoded(&args.post);
+    let kind = encoded(&args.kind);
     let answer =
         Client::of(&args.node)?.get(&format!("/v1/posts/{post}/history?kind={kind}{steps}"))?;
     let HistoryAnswer { steps, .. } = answer.read()?;
@@ -147,9 +153,11 @@ pub(super) fn history(args: &HistoryArgs) -> Result<(), ClientError> {
 /// Prints the most liked posts once.
 pub(super) fn top(args: &TopArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
-    let (mut left, mut cursor) = (args.limit.unwrap_or(TOP_POSTS), None);
+    let mut left = args.limit.unwrap_or(TOP_POSTS);
+    let mut cursor = None;
     loop {
-        let (kind, limit) = (encoded(&args.kind), left.min(PAGE_MAX));
+        let kind = encoded(&args.kind);
+        let limit = left.min(PAGE_MAX);
         let more =
             parameters([("since", &args.since), ("prefix", &args.prefix), ("cursor", &cursor)]);
         let answer = client.get(&format!("/v1/top?kind={kind}&limit={limit}{more}"))?;

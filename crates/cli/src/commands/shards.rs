@@ -64,7 +64,8 @@ fn change(
     state: &str,
     send: impl FnOnce(&Client, String) -> Result<Answer, ClientError>,
 ) -> Result<(), ClientError> {
-    let (client, name) = (Client::of(&args.node)?, sanitized(&args.name));
+    let client = Client::of(&args.node)?;
+    let name = sanitized(&args.name);
     // Nodes of release 0.3.0 refuse this parameter, so it is only sent if it is needed.
     let overrule = if args.ignore_memory { "&ignore_memory=true" } else { "" };
     let path = format!("{PATH}/{}?dry_run={}{overrule}", encoded(&args.name), args.dry_run);
@@ -89,7 +90,9 @@ fn wait(client: &Client, mut shards: ShardsAnswer) -> Result<ShardsAnswer, Clien
     let style = ProgressStyle::with_template("{msg} {wide_bar} {percent}%");
     let bar = ProgressBar::new(1).with_style(style.expect("the template is valid"));
     let start = Instant::now();
-    let (mut told, mut answered, mut all_answered) = (BTreeSet::new(), start, start);
+    let mut told = BTreeSet::new();
+    let mut answered = start;
+    let mut all_answered = start;
     let absent = shards.unreachable.clone();
     loop {
         // `settled` says nothing of a node that has fallen silent.
@@ -141,7 +144,7 @@ fn rows_of(shard: &ShardState) -> Vec<Vec<String>> {
             [(node.incoming, "to come"), (node.outgoing, "to go"), (node.orphaned, "to drop")];
         let states = states.into_iter().filter(|&(slots, _)| slots > 0);
         let moving =
-            Vec::from_iter(states.map(|(slots, state)| format!("{slots} {state}"))).join(", ");
+            states.map(|(slots, state)| format!("{slots} {state}")).collect::<Vec<_>>().join(", ");
         row([
             sanitized(&node.name),
             count(node.entries),
@@ -158,7 +161,9 @@ fn rows_of(shard: &ShardState) -> Vec<Vec<String>> {
 
 fn moves(moves: &[MoveAnswer]) -> String {
     let line = |MoveAnswer { from, to, slots, entries }: &MoveAnswer| {
-        let (from, to, slots) = (sanitized(from), sanitized(to), counted(*slots as u64, "slot"));
+        let from = sanitized(from);
+        let to = sanitized(to);
+        let slots = counted(*slots as u64, "slot");
         format!("From {from} to {to}: {slots}, with {} likes and unlikes.\n", count(*entries))
     };
     moves.iter().map(line).collect()

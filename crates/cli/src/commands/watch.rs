@@ -74,7 +74,9 @@ impl Watch {
     /// Prints events until the stream ends.
     fn read(&mut self, stream: impl Read) -> Result<(), ClientError> {
         let mut stream = BufReader::new(stream);
-        let (mut name, mut data, mut id) = (String::new(), Value::Null, None);
+        let mut name = String::new();
+        let mut data = Value::Null;
+        let mut id = None;
         loop {
             let mut line = String::new();
             // A broken stream is resumed like one that has ended.

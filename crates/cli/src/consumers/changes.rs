@@ -34,7 +34,7 @@ pub(crate) fn run(args: &ChangesArgs) -> Result<(), ClientError> {
             Some(file) => file.explain(error),
             None => error,
         })?;
-        let lines = String::from_iter(page.changes()?.iter().flat_map(|item| [item.get(), "\n"]));
+        let lines: String = page.changes()?.iter().flat_map(|item| [item.get(), "\n"]).collect();
         if warns_of_discarding && !lines.is_empty() {
             warns_of_discarding = false;
             note(

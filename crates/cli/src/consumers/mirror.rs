@@ -149,7 +149,8 @@ impl Mirror<'_> {
                     if failure.nature != Nature::Conflict {
                         return Err(self.database.error(failure).into());
                     }
-                    let (problem, wait) = (failure.problem, conflicts.next_wait());
+                    let problem = failure.problem;
+                    let wait = conflicts.next_wait();
                     note(&format!(
                         "giving way to another transaction: {problem}; retrying in {wait:?}"
                     ));

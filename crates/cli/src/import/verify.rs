@@ -83,7 +83,8 @@ fn add_cluster(
     parts: &mut Parts<Side>,
 ) -> Result<u64, ClientError> {
     let mut export = BufReader::with_capacity(BLOCK_BYTES, client.export()?);
-    let (mut bytes, mut apart) = (Vec::new(), 0);
+    let mut bytes = Vec::new();
+    let mut apart = 0;
     loop {
         bytes.clear();
         let read = export.by_ref().take(LINE_BYTES_MAX as u64).read_until(b'\n', &mut bytes);

@@ -45,7 +45,7 @@ pub(super) fn run(
     let path = if args.anew { "/v1/likes?anew=all" } else { "/v1/likes" };
     let mut imported = Imported { rejected: analysis.rejected().clone(), ..Imported::default() };
     let count = if analysis.lines() >= DIVIDED_LINES_MIN { LANES } else { 1 };
-    let mut answers = Vec::from_iter((0..count).map(|_| Imported::default()));
+    let mut answers: Vec<_> = (0..count).map(|_| Imported::default()).collect();
     let result = lanes::run(
         &mut answers,
         |lane, batch| {
@@ -132,7 +132,8 @@ impl Imported {
             return print_and_go_on(format!("{report}\n"));
         }
         note(&rejected.text(unit));
-        let (lines, changes) = (counted(accepted, "line"), counted(changed, "change"));
+        let lines = counted(accepted, "line");
+        let changes = counted(changed, "change");
         print_and_go_on(format!("imported {lines}: {changes}, {} rejected\n", rejected.count))
     }
 }
@@ -160,7 +161,7 @@ mod tests {
     #[test]
     fn lanes_add_up_and_describe_the_earliest_rejected_lines() {
         let lane = |first: u64| {
-            let numbers = Vec::from_iter((first..300).step_by(2));
+            let numbers: Vec<_> = (first..300).step_by(2).collect();
             let errors = (1..=100).map(|line| LineError { line, detail: String::new() }).collect();
             let answer = BulkAnswer { accepted: 30, changed: 2, void: 1, rejected: 120, errors };
             let mut lane = Imported::default();

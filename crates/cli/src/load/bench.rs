@@ -109,7 +109,8 @@ async fn measure(
 ) -> io::Result<Measured> {
     let next = Arc::new(AtomicU64::new(0));
     let talk = |_| {
-        let (next, run) = (next.clone(), run.clone());
+        let next = next.clone();
+        let run = run.clone();
         Http::new(move |to: &mut Vec<u8>| {
             work.ask(&run, next.fetch_add(1, Ordering::Relaxed), to);
             true
@@ -120,7 +121,8 @@ async fn measure(
     let address = node.address;
     let Some((tls, name)) = node.tls.clone() else { return run_load(address, talks, time).await };
     let open = move || {
-        let (tls, name) = (tls.clone(), name.clone());
+        let tls = tls.clone();
+        let name = name.clone();
         async move { tls.connect(name, connect(address).await?).await }
     };
     run_over(open, talks, time).await
@@ -155,13 +157,15 @@ impl Work {
             }
             Self::Query => {
                 let quoted = |number: u64| format!("\"{post}-{}\"", number % POSTS);
-                let posts = Vec::from_iter((number..number + QUERY_POSTS).map(quoted)).join(",");
+                let posts =
+                    (number..number + QUERY_POSTS).map(quoted).collect::<Vec<_>>().join(",");
                 let body = format!("{{\"posts\":[{posts}],\"user\":\"user-{number}\"}}");
                 request_with(lines, to, "POST", "/v1/query", body.as_bytes());
             }
             Self::Bulk => {
                 let like = |like: u64| {
-                    let (post_number, user) = (like % POSTS, like / 100);
+                    let post_number = like % POSTS;
+                    let user = like / 100;
                     format!("{{\"post\":\"{post}-bulk-{post_number}\",\"user\":\"user-{user}\"}}\n")
                 };
                 let first = number * BULK_LIKES;

@@ -209,7 +209,8 @@ impl Sampler {
 
     /// Requests the newest likes of a post.
     fn open(&self, post: &str) -> Result<Opened, ClientError> {
-        let (path, kind) = (format!("/v1/posts/{}", encoded(post)), encoded(&self.kind));
+        let path = format!("/v1/posts/{}", encoded(post));
+        let kind = encoded(&self.kind);
         let count = self.json(&format!("{path}?kind={kind}"))?;
         let list =
             self.json(&format!("{path}/likes?kind={kind}&order=newest&limit={NEWEST_MAX}"))?;
@@ -244,7 +245,7 @@ impl Sampler {
         };
         let likes: BTreeMap<&String, Option<u64>> = std::thread::scope(|scope| {
             let ask = |client| scope.spawn(move || likes_of(client));
-            let requests = Vec::from_iter(self.peers.values().map(ask));
+            let requests: Vec<_> = self.peers.values().map(ask).collect();
             let answers = requests.into_iter().map(|thread| thread.join().ok().flatten());
             self.peers.keys().zip(answers).collect()
         });

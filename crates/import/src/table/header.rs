@@ -39,14 +39,15 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
     {
         return Ok(table);
     }
-    let (mut closest, mut faults) = ((0, String::new()), Vec::new());
+    let mut closest = (0, String::new());
+    let mut faults = Vec::new();
     let mut found = Vec::new();
     for separator in SEPARATORS {
         let dialect = Dialect { separator, quote, has_escapes: false };
         let (rows, fault) = first_rows(source, dialect)?;
         faults.extend(fault);
-        let candidates = match by_number {
-            true => Vec::from_iter(numbered(dialect, &rows, reading)),
+        let candidates: Vec<Table> = match by_number {
+            true => numbered(dialect, &rows, reading).into_iter().collect(),
             false => rows.iter().map(|(row, end)| Table::with_header(dialect, row, *end)).collect(),
         };
         for (index, table) in candidates.into_iter().enumerate() {
@@ -128,7 +129,7 @@ type Candidate = (Table, Option<(usize, u64)>);
 ///
 /// But a title, such as a query, can name the columns too. Below a title is a row without its separator, or the real header.
 fn first_header(candidates: Vec<Candidate>) -> Option<Candidate> {
-    let headers = Vec::from_iter(candidates.iter().map(|(table, _)| table.header_lines));
+    let headers: Vec<_> = candidates.iter().map(|(table, _)| table.header_lines).collect();
     candidates.into_iter().min_by_key(|(table, below)| {
         let is_title = below.is_some_and(|(fields, line)| fields == 1 || headers.contains(&line));
         (is_title, table.header_lines)
@@ -140,7 +141,8 @@ type Located = (Row, u64);
 
 /// The first rows that are not blank, and the fault that has ended them.
 fn first_rows(source: &Source, dialect: Dialect) -> Result<(Vec<Located>, Option<Fault>), Fault> {
-    let (mut text, mut rows) = (source.text()?, Vec::new());
+    let mut text = source.text()?;
+    let mut rows = Vec::new();
     while rows.len() < HEADER_ROWS_MAX {
         let mut row = Row::default();
         match dialect.read(&mut text, &mut row) {

@@ -38,7 +38,8 @@ impl Line {
     }
 
     fn text(self, id: &str, separator: &str) -> String {
-        let (post, user) = (format!("p{id}"), format!("u{id}"));
+        let post = format!("p{id}");
+        let user = format!("u{id}");
         match self {
             Self::Like => [id, &post, &user, "f"].join(separator),
             Self::Deleted => [id, &post, &user, "t"].join(separator),
@@ -74,16 +75,16 @@ proptest! {
         let id = |index: usize| format!("{id_prefix}{index}");
         let texts = all.iter().enumerate().map(|(index, line)| line.text(&id(index), separator));
         let texts = std::iter::repeat_n("Likes of March".to_owned(), titles).chain(texts);
-        let file = String::from_iter(texts.map(|text| text + line_end));
+        let file: String = texts.map(|text| text + line_end).collect();
         let of_kind = |kind: Line| {
-            Vec::from_iter((likes_above..all.len()).filter(|&index| all[index] == kind))
+            (likes_above..all.len()).filter(|&index| all[index] == kind).collect::<Vec<_>>()
         };
 
         let found = likes(&file, flags);
         let imported = of_kind(Line::Like).into_iter().map(|index| format!("p{0}<u{0}", id(index)));
         let reported = of_kind(Line::WithoutUser).into_iter().map(|index| format!("line {}", titles + index + 1));
         let beginnings = found.iter().map(|text| text.split(':').next().unwrap());
-        prop_assert_eq!(Vec::from_iter(beginnings), Vec::from_iter(imported.chain(reported)));
+        prop_assert_eq!(beginnings.collect::<Vec<_>>(), imported.chain(reported).collect::<Vec<_>>());
 
         let (_, analysis) = analyze(file.as_bytes(), flags).unwrap();
         let Summary { likes, left_out, other_lines, ref rejected, .. } = analysis.pass.summary;
@@ -104,7 +105,7 @@ proptest! {
             " ",
         ]), 0..20),
     ) {
-        let file = format!("{{\"post\":1,\"user\":7}}\n{}", String::from_iter(below.iter().map(|line| format!("{line}\n"))));
+        let file = format!("{{\"post\":1,\"user\":7}}\n{}", below.iter().map(|line| format!("{line}\n")).collect::<String>());
         let (_, analysis) = analyze(file.as_bytes(), "").unwrap();
         let Summary { likes, left_out, other_lines, ref rejected, .. } = analysis.pass.summary;
         prop_assert_eq!(other_lines, below.iter().filter(|&&line| line == " ").count() as u64);

@@ -95,8 +95,13 @@ impl Appender {
         match checked.and_then(|()| series.ending(&last)) {
             Ok(Ending { cursor, .. }) => {
                 log(format!("continuing {series} from {:.3}", last.time));
-                let (series, last) = (series.name, Some(last));
-                Ok(Some(Self { series, origin, last, cursor, ..Self::default() }))
+                Ok(Some(Self {
+                    series: series.name,
+                    origin,
+                    last: Some(last),
+                    cursor,
+                    ..Self::default()
+                }))
             }
             Err(error @ ClientError::Target(TargetError::Broken { .. })) => {
                 log(format!("a new full backup is needed: {error}"));
@@ -121,9 +126,11 @@ impl Appender {
     ) -> Result<Option<Draft>, ClientError> {
         let started = Instant::now();
         let mut draft = Draft { cursor: self.cursor.clone(), ..Draft::default() };
-        let (mut writer, mut checked) = (None, String::new());
+        let mut writer = None;
+        let mut checked = String::new();
         loop {
-            let (after, patience) = (encoded(&draft.cursor), settings.patience.as_millis());
+            let after = encoded(&draft.cursor);
+            let patience = settings.patience.as_millis();
             let path =
                 format!("/v1/backup?after={after}&limit={PAGE_ENTRIES}&patience={patience}ms");
             let page = nodes.fetch(&path, Duration::ZERO).and_then(|page| {

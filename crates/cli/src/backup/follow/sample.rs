@@ -34,14 +34,16 @@ pub(super) fn compare(
     let client = Client::of(&NodeArgs { url, ..follower.node.clone() })?;
     let mut series = Series::list(&follower.target, series)?;
     series.pieces.retain(|piece| piece.entries > 0);
-    let (mut compared, mut lacking) = (0, 0);
+    let mut compared = 0;
+    let mut lacking = 0;
     for piece in series.pieces.iter().step_by(series.pieces.len().div_ceil(PIECES_MAX).max(1)) {
         let bytes = match series.read(piece) {
             // A damaged series needs its successor all the more.
             Err(ClientError::Target(TargetError::Broken { .. })) => continue,
             bytes => bytes?,
         };
-        let (step, mut likes) = (piece.entries.div_ceil(LIKES_PER_PIECE_MAX), 0_u64);
+        let step = piece.entries.div_ceil(LIKES_PER_PIECE_MAX);
+        let mut likes = 0_u64;
         series.for_each_entry(piece, &bytes, |entry, value| {
             let Some(like) = entry.like() else { return Ok(()) };
             if likes.is_multiple_of(step)

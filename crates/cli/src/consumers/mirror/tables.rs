@@ -143,8 +143,9 @@ impl Tables {
             FROM coalesce($1, current_schema(), 'public') AS schema";
         let parameters = [(&args.schema as _, Type::TEXT), (&args.prefix as _, Type::TEXT)];
         let row = client.query_typed_one(query, &parameters).await?;
-        let (schema, is_missing, encoding): (&str, bool, &str) =
-            (row.get(0), row.get(1), row.get(5));
+        let schema: &str = row.get(0);
+        let is_missing: bool = row.get(1);
+        let encoding: &str = row.get(5);
         let [counts, likes, table] =
             [2, 3, 4].map(|column| format!("{schema}.{}", row.get::<_, &str>(column)));
         let charset = Charset::of(encoding);
@@ -206,7 +207,7 @@ impl Tables {
                 Found::Nothing => {}
             }
             let columns = columns.iter().map(|(name, kind)| format!("{name} {kind}"));
-            let columns = Vec::from_iter(columns).join(", ");
+            let columns = columns.collect::<Vec<_>>().join(", ");
             transaction.execute(&format!("CREATE TABLE {table} ({columns}{end}"), &[]).await?;
             if let Some(index) = index {
                 transaction.execute(&format!("CREATE INDEX ON {table} {index}"), &[]).await?;
@@ -300,7 +301,7 @@ async fn find(
 ) -> Result<Found, Error> {
     let query =
         "SELECT array_agg(attname::text) @> $2 FROM pg_attribute WHERE attrelid = to_regclass($1)";
-    let columns = Vec::from_iter(columns.iter().map(|(name, _)| name));
+    let columns: Vec<_> = columns.iter().map(|(name, _)| name).collect();
     let parameters = [(&table as _, Type::TEXT), (&columns as _, Type::TEXT_ARRAY)];
     Ok(match transaction.row(query, &parameters).await?.get(0) {
         None => Found::Nothing,
