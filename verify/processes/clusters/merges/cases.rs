@@ -143,11 +143,27 @@ fn merging_back_at_a_node_that_has_missed_the_removals_loses_nothing() {
     }
 }
 
+/// Waits until a node counts its only peer for a majority.
+///
+/// A new peer is ready while it is still a learner, and a node that loses a learner stays current. No route names the
+/// learners, so this function reads the node's file of members.
+fn wait_until_peer_counts(node: &Node) {
+    let file = node.setup.data.join("members");
+    wait_until("the peer is no longer a learner", TIMEOUT, || {
+        let text = std::fs::read_to_string(&file).map_err(|error| error.to_string())?;
+        let saved: Value = serde_json::from_str(&text).unwrap();
+        let peer = &saved["members"][0];
+        // `is_learner` is also false before the first link, which tells the name of the peer.
+        check(peer["name"].is_string() && peer["is_learner"] == false, || text)
+    });
+}
+
 #[test]
 fn a_node_that_knows_that_it_is_cut_off_is_refused() {
     let mut cluster = Cluster::start(2);
     let url = cluster.nodes[0].url.clone();
     fill(&url, 3);
+    wait_until_peer_counts(&cluster.nodes[0]);
     cluster.nodes[1].kill();
     wait_until("the node marks its answers", DETECTION_TIMEOUT + TIMEOUT, || {
         let response = agent(TIMEOUT).get(format!("{url}/v1/posts/old")).call().unwrap();
