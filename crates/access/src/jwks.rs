@@ -76,7 +76,8 @@ struct KeySet {
 /// # Errors
 /// If the system has no random numbers.
 pub fn generate() -> Result<String, getrandom::Error> {
-    let (mut secret, mut id) = ([0; SECRET_BYTES_MIN], [0; KEY_ID_BYTES]);
+    let mut secret = [0; SECRET_BYTES_MIN];
+    let mut id = [0; KEY_ID_BYTES];
     getrandom::fill(&mut secret)?;
     getrandom::fill(&mut id)?;
     let (secret, id) = (URL_SAFE_NO_PAD.encode(secret), URL_SAFE_NO_PAD.encode(id));

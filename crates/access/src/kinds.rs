@@ -142,7 +142,7 @@ impl PrivateKinds {
     /// A number that is the same for lists that hide the same kinds.
     #[must_use]
     pub fn digest(&self) -> u64 {
-        let names = Vec::from_iter(self.names.iter().map(String::as_str)).join(",");
+        let names = self.names.iter().map(String::as_str).collect::<Vec<_>>().join(",");
         u64::from_le_bytes(*Sha256::digest(names).first_chunk().expect("a hash has 32 bytes"))
     }
 
@@ -223,7 +223,7 @@ mod tests {
 
     #[test]
     fn an_error_shows_only_the_beginning_of_a_long_list() {
-        let list = KindList::new(&Vec::from_iter((0..1_000).map(|n| format!("é{n}")))).unwrap();
+        let list = KindList::new(&(0..1_000).map(|n| format!("é{n}")).collect::<Vec<_>>()).unwrap();
         let error = list.check(Kind::LIKE).unwrap_err().to_string();
         assert!(error.contains("\"é0\", \"é1\"") && error.len() < 300, "{error}");
     }

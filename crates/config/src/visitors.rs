@@ -58,15 +58,15 @@ pub(super) fn check(settings: &Settings, access: &AccessSettings) -> Result<(), 
 /// Warns if several sites may use one prefix. The id of a page contains no host name, so such sites would share their likes.
 pub(super) fn shared_prefix(access: &AccessSettings, cors: Option<&CorsOrigins>) -> Option<String> {
     let Some(CorsOrigins::Listed(origins)) = cors else { return None };
-    let sites =
-        BTreeSet::from_iter(origins.iter().filter_map(|origin| site(origin.to_str().ok()?)));
-    let prefixes = BTreeSet::from_iter(&access.visitors.prefixes).len();
+    let sites: BTreeSet<_> =
+        origins.iter().filter_map(|origin| site(origin.to_str().ok()?)).collect();
+    let prefixes = access.visitors.prefixes.iter().collect::<BTreeSet<_>>().len();
     (access.anonymous && (1..sites.len()).contains(&prefixes)).then(|| {
         format!(
             "visitor-prefixes has fewer prefixes than there are sites in cors-origins ({}), and pages with the same prefix \
              and path share their likes; if the sites are different blogs, give each its own prefix, there and in the \
              attribute `page`",
-            Vec::from_iter(sites).join(", ")
+            sites.into_iter().collect::<Vec<_>>().join(", ")
         )
     })
 }

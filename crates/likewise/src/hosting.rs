@@ -48,7 +48,8 @@ mod mounts {
             '\\' | ' ' | '\t' | '\n' => format!("\\{:03o}", u32::from(letter)),
             _ => letter.to_string(),
         };
-        let folder = PathBuf::from(String::from_iter(folder.to_string_lossy().chars().map(escape)));
+        let escaped: String = folder.to_string_lossy().chars().map(escape).collect();
+        let folder = PathBuf::from(escaped);
         // Of several mounts at one place, the last one hides the others.
         let above = mounts.iter().filter(|mount| folder.starts_with(&mount.mount_point));
         let mount = above.max_by_key(|mount| mount.mount_point.components().count())?;

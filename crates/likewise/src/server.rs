@@ -102,7 +102,8 @@ impl Server {
         let visitor_settings = visitor_settings(&config.access, &access);
         let consistency = config.consistency;
         let limits = config.serve_limits(crate::open_files::connections());
-        let (kinds, stale_files) = (config.kinds.clone(), reloader.stale());
+        let kinds = config.kinds.clone();
+        let stale_files = reloader.stale();
         let api = ApiConfig { consistency, limits, access, kinds, tls, stale_files };
         // A node that has never had data copies the image of a peer, which is faster than repair. The image replaces the
         // whole state, so the copy must end before the node starts and accepts any change.

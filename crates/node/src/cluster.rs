@@ -360,7 +360,8 @@ impl Cluster {
         let mut members = shared.members.lock().clone();
         members.retain(|member| !shared.newcomers.stands_in(member));
         let are_all_linked = members.len() <= PEERS_MAX;
-        let (own, has_shards) = (&shared.node.own_shard().shard, self.has_shards());
+        let own = &shared.node.own_shard().shard;
+        let has_shards = self.has_shards();
         let others = members.into_iter().map(|member| {
             let NodeMetadata { version, uptime, shard, copies, visitor_settings, .. } =
                 shared.peer_metadata.of(member.identity.node);
@@ -579,7 +580,9 @@ impl Cluster {
         let Some(status) = node.move_status().filter(|_| self.has_shards()) else {
             return Vec::new();
         };
-        let (owners, layout, others) = (status.owners, node.layout(), node.other_shards());
+        let owners = status.owners;
+        let layout = node.layout();
+        let others = node.other_shards();
         let own = &node.own_shard().shard;
         let shards = owners.iter().chain(layout.shards.iter()).map(|(shard, _)| shard).chain([own]);
         let view = |shard: &Shard| {
@@ -592,6 +595,7 @@ impl Cluster {
                 forwarded,
             }
         };
-        BTreeSet::from_iter(shards).into_iter().map(view).collect()
+        let shards: BTreeSet<_> = shards.collect();
+        shards.into_iter().map(view).collect()
     }
 }

@@ -257,7 +257,8 @@ impl Node {
         journal: Option<Journal<D>>,
         role: Role,
     ) -> (Self, NodeThread) {
-        let (me, name) = (peer.node, peer.name.clone());
+        let me = peer.node;
+        let name = peer.name.clone();
         let (thread, events, to_thread) = start_thread();
         // Clients that wait for a sync get more likes into each one if the node thread collects them.
         let waits_for_syncs =
@@ -480,7 +481,8 @@ fn start_writer<D: Disk>(
     events: &EventSender<Event>,
     queued: Arc<AtomicU64>,
 ) -> Writer {
-    let (for_barriers, events) = (events.clone(), events.clone());
+    let for_barriers = events.clone();
+    let events = events.clone();
     let barrier = move || requests::blocking_barrier(&for_barriers, &queued);
     Writer::spawn(journal, state, barrier, move |event| _ = events.send(Event::Journal(event)))
 }

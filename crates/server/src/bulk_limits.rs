@@ -38,7 +38,8 @@ mod tests {
 
     #[test]
     fn chunks_take_a_fifth_of_the_time_and_save_up_none() {
-        let (work, now) = (Duration::from_millis(1), Instant::now());
+        let work = Duration::from_millis(1);
+        let now = Instant::now();
         let mut rests = Rests::default();
         let starts = [0; 3].map(|_| rests.reserve(work, now));
         assert_eq!(starts, [now, now + 5 * work, now + 10 * work]);

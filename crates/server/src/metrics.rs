@@ -273,7 +273,8 @@ impl RouteMeter {
         let other = METHODS.len() - 1;
         let of_method = METHODS.iter().position(|&known| known == method).unwrap_or(other);
         let class = usize::from(status.as_u16() / 100).clamp(2, 5) - 2;
-        let (route, method) = (("route", self.route), ("method", METHODS[of_method]));
+        let route = ("route", self.route);
+        let method = ("method", METHODS[of_method]);
         let meter = &self.methods[of_method];
         let counter = meter.classes[class].get_or_init(|| {
             self.requests.get_or_create_owned(&[route, method, ("status", CLASSES[class])])

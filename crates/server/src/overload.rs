@@ -129,6 +129,6 @@ mod tests {
         let mut verdict = Verdict::default();
         let checks = "##.###.........#...........".chars().enumerate();
         let changes = checks.filter_map(|(at, check)| Some((at, verdict.check(check == '#')?)));
-        assert_eq!(Vec::from_iter(changes), [(5, true), (25, false)]);
+        assert_eq!(changes.collect::<Vec<_>>(), [(5, true), (25, false)]);
     }
 }

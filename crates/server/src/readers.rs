@@ -124,7 +124,8 @@ pub(crate) async fn close_idle_for_likes(
     loop {
         sleep(CLEAN_UP_INTERVAL).await;
         let mut connections = api.metrics.connections.get() - open_streams(api);
-        let (bytes, usage) = (connection_bytes(api) as i64, api.node.recent_memory());
+        let bytes = connection_bytes(api) as i64;
+        let usage = api.node.recent_memory();
         while is_too_much(connections * bytes, usage, NEEDED_EIGHTHS) && close_idle(IDLE_TIME) {
             connections -= 1;
         }

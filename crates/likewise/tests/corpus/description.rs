@@ -136,9 +136,10 @@ fn voter_request(request: &VoterRequest) -> String {
     match request {
         VoterRequest::Merge { id, entries } => format!("merge {}: {}", id.0, entry_list(entries)),
         VoterRequest::Read { id, post, digest, pauses_writes, entries_max, users, entries } => {
-            let (post, digest) = (post_key(post), digest_hex(digest));
-            let (users, entries) =
-                (list(users.iter().map(|user| quote(user))), entry_list(entries));
+            let post = post_key(post);
+            let digest = digest_hex(digest);
+            let users = list(users.iter().map(|user| quote(user)));
+            let entries = entry_list(entries);
             format!(
                 "pull {}: {post}, digest {digest}, holds {pauses_writes}, at most {entries_max}, users {users}, entries {entries}",
                 id.0
@@ -153,7 +154,8 @@ fn voter_reply(reply: &VoterReply) -> String {
         VoterReply::Merged { id } => format!("merged {}", id.0),
         VoterReply::State { id, digest, likes, lengths, entries } => {
             let lengths = list(lengths.iter().map(|length| length.value().to_string()));
-            let (digest, entries) = (digest_hex(digest), entry_list(entries));
+            let digest = digest_hex(digest);
+            let entries = entry_list(entries);
             format!(
                 "report {}: digest {digest}, likes {likes}, lengths {lengths}, entries {entries}",
                 id.0

@@ -33,7 +33,7 @@ pub(crate) fn corpus() -> PathBuf {
 pub(crate) fn folders(within: &str) -> Vec<String> {
     let entries = std::fs::read_dir(corpus().join(within)).unwrap().map(|entry| entry.unwrap());
     let folders = entries.filter(|entry| entry.path().is_dir());
-    let mut names = Vec::from_iter(folders.map(|entry| entry.file_name().into_string().unwrap()));
+    let mut names: Vec<_> = folders.map(|entry| entry.file_name().into_string().unwrap()).collect();
     names.sort();
     names
 }

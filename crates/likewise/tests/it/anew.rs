@@ -133,8 +133,10 @@ fn a_backup_undoes_one_deletion_and_no_other() {
 #[test]
 fn a_backup_brings_back_kinds_that_are_no_longer_listed() {
     let folder = tempfile::tempdir().unwrap();
-    let (data, backup) = (folder.path().join("data"), folder.path().join("backup"));
-    let (backup, mut node) = (backup.to_str().unwrap(), Node::start(&data, &[]));
+    let data = folder.path().join("data");
+    let backup = folder.path().join("backup");
+    let backup = backup.to_str().unwrap();
+    let mut node = Node::start(&data, &[]);
     output(&node.url, &["like", "p", "ann", "--kind", "old"]);
     assert_eq!(run_with_input(&node.url, &["backup", backup], "").code, Some(0));
     node.stop();
@@ -149,7 +151,8 @@ fn a_backup_brings_back_kinds_that_are_no_longer_listed() {
 fn a_continuous_backup_undoes_deletions_without_their_times() {
     let folder = tempfile::tempdir().unwrap();
     let node = Node::start(&folder.path().join("data"), &[]);
-    let (url, target) = (&node.url, folder.path().join("target"));
+    let url = &node.url;
+    let target = folder.path().join("target");
     let target = target.to_str().unwrap();
     let follow = |flags: &[&str]| {
         Follower::start(binary::command(), target, url, &[&["--interval=50ms"], flags].concat())
@@ -174,12 +177,13 @@ fn a_continuous_backup_undoes_deletions_without_their_times() {
     let later = ["delete new", "delete reopened", "delete reused", "delete reopened --undo"];
     for command in later.into_iter().chain(["delete reused --undo", "like reused zoe", "erase eve"])
     {
-        output(url, &Vec::from_iter(command.split(' ')));
+        output(url, &command.split(' ').collect::<Vec<_>>());
     }
     follower.wait_until_saved(url);
     follower.stop();
     let named = posts.into_iter().flat_map(|post| ["--post", post]);
-    let ended = run(url, &Vec::from_iter(["restore", target, "--anew"].into_iter().chain(named)));
+    let ended =
+        run(url, &["restore", target, "--anew"].into_iter().chain(named).collect::<Vec<_>>());
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let users = posts.map(|post| output(url, &["users", post]));
     assert_eq!(users, ["ann\nbob\n", "ann\n", "ann\nbob\n", "zoe\n"], "{ended:?}");

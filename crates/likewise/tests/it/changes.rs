@@ -81,8 +81,8 @@ impl Consumer {
     }
 
     fn likes(&self) -> Vec<String> {
-        let mut likes =
-            Vec::from_iter(self.rows.values().map(|row| name(row, &["post", "kind", "user"])));
+        let mut likes: Vec<_> =
+            self.rows.values().map(|row| name(row, &["post", "kind", "user"])).collect();
         likes.sort();
         likes
     }
@@ -98,7 +98,7 @@ fn text(value: &Value) -> String {
 }
 
 fn name(item: &Value, fields: &[&str]) -> String {
-    Vec::from_iter(fields.iter().map(|&field| text(&item[field]))).join(" ")
+    fields.iter().map(|&field| text(&item[field])).collect::<Vec<_>>().join(" ")
 }
 
 fn client(node: &Node) -> Client {
@@ -109,7 +109,8 @@ fn client(node: &Node) -> Client {
 fn write(node: &Node, requests: &[&str]) {
     for request in requests {
         let (method, path) = request.split_once(' ').unwrap();
-        let (mut client, path) = (client(node), format!("/v1/{path}"));
+        let mut client = client(node);
+        let path = format!("/v1/{path}");
         let answer = if method == "PUT" { client.put(&path) } else { client.delete(&path) };
         assert_eq!(answer.status, 200, "{request}: {}", answer.text());
     }
@@ -133,7 +134,8 @@ fn every_sort_of_change_reaches_a_consumer_with_and_without_a_journal() {
             &node,
             &["PUT posts/old/likes/ann", "PUT posts/p/likes/carl", "PUT posts/q/likes/bob"],
         );
-        let (mut all, mut counts) = (Consumer::with("&limit=2"), Consumer::with("&only=counts"));
+        let mut all = Consumer::with("&limit=2");
+        let mut counts = Consumer::with("&only=counts");
         let replayed = all.catch_up(&node);
         assert!(replayed.iter().all(|item| item["type"] != "like" || item["replay"] == true));
         assert_eq!(replayed.last().unwrap()["type"], "sweep");
@@ -335,7 +337,8 @@ fn wrong_parameters_and_cursors_are_refused_with_the_reason() {
 #[test]
 fn the_pages_of_a_backup_restore_likes_unlikes_and_deletions() {
     let (one, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let (node, copy) = (Node::start(one.path(), &[]), Node::start(other.path(), &[]));
+    let node = Node::start(one.path(), &[]);
+    let copy = Node::start(other.path(), &[]);
     let mut after = "start".to_owned();
     let mut follow = || loop {
         let page = client(&node).get(&format!("/v1/backup?after={after}&limit=3"));

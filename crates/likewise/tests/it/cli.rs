@@ -134,7 +134,7 @@ fn redirecting(target: impl Fn(&str) -> String + Send + 'static) -> String {
         for (stream, status) in listener.incoming().zip([301, 302, 303, 307, 308].iter().cycle()) {
             let mut stream = stream.unwrap();
             let lines = BufReader::new(&stream).lines().map_while(Result::ok);
-            let head = Vec::from_iter(lines.take_while(|line| !line.is_empty()));
+            let head: Vec<_> = lines.take_while(|line| !line.is_empty()).collect();
             let location = target(head[0].split(' ').nth(1).unwrap());
             let headers = format!("location: {location}\r\nconnection: close\r\ncontent-length: 0");
             write!(stream, "HTTP/1.1 {status} Moved\r\n{headers}\r\n\r\n").unwrap();
@@ -149,20 +149,21 @@ fn redirecting(target: impl Fn(&str) -> String + Send + 'static) -> String {
 fn no_command_takes_a_redirect_for_success() {
     let folder = tempfile::tempdir().unwrap();
     let node = node(folder.path());
-    let (url, other_page) = (node.url.clone(), format!("{}/v1/total", node.url));
+    let url = node.url.clone();
+    let other_page = format!("{}/v1/total", node.url);
     let same_route = redirecting(move |path| format!("{url}{path}"));
     let other_route = redirecting(move |_| other_page.clone());
     let writes = ["erase ann", "unlike p ann", "like p ann", "delete p", "like q bob"];
     let reads = ["health", "export -", "members"];
     for (proxy, commands) in [(&same_route, &writes[..]), (&other_route, &reads)] {
         for command in commands {
-            let ended = run(proxy, &Vec::from_iter(command.split(' ')));
+            let ended = run(proxy, &command.split(' ').collect::<Vec<_>>());
             assert_eq!((ended.code, ended.stdout.as_str()), (Some(1), ""), "{command}: {ended:?}");
             assert!(ended.stderr.contains(&format!("redirects to \"{}", node.url)), "{ended:?}");
         }
     }
     for command in reads {
-        let ended = run(&same_route, &Vec::from_iter(command.split(' ')));
+        let ended = run(&same_route, &command.split(' ').collect::<Vec<_>>());
         assert_eq!(ended.code, Some(0), "{command}: {ended:?}");
     }
 }
@@ -224,7 +225,8 @@ fn keygen_never_overwrites_a_file_and_keeps_only_a_valid_key() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("key");
         let name = file.to_str().unwrap();
-        let (make, keep) = ([command, &[name]].concat(), [command, &["--keep", name]].concat());
+        let make = [command, &[name]].concat();
+        let keep = [command, &["--keep", name]].concat();
         assert_eq!(output("unused", &keep), "");
         let key = std::fs::read(&file).unwrap();
         assert_eq!(output("unused", &keep), "");

@@ -124,7 +124,7 @@ fn only_a_terminal_gets_remarks_and_only_without_json() {
         "delete p --reopen",
         "erase ann --reopen",
     ] {
-        let ended = run(&node.url, &Vec::from_iter(command.split(' ')));
+        let ended = run(&node.url, &command.split(' ').collect::<Vec<_>>());
         assert_eq!((ended.code, ended.stderr.as_str()), (Some(0), ""), "{command}");
         assert_eq!(remark(&node, &format!("{command} --json")), "", "{command}");
     }
@@ -134,7 +134,8 @@ fn only_a_terminal_gets_remarks_and_only_without_json() {
 fn a_command_says_why_it_waits() {
     let folder = tempfile::tempdir().unwrap();
     let node = copies::setup("a1", folder.path()).start();
-    let (mut command, log) = (binary::command(), Log::default());
+    let mut command = binary::command();
+    let log = Log::default();
     command.args(["like", "p", "ann", "--url", &node.url]).stderr(Stdio::piped());
     let mut process = Process::start(&mut command, &log).unwrap();
     let line = log.wait_for(0, TIMEOUT, |lines| lines.first().cloned()).unwrap();

@@ -38,7 +38,8 @@ fn each_added_token_is_accepted() {
 #[test]
 fn a_mistake_prints_no_token_and_leaves_the_file_as_it_is() {
     let folder = tempfile::tempdir().unwrap();
-    let (tokens, key) = (folder.path().join("tokens"), folder.path().join("key"));
+    let tokens = folder.path().join("tokens");
+    let key = folder.path().join("key");
     add("like", &tokens);
     binary::keygen(folder.path(), "key");
     for (permission, file) in [("lkie", &tokens), ("like", &key)] {
@@ -47,8 +48,8 @@ fn a_mistake_prints_no_token_and_leaves_the_file_as_it_is() {
         assert!(!ended.status.success() && ended.stdout.is_empty(), "{ended:?}");
         assert_eq!(fs::read(file).unwrap(), before);
     }
-    let (before, appended) =
-        (fs::read(&tokens).unwrap(), File::options().append(true).open(&tokens));
+    let before = fs::read(&tokens).unwrap();
+    let appended = File::options().append(true).open(&tokens);
     let mut command = binary::command();
     command.args(["token", "like", "--add-to"]).arg(&tokens).stdout(appended.unwrap());
     assert!(!command.output().unwrap().status.success());

@@ -338,7 +338,8 @@ impl Gossip {
         if self.seeds.is_empty() || self.resolving.swap(true, Ordering::Relaxed) {
             return;
         }
-        let (seeds, commands) = (self.seeds.clone(), commands.clone());
+        let seeds = self.seeds.clone();
+        let commands = commands.clone();
         let resolving = self.resolving.clone();
         let shared = self.shared.clone();
         tokio::spawn(async move {

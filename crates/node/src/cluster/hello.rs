@@ -334,7 +334,8 @@ mod tests {
             r#"{{"node":"00000000000000ab","name":"likes-0","http":"127.0.0.1:8080","incarnation":7,"digests":"{}","reports_newer":true,"tells_standing":true}}"#,
             Digest::default().tag(&key())
         );
-        let (shard, copies) = (Some(Shard::default()), Some(CopySettings::default()));
+        let shard = Some(Shard::default());
+        let copies = Some(CopySettings::default());
         let metadata = NodeMetadata { shard, copies, ..NodeMetadata::default() };
         assert_eq!(read(before.as_bytes()).unwrap(), (peer(0xab, "likes-0"), metadata));
         assert_eq!(String::from_utf8(hello(0xab, "likes-0")).unwrap(), before);

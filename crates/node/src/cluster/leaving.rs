@@ -32,7 +32,8 @@ impl Cluster {
     /// Waits until a peer has the changes that clients have made here so far, for at most [`FLUSH_TIME`]. If none has them
     /// by then, returns a sentence for the operator. The last node of a shard has no one to wait for.
     pub async fn wait_for_copy(&self) -> Result<(), String> {
-        let (node, end) = (&self.0.node, Instant::now() + FLUSH_TIME);
+        let node = &self.0.node;
+        let end = Instant::now() + FLUSH_TIME;
         if let Some(reason) = node.why_silent() {
             return Err(reason.to_owned());
         }

@@ -177,7 +177,8 @@ impl Links {
     /// Keeps a link to one member: dials, carries messages until the link breaks, and dials again. Ends when the
     /// member is no longer a target.
     async fn maintain(self: Arc<Self>, mut target: watch::Receiver<LinkTarget>) {
-        let (me, member) = (self.shared.me.node, target.borrow().identity.node);
+        let me = self.shared.me.node;
+        let member = target.borrow().identity.node;
         let mut backoff = Backoff::new(me, member);
         // Each wait for a change of the target also ends when the member is no longer a target.
         while let Ok(goal) = target.wait_for(|now| now.dial).await.map(|now| *now) {

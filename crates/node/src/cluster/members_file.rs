@@ -68,7 +68,8 @@ struct Saved {
 
 /// The members that the node knew before this start. Without a readable file, the node starts as if it knew none.
 pub(super) fn read(folder: &Path) -> Kept {
-    let (path, mut bytes) = (folder.join(MEMBERS_NAME), Vec::new());
+    let path = folder.join(MEMBERS_NAME);
+    let mut bytes = Vec::new();
     let read = File::open(&path).and_then(|file| file.take(BYTES_MAX).read_to_end(&mut bytes));
     match read.and_then(|_| decode(&bytes, since_1970().as_secs())) {
         Ok(kept) => kept,
@@ -90,7 +91,8 @@ pub(super) fn keep_saved(folder: PathBuf) -> watch::Sender<Kept> {
     let (sender, mut receiver) = watch::channel(Kept::default());
     tokio::spawn(async move {
         while receiver.changed().await.is_ok() {
-            let (kept, folder) = (receiver.borrow_and_update().clone(), folder.clone());
+            let kept = receiver.borrow_and_update().clone();
+            let folder = folder.clone();
             if let Ok(Err(error)) = tokio::task::spawn_blocking(move || save(&folder, kept)).await {
                 tracing::warn!(%error, "can't save the list of members; the next change of a member tries again");
             }

@@ -115,7 +115,8 @@ impl Verdict {
         };
         // The problem of this node comes first, because it limits what the node knows about the others.
         if members[0].health != Some(Health::Behind) && members[0].cause.is_some() {
-            verdict.sentence = format!("{} {}", sick(&[&members[0]]).join(" "), verdict.sentence);
+            verdict.sentence =
+                format!("{} {}", health_sentences(&[&members[0]]).join(" "), verdict.sentence);
         }
         verdict.sentence.truncate(verdict.sentence.trim_end().len());
         let in_repair = members.iter().filter_map(|member| Some((name(member), member.catch_up?)));
@@ -133,15 +134,15 @@ impl Verdict {
         let staying = others.iter().filter(|member| member.sync.is_some()).count();
         let me_name = name(me);
         let sentence = match staying {
-            _ if me.health == Some(Health::Behind) => sick(&[me]).join(" "),
+            _ if me.health == Some(Health::Behind) => health_sentences(&[me]).join(" "),
             _ if me.sync == Some(SyncState::CatchingUp) => {
                 format!("{me_name} is catching up with the cluster.")
             }
             0 if others.is_empty() => "Single node. Add another to replicate.".to_owned(),
             0 => format!("{me_name} is on its own: all other nodes have left."),
             all if all > 1 && groups.unreachable.len() == all => {
-                let behind = behind(&groups.unreachable, " (", ")");
-                format!("{me_name} can't reach any other node{behind}.")
+                let lag = describe_lag(&groups.unreachable, " (", ")");
+                format!("{me_name} can't reach any other node{lag}.")
             }
             1 if sync == SyncState::InSync => "Both nodes are in sync.".to_owned(),
             all if sync == SyncState::InSync => format!("All {} nodes are in sync.", all + 1),
@@ -183,15 +184,15 @@ impl<'a> Groups<'a> {
     /// A sentence for each problem.
     fn problems(&self) -> Vec<String> {
         let Self { waiting, catching_up, unreachable, .. } = self;
-        let mut sentences = sick(&self.sick);
+        let mut sentences = health_sentences(&self.sick);
         if !catching_up.is_empty() {
             let verb = if catching_up.len() == 1 { "is" } else { "are" };
-            let behind = behind(catching_up, ", ", "");
-            sentences.push(format!("{} {verb} catching up{behind}.", names(catching_up)));
+            let lag = describe_lag(catching_up, ", ", "");
+            sentences.push(format!("{} {verb} catching up{lag}.", names(catching_up)));
         }
         if !unreachable.is_empty() {
-            let behind = behind(unreachable, " (", ")");
-            sentences.push(format!("Can't reach {}{behind}.", names(unreachable)));
+            let lag = describe_lag(unreachable, " (", ")");
+            sentences.push(format!("Can't reach {}{lag}.", names(unreachable)));
         }
         if !waiting.is_empty() {
             sentences.push(format!("Waiting for {} to report.", names(waiting)));
@@ -201,10 +202,11 @@ impl<'a> Groups<'a> {
 }
 
 /// A sentence for each of these members whose health has a cause. Beyond [`NAMES_MAX`], the others are only named.
-fn sick(members: &[&MemberView]) -> Vec<String> {
+fn health_sentences(members: &[&MemberView]) -> Vec<String> {
     let (told, others) = members.split_at(members.len().min(NAMES_MAX));
     let sentence = |member: &&MemberView| {
-        let (name, cause) = (name(member), member.cause?);
+        let name = name(member);
+        let cause = member.cause?;
         Some(match member.health? {
             Health::Current => format!("{name} can't store likes: {cause}."),
             health => format!("{name} is {}: {cause}.", health.name()),
@@ -226,7 +228,7 @@ pub(super) fn names(members: &[&MemberView]) -> String {
 }
 
 /// How far the last of these members is behind, between `before` and `after`; empty if that is unknown.
-fn behind(members: &[&MemberView], before: &str, after: &str) -> String {
+fn describe_lag(members: &[&MemberView], before: &str, after: &str) -> String {
     match members.iter().filter_map(|member| member.missing).max() {
         None | Some(0) => String::new(),
         Some(1) => format!("{before}1 change behind{after}"),

@@ -242,8 +242,8 @@ impl EventLoop {
             let state = self.node.state();
             let Totals { posts, likes, users } = state.totals();
             limit.adapt_reserve(state);
-            let (is_sweeping, is_full) =
-                (state.sweep_due() == SweepDue::Now, before >= Memory::Full);
+            let is_sweeping = state.sweep_due() == SweepDue::Now;
+            let is_full = before >= Memory::Full;
             let sample = StateSample { size: posts + likes + users, is_sweeping, is_full };
             self.releases.poll(state, sample, now);
         }

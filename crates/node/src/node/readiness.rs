@@ -200,7 +200,8 @@ impl Node {
                 detail: reason.to_owned(),
             };
         }
-        let (report, copies) = (self.health_report(), self.copy_status());
+        let report = self.health_report();
+        let copies = self.copy_status();
         let draining = self.is_draining().then(|| "shutting down".to_owned());
         let readable = draining.is_none() && report.health.is_readable();
         let writable = self.read_only().is_none();
@@ -248,7 +249,9 @@ impl Node {
         if self.is_draining() {
             return;
         }
-        let (name, was, health) = (self.name(), before.report, now.report.health);
+        let name = self.name();
+        let was = before.report;
+        let health = now.report.health;
         // The journal reports all other problems of the disk itself.
         let has_just_stalled = now.report.is_stalled && !was.is_stalled;
         if has_just_stalled && let Some(hang) = self.0.persisting.hang(self.uptime()) {

@@ -78,7 +78,8 @@ impl SpanCounters {
 
 /// Describes the service and the node that the spans come from. The standard `OTEL_*` variables override it.
 pub(super) fn resource(node: &str) -> Resource {
-    let (version, node) = (env!("CARGO_PKG_VERSION"), node.to_owned());
+    let version = env!("CARGO_PKG_VERSION");
+    let node = node.to_owned();
     let ours = Resource::builder_empty().with_service_name("likewise").with_attributes([
         KeyValue::new("service.version", version),
         KeyValue::new("service.instance.id", node),

@@ -49,7 +49,8 @@ impl Window {
         now: Instant,
         is_exact: bool,
     ) {
-        let (before, took) = (self.recent(now), now - sent_at);
+        let before = self.recent(now);
+        let took = now - sent_at;
         if !is_exact && took > TARGET {
             return;
         }
@@ -87,7 +88,8 @@ mod tests {
     /// Sends 20 windows over a line, and returns the time of each.
     fn send(window: &mut Window, now: &mut Instant, bytes_per_second: f64) -> [Duration; 20] {
         std::array::from_fn(|_| {
-            let (bytes, sent_at) = (window.bytes(*now), *now);
+            let bytes = window.bytes(*now);
+            let sent_at = *now;
             *now += ROUND_TRIP + Duration::from_secs_f64(bytes as f64 / bytes_per_second);
             window.confirmed(bytes, sent_at, *now, true);
             *now - sent_at
@@ -97,7 +99,8 @@ mod tests {
     #[test]
     fn no_window_times_out_and_the_line_is_used_whatever_its_speed() {
         for first_speed in [2e5, 1e6, 1e8] {
-            let (mut window, mut now) = (Window::default(), Instant::now());
+            let mut window = Window::default();
+            let mut now = Instant::now();
             for speed in [first_speed, first_speed / 3.0, first_speed] {
                 let times = send(&mut window, &mut now, speed);
                 assert!(times.iter().all(|&time| time < COPIES_TIMEOUT), "{speed}: {times:?}");
@@ -108,11 +111,13 @@ mod tests {
 
     #[test]
     fn the_window_opens_again_if_a_slow_disk_delays_chunks_of_any_size() {
-        let (mut window, mut now) = (Window::default(), Instant::now());
+        let mut window = Window::default();
+        let mut now = Instant::now();
         send(&mut window, &mut now, 1e6);
         let open = window.bytes(now);
         for _ in 0..20 {
-            let (bytes, sent_at) = (window.bytes(now), now);
+            let bytes = window.bytes(now);
+            let sent_at = now;
             now += Duration::from_secs(1);
             window.confirmed(bytes, sent_at, now, true);
         }
@@ -132,7 +137,8 @@ mod tests {
 
     #[test]
     fn only_a_pause_or_a_timeout_closes_the_window_of_a_steady_line() {
-        let (mut window, mut now) = (Window::default(), Instant::now());
+        let mut window = Window::default();
+        let mut now = Instant::now();
         send(&mut window, &mut now, 1e6);
         let open = window.bytes(now);
         window.confirmed(50, now - ROUND_TRIP, now, true);

@@ -106,7 +106,8 @@ impl<'a, T> Chunks<'a, T> {
         if self.writes <= WRITES_WITHOUT_REST || !self.api.node.has_clicks() {
             return;
         }
-        let (work, now) = (self.api.node.time_to_merge(size.writes), Instant::now());
+        let work = self.api.node.time_to_merge(size.writes);
+        let now = Instant::now();
         let start = match self.shared {
             Some(shared) => shared.lock().rests.reserve(work, now),
             None => self.own_rests.reserve(work, now),

@@ -141,6 +141,6 @@ impl Route {
             Method::GET => "GET,HEAD",
             _ => known.method.as_str(),
         });
-        HeaderValue::try_from(Vec::from_iter(names).join(",")).expect("methods are tokens")
+        HeaderValue::try_from(names.collect::<Vec<_>>().join(",")).expect("methods are tokens")
     }
 }

@@ -88,7 +88,8 @@ impl Router {
         presence: &Presence,
     ) -> Response {
         let begun = Instant::now();
-        let (api, middleware) = (&self.api, &self.middleware);
+        let api = &self.api;
+        let middleware = &self.middleware;
         let (head, body) = request.into_parts();
         let (route, meter) =
             self.routes.at(head.uri.path()).map_or(&self.unknown, |found| found.value);
@@ -163,7 +164,8 @@ impl Router {
             None => self.call_handler(exchange).await,
         };
         let mut response = result.unwrap_or_else(|error| {
-            let (proxies, headers) = (self.middleware.proxies.as_ref(), &exchange.head.headers);
+            let proxies = self.middleware.proxies.as_ref();
+            let headers = &exchange.head.headers;
             self.shared_limits.explain(error, proxies, exchange.peer, headers).into_response()
         });
         if let Some((rates, verdict)) = rates.zip(verdict) {
@@ -175,7 +177,9 @@ impl Router {
     /// Checks the permission and the budgets of the caller, and calls the handler. The permission comes first, because
     /// only the token tells whose budgets apply.
     async fn call_handler(&self, exchange: &mut Exchange<'_>) -> Result<Response, ApiError> {
-        let (api, route, head) = (&self.api, exchange.route, &exchange.head);
+        let api = &self.api;
+        let route = exchange.route;
+        let head = &exchange.head;
         let method = route.method(&head.method).ok_or_else(|| no_handler(route, head))?;
         if api.access.is_open() && !route.only_reads(&head.method) {
             other_origins::check(self.middleware.cors.as_ref(), head)?;

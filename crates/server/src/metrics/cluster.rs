@@ -16,7 +16,8 @@ use crate::metrics::lines::Lines;
 use crate::metrics::shards;
 
 pub(super) fn encode(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
-    let (members, shards) = (cluster.members(), cluster.shards());
+    let members = cluster.members();
+    let shards = cluster.shards();
     of_members(lines, &members, Verdict::of(&members, &shards).sync)?;
     shards::encode(lines, &shards)?;
     let moves = cluster.node().move_status().filter(|_| !shards.is_empty());
@@ -182,7 +183,8 @@ mod tests {
     use super::*;
 
     fn member(node: u64, name: &str, is_linked: bool) -> MemberView {
-        let (node, name) = (NodeId(node), name.to_owned());
+        let node = NodeId(node);
+        let name = name.to_owned();
         let peer = Peer::named(node, name.clone());
         let link = PeerStatus { outgoing: true, incoming: true, ..PeerStatus::new(peer) };
         MemberView {

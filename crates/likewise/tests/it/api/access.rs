@@ -49,7 +49,8 @@ fn with_access_control(folder: &Path) -> Served {
 }
 
 fn with_settings(folder: &Path, more: Settings) -> Served {
-    let (tokens, keys) = (folder.join("tokens"), folder.join("jwks.json"));
+    let tokens = folder.join("tokens");
+    let keys = folder.join("jwks.json");
     let lines =
         ["read", "like", "write", "admin"].map(|permission| line(permission, &token(permission)));
     std::fs::write(&tokens, lines.concat()).unwrap();
@@ -328,7 +329,8 @@ fn denials_are_counted_by_reason() {
     assert_eq!(before.len(), 16, "{before:?}");
     assert!(before.iter().all(|(_, count)| *count == 0), "{before:?}");
     for (_, credentials, outcome) in callers() {
-        let headers = Vec::from_iter(credentials.as_deref().map(|value| ("authorization", value)));
+        let headers: Vec<_> =
+            credentials.as_deref().map(|value| ("authorization", value)).into_iter().collect();
         let answer = served.client().request("PUT", "/v1/posts/p/likes/ann", &headers, b"");
         let reason = match outcome {
             "read" => "right",
@@ -341,7 +343,7 @@ fn denials_are_counted_by_reason() {
     // These reasons need other settings: see `access/jwks_url.rs` and `public.rs`.
     let uncounted = denied().into_iter().filter(|(_, count)| *count == 0);
     let uncounted: BTreeSet<String> = uncounted.map(|(reason, _)| reason).collect();
-    assert_eq!(Vec::from_iter(uncounted), ["keys-unavailable", "post", "private"]);
+    assert_eq!(uncounted.into_iter().collect::<Vec<_>>(), ["keys-unavailable", "post", "private"]);
 }
 
 #[test]

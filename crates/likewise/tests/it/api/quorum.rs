@@ -115,7 +115,8 @@ fn pages_of_a_long_linearizable_list_are_complete_and_distinct() {
     let mut client = served.client();
     let lines = (0..2_500).map(|n| format!("{{\"post\":\"p\",\"user\":\"user-{n:04}\"}}\n"));
     client.post("/v1/likes", &lines.collect::<String>()).json();
-    let (mut seen, mut cursor): (Vec<String>, _) = (Vec::new(), String::new());
+    let mut seen: Vec<String> = Vec::new();
+    let mut cursor = String::new();
     loop {
         let page = client.get(&format!("/v1/posts/p/likes?limit=600{cursor}")).json();
         let users = page["users"].as_array().unwrap();

@@ -67,7 +67,8 @@ fn with_history() -> Served {
             let kind = ["like", "like", "heart", "vote:up", "vote:down"][n % 5];
             // A third of the likes are of one post, which takes several blocks.
             let post = if n.is_multiple_of(3) { 0 } else { n % 499 };
-            let (post, user) = (format!("post-{post}"), format!("user-{}", n / 2));
+            let post = format!("post-{post}");
+            let user = format!("user-{}", n / 2);
             format!(
                 "{}\n",
                 json!({ "post": post, "kind": kind, "user": user, "liked": !n.is_multiple_of(7) })

@@ -224,7 +224,9 @@ fn many_changes_at_once_are_sent_as_a_gap_and_the_last_counts_are_correct() {
     }
     bulk(&mut client, 3, 0..30_000);
     let mut last: BTreeMap<String, u64> = BTreeMap::new();
-    let (mut changes, mut told, mut events) = (0, 0, 0);
+    let mut changes = 0;
+    let mut told = 0;
+    let mut events = 0;
     while changes < 30_000 {
         let event = stream.next();
         match event.name.as_str() {
@@ -250,7 +252,8 @@ fn a_client_that_reconnects_receives_every_change_once() {
     let mut client = served.client();
     // Another client stays connected.
     let _other = Stream::open(&served, "/v1/events");
-    let (mut received, mut id): (Vec<String>, Option<String>) = (Vec::new(), None);
+    let mut received: Vec<String> = Vec::new();
+    let mut id: Option<String> = None;
     for round in 0..20 {
         let stream = Stream::resume(served.address, "/v1/events", id.as_deref());
         if round == 0 {

@@ -21,7 +21,8 @@ fn node(folder: &Path, name: &str) -> (Node, Pair, Files) {
 }
 
 fn node_with(folder: &Path, name: &str, more: &[&str]) -> (Node, Pair, Files) {
-    let (pair, files) = (Pair::of(name), Files::in_folder(folder));
+    let pair = Pair::of(name);
+    let files = Files::in_folder(folder);
     pair.write(folder);
     let flags = files.flags();
     let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
@@ -126,9 +127,11 @@ fn a_connection_without_a_tls_handshake_blocks_no_other_and_is_counted() {
 
 /// A node in this process with these settings and its own certificate.
 fn served_with_tls(folder: &Path, settings: Settings) -> (Served, Pair) {
-    let (pair, files) = (Pair::of("localhost"), Files::in_folder(folder));
+    let pair = Pair::of("localhost");
+    let files = Files::in_folder(folder);
     pair.write(folder);
-    let (certificate, key) = (Some(files.certificate), Some(files.key));
+    let certificate = Some(files.certificate);
+    let key = Some(files.key);
     (served(Settings { tls_certificate_file: certificate, tls_key_file: key, ..settings }), pair)
 }
 
@@ -148,7 +151,8 @@ fn a_connection_over_the_limit_is_closed() {
 #[test]
 fn a_redis_client_over_the_limit_gets_the_reason() {
     let folder = tempfile::tempdir().unwrap();
-    let (pair, files) = (Pair::of("localhost"), Files::in_folder(folder.path()));
+    let pair = Pair::of("localhost");
+    let files = Files::in_folder(folder.path());
     pair.write(folder.path());
     let flags = files.flags();
     let mut flags: Vec<&str> = flags.iter().map(String::as_str).collect();

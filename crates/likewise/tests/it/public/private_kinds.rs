@@ -75,7 +75,7 @@ fn the_size_limit_of_a_feed_does_not_tell_who_has_voted() {
     let name = |number: usize| format!("{number:x>500}");
     (0..10).for_each(|number| like(&node, "p", &name(number), "vote:up"));
     let status = |caller: &Caller, first: usize| {
-        let among = Vec::from_iter((first..first + 10).map(name));
+        let among: Vec<_> = (first..first + 10).map(name).collect();
         let query = json!({"posts": vec!["p"; 1_000], "kind": "*", "among": among});
         caller.send(&node, &format!("POST /v1/query {query}")).status
     };
@@ -101,7 +101,8 @@ fn a_stream_of_all_kinds_has_no_private_changes_of_other_users_from_any_shard() 
         let (_, stream) = Caller::with_jwt(user).begin(node, "GET /v1/posts/p/events?kind=*");
         let mut events = events(stream);
         events.next().unwrap();
-        let (voter, last) = (format!("bob-{user}"), format!("eve-{user}"));
+        let voter = format!("bob-{user}");
+        let last = format!("eve-{user}");
         for (user, kind) in
             [(&*voter, "vote:up"), (&voter, "vote:down"), (user, "vote:up"), (&last, "like")]
         {
@@ -124,7 +125,8 @@ fn the_etag_of_a_count_does_not_depend_on_hidden_users() {
             })
         };
         like(&node, "p", "bob", "vote:up");
-        let (public, trusted) = (tags(Caller::without_token()), tags(Caller::admin()));
+        let public = tags(Caller::without_token());
+        let trusted = tags(Caller::admin());
         Caller::admin().expect(&node, 200, &["DELETE /v1/posts/p/likes/bob?kind=vote:up"]);
         assert_ne!(tags(Caller::without_token())[1], public[1]);
         like(&node, "p", "eve", "vote:up");

@@ -124,7 +124,8 @@ fn all_writes_of_a_pipeline_are_batched_in_order() {
     let mut client = Client::of(&node);
     let mut bytes = Vec::new();
     for n in 0..1_000 {
-        let (user, time) = (format!("user-{n}"), (n + 1).to_string());
+        let user = format!("user-{n}");
+        let time = (n + 1).to_string();
         bytes.extend(command(&["ZADD", "p", &time, &user]));
         bytes.extend(command(&["SADD", "p", &user]));
         bytes.extend(command(&["ZADD", "p", "NX", "5000", &user, "5000", "last"]));

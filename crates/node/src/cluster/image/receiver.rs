@@ -85,7 +85,8 @@ impl ImageOffer {
             memory_bytes, own_address, channel: SecureChannel { reader, writer, .. }, ..
         } = self;
         check_room(memory, |_| memory_bytes)?;
-        let ((sender, mut frames), mut tasks) = (mpsc::channel(QUEUED_FRAMES_MAX), JoinSet::new());
+        let (sender, mut frames) = mpsc::channel(QUEUED_FRAMES_MAX);
+        let mut tasks = JoinSet::new();
         tasks.spawn(accept_and_keep_alive(writer, own_address));
         let lease = Lease { _tasks: tasks };
         tokio::spawn(read_frames(reader, sender));
@@ -133,7 +134,7 @@ fn audit(state: &State) -> Audit {
     let shares = thread::available_parallelism().map_or(1, NonZeroUsize::get);
     thread::scope(|scope| {
         let spawn = |share| scope.spawn(move || Audit::of(state, share, shares));
-        let others = Vec::from_iter((1..shares).map(spawn));
+        let others: Vec<_> = (1..shares).map(spawn).collect();
         let mut sum = Audit::of(state, 0, shares);
         for other in others {
             sum = sum + other.join().expect("a panic aborts the process");
@@ -148,7 +149,8 @@ fn check_room(
     needed: impl FnOnce(u64) -> u64,
 ) -> Result<(), ImageError> {
     let Some(usage) = memory.map(MemoryLimit::measure) else { return Ok(()) };
-    let (needed, room) = (needed(usage.used), usage.capacity());
+    let needed = needed(usage.used);
+    let room = usage.capacity();
     if needed <= room {
         Ok(())
     } else {

@@ -26,15 +26,17 @@ fn both_open(copies: u8) -> ShardMap {
 
 /// A node that uses this many MiB, and holds those of the likes that its shard owns. A like is a post and a user.
 fn node(map: &ShardMap, shard: &str, used: u64, likes: &[(String, String)]) -> Surveyed {
-    let (shard, state) = (Shard::from(shard), State::new(Keys::for_tests()));
-    let (held, used) = (map.owners().slots(&shard), used * MIB);
+    let shard = Shard::from(shard);
+    let state = State::new(Keys::for_tests());
+    let held = map.owners().slots(&shard);
+    let used = used * MIB;
     for (post, user) in likes {
         let like = Like::new(post, "like", user).unwrap();
         if held.contains(state.slot(like.post)) {
             state.raise(like, |held| held.length().target(Action::Like));
         }
     }
-    let entries = Vec::from_iter((0..SLOTS).map(|slot| state.entries_in(slot) as u64));
+    let entries: Vec<_> = (0..SLOTS).map(|slot| state.entries_in(slot) as u64).collect();
     let memory = Some((used, Load::of(used, entries.iter().copied()).capacity(MEMORY_MAX)));
     let status = MoveStatus { held, ..MoveStatus::default() };
     let footprint = state.footprint();
@@ -102,7 +104,8 @@ fn users_that_only_the_closed_shard_knows_need_memory_and_the_operator_can_overr
 
 #[test]
 fn a_new_shard_needs_most_users_and_the_old_one_keeps_most() {
-    let (map, likes) = (ShardMap::default().completed(|_| 1), likes_of_users(3_000, 5));
+    let map = ShardMap::default().completed(|_| 1);
+    let likes = likes_of_users(3_000, 5);
     let nodes = vec![node(&map, "0", 50, &likes), node(&map, "b", 2, &likes)];
     let after = survey(map, nodes).after(&MapChange::Open(b(), None), Options::default()).unwrap();
     let used = [0, 1].map(|index| used_after(&after, index));

@@ -120,7 +120,8 @@ impl Node {
     /// Begins a read about a post in this slot. The query must be one that a bundle can have.
     pub(super) fn read_in_bundle<Q: Tagged>(&self, slot: usize, query: &Q) -> Reading<Q::Answer> {
         let Some(runtime) = &self.0.runtime else { return self.read_at(Slots::one(slot), query) };
-        let (query, (reply, outcome)) = (query::encode(query), oneshot::channel());
+        let query = query::encode(query);
+        let (reply, outcome) = oneshot::channel();
         let is_first = {
             let mut collected = self.0.bundling.collected.lock();
             collected.push(slot, &query, reply);
@@ -134,15 +135,16 @@ impl Node {
                 node.send_bundles().await;
             });
         }
-        let (node, answer_here) = (self.clone(), Q::answer_encoded);
+        let node = self.clone();
+        let answer_here = Q::answer_encoded;
         Reading(Progress::Bundled(Bundled { node, slot, outcome, answer_here }))
     }
 
     /// Divides the collected reads by shard, and sends them.
     async fn send_bundles(&self) {
         let mut by_shard = self.0.bundling.by_shard.lock().await;
-        let (reads, layout) =
-            (std::mem::take(&mut self.0.bundling.collected.lock().reads), self.layout());
+        let reads = std::mem::take(&mut self.0.bundling.collected.lock().reads);
+        let layout = self.layout();
         for read in reads {
             let shard = layout.shards.owner(read.slot).clone();
             by_shard.entry(shard).or_default().held.push_back(read);
@@ -159,7 +161,8 @@ impl Node {
             return;
         }
         while queue.held.len() > 1 {
-            let reads = Vec::from_iter(queue.held.drain(..queue.held.len().min(bundle::READS_MAX)));
+            let reads: Vec<_> =
+                queue.held.drain(..queue.held.len().min(bundle::READS_MAX)).collect();
             let slots = reads.iter().map(|read| read.slot).collect();
             let queries = reads.iter().map(|read| &*read.query);
             let sent = self.queue_question(Question::bundle(queries, slots));

@@ -80,7 +80,7 @@ pub(super) fn client(source: &str) -> String {
 /// The text of [`CLICKS_FILE`], in the same way.
 pub(super) fn clicks(source: &str) -> String {
     let modules = MODULES.iter().copied().filter(|(name, _)| CLICKS_MODULES.contains(name));
-    let modules = Vec::from_iter(modules.chain([(CLICKS_FILE, source)]));
+    let modules: Vec<_> = modules.chain([(CLICKS_FILE, source)]).collect();
     CLICKS_IMPORT.to_owned() + &join(&modules)
 }
 
@@ -190,7 +190,7 @@ mod tests {
     #[test]
     fn the_script_exports_only_the_elements() {
         let script = script();
-        let exports = Vec::from_iter(script.lines().filter(|line| line.starts_with("export")));
+        let exports: Vec<_> = script.lines().filter(|line| line.starts_with("export")).collect();
         assert_eq!(exports, ["export { LikeButton, LikeReactions };"]);
     }
 }

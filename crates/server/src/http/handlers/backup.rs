@@ -89,7 +89,8 @@ async fn page<const N: usize>(
     parameters: &Parameters<'_, N>,
     is_kept: bool,
 ) -> Result<Response, ApiError> {
-    let (cluster, node) = (api.cluster.name().to_owned(), api.node.name().to_owned());
+    let cluster = api.cluster.name().to_owned();
+    let node = api.node.name().to_owned();
     let header = Header { cluster, node, begun: now_millis(), ..Header::default() };
     let (page, unavailable, _permit) =
         pages::read(api, parameters, &[question::WantedItems::Entries]).await?;

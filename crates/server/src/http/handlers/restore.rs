@@ -146,7 +146,8 @@ impl Restore<'_> {
 
     /// Sends a block as it is, or as several smaller blocks if a chunk must be small at present.
     async fn send_in_chunks(&mut self, block: Delta) -> Result<(), ApiError> {
-        let (size, mut size_max) = (chunk_size(&block), self.in_flight.size_max());
+        let size = chunk_size(&block);
+        let mut size_max = self.in_flight.size_max();
         if size.writes <= size_max.writes && size.bytes <= size_max.bytes {
             return self.send(block).await;
         }
@@ -177,7 +178,7 @@ impl Restore<'_> {
             let parts = Entries::of_block(&block);
             let has_user_floor = parts.iter().any(|part| part.has_user_floor);
             let submit = |part: Entries| Handle::current().block_on(part.submit(&api));
-            (Vec::from_iter(parts.into_iter().filter_map(submit)), has_user_floor)
+            (parts.into_iter().filter_map(submit).collect::<Vec<_>>(), has_user_floor)
         });
         let (submitted, has_user_floor) =
             merged.await.map_err(|error| match error.try_into_panic() {

@@ -84,6 +84,6 @@ impl CorsOrigins {
 fn allowed_methods(route: &Route) -> HeaderValue {
     let all = [Method::GET, Method::PUT, Method::POST, Method::DELETE];
     let allowed = all.iter().filter(|method| route.is_unknown() || route.method(method).is_some());
-    let names = Vec::from_iter(allowed.map(Method::as_str));
+    let names: Vec<_> = allowed.map(Method::as_str).collect();
     HeaderValue::try_from(names.join(", ")).expect("methods are tokens")
 }

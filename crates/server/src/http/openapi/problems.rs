@@ -152,7 +152,8 @@ pub(super) fn of(route: &Route, entry: &RouteMethod, operation: &Operation) -> V
         (&WRITES, reads_body && !route.has(Property::OnlyReads)),
         (&VOTERS, parameters().any(|parameter| parameter.name == CONSISTENCY.name)),
     ];
-    let groups = conditions.iter().filter(|(_, applies)| *applies).map(|(group, _)| group.name);
+    let groups: Vec<_> =
+        conditions.iter().filter(|(_, applies)| *applies).map(|(group, _)| group.name).collect();
     let own = own(operation.operation_id.as_deref().unwrap_or_default());
-    json!({ "common": Vec::from_iter(groups), "types": slugs(&own) })
+    json!({ "common": groups, "types": slugs(&own) })
 }

@@ -100,7 +100,8 @@ pub(super) async fn serve<F: Future<Output = Response> + Send + 'static>(
     shared: Shared<'_>,
     stopped: watch::Receiver<()>,
 ) {
-    let (limits, is_narrow) = (shared.limits, shared.overload.has_late_requests());
+    let limits = shared.limits;
+    let is_narrow = shared.overload.has_late_requests();
     let (streams_max, event_streams_max) = if is_narrow {
         (NARROW_STREAMS_MAX, NARROW_EVENT_STREAMS_MAX)
     } else {
@@ -139,7 +140,8 @@ pub(super) async fn serve<F: Future<Output = Response> + Send + 'static>(
         () = is_late => return,
     };
     let pings = frames.ping_pong().expect("this is the first call");
-    let (bodies, waiting) = (RequestBodies::default(), Waiting::new(is_narrow));
+    let bodies = RequestBodies::default();
+    let waiting = Waiting::new(is_narrow);
     let connection = Connection { frames, quota, bodies, waiting, activity, answer, shared };
     let shutdown = Connection::graceful_shutdown;
     tokio::select! {

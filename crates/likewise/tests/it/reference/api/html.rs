@@ -32,14 +32,14 @@ struct Page<'a> {
 /// # Panics
 /// If a link would not work on a node.
 pub(super) fn page(markdown: &str) -> String {
-    let events = Vec::from_iter(Parser::new_ext(markdown, Options::ENABLE_TABLES));
+    let events: Vec<_> = Parser::new_ext(markdown, Options::ENABLE_TABLES).collect();
     let mut page = Page::default();
     let mut rest = events.as_slice();
     while !rest.is_empty() {
         rest = &rest[page.add(rest)..];
     }
     page.end_route();
-    let broken = Vec::from_iter(page.targets.difference(&page.ids));
+    let broken: Vec<_> = page.targets.difference(&page.ids).collect();
     assert!(broken.is_empty(), "the reference links to headings that it lacks: {broken:?}");
     let mut content = String::new();
     html::push_html(&mut content, page.events.into_iter());
@@ -170,7 +170,8 @@ impl<'a> Page<'a> {
     /// definition, and the cells before it are the term.
     fn add_table(&mut self, columns: usize, events: &[Event<'a>]) -> usize {
         let position = |end| events.iter().position(|event| *event == Event::End(end)).unwrap();
-        let (mut at, end) = (position(TagEnd::TableHead) + 1, position(TagEnd::Table));
+        let mut at = position(TagEnd::TableHead) + 1;
+        let end = position(TagEnd::Table);
         let mut column = 0;
         self.push("<dl>\n");
         while at < end {

@@ -52,11 +52,13 @@ fn title(operation: Operation<'_>) -> String {
 pub(super) fn page<'a>(description: &'a Description, routes: &[Route<'a>]) -> String {
     let introduction = text(&description.0["info"]["description"]);
     let (opening, topics) = introduction.split_once("\n\n").unwrap();
-    let tags = Vec::from_iter(items(&description.0["tags"]).map(|tag| {
-        let tagged =
-            routes.iter().filter(|(operation, _)| operation.json["tags"][0] == tag["name"]);
-        (tag, Vec::from_iter(tagged))
-    }));
+    let tags: Vec<_> = items(&description.0["tags"])
+        .map(|tag| {
+            let tagged =
+                routes.iter().filter(|(operation, _)| operation.json["tags"][0] == tag["name"]);
+            (tag, tagged.collect::<Vec<_>>())
+        })
+        .collect();
     let listed: usize = tags.iter().map(|(_, routes)| routes.len()).sum();
     assert_eq!(listed, routes.len(), "each route needs one of the tags in http/openapi.rs");
 
@@ -90,7 +92,8 @@ fn index(tag: &Value, routes: &[&Route<'_>]) -> String {
     let mut index = format!("\n**{}**\n\n", capitalized(text(&tag["name"])));
     index += "| route | permission | purpose |\n|---|---|---|\n";
     for (operation, _) in routes {
-        let (method, template) = (operation.method(), operation.template);
+        let method = operation.method();
+        let template = operation.template;
         let link = format!("[`{method} {template}`](#{})", anchor(&title(*operation)));
         let permission = operation
             .permission()
@@ -106,7 +109,9 @@ fn index(tag: &Value, routes: &[&Route<'_>]) -> String {
 
 /// All about a route, except its example.
 fn section<'a>(operation: Operation<'a>, objects: &mut Objects<'a>) -> String {
-    let (json, method, template) = (operation.json, operation.method(), operation.template);
+    let json = operation.json;
+    let method = operation.method();
+    let template = operation.template;
     let summary = text(&json["summary"]);
     assert!(!summary.is_empty(), "the handler of {} needs a doc comment", operation.id);
     let mut page = format!("\n### {}\n\n`{method} {template}`\n\n{summary}\n", title(operation));
@@ -151,7 +156,7 @@ fn media_types(body: &Value) -> String {
             object if object.contains('[') => format!("{object} as `{media_type}`"),
             _ => format!("`{media_type}`"),
         });
-    Vec::from_iter(described).join(", or ")
+    described.collect::<Vec<_>>().join(", or ")
 }
 
 fn objects_of<'a>(body: &'a Value, objects: &mut Objects<'a>) -> String {
@@ -162,7 +167,7 @@ fn objects_of<'a>(body: &'a Value, objects: &mut Objects<'a>) -> String {
 /// The responses that are no errors.
 fn responses<'a>(operation: Operation<'a>, objects: &mut Objects<'a>) -> String {
     let all = entries(&operation.json["responses"]);
-    let responses = Vec::from_iter(all.filter(|(status, _)| status.starts_with(['2', '3'])));
+    let responses: Vec<_> = all.filter(|(status, _)| status.starts_with(['2', '3'])).collect();
     let mut page = "\n#### Response\n\n| status | meaning |\n|---|---|\n".to_owned();
     for (status, response) in &responses {
         let mut meaning = sentence(response);
@@ -179,7 +184,8 @@ fn responses<'a>(operation: Operation<'a>, objects: &mut Objects<'a>) -> String 
 }
 
 fn errors(operation: Operation<'_>) -> String {
-    let (own, mut groups) = (operation.own_problems(), operation.problem_groups());
+    let own = operation.own_problems();
+    let mut groups = operation.problem_groups();
     let last = groups.pop().unwrap();
     let groups = if groups.is_empty() {
         last.to_owned()

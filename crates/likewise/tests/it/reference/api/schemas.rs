@@ -42,12 +42,12 @@ pub(super) fn type_of(schema: &Value) -> String {
         return format!("[{name}](#{}-object)", anchor(name));
     }
     if schema["oneOf"].is_array() {
-        return Vec::from_iter(alternatives(schema).into_iter().map(type_of)).join(" or ");
+        return alternatives(schema).into_iter().map(type_of).collect::<Vec<_>>().join(" or ");
     }
     let pattern = schema["pattern"].as_str().into_iter();
     let words = pattern.flat_map(|pattern| pattern.trim_matches(['^', '$', '(', ')']).split('|'));
     let values = words.chain(items(&schema["enum"]).map(text));
-    let values = Vec::from_iter(values.map(|value| format!("`{value}`")));
+    let values: Vec<_> = values.map(|value| format!("`{value}`")).collect();
     if !values.is_empty() {
         return values.join(" or ");
     }
@@ -65,8 +65,8 @@ pub(super) fn type_of(schema: &Value) -> String {
 
 /// The table of the fields of an object. The fields that are always there come first.
 fn fields(object: &Value) -> String {
-    let required = Vec::from_iter(items(&object["required"]).map(text));
-    let mut fields = Vec::from_iter(entries(&object["properties"]));
+    let required: Vec<_> = items(&object["required"]).map(text).collect();
+    let mut fields: Vec<_> = entries(&object["properties"]).collect();
     fields
         .sort_by_key(|(name, _)| required.iter().position(|one| one == name).unwrap_or(usize::MAX));
     let mut table = "\n| field | type | meaning |\n|---|---|---|\n".to_owned();

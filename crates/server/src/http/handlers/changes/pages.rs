@@ -89,12 +89,13 @@ pub(crate) async fn read<'a, const N: usize>(
         if !(status.readable && status.writable) {
             return Err(ApiError::NotReady(format!("{}; use another node", status.detail)));
         }
-        let (now, random) = (timestamp::now(), RandomState::new().hash_one(()));
+        let now = timestamp::now();
+        let random = RandomState::new().hash_one(());
         let request = Request { cursor, limit, patience, now, random };
         let page = api.node.read_page(&layout, request, api.cluster.address().is_none()).await;
         let names = layout.shards.names();
-        let mut unavailable =
-            Vec::from_iter(page.unavailable.iter().map(|&shard| names[shard].to_owned()));
+        let mut unavailable: Vec<_> =
+            page.unavailable.iter().map(|&shard| names[shard].to_owned()).collect();
         if !api.node.has_layout(&layout) {
             // Slots have moved during the read, so the page belongs to the old shards. Drop the page, and open the
             // cursor of the request again for the new shards.
@@ -139,7 +140,7 @@ fn cursor(
     after: &str,
     wanted: &[WantedItems],
 ) -> Result<Cursor, ApiError> {
-    let shards = Vec::from_iter(layout.labels.iter().map(String::as_str));
+    let shards: Vec<_> = layout.labels.iter().map(String::as_str).collect();
     let invalid = |problem: &str| ApiError::Cursor(problem.to_owned());
     let cursor = match after {
         "start" => Cursor::start(wanted[0], &shards),

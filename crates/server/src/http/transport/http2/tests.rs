@@ -151,7 +151,8 @@ fn body(received: &[Received], stream: u32) -> String {
 }
 
 async fn receive(mut stream: ReadHalf<DuplexStream>) -> (Vec<Received>, u64) {
-    let (start, mut received) = (Instant::now(), Vec::new());
+    let start = Instant::now();
+    let mut received = Vec::new();
     let mut head = [0; 9];
     while stream.read_exact(&mut head).await.is_ok() {
         let mut payload = vec![0; u32::from_be_bytes([0, head[0], head[1], head[2]]) as usize];
@@ -304,7 +305,7 @@ async fn a_client_that_expects_100_continue_gets_it_when_the_handler_wants_the_b
     let (received, _) = client.closed().await;
     let times_of_heads = |stream| {
         let heads = received.iter().filter(|frame| frame.kind == HEADERS && frame.stream == stream);
-        Vec::from_iter(heads.map(|frame| frame.at))
+        heads.map(|frame| frame.at).collect::<Vec<_>>()
     };
     assert_eq!((times_of_heads(1), times_of_heads(3)), (vec![5, 7], vec![0]));
     assert_eq!(body(&received, 1), "4 in 1");
@@ -352,7 +353,7 @@ async fn late_reads_are_refused_before_writes_and_the_next_connections_are_narro
     unconstrained(client.send(HEADERS, END_HEADERS | END_STREAM, 131, &post)).await;
     let (received, _) = client.closed().await;
     let resets = received.iter().filter(|frame| frame.kind == RST_STREAM);
-    let resets = Vec::from_iter(resets.map(|frame| (frame.stream, frame.payload[3].into())));
+    let resets: Vec<_> = resets.map(|frame| (frame.stream, frame.payload[3].into())).collect();
     assert_eq!(resets, [(129, u32::from(Reason::REFUSED_STREAM))]);
     assert_eq!(body(&received, 131), "short");
     assert_eq!(times(&received, GOAWAY), [0]);
