@@ -17,11 +17,15 @@ pub(super) fn limits(setting: Option<usize>, memory_max: u64, by_files: usize) -
     // A Redis client needs little memory, and an idle one can't give way. So the server measures the memory for further
     // Redis clients, and those may have the files that HTTP can't use.
     let spare_files = by_files.saturating_sub(connections_max);
+    let streaming_connections_max = share_of_streams(connections_max.min(by_files));
+    // Streams of counts leave one connection for each seven that they may hold. Other streams get half of those.
+    let left_by_counts = streaming_connections_max / 7;
     ServeLimits {
         connections_max,
         redis_connections_max: setting
             .unwrap_or_else(|| spare_files.clamp(connections_max, DEFAULT_MAX as usize)),
-        streaming_connections_max: share_of_streams(connections_max.min(by_files)),
+        streaming_connections_max,
+        all_streaming_connections_max: streaming_connections_max + left_by_counts / 2,
         // A few connections of HTTP/2 can carry many streams, so a low limit of connections does not lower this one.
         count_streams_max: share_of_streams(connections_max.max(by_memory)),
         ..ServeLimits::default()
@@ -46,6 +50,14 @@ mod tests {
             let it = limits(setting, mebibytes << 20, by_files);
             let found = [it.connections_max, it.streaming_connections_max, it.count_streams_max];
             assert_eq!(found, expected, "{setting:?}, {mebibytes} MiB, {by_files} files");
+        }
+    }
+
+    #[test]
+    fn other_streams_get_half_of_what_streams_of_counts_leave() {
+        for (setting, expected) in [(1, 1), (80, 75), (10_000, 9_375)] {
+            let found = limits(Some(setting), 120 << 20, 500_000);
+            assert_eq!(found.all_streaming_connections_max, expected);
         }
     }
 

@@ -45,8 +45,10 @@ pub struct ServeLimits {
     pub connections_max: usize,
     /// Open connections of the Redis port while the node has memory to spare. A further one gets an error and is closed.
     pub redis_connections_max: usize,
-    /// Connections that event streams may hold. Any more streams get a 503.
+    /// When event streams hold this many connections, a new stream of counts gets a 503.
     pub streaming_connections_max: usize,
+    /// When event streams hold this many connections, any new stream gets a 503.
+    pub all_streaming_connections_max: usize,
     /// Open streams of counts. Any more get a 503.
     pub count_streams_max: usize,
     /// Requests in flight. Any more get a 503.
@@ -86,6 +88,7 @@ impl Default for ServeLimits {
             connections_max: 10_000,
             redis_connections_max: 10_000,
             streaming_connections_max: 8_750,
+            all_streaming_connections_max: 9_375,
             count_streams_max: 8_750,
             requests_max: 4_096,
             bulk_requests_max: 8,

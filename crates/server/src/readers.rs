@@ -79,11 +79,11 @@ fn is_too_much(bytes: i64, usage: Option<MemoryUsage>, eighths: u64) -> bool {
 /// Checks that the node has room for another stream from this pool.
 pub(crate) fn admit_stream(api: &Api, resource: Resource) -> Result<(), Exceeded> {
     let is_of_counts = resource == Resource::CountStreams;
-    let mut connections_max = api.limits.streaming_connections_max;
-    if !is_of_counts {
-        // Half of the eighth that streams of counts leave.
-        connections_max += connections_max / 14;
-    }
+    let connections_max = if is_of_counts {
+        api.limits.streaming_connections_max
+    } else {
+        api.limits.all_streaming_connections_max
+    };
     let open = open_streams(api) as usize;
     // Many streams can share a connection of HTTP/2, so both numbers only bound the connections that streams hold.
     let other_connections = (api.metrics.connections.get() as usize).saturating_sub(1);

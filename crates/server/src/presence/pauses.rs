@@ -3,6 +3,8 @@
 //! A thread looks at the clock a few times a second. It serves no request, so it is on time even when the node is
 //! overloaded: a long queue is no pause. The thread reads the wall clock, because the monotonic clock of Linux stops while a
 //! machine sleeps. A clock that is set forward therefore looks like a pause too.
+//!
+//! ARCHITECTURE.md compares this thread with the two other mechanisms that notice a frozen process.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
