@@ -15,7 +15,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use tokio::sync::Semaphore;
 
 use crate::budgets::Budgets;
-use crate::bulk_limits::SharedLimits;
+use crate::bulk_limits::BulkLimits;
 use crate::consistency::Consistency;
 use crate::limits::{BACKUPS_MAX, CONSUMERS_MAX, EXPORTS_MAX, ServeLimits, WAITING_CONSUMERS_MAX};
 use crate::metrics::Metrics;
@@ -57,7 +57,7 @@ pub struct Shared {
     pub(crate) metrics: Metrics,
     pub(crate) node_header: HeaderValue,
     pub(crate) bulk_requests: Semaphore,
-    pub(crate) bulk_limits: Mutex<SharedLimits>,
+    pub(crate) bulk_limits: Mutex<BulkLimits>,
     pub(crate) exports: Arc<Semaphore>,
     pub(crate) backups: Arc<Semaphore>,
     /// Limits the threads that merge blocks of backups to one for each core. More would take turns while they hold locks.

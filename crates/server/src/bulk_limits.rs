@@ -12,7 +12,7 @@ use window::Window;
 /// What all bulk requests share at a node whose writes wait for copies. The event loop of such a node merges all writes,
 /// so the requests take turns. At any other node, each request merges on a thread of its own.
 #[derive(Default)]
-pub(crate) struct SharedLimits {
+pub(crate) struct BulkLimits {
     pub(crate) window: Window,
     pub(crate) rests: Rests,
 }

@@ -70,10 +70,12 @@ fn connection_bytes(api: &Api) -> usize {
 
 /// Whether the `bytes` of the readers exceed one eighth of the capacity, while at least `eighths` of the capacity are in use.
 fn is_too_much(bytes: i64, usage: Option<MemoryUsage>, eighths: u64) -> bool {
-    usage.is_some_and(|usage| {
-        let eighth = usage.capacity() / 8;
-        bytes > eighth as i64 && usage.used >= eighths * eighth
-    })
+    usage.is_some_and(|usage| bytes > (usage.capacity() / 8) as i64 && uses_eighths(usage, eighths))
+}
+
+/// Whether at least `eighths` of the capacity are in use.
+fn uses_eighths(usage: MemoryUsage, eighths: u64) -> bool {
+    usage.used >= eighths * (usage.capacity() / 8)
 }
 
 /// Checks that the node has room for another stream from this pool.
@@ -101,8 +103,8 @@ pub(crate) fn admit_stream(api: &Api, resource: Resource) -> Result<(), Exceeded
 
 /// Whether the node takes another Redis client beside the `open` ones.
 pub(crate) fn has_room_for_redis_client(api: &Api, open: usize) -> bool {
-    let is_short = |usage: MemoryUsage| usage.used >= SHORT_EIGHTHS * (usage.capacity() / 8);
-    let has_memory = || api.node.memory().is_none_or(|(_, usage)| !is_short(usage));
+    let has_memory =
+        || api.node.memory().is_none_or(|(_, usage)| !uses_eighths(usage, SHORT_EIGHTHS));
     open < api.limits.connections_max || (open < api.limits.redis_connections_max && has_memory())
 }
 

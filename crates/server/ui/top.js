@@ -25,7 +25,8 @@ export async function top(selection, wanted, downvotesOf) {
   const known = new Map(downvoted.posts.map(({ post, likes }) => [post, likes]));
   /** @type {{ post: string, likes: number }[]} */
   let posts = [];
-  let [cursor, requests] = ["", 0];
+  let cursor = "";
+  let requests = 0;
   do {
     const page = await ask({ limit: known.size ? PAGE : Math.min(wanted + 1, PAGE), cursor });
     for (const { post, likes: sum } of page.posts) {

@@ -279,7 +279,8 @@ def _prefer_original(response: Response, running: list[Attempt], progress: _Prog
 
     Only the node that has made a change can report that change.
     """
-    deadline, is_repetition = progress.request.deadline, progress.is_repetition
+    deadline = progress.request.deadline
+    is_repetition = progress.is_repetition
     if not (running and deadline and is_repetition and is_repetition(response)):
         return response
     # The caller may have a timeout of its own that equals the deadline, so half of the time stays unused.

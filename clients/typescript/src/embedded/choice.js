@@ -5,7 +5,7 @@
 /** @import { Session } from "./session.js" */
 /** @import { Report } from "./tally.js" */
 import { Clicks, RESENDS_MAX } from "./clicks.js";
-import { LikewiseError, segment } from "./connection.js";
+import { LikewiseError, isTemporary, segment } from "./connection.js";
 import { groupOf } from "./kind.js";
 import { retryWhenOnline } from "./offline.js";
 import { Tally } from "./tally.js";
@@ -145,7 +145,7 @@ export class Choice {
     if (this.#saving !== saving) return;
     this.#saving = null;
     this.#wanted = undefined;
-    const mayHaveArrived = error instanceof LikewiseError && error.isTemporary;
+    const mayHaveArrived = isTemporary(error);
     // The stream may have shown the click, although all responses were lost.
     if (error && !(mayHaveArrived && this.#isStored(wanted))) {
       if (mayHaveArrived) this.#unconfirmed = { kind, wanted };

@@ -234,7 +234,8 @@ impl Links {
                 faults.restored(address).await;
             }
             let stream = self.metered(TcpStream::connect(address).await?)?;
-            Ok(handshake::open(stream, &self.secret, &self.hello(), self.versions).await?)
+            let hello = self.shared.hello(&self.secret);
+            Ok(handshake::open(stream, &self.secret, &hello, self.versions).await?)
         };
         let opened =
             timeout(HANDSHAKE_TIMEOUT, opening).await.unwrap_or(Err(OpenError::Timeout))?;
@@ -251,8 +252,8 @@ impl Links {
     async fn accept(self: Arc<Self>, stream: TcpStream, from: SocketAddr, permit: HandshakePermit) {
         let opening = async {
             let stream = self.metered(stream)?;
-            let mut opened =
-                handshake::accept(stream, &self.secret, &self.hello(), self.versions).await?;
+            let hello = self.shared.hello(&self.secret);
+            let mut opened = handshake::accept(stream, &self.secret, &hello, self.versions).await?;
             let (peer, wants_image) = match self.check_hello(&opened.hello) {
                 Err(OpenError::DuplicateId) => {
                     if let Some(frame) = opened.reader.next().await? {
@@ -318,11 +319,6 @@ impl Links {
         direction: Direction,
     ) -> Result<(), LinkError> {
         link::carry(&self.shared, &self.commands, stream, peer, direction).await
-    }
-
-    /// How this node introduces itself.
-    fn hello(&self) -> Vec<u8> {
-        self.shared.hello(&self.secret)
     }
 
     /// Checks how a peer introduces itself, and keeps its metadata. Also returns whether the peer wants an image.

@@ -30,8 +30,8 @@ impl Node {
         // Beside a cause that needs the operator, a percentage would suggest that waiting helps.
         let progress = report.catch_up.filter(|_| matches!(wait, Wait::AnyPeer | Wait::Likes(_)));
         let cause = stall.or(image).unwrap_or_else(|| match progress {
-            Some(progress) => format!("{} ({progress})", self.describe(wait)),
-            None => self.describe(wait),
+            Some(progress) => format!("{} ({progress})", self.describe_wait(wait)),
+            None => self.describe_wait(wait),
         });
         Some(format!("catching up with the cluster: {cause}"))
     }
@@ -42,7 +42,7 @@ impl Node {
         memory::problem(level, usage, self.state())
     }
 
-    pub(super) fn describe(&self, wait: Wait) -> String {
+    pub(super) fn describe_wait(&self, wait: Wait) -> String {
         match wait {
             Wait::AnyPeer => self.describe_search(),
             Wait::Nodes { expected, found } => {

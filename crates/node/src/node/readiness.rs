@@ -267,7 +267,7 @@ impl Node {
         if let Some(wait @ (Wait::Absent(_) | Wait::OldRelease(_))) = now.report.wait()
             && was.wait() != Some(wait)
         {
-            tracing::warn!("{name} is {}: {}", health.name(), self.describe(wait));
+            tracing::warn!("{name} is {}: {}", health.name(), self.describe_wait(wait));
         }
         // The progress is logged only when it reaches another tenth, to keep the log short.
         let tenth = |catch_up: CatchUp| (catch_up.is_copying, catch_up.percent / 10);

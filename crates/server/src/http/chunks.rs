@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use tokio::time::{Instant, sleep_until};
 
 use crate::api::Api;
-use crate::bulk_limits::{Rests, SharedLimits};
+use crate::bulk_limits::{BulkLimits, Rests};
 use crate::http::limits::{
     CHUNK_BYTES_MAX, CHUNK_WRITES_BESIDE_CLICKS, CHUNKS_IN_FLIGHT, WRITES_WITHOUT_REST,
 };
@@ -38,7 +38,7 @@ impl ChunkSize {
 pub(crate) struct Chunks<'a, T> {
     api: &'a Api,
     /// `None` if writes wait for no copies.
-    shared: Option<&'a Mutex<SharedLimits>>,
+    shared: Option<&'a Mutex<BulkLimits>>,
     own_rests: Rests,
     in_flight: VecDeque<Chunk<T>>,
     /// The writes of all chunks so far.

@@ -173,6 +173,5 @@ fn produce(
             writer.push_all(&page).try_for_each(send)?;
         }
     }
-    send(writer.finish(now_millis()))?;
-    Ok(())
+    send(writer.finish(now_millis()))
 }

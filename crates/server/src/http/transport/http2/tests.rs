@@ -353,7 +353,8 @@ async fn late_reads_are_refused_before_writes_and_the_next_connections_are_narro
     unconstrained(client.send(HEADERS, END_HEADERS | END_STREAM, 131, &post)).await;
     let (received, _) = client.closed().await;
     let resets = received.iter().filter(|frame| frame.kind == RST_STREAM);
-    let resets: Vec<_> = resets.map(|frame| (frame.stream, frame.payload[3].into())).collect();
+    let resets: Vec<(_, u32)> =
+        resets.map(|frame| (frame.stream, frame.payload[3].into())).collect();
     assert_eq!(resets, [(129, u32::from(Reason::REFUSED_STREAM))]);
     assert_eq!(body(&received, 131), "short");
     assert_eq!(times(&received, GOAWAY), [0]);
