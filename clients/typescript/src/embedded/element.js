@@ -10,42 +10,15 @@ import { checkPage, followPage, unfollowPage, warnOfOtherLink } from "./page.js"
 import { dependsOnPage, flawOf, postOf } from "./post.js";
 import { joinSubscription, leaveSubscription, onVisitorChange, retryTokens, scheduleSubscriptions } from "./schedule.js";
 import { Session } from "./session.js";
+import { SHARED_STYLE, sheetOf } from "./style.js";
 import { TokenError, UserToken } from "./token.js";
 import { onStorage, visitorEvents } from "./visitor.js";
-
-const SHARED_STYLE = `
-:host { display: inline-flex; flex-wrap: wrap; align-items: center; vertical-align: middle; margin-block: .125em;
-  --_accent: var(--like-color, #e0245e); --_size: var(--like-size, 2.25em);
-  --_tint: color-mix(in srgb, var(--_accent) 14%, transparent) }
-:host([hidden]), [hidden], [part=message]:empty { display: none !important }
-button { all: unset; box-sizing: border-box; cursor: pointer; user-select: none;
-  border: 1px solid var(--like-border, color-mix(in srgb, currentcolor 25%, transparent));
-  border-radius: var(--like-radius, 99em); background: var(--like-background, none) }
-[aria-expanded=true] { background: color-mix(in srgb, currentcolor 10%, transparent) }
-[aria-pressed=true] { border-color: var(--_ring); box-shadow: inset 0 0 0 1px var(--_ring); background: var(--_fill) }
-@media (hover: hover) {
-  button:enabled:hover { background: color-mix(in srgb, currentcolor 10%, transparent) }
-  button[aria-pressed=true]:enabled:hover { background: color-mix(in srgb, var(--_accent) 24%, transparent) }
-}
-svg { fill: none; stroke: currentcolor; stroke-width: 1.75; stroke-linejoin: round; stroke-linecap: round }
-button:focus-visible { outline: 2px solid; outline-offset: 1px }
-button:disabled { opacity: .5; cursor: default }
-[part=count] { font-variant-numeric: tabular-nums }
-[part=count], [part=message] { font-size: .875em }
-[part=message] { padding: .125em .625em; border-radius: .375em; background: color-mix(in srgb, currentcolor 10%, transparent) }
-[role=status] { position: absolute; inline-size: 1px; block-size: 1px; overflow: hidden; clip-path: inset(50%) }
-@media (forced-colors: active) {
-  button { border-color: ButtonText }
-  [aria-pressed=true] { border: 3px solid Highlight }
-}`;
 
 /** A server has no HTMLElement, and must still be able to import the classes. */
 const BaseElement = globalThis.HTMLElement ?? /** @type {typeof HTMLElement} */ (/** @type {unknown} */ (Object));
 
 /** @type {Set<LikeElement>} */
 const connectedElements = new Set();
-/** @type {Map<string, CSSStyleSheet>} */
-const sheets = new Map();
 let defaultBase = "/";
 let hasDefaultBase = false;
 /** @type {Token} */
@@ -486,15 +459,4 @@ function byGroup(kinds) {
  */
 function folderOf(url) {
   return resolveUrl(url)?.href.replace(/\/*$/, "/");
-}
-
-/** @param {string} style */
-function sheetOf(style) {
-  let sheet = sheets.get(style);
-  if (!sheet) {
-    sheet = new CSSStyleSheet();
-    sheet.replaceSync(style);
-    sheets.set(style, sheet);
-  }
-  return sheet;
 }

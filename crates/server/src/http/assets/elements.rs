@@ -55,6 +55,7 @@ modules! {
     "choice.js"
     "subscription.js"
     "schedule.js"
+    "style.js"
     "element.js"
     "button.js"
     "reactions.js"
