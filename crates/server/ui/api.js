@@ -18,7 +18,10 @@ const ATTEMPTS_MAX = 4;
 const BACKOFF_MIN = 1_000;
 const BACKOFF_MAX = 10_000;
 
-/** Reads or writes an entry of the browser's storage. If cookies are forbidden, even reading throws. */
+/**
+ * Reads or writes an entry of the browser's storage. If cookies are forbidden, even reading throws.
+ * @type {(storage: "localStorage" | "sessionStorage", key: string, text?: string | null) => string | null}
+ */
 export function keep(storage, key, text) {
   try {
     if (text === undefined) return globalThis[storage].getItem(key);
@@ -30,6 +33,7 @@ export function keep(storage, key, text) {
   return null;
 }
 
+/** @type {string | null} */
 let current = null;
 
 /** The token of this tab, or null. */
@@ -37,23 +41,36 @@ export function token() {
   return keep("sessionStorage", TOKEN) ?? current;
 }
 
-/** Keeps a token until the tab is closed; an empty one removes it. */
+/**
+ * Keeps a token until the tab is closed; an empty one removes it.
+ * @param {string} text
+ */
 export function setToken(text) {
   current = text || null;
   keep("sessionStorage", TOKEN, current);
 }
 
-/** An id as a path segment. */
+/** Whether the node has refused a request for lack of a token or a permission. @param {{ status: number }} error */
+export const isDenied = ({ status }) => status === 401 || status === 403;
+
+/**
+ * An id as a path segment.
+ * @param {string} id
+ */
 export function segment(id) {
   return encodeURIComponent(id);
 }
 
 class NodeConnection extends Connection {
+  /** @type {(failures: number, error?: LikewiseError) => number} */
   backoff(failures, error) {
     return super.backoff(failures, error, BACKOFF_MIN, BACKOFF_MAX);
   }
 
-  /** The client reads only problems that have a type, and those of the playground have none. */
+  /**
+   * The client reads only problems that have a type, and those of the playground have none.
+   * @param {Response} response
+   */
   async errorOf(response) {
     const problem = await response.clone().json().catch(() => null);
     const error = await super.errorOf(response);
@@ -64,7 +81,10 @@ class NodeConnection extends Connection {
 
 export const node = new NodeConnection([base.href], { token, timeout: TIMEOUT, attempts: ATTEMPTS_MAX });
 
-/** Sends a request once, and returns the text of the answer. Throws an error with the status 0 if there is no answer. */
+/**
+ * Sends a request once, and returns the text of the answer. Throws an error with the status 0 if there is no answer.
+ * @type {(method: string, path: string, body?: object) => Promise<string>}
+ */
 async function request(method, path, body) {
   const signal = AbortSignal.timeout(TIMEOUT);
   try {
@@ -76,15 +96,20 @@ async function request(method, path, body) {
   }
 }
 
+/** @param {string} method @param {string} path @param {object} [body] */
 async function json(method, path, body) {
   const text = await request(method, path, body);
   return text ? JSON.parse(text) : null;
 }
 
+/** @param {string} path */
 export const get = (path) => json("GET", path);
+/** @param {string} path */
 export const put = (path) => json("PUT", path);
+/** @param {string} path */
 export const del = (path) => json("DELETE", path);
+/** @param {string} path @param {object} [body] */
 export const post = (path, body) => json("POST", path, body);
 
-/** GET of an answer that is not JSON. */
+/** GET of an answer that is not JSON. @param {string} path */
 export const text = (path) => request("GET", path);

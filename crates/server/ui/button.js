@@ -1,6 +1,6 @@
 // The page that shows the like button: live examples, the events, and the code to copy.
 
-import { token } from "./api.js";
+import { isDenied, token } from "./api.js";
 import { connection } from "./connection.js";
 import { byId, copy, h, say } from "./dom.js";
 import { LikeButton } from "../like-button.js";
@@ -15,7 +15,7 @@ LikeButton.token = token;
 const connected = connection({ badge: h("span"), place: byId("notices"), retry: () => location.reload() });
 document.addEventListener("like-error", (event) => {
   const { status, message } = /** @type {CustomEvent} */ (event).detail;
-  if (![401, 403].includes(status)) return;
+  if (!isDenied({ status })) return;
   connected.lost({ status, message });
   // The examples and the code to copy are of use without a token too.
   document.body.classList.remove("locked");

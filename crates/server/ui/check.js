@@ -1,6 +1,6 @@
 // The panel "Setup": the result of `likewise check`, and a link to the panel beside the verdict.
 
-import { get } from "./api.js";
+import { get, isDenied } from "./api.js";
 import { find, h, say } from "./dom.js";
 import { counted, sentence } from "./format.js";
 import { poll } from "./poll.js";
@@ -54,10 +54,9 @@ function show(report, note) {
 export function watchSetup() {
   const polling = poll(async () => show(await get("v1/cluster/check"), "The same as “likewise check”"), {
     interval: INTERVAL,
-    onLost({ status, message }) {
-      const isDenied = status === 401 || status === 403;
-      show({ questions: [], findings: [], unknown: [] }, isDenied ? "This panel needs a token with the permission “admin”." : sentence(message));
-      if (isDenied) polling.stop();
+    onLost(error) {
+      show({ questions: [], findings: [], unknown: [] }, isDenied(error) ? "This panel needs a token with the permission “admin”." : sentence(error.message));
+      if (isDenied(error)) polling.stop();
     },
   });
 }

@@ -1,8 +1,10 @@
 // The state of the connection to the node, on every page: live, lost since some time, or waiting for a token.
 
-import { setToken, token } from "./api.js";
+import { isDenied, setToken, token } from "./api.js";
 import { byId, find, h, mark, say } from "./dom.js";
 import { age, sentence } from "./format.js";
+
+/** @typedef {{ status: number, message: string, isTemporary?: boolean }} Failure */
 
 /** Says so if the likes are those of `likewise demo --sample`, which gives its cluster this name. @param {{ cluster: string }} view */
 export function labelSample({ cluster }) {
@@ -21,11 +23,12 @@ function reloadWith(text) {
  * the user wants to try again at once.
  * Returns `{live(), lost(problem, milliseconds)}`, where `milliseconds` is the time until the
  * next attempt.
+ * @param {{ badge: HTMLElement, place: Element, retry: () => void }} page
  */
 export function connection({ badge, place, retry }) {
   let updated = Date.now();
   let next = 0;
-  /** @type {import("./client.js").LikewiseError | null} */
+  /** @type {Failure | null} */
   let problem = null;
   let countdown = 0;
 
@@ -55,6 +58,7 @@ export function connection({ badge, place, retry }) {
   place.append(notice, status, form);
   if (token()) find("theme").before(h("button", { type: "button", id: "log-out", text: "Log out", onclick: () => reloadWith("") }));
 
+  /** @param {Event} event */
   function submit(event) {
     event.preventDefault();
     reloadWith(field.value.trim());
@@ -69,6 +73,7 @@ export function connection({ badge, place, retry }) {
     say(words, `${sentence(problem.message)} The data below is ${age((Date.now() - updated) / 1000)} old. ${when}`);
   }
 
+  /** @type {(state: string, text: string) => void} */
   function show(state, text) {
     mark(badge, { "data-state": state, class: `badge ${state === "live" ? "good" : "bad"}` });
     say(badge, text);
@@ -87,6 +92,7 @@ export function connection({ badge, place, retry }) {
       document.body.classList.remove("locked");
       show("live", "live");
     },
+    /** @param {Failure} reason */
     lost(reason, milliseconds = 0) {
       next = Date.now() + milliseconds;
       if (!problem) {
@@ -94,7 +100,7 @@ export function connection({ badge, place, retry }) {
         countdown = setInterval(draw, 1000);
       }
       problem = reason;
-      const needsToken = [401, 403].includes(reason.status);
+      const needsToken = isDenied(reason);
       if (needsToken && form.hidden) {
         form.hidden = false;
         if (token()) field.setAttribute("aria-invalid", "true");

@@ -1,6 +1,6 @@
 // The dashboard: the likes of all posts, and the cluster as the node that serves this page sees it.
 
-import { base, get, text } from "./api.js";
+import { base, get, isDenied, text } from "./api.js";
 import { watchSetup } from "./check.js";
 import { connection, labelSample } from "./connection.js";
 import { byId, copy, find, h, list, mark, say } from "./dom.js";
@@ -11,6 +11,24 @@ import { overview } from "./overview.js";
 import { poll } from "./poll.js";
 import { open } from "./stream.js";
 import { tiles } from "./tiles.js";
+
+/** @typedef {import("./member.js").Member} Member */
+/** @typedef {{ name: string, reachable: boolean }} Shard */
+
+/**
+ * @typedef {object} Cluster the response of /v1/cluster
+ * @property {string} cluster
+ * @property {string} node
+ * @property {string} digest
+ * @property {keyof typeof KINDS} sync
+ * @property {string} verdict
+ * @property {Member[]} members
+ * @property {Shard[]} [shards]
+ * @property {{ min: number, zones: number, warnings: string[] }} copies
+ * @property {string[]} [warnings]
+ * @property {{ state: string }[]} voters
+ * @property {number | null} majority
+ */
 
 /** Milliseconds between two requests for the cluster. */
 const INTERVAL = 2_000;
@@ -33,11 +51,16 @@ const connected = connection({
 let shown = { sync: "", kind: "", at: 0 };
 let node = "";
 
+/** @type {Record<string, string>} */
 const MARKS = { good: "✓", warn: "≠", bad: "!", "": "…" };
 
-/** Whether fewer voters are online than a request with a stronger consistency needs. */
-const lacksMajority = ({ voters, majority }) => voters.length > 0 && voters.filter(({ state }) => state === "active").length < majority;
+/**
+ * Whether fewer voters are online than a request with a stronger consistency needs.
+ * @param {Cluster} cluster
+ */
+const lacksMajority = ({ voters, majority }) => voters.length > 0 && voters.filter(({ state }) => state === "active").length < (majority ?? 0);
 
+/** @param {Cluster} cluster */
 function showVerdict(cluster) {
   const { node: name, sync, verdict, members } = cluster;
   const kind = sync !== "unreachable" && (members.some(isSick) || lacksMajority(cluster)) ? "warn" : KINDS[sync];
@@ -54,6 +77,7 @@ function arrange(health) {
   byId(health === "sick" ? "selection" : "shards").before(byId("members"));
 }
 
+/** @type {(sync: string, sentence: string, kind?: string) => void} */
 function showSentence(sync, sentence, kind = "") {
   shown = { sync, kind, at: Date.now() };
   const place = find("verdict");
@@ -63,6 +87,7 @@ function showSentence(sync, sentence, kind = "") {
   document.title = `${MARKS[kind]} ${node || "Dashboard"} · Likewise`;
 }
 
+/** @param {Cluster} cluster */
 function showFacts(cluster) {
   const facts = [`Seen from ${cluster.node}`];
   say(byId("digest"), cluster.digest);
@@ -77,6 +102,7 @@ function showFacts(cluster) {
   say(byId("version"), `Likewise ${cluster.members[0].version ?? ""}`);
 }
 
+/** @type {(cluster: Cluster, isFull: boolean, isOverloaded: boolean) => void} */
 function showWarnings({ copies, warnings: ofSettings = [] }, isFull, isOverloaded) {
   const ofMemory = isFull ? ["The memory of this node is full, so it refuses new likes."] : [];
   const ofLoad = isOverloaded ? ["This node is overloaded, so some clients can’t connect. Add CPU, or a shard of three nodes."] : [];
@@ -89,7 +115,8 @@ function showWarnings({ copies, warnings: ofSettings = [] }, isFull, isOverloade
 const STATES = { alive: "good", suspect: "warn", down: "bad", left: "" };
 
 function row() {
-  const cell = (label, cls = "") => h("td", { "data-label": label, class: cls });
+  /** @param {string} label */
+  const cell = (label, classes = "") => h("td", { "data-label": label, class: classes });
   return h("tr", {},
     h("th", { scope: "row" }, h("span", { class: "who" }), h("span", { class: "where mono" }), h("span", { class: "where" })),
     cell("State", "state"),
@@ -99,6 +126,7 @@ function row() {
     cell("Uptime", "number"));
 }
 
+/** @type {(element: Element, member: Member) => void} */
 function fillRow(element, member) {
   mark(element, { "data-member": nameOf(member), "data-state": member.state });
   const [name, state, replication, lagCell, version, uptime] = element.children;
@@ -115,26 +143,30 @@ function fillRow(element, member) {
   say(uptime, member.uptime_s === null ? "–" : age(member.uptime_s));
 }
 
+/** @type {(cell: Element, kind: string, words: string) => void} */
 function badge(cell, kind, words) {
   if (!cell.firstChild) cell.append(h("span"));
-  mark(cell.firstChild, { class: `badge ${kind}` });
-  say(cell.firstChild, words);
+  mark(cell.children[0], { class: `badge ${kind}` });
+  say(cell.children[0], words);
 }
 
 /** The row above the members of a shard. */
 const heading = () => h("tr", { class: "shard" },
   h("th", { scope: "colgroup", colspan: 6 }, h("span"), " ", h("span", { class: "badge bad", text: "can’t be reached" })));
 
+/** @type {(element: Element, shard: Shard) => void} */
 function fillHeading(element, { name, reachable }) {
   mark(element, { "data-shard": name });
-  const [words, problem] = element.firstChild.children;
+  const [words, problem] = element.children[0].children;
   say(words, `Shard ${name}`);
   problem.toggleAttribute("hidden", reachable);
 }
 
+/** @param {Cluster} cluster */
 function showMembers({ members, shards }) {
   // The shard of a member is unknown until there has been a link to it.
-  const headingOf = (shard) => shards.find(({ name }) => name === shard) ?? { name: "unknown", reachable: true };
+  /** @param {string} [shard] */
+  const headingOf = (shard) => shards?.find(({ name }) => name === shard) ?? { name: "unknown", reachable: true };
   const rows = members.flatMap((member, index) =>
     (member.shard === members[index - 1]?.shard ? [member] : [headingOf(member.shard), member]));
   list(find("members").querySelector("tbody"), rows, {
@@ -153,12 +185,16 @@ function showMembers({ members, shards }) {
 /** @type {HTMLSelectElement} */
 const nodes = byId("switch");
 
-/** The address of the dashboard of another member. A node that listens on all addresses names none. */
+/**
+ * The address of the dashboard of another member. A node that listens on all addresses names none.
+ * @param {{ http: string, address: string }} member
+ */
 function dashboardOf({ http, address }) {
   const host = /^(0\.0\.0\.0|\[::\]):/.test(http) ? `${address.replace(/:\d+$/, "")}:${http.split(":").at(-1)}` : http;
   return new URL(`//${host}/ui/`, location.href).href;
 }
 
+/** @param {Cluster} cluster */
 function showNodes({ members }) {
   const reachable = members.filter(({ self, http, state }) => self || (http && state === "alive"));
   list(nodes, reachable, {
@@ -181,6 +217,7 @@ byId("copy").addEventListener("click", async ({ target }) => {
 
 /* Events. */
 
+/** @type {Record<string, [look: string, words: string]>} */
 const EVENTS = {
   joined: ["good", "joined"],
   introduced: ["good", "connected"],
@@ -195,6 +232,7 @@ const EVENTS = {
 
 let isFirst = true;
 
+/** @type {(at: string, kind: string, words: string) => void} */
 function addEvent(at, kind, words) {
   const place = find("events");
   place.prepend(h("li", {},
@@ -203,13 +241,16 @@ function addEvent(at, kind, words) {
   while (place.children.length > EVENTS_MAX) place.lastChild?.remove();
 }
 
-/** Starts the event stream and the list of posts after the first answer, which shows whether a token is needed. */
+/**
+ * Starts the event stream and the list of posts after the first answer, which shows whether a token is needed.
+ * @param {Cluster} cluster
+ */
 function begin({ members }) {
   if (!isFirst) return;
   isFirst = false;
   // The stream has no past events: the current states of the members stand in for them.
   const words = { alive: "is alive", suspect: EVENTS.suspected[1], down: EVENTS.down[1], left: EVENTS.left[1] };
-  const known = members.toSorted((a, b) => a.since.localeCompare(b.since));
+  const known = [...members].sort((a, b) => a.since.localeCompare(b.since));
   for (const member of known) {
     addEvent(member.since, STATES[member.state] ?? "", `${nameOf(member)} ${member.self ? "started" : words[member.state]}`);
   }
@@ -261,7 +302,7 @@ const polling = poll(
     onLost(error, milliseconds) {
       if (shown.sync) showSentence("unknown", "Can’t reach this node. Cluster status unknown.");
       connected.lost(error, milliseconds);
-      if ([401, 403].includes(error.status)) polling.stop();
+      if (isDenied(error)) polling.stop();
     },
   },
 );

@@ -129,7 +129,7 @@ export function likes({ type, selector, request }) {
     byId("more").hidden = !hasMore || limit >= LIKES_MAX;
     const isPart = shown.size > 0 && all !== null && all + downvotes > shown.size;
     const listed = `${isNewest ? "Newest" : "Oldest"} ${count(shown.size)}`;
-    const part = isPart ? `${listed} of ${counted(all, nounOf(selector()))}${andDownvotes(downvotes)}` : "";
+    const part = isPart ? `${listed} of ${counted(all ?? 0, nounOf(selector()))}${andDownvotes(downvotes)}` : "";
     say(byId("likes-note"), refusal || part);
   }
 

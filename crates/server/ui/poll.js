@@ -55,7 +55,10 @@ export function poll(request, { interval, onLive = () => {}, onLost = () => {} }
   };
 }
 
-/** Wraps an expensive request for `poll`, so that it takes about 5% of the node's time, unless the page would get too old. */
+/**
+ * Wraps an expensive request for `poll`, so that it takes about 5% of the node's time, unless the page would get too old.
+ * @param {() => Promise<unknown>} request
+ */
 export const sparing = (request) => async () => {
   const began = performance.now();
   await request();

@@ -76,6 +76,7 @@ function scheduleCounts() {
 const likers = likes({
   type: "user",
   selector: menu.value,
+  /** @param {object} parameters */
   request: (parameters) => get(`${path}/likes${query({ ...parameters, consistency: "local" })}`),
 });
 const period = periodRemoval({ post, selector: menu.value, onRemoved: reloadPlot });
@@ -147,7 +148,7 @@ async function begin() {
   // Changes name users, as the list does.
   stream = open(`${path}/events${query({ kind: "*", changes: mayList })}`, {
     onEvent,
-    onState: (state, problem) => (state === "live" ? connected.live() : connected.lost(problem, 1_000)),
+    onState: (state, problem) => (state === "lost" && problem ? connected.lost(problem, 1_000) : connected.live()),
   });
   refreshing = poll(sparing(refresh), {
     interval: REFRESH_INTERVAL,

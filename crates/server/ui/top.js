@@ -21,6 +21,7 @@ const REQUESTS_MAX = 50;
  */
 export async function top(selection, wanted, downvotesOf) {
   const ask = (/** @type {object} */ more) => get(`v1/top${query({ ...selection, ...more })}`);
+  /** @type {{ posts: { post: string, likes: number }[], next?: string }} */
   const downvoted = leavesOut(selection.kind, DOWNVOTE) ? await ask({ kind: DOWNVOTE, limit: DOWNVOTED_MAX }) : { posts: [] };
   const known = new Map(downvoted.posts.map(({ post, likes }) => [post, likes]));
   /** @type {{ post: string, likes: number }[]} */

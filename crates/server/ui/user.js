@@ -26,6 +26,7 @@ field.value = prefix;
 const liked = likes({
   type: "post",
   selector: menu.value,
+  /** @param {object} parameters */
   async request(parameters) {
     const page = await get(`${path}/likes${query({ ...parameters, prefix })}`);
     menu.offer(page.likes.flatMap(({ kind }) => kind ?? []));
