@@ -310,6 +310,49 @@ test("a subclass with a field `disabled` keeps the attribute, and its script can
   await eventually(async () => equal((await likes.count("p")).likes, 1));
 });
 
+for (const initial of [true, false]) {
+  test(`a subclass can set \`disabled\` to ${initial} in its constructor, and the attribute of the page stays`, async (t) => {
+    const page = await (await start(t, '<own-button post="p" disabled></own-button>')).visit();
+    const states = await page.evaluate(async (initial) => {
+      const Base = (await customElements.whenDefined("like-button")) as typeof LikeButton;
+      customElements.define("own-button", class extends Base {
+        constructor() {
+          super();
+          this.disabled = initial;
+        }
+      });
+      const button = document.createElement("own-button") as LikeButton;
+      const { disabled } = button;
+      button.setAttribute("post", "p");
+      document.body.append(button);
+      return [disabled, button.hasAttribute("disabled")];
+    }, initial);
+    deepEqual(states, [initial, initial]);
+    equal(await page.getByRole("button").first().isDisabled(), true);
+    equal(await page.getByRole("button").last().isDisabled(), initial);
+  });
+}
+
+test("a subclass can copy the attribute `disabled` to the property", async (t) => {
+  const page = await (await start(t, '<own-button post="p"></own-button>')).visit();
+  const changes = await page.evaluate(async () => {
+    let changes = 0;
+    const Base = (await customElements.whenDefined("like-button")) as typeof LikeButton;
+    customElements.define("own-button", class extends Base {
+      override attributeChangedCallback(name: string, before: string | null, after: string | null) {
+        super.attributeChangedCallback(name, before, after);
+        if (name !== "disabled") return;
+        changes++;
+        this.disabled = after !== null;
+      }
+    });
+    document.querySelector("own-button")?.setAttribute("disabled", "");
+    return changes;
+  });
+  equal(changes, 1);
+  equal(await page.getByRole("button").isDisabled(), true);
+});
+
 for (const hasTouch of [true, false]) {
   test(`the buttons have ${hasTouch ? "no hover style on a touch screen" : "a hover style under a mouse"}`, async (t) => {
     const { visit } = await start(t, `<like-button post="p" user="ann"></like-button>${VOTES}`);

@@ -76,6 +76,12 @@ export class LikeElement extends BaseElement {
   #keptCounts = new Map();
   /** Whether the attribute `count` was set for an earlier post. */
   #isCountOutdated = false;
+  #wasConnected = false;
+  /**
+   * A value of `disabled` that is not in the attribute yet.
+   * @type {boolean | null}
+   */
+  #pendingDisabled = null;
   #status = make("span", { role: "status" });
   #message = make("span", { part: "message", role: "alert" });
   /**
@@ -107,16 +113,23 @@ export class LikeElement extends BaseElement {
     retryTokens();
   }
 
-  /** Whether the element ignores clicks. This property reflects the attribute `disabled`. */
+  /** Whether the element ignores clicks. An assignment changes the attribute `disabled` once the element has been added to a page. */
   get disabled() {
-    return isSwitchedOn(this, "disabled");
+    return this.#pendingDisabled ?? isSwitchedOn(this, "disabled");
   }
   set disabled(isDisabled) {
-    if (isDisabled) this.setAttribute("disabled", "");
-    else this.removeAttribute("disabled");
+    // The caller may be the constructor of a subclass, and browsers forbid a constructor to add attributes.
+    if (!this.#wasConnected) this.#pendingDisabled = Boolean(isDisabled);
+    else if (!isDisabled) this.removeAttribute("disabled");
+    // A subclass may assign the property whenever the attribute is set, which must not set the attribute again.
+    else if (!isSwitchedOn(this, "disabled")) this.setAttribute("disabled", "");
   }
 
   connectedCallback() {
+    const pending = this.#pendingDisabled;
+    this.#pendingDisabled = null;
+    this.#wasConnected = true;
+    if (pending !== null) this.disabled = pending;
     // A value that the page has assigned before this script has loaded would hide the setter.
     if (Object.hasOwn(this, "disabled")) {
       const { disabled } = this;
@@ -147,6 +160,7 @@ export class LikeElement extends BaseElement {
       if (before !== after) UserToken.forget(before);
       retryTokens();
     }
+    if (name === "disabled") this.#pendingDisabled = null;
     if (name === "count") this.#isCountOutdated = false;
     if (connectedElements.has(this)) this.#attach();
   }
