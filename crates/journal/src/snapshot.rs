@@ -32,7 +32,7 @@ const SNAPSHOT: FileKind = FileKind {
     magic: *b"LIKESNAP",
     version: 5,
     remedy: "a node starts without its newest snapshot if the older files are complete; \
-             if it does not, move this folder away and keep it; \
+             if it does not, move this folder away and keep it, because it may have the only copy of some likes; \
              then start with an empty data folder and let the peers fill it; without peers, first make a backup of \
              this folder with `likewise data salvage FOLDER FILE`, and run `likewise restore FILE` afterwards",
 };

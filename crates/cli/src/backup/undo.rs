@@ -70,7 +70,7 @@ pub(crate) fn run(command: &UndoCommand) -> Result<(), ClientError> {
     }
     period.for_each_entry(|moment, entry, value| evidence.add(moment, entry, value))?;
     let present = progress(None).wrap_read(client.temporary_backup()?);
-    for_each_entry(&format!("the backup from {}", client.url()), present, |entry, value| {
+    for_each_entry(&format!("from {}", client.url()), present, |entry, value| {
         evidence.add(period.present(), entry, value)
     })?;
 

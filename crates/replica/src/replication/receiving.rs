@@ -275,7 +275,7 @@ impl Replication {
     /// Whether entries of other nodes can be merged: the memory and the disk have room, and the next batch is not full.
     pub(crate) fn takes_entries(&self) -> bool {
         self.commit.is_writable()
-            && self.peers.readiness.memory() < Memory::Critical
+            && self.peers.readiness.memory().has_reserve()
             && self.commit.bytes() <= self.bounds().batch_bytes
     }
 }
