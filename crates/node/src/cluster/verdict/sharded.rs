@@ -3,7 +3,7 @@
 
 use likewise_replica::cluster::health::Health;
 
-use super::{Groups, MemberView, SyncState, Verdict, listed, name, sick};
+use super::{Groups, MemberView, SyncState, Verdict, listed, name, health_sentences};
 use crate::cluster::ShardView;
 
 /// The verdict on these members, of which the first one is this node, and on all shards.
@@ -24,7 +24,7 @@ pub(super) fn verdict(members: &[MemberView], shards: &[ShardView]) -> Verdict {
     }
     let mut sentences: Vec<String> = posts_out_of_reach(&lost).into_iter().collect();
     if me.health == Some(Health::Behind) {
-        sentences.extend(sick(&[me]));
+        sentences.extend(health_sentences(&[me]));
     } else if me.sync == Some(SyncState::CatchingUp) {
         sentences.push(format!("{} is catching up with shard {own}.", name(me)));
     } else {
