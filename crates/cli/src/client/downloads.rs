@@ -9,7 +9,9 @@ use likewise_api::headers::{STALE, TEMPORARY};
 use ureq::http::{HeaderMap, Response};
 use ureq::{Body, BodyReader};
 
-use super::{ANSWER_TIMEOUT, Client, NO_USER, accepted, encoded, header_text, unreachable};
+use super::{
+    ANSWER_TIMEOUT, Client, NO_MAJORITY, NO_USER, accepted, encoded, header_text, unreachable,
+};
 use crate::error::ClientError;
 use crate::output::note;
 
@@ -111,11 +113,23 @@ impl Client {
 
     /// Why the node may have missed a deletion or a like, if the node knows that it is not current.
     pub(crate) fn why_stale(&self) -> Result<Option<String>, ClientError> {
-        // All shards take part in a read about any user. The first request waits for a node that is starting or busy.
-        let path = format!("/v1/users/{NO_USER}");
-        self.get(&path)?;
-        let fetched = self.fetch(&path, Duration::ZERO)?;
-        Ok(fetched.is_stale().then(|| may_be_old(&fetched.url)))
+        let first = self.ask_patiently(NO_MAJORITY, |url| self.probe(url))?;
+        Ok(self.cause_if_stale(first))
+    }
+
+    /// Like [`Self::why_stale`], for a mere warning, which must neither delay a command nor make the command fail.
+    pub(crate) fn why_stale_if_known(&self) -> Option<String> {
+        self.cause_if_stale(self.ask_in_turn(|url| self.probe(url)).ok()?)
+    }
+
+    /// Sends a read in which all shards take part, as they do in a read about any user.
+    fn probe(&self, url: &str) -> Result<Response<Body>, ClientError> {
+        accepted(url, self.reading(url, &format!("/v1/users/{NO_USER}")).call())
+    }
+
+    fn cause_if_stale(&self, first: Response<Body>) -> Option<String> {
+        let response = self.prefer_current(first, Response::headers, |url| self.probe(url));
+        response.headers().contains_key(STALE).then(|| may_be_old(self.url()))
     }
 
     /// GET of a long answer, which is read as it arrives. It does not wait for a node that is not ready: such a node may give

@@ -253,3 +253,18 @@ fn a_post_that_was_deleted_before_the_oldest_backup_stays_deleted() {
         assert_eq!(run(url, &["like", post, "bob"]).code, Some(code));
     }
 }
+
+#[test]
+fn a_restore_anew_and_a_merge_wait_for_a_rate_limit() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("likes.backup");
+    let file = file.to_str().unwrap();
+    let node = Node::start("unused".as_ref(), &["--in-memory", "--rate-limit", "1"]);
+    let url = &node.url;
+    output(url, &["like", "p", "ann"]);
+    output(url, &["backup", file]);
+    output(url, &["delete", "p"]);
+    output(url, &["restore", file, "--anew", "--post", "p"]);
+    output(url, &["merge", "post", "p", "q"]);
+    assert_eq!(output(url, &["users", "q"]), "ann\n");
+}

@@ -3,7 +3,7 @@
 
 use likewise_replica::cluster::health::Health;
 
-use super::{Groups, MemberView, SyncState, Verdict, listed, name, health_sentences};
+use super::{Groups, MemberView, SyncState, Verdict, health_sentences, listed, name};
 use crate::cluster::ShardView;
 
 /// The verdict on these members, of which the first one is this node, and on all shards.
