@@ -134,6 +134,11 @@ impl PendingCopies {
         }
     }
 
+    /// Makes each waiting request check its outcomes before it is answered, as it does after a report.
+    pub(super) fn mark_all_as_reported(&mut self) {
+        self.add_report(self.first_piece..self.end(), Delta::default());
+    }
+
     /// Whether a report may concern the clicks of the oldest request.
     pub(super) fn is_first_reported(&self) -> bool {
         let first = self.first().filter(|first| first.first_run.is_some());

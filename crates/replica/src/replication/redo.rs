@@ -107,6 +107,10 @@ impl Replication {
         if again.is_empty() {
             return self.answer(origin, Answer::written(outcomes));
         }
+        if redone.iter().any(|(_, rerun)| matches!(rerun, Rerun::Lift(_))) {
+            // A repeat of the vote may be waiting with the old version, and no peer has a reason to report on that repeat.
+            self.pending_copies.mark_all_as_reported();
+        }
         let (mut merged, _) = self.merge_writes(&again);
         for ((position, rerun), second) in redone.into_iter().zip(merged.outcomes) {
             match (rerun, &mut outcomes[position], second) {

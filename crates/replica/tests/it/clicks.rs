@@ -119,6 +119,14 @@ fn a_vote_gets_a_greater_version_than_the_vote_that_its_node_has_missed() {
 }
 
 #[test]
+fn both_clicks_of_a_double_click_are_answered_with_the_lifted_version() {
+    let mut cluster = after_missed(DOWNVOTED);
+    let requests = [(); 2].map(|()| cluster.write_all(LAGGING, click("vote:up", Likes)));
+    let outcomes = requests.map(|request| summary(outcome(&mut cluster, LAGGING, request)));
+    assert_eq!(outcomes, [(3, true, 1), (3, false, 1)]);
+}
+
+#[test]
 fn an_unconfirmed_vote_does_not_undo_the_unlike_that_follows_its_retry() {
     let mut cluster = after_missed(DOWNVOTED);
     cluster.write_all(AHEAD, click("vote:up", Likes));
