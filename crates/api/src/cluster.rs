@@ -13,7 +13,8 @@ pub struct ClusterAnswer<'a> {
     pub node: String,
     /// The id of this node, which belongs to its data folder.
     pub id: String,
-    /// Two nodes of a cluster have the same digest exactly if they have the same likes, at any times.
+    /// Two nodes of a cluster have the same digest exactly if they have the same likes. The digest ignores when each like
+    /// was given.
     pub digest: String,
     /// Whether all live members are known to have the same likes as this node. Under constant load it is often false.
     /// With shards, only the members of the same shard count.
@@ -64,7 +65,8 @@ pub struct CopiesAnswer {
     /// The `min-copies` of this node: so many zones must have a write on disk before the node acknowledges the write.
     pub min: usize,
     /// The zones that can store a write of this node now, its own included. Only nodes of its shard count, and only if
-    /// they sync each write, are linked, have caught up and have room.
+    /// they sync each write, are linked, have caught up and have room. So a single node with `--in-memory` reports 0.
+    /// If `min` is 1, such a node still accepts writes.
     pub zones: usize,
     /// By how many `zones` exceeds `min`. If this is 0 and `min` is above 1, the loss of one more zone stops writes, or
     /// they have stopped already.

@@ -43,17 +43,17 @@ pub struct ShardNode {
     pub name: String,
     /// The slots that its shard owns and that it serves.
     pub held: usize,
-    /// Those that it does not serve yet.
+    /// The slots that the node's shard owns, and that the node does not serve yet.
     pub incoming: usize,
     /// The slots of other shards that it still serves.
     pub outgoing: usize,
-    /// Those that it has handed over, and not dropped yet.
+    /// The slots that the node has handed over, and not dropped yet.
     pub orphaned: usize,
     /// Its likes and unlikes.
     pub entries: u64,
-    /// The memory that it uses. Null if it can't measure that.
+    /// The memory that the node uses. Null if the node can't measure that.
     pub memory_bytes: Option<u64>,
-    /// An estimate of that when the move is over.
+    /// An estimate of the memory that the node will use when the move is over.
     pub memory_after_bytes: Option<u64>,
     /// The memory at which it refuses new likes. Null without a limit.
     pub memory_full_bytes: Option<u64>,

@@ -73,7 +73,7 @@ pub enum Command {
     Export(ExportArgs),
     /// Save all likes to a compact file with checksums; --follow also saves later changes
     Backup(BackupArgs),
-    /// Merge a backup into a cluster; it never undoes newer changes and is safe to repeat
+    /// Merge a backup into a cluster; each like keeps its higher version, so it is safe to repeat
     Restore(RestoreArgs),
     /// Undo a wrong import, deletions or unlikes with a continuous backup, and keep later clicks
     #[command(subcommand)]

@@ -38,8 +38,10 @@ mod visitor;
 const ANEW: Parameter = query(
     "anew",
     Form::Pattern("^(all|post|user)$"),
-    "Gives likes again that a clear or a deletion has removed. With `all`, each `seen` counts from the last one. With `post` or \
-     `user`, `seen` is the version that the like had, and only the clears and deletions of that side are overruled",
+    "Brings back likes that a clear or a deletion has removed. Reopen a deleted post or an erased user first. `all` is for \
+     imports: it overrules all removals, and `seen` starts at 0 again after the latest removal. `post` and `user` are for \
+     restores: `seen` is the like's version in the backup. `post` overrules only the clears and deletions of the post, \
+     and `user` only those of the user",
 );
 
 parameters!(ToWrite: ANEW);

@@ -47,7 +47,8 @@ pub(crate) struct EventData {
 ///
 /// The events are `joined`, `introduced` (the first link revealed the member's name), `suspected`,
 /// `recovered`, `down`, `left`, `restarted`, `renewed` and `forgotten`. A client that reads too
-/// slowly gets `missed` with the number of events it missed. The stream ends when its token is revoked.
+/// slowly gets `missed` with the number of events it missed. Unlike the streams of likes and counts, this stream ends when
+/// its token is revoked.
 #[utoipa::path(
     get, path = "/v1/cluster/events", operation_id = "streamCluster", tag = "operation",
     responses((status = 200, description = "Server-Sent Events", body = EventData, content_type = "text/event-stream")),

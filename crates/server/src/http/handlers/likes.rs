@@ -52,7 +52,7 @@ parameters!(ToRead: POST, LIKER, SEEN, KIND.about("The kind of like, `like` by d
     put, path = "/v1/posts/{post}/likes/{user}", operation_id = "likePost", tag = "likes",
     params(ToWrite),
     responses(
-        (status = 200, description = "The write is durable on this node, or on a majority of the voters", body = WrittenAnswer<'static>),
+        (status = 200, description = "The write is durable in as many zones as `--min-copies` requires. Above the level `local`, it is durable on a majority of the voters", body = WrittenAnswer<'static>),
         (status = 410, description = "The post was deleted (`post-deleted`), or the user was erased (`user-erased`)", body = ProblemDocument, content_type = "application/problem+json"),
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
@@ -74,7 +74,7 @@ pub(crate) async fn like(mut call: Call<'_>) -> Result<Response, ApiError> {
     delete, path = "/v1/posts/{post}/likes/{user}", operation_id = "unlikePost", tag = "likes",
     params(ToWrite),
     responses(
-        (status = 200, description = "The write is durable on this node, or on a majority of the voters", body = WrittenAnswer<'static>),
+        (status = 200, description = "The write is durable in as many zones as `--min-copies` requires. Above the level `local`, it is durable on a majority of the voters", body = WrittenAnswer<'static>),
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
 )]

@@ -38,9 +38,12 @@ use crate::presence::Presence;
 /// Merges a backup, or some of its blocks.
 ///
 /// The body consists of the first 20 bytes of a backup and its header, followed by any of its blocks, or by all blocks
-/// and the footer. Each like is set to the version in the backup unless the node has a later one, so a restore never
-/// undoes newer changes and can be repeated. The response arrives once everything is durable on this node; other nodes
-/// then receive it as usual. A damaged block ends the request after the blocks before it were merged. To avoid that,
+/// and the footer. Each like is set to the version in the backup unless the node has a higher one, so a restore can
+/// be repeated, and newer changes stay. But a cluster that has lost its likes counts versions from 0 again, so a restore
+/// can undo the clicks since that loss.
+///
+/// The response arrives once everything is durable in as many zones as `--min-copies` requires.
+/// A damaged block ends the request after the blocks before it were merged. To avoid that,
 /// check the whole backup first, as `likewise restore` does.
 #[utoipa::path(
     post, path = "/v1/restore", operation_id = "restoreBackup", tag = "operation",

@@ -89,8 +89,11 @@ pub(crate) const KIND: Parameter = query("kind", Form::Kind, "The kind of like, 
 pub(crate) const KINDS: Parameter = KIND.about(
     "The kind of like, `like` by default. `*` means all kinds, and a group such as `vote:` means all its choices",
 );
-pub(crate) const PREFIX: Parameter =
-    query("prefix", Form::Example("photo/"), "Only posts whose ids begin with this");
+pub(crate) const PREFIX: Parameter = query(
+    "prefix",
+    Form::Example("photo/"),
+    "Only posts whose ids begin with this text, which need not end in `/`",
+);
 pub(crate) const SEEN: Parameter =
     query("seen", Form::Version, "The last `version` of this like that the client knows");
 pub(crate) const LIMIT: Parameter =
