@@ -5,7 +5,7 @@
 //! [`reader`]. Neither uses files or sockets, so that nodes and clients can share them.
 //!
 //! A backup is not a copy of a data folder: it contains likes, but not the node's identity. A restore merges the likes
-//! like entries from another node, so it never undoes newer changes and can be repeated.
+//! like entries from another node, so it never lowers a version and can be repeated.
 
 pub mod format;
 pub mod origin;
