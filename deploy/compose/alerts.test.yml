@@ -223,7 +223,7 @@ tests:
               summary: "hangs:8080 is behind: its disk hangs, has failed or is full, or its memory is full"
               description: >-
                 The node can't store the new likes of the other nodes, and `likewise health` says why. Keep its data
-                folder. If the disk hangs or has failed, save the node's likes before you restart the node. See
+                folder. If the disk hangs or has failed, leave the node running, and save its likes. See
                 docs/operating/alerts.md#a-disk-is-full-hangs-or-has-failed
       - eval_time: 3m
         alertname: LikewiseNodeUnsure
@@ -302,8 +302,8 @@ tests:
             exp_annotations:
               summary: b has used 85% of its memory for likes
               description: >-
-                At 100%, the node refuses new likes. Give all nodes more memory, one after the other. See
-                docs/operating/alerts.md#the-memory-is-full
+                At 100%, the node refuses new likes. Save the likes of every node, and then give the nodes more memory,
+                one after the other. See docs/operating/alerts.md#the-memory-is-full
 
   - name: a backup is reported if it stands still or its follower is gone, but not if another follower took over
     interval: 1m
@@ -367,7 +367,8 @@ tests:
               summary: the backup at a is not running
               description: >-
                 New likes are not being backed up. The last line of the backup's log has the reason, usually the token
-                or the credentials for the bucket. Correct that, and start the process again. See
+                or the credentials for the bucket. Correct that. Check the clock of its machine before you start the
+                process, because a wrong clock can delete backups too early. See
                 docs/operating/alerts.md#the-backup-has-stopped
       - eval_time: 15m
         alertname: LikewiseClusterLacksLikes

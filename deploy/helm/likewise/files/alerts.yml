@@ -49,8 +49,8 @@ groups:
           summary: "{{ $labels.instance }} is read-only"
           description: >-
             The node's disk is full, hangs or has failed, and `likewise health` says which. If the disk is full, free
-            some space outside the data folder. Otherwise save the node's likes before you restart the node. Keep the
-            data folder, which may have the only copy of some likes. See
+            some space outside the data folder. Otherwise leave the node running, and save its likes. Keep the data
+            folder, which may have the only copy of some likes. See
             docs/operating/alerts.md#a-disk-is-full-hangs-or-has-failed
 
       - alert: LikewiseNodeOverloaded
@@ -72,8 +72,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its memory for likes"
           description: >-
-            At 100%, the node refuses new likes. Give all nodes more memory, one after the other. See
-            docs/operating/alerts.md#the-memory-is-full
+            At 100%, the node refuses new likes. Save the likes of every node, and then give the nodes more memory, one
+            after the other. See docs/operating/alerts.md#the-memory-is-full
 
       - alert: LikewiseMemoryFillsUp
         # A new node grows quickly, so the trend counts only from half of the capacity on.
@@ -94,8 +94,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses new likes: its memory is full"
           description: >-
-            Reads go on, and no like is lost. Give the node more memory, raise memory-max if you have set it, and then
-            restart the node with its data folder. See docs/operating/alerts.md#the-memory-is-full
+            Reads go on, and no like is lost. Save the likes of every node first, because a resize can wipe a disk. Then
+            add memory, and raise memory-max if you have set it. See docs/operating/alerts.md#the-memory-is-full
 
       - alert: LikewiseNodeBehind
         expr: likewise_behind == 1
@@ -105,7 +105,7 @@ groups:
           summary: "{{ $labels.instance }} is behind: its disk hangs, has failed or is full, or its memory is full"
           description: >-
             The node can't store the new likes of the other nodes, and `likewise health` says why. Keep its data folder.
-            If the disk hangs or has failed, save the node's likes before you restart the node. See
+            If the disk hangs or has failed, leave the node running, and save its likes. See
             docs/operating/alerts.md#a-disk-is-full-hangs-or-has-failed
 
       - alert: LikewiseNodeUnsure
@@ -404,9 +404,9 @@ groups:
         annotations:
           summary: "the disk of {{ $labels.instance }} has not finished a sync for {{ $value | humanizeDuration }}"
           description: >-
-            The node refuses writes. `likewise health` says whether the disk hangs, has failed or is full. Save the
-            node's likes before you restart the node. Keep the data folder, which may have the only copy of some likes.
-            See docs/operating/alerts.md#a-disk-is-full-hangs-or-has-failed
+            The node refuses writes. `likewise health` says whether the disk hangs, has failed or is full. Leave the
+            node running, and save its likes. Keep the data folder, which may have the only copy of some likes. See
+            docs/operating/alerts.md#a-disk-is-full-hangs-or-has-failed
 
       - alert: LikewiseSnapshotDamaged
         # The counter has its value from the start of the process on, so it never increases. The alert ends after a day.
@@ -490,8 +490,8 @@ groups:
           summary: "the backup at {{ $labels.instance }} is not running"
           description: >-
             New likes are not being backed up. The last line of the backup's log has the reason, usually the token or
-            the credentials for the bucket. Correct that, and start the process again. See
-            docs/operating/alerts.md#the-backup-has-stopped
+            the credentials for the bucket. Correct that. Check the clock of its machine before you start the process,
+            because a wrong clock can delete backups too early. See docs/operating/alerts.md#the-backup-has-stopped
 
       - alert: LikewiseBackupOfOtherCluster
         expr: likewise_backup_other_cluster_deletion_timestamp_seconds > 0
