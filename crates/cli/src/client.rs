@@ -16,6 +16,7 @@ use ureq::{Agent, Body, BodyReader, RequestBuilder};
 
 use crate::client::answer::Answer;
 use crate::client::failover::Nodes;
+use crate::client::marks::Marked;
 use crate::client::token::Token;
 use crate::client::trust::Trust;
 use crate::error::{ClientError, excerpt};
@@ -24,6 +25,7 @@ use crate::port_variable;
 pub mod answer;
 pub mod downloads;
 pub mod failover;
+mod marks;
 pub mod metrics_text;
 mod redirects;
 mod retry_after;
@@ -69,7 +71,16 @@ impl Client {
     /// If the URL is invalid, or the certificates or the token can't be read.
     pub fn of(node: &NodeArgs) -> Result<Self, ClientError> {
         let token = Token::find(node.token_file.as_deref())?;
-        Self::with(&node.url, &Trust::of(node), token)
+        Self::with(&node.url, &Trust::of(node), token, Marked::Accept)
+    }
+
+    /// Like [`Self::of`], for a command that must not use any [answer that may be old](marks). Fails before the command's
+    /// work if no node is current.
+    pub(crate) fn of_current_nodes(node: &NodeArgs) -> Result<Self, ClientError> {
+        let token = Token::find(node.token_file.as_deref())?;
+        let client = Self::with(&node.url, &Trust::of(node), token, Marked::Refuse)?;
+        client.get(&read_of_all_shards())?;
+        Ok(client)
     }
 
     /// A client of the node at `url`, without a token. It connects with the first request.
@@ -82,10 +93,15 @@ impl Client {
 
     /// Like [`Self::new`], with the certificates to trust.
     pub(crate) fn trusting(url: &str, trust: &Trust) -> Result<Self, ClientError> {
-        Self::with(url, trust, None)
+        Self::with(url, trust, None, Marked::Accept)
     }
 
-    fn with(urls: &str, trust: &Trust, token: Option<Token>) -> Result<Self, ClientError> {
+    fn with(
+        urls: &str,
+        trust: &Trust,
+        token: Option<Token>,
+        marked: Marked,
+    ) -> Result<Self, ClientError> {
         let bases = urls.split(',').map(|url| base(url.trim())).collect::<Result<_, _>>()?;
         // Ignore proxies from the environment, which are usually for the web and can't reach the node.
         let mut config = Agent::config_builder()
@@ -93,10 +109,14 @@ impl Client {
             .proxy(None)
             // Only `reading` raises this limit.
             .max_redirects(0)
-            .middleware(redirects::check_target)
             .tls_config(trust.tls_config()?)
             .timeout_connect(Some(CONNECT_TIMEOUT))
             .timeout_recv_response(Some(ANSWER_TIMEOUT));
+        // The first middleware sees a response last. `check_target` needs the real response.
+        if marked == Marked::Refuse {
+            config = config.middleware(marks::refuse_marked);
+        }
+        config = config.middleware(redirects::check_target);
         if let Some(token) = token.clone() {
             config = config.middleware(token);
         }
@@ -228,6 +248,11 @@ impl Client {
     pub(crate) fn disconnected(&self, source: io::Error) -> ClientError {
         unreachable(self.url())(ureq::Error::Io(source))
     }
+}
+
+/// The path of a cheap read. All shards take part in a read about a user.
+fn read_of_all_shards() -> String {
+    format!("/v1/users/{NO_USER}")
 }
 
 /// What has become of a request.

@@ -44,8 +44,8 @@ const SCANNED_PER_LOOKUP: u64 = 1_000;
 /// # Errors
 /// If the pairs are refused, the node can't be reached, or a new id does not take a like.
 pub(crate) fn run(args: &MergeArgs) -> Result<(), ClientError> {
-    let client = Client::of(&args.node)?;
     let plan = Plan::of(args)?;
+    let client = Client::of_current_nodes(&args.node)?;
     survey::check_new_ids(&client, &plan)?;
     let counts = survey::count_old_ids(&client, &plan)?;
     let likes = counts.iter().sum();

@@ -22,6 +22,8 @@ pub(crate) enum Fate {
     Repeated,
     /// The command is killed. The node gets the first half of a bulk write, and nothing of any other request.
     Killed,
+    /// The node gets nothing. The command gets an empty answer with the mark of a node that is not current.
+    Marked,
 }
 
 /// How the request of a bulk write begins.
@@ -34,6 +36,7 @@ enum Reply {
     /// The request goes to the node as it is.
     ByNode,
     Answer(u16, Vec<u8>),
+    Marked,
     Silence,
 }
 
@@ -77,6 +80,7 @@ pub(crate) fn run(
                 }
                 Reply::Silence
             }
+            Fate::Marked => Reply::Marked,
             _ if !is_bulk_write => backup.unwrap_or(Reply::ByNode),
             Fate::Delivered => post(lines),
             Fate::Repeated => {
@@ -124,6 +128,10 @@ fn serve(mut client: &TcpStream, url: &str, deliver: impl Fn(&str, &str) -> Repl
                 if client.write_all(&[head.into_bytes(), answer].concat()).is_err() {
                     break;
                 }
+            }
+            Reply::Marked => {
+                let head = "HTTP/1.1 200 \r\nlikewise-stale: true\r\ncontent-length: 0\r\n\r\n";
+                client.write_all(head.as_bytes()).unwrap();
             }
             Reply::Silence => {}
         }

@@ -55,7 +55,7 @@ pub(super) fn run(
 ) -> Result<(), ClientError> {
     let name = args.file.display().to_string();
     chosen.check(&name, client)?;
-    if let Some(cause) = client.why_stale_if_known() {
+    if let Some(cause) = client.why_stale() {
         note(&format!(
             "warning: the node may have missed the deletion, so repeat the command when the node is current: {cause}"
         ));

@@ -50,10 +50,7 @@ pub(crate) fn run(command: &UndoCommand) -> Result<(), ClientError> {
     let (UndoCommand::Import { args, .. }
     | UndoCommand::Deletions(args)
     | UndoCommand::Unlikes { args, .. }) = command;
-    let client = Client::of(&args.node)?;
-    if let Some(cause) = client.why_stale()? {
-        return Err(ClientError::NotUndone(cause));
-    }
+    let client = Client::of_current_nodes(&args.node)?;
     let target = open(&args.backup)?;
     let period = Period::of(&target, args)?;
     note(&period.sentence());

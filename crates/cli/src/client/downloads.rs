@@ -9,8 +9,10 @@ use likewise_api::headers::{STALE, TEMPORARY};
 use ureq::http::{HeaderMap, Response};
 use ureq::{Body, BodyReader};
 
+use super::marks::may_be_old;
 use super::{
-    ANSWER_TIMEOUT, Client, NO_MAJORITY, NO_USER, accepted, encoded, header_text, unreachable,
+    ANSWER_TIMEOUT, Client, NO_MAJORITY, accepted, encoded, header_text, read_of_all_shards,
+    unreachable,
 };
 use crate::error::ClientError;
 use crate::output::note;
@@ -60,30 +62,29 @@ impl Client {
     /// # Errors
     /// If no node can be reached, or all refuse the request.
     pub fn fetch(&self, path: &str, wait: Duration) -> Result<Fetched, ClientError> {
-        self.fetch_with(path, wait, ANY_MEDIA_TYPE)
+        let ask = |url: &str| self.fetch_from(url, path, wait, ANY_MEDIA_TYPE);
+        Ok(self.prefer_current(self.ask_in_turn(ask)?, |fetched| &fetched.headers, ask))
     }
 
     /// A page of a continuous backup that the command will not keep.
     pub(crate) fn temporary_page(&self, cursor: &str) -> Result<Fetched, ClientError> {
         let path = format!("/v1/backup?after={}&limit={PAGE_ENTRIES}", encoded(cursor));
-        self.fetch_with(&path, Duration::ZERO, NOT_KEPT)
+        self.ask_patiently(NO_MAJORITY, |url| self.fetch_from(url, &path, Duration::ZERO, NOT_KEPT))
     }
 
-    fn fetch_with(
+    fn fetch_from(
         &self,
+        url: &str,
         path: &str,
         wait: Duration,
         (name, value): Header,
     ) -> Result<Fetched, ClientError> {
-        let ask = |url: &str| {
-            let request = self.reading(url, path).header(name, value).config();
-            let sent = request.timeout_global(Some(wait + PAGE_TIMEOUT)).build().call();
-            let (head, body) = accepted(url, sent)?.into_parts();
-            let body = body.into_with_config().limit(PAGE_BYTES_MAX).read_to_vec();
-            let body = body.map_err(unreachable(url))?;
-            Ok(Fetched { url: url.to_owned(), headers: head.headers, body })
-        };
-        Ok(self.prefer_current(self.ask_in_turn(ask)?, |fetched| &fetched.headers, ask))
+        let request = self.reading(url, path).header(name, value).config();
+        let sent = request.timeout_global(Some(wait + PAGE_TIMEOUT)).build().call();
+        let (head, body) = accepted(url, sent)?.into_parts();
+        let body = body.into_with_config().limit(PAGE_BYTES_MAX).read_to_vec();
+        let body = body.map_err(unreachable(url))?;
+        Ok(Fetched { url: url.to_owned(), headers: head.headers, body })
     }
 
     /// Begins to download a backup. Its footer shows whether the backup is complete.
@@ -112,24 +113,11 @@ impl Client {
     }
 
     /// Why the node may have missed a deletion or a like, if the node knows that it is not current.
-    pub(crate) fn why_stale(&self) -> Result<Option<String>, ClientError> {
-        let first = self.ask_patiently(NO_MAJORITY, |url| self.probe(url))?;
-        Ok(self.cause_if_stale(first))
-    }
-
-    /// Like [`Self::why_stale`], for a mere warning, which must neither delay a command nor make the command fail.
-    pub(crate) fn why_stale_if_known(&self) -> Option<String> {
-        self.cause_if_stale(self.ask_in_turn(|url| self.probe(url)).ok()?)
-    }
-
-    /// Sends a read in which all shards take part, as they do in a read about any user.
-    fn probe(&self, url: &str) -> Result<Response<Body>, ClientError> {
-        accepted(url, self.reading(url, &format!("/v1/users/{NO_USER}")).call())
-    }
-
-    fn cause_if_stale(&self, first: Response<Body>) -> Option<String> {
-        let response = self.prefer_current(first, Response::headers, |url| self.probe(url));
-        response.headers().contains_key(STALE).then(|| may_be_old(self.url()))
+    ///
+    /// This is for a mere warning, so the request is not repeated, and its failure is ignored.
+    pub(crate) fn why_stale(&self) -> Option<String> {
+        let fetched = self.fetch(&read_of_all_shards(), Duration::ZERO).ok()?;
+        fetched.is_stale().then(|| may_be_old(&fetched.url))
     }
 
     /// GET of a long answer, which is read as it arrives. It does not wait for a node that is not ready: such a node may give
@@ -152,12 +140,6 @@ impl Client {
 /// The warning of a command that goes on with the answers of a node although they may be old.
 pub(crate) fn stale_warning(url: &str) -> String {
     format!("warning: recent likes may be missing, because {}", may_be_old(url))
-}
-
-fn may_be_old(url: &str) -> String {
-    format!(
-        "the answers of {url} may be old; `likewise members` says why, and --url takes further nodes, separated by commas"
-    )
 }
 
 /// The lines of an export without the [end mark](likewise_api::export). It passes on only whole lines.

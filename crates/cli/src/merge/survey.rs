@@ -32,11 +32,8 @@ pub(super) fn count_all(client: &Client) -> Result<u64, ClientError> {
     Ok(client.get("/v1/total?kind=*")?.read::<TotalAnswer<'_>>()?.likes)
 }
 
-/// Fails if a new id is deleted, or if the node may have missed such a deletion.
+/// Fails if a new id is deleted.
 pub(super) fn check_new_ids(client: &Client, plan: &Plan) -> Result<(), ClientError> {
-    if let Some(cause) = client.why_stale()? {
-        return Err(ClientError::NotMerged(cause));
-    }
     let statuses = statuses(client, plan, |pair| &pair.new)?;
     let Some((pair, _)) = plan.pairs.iter().zip(statuses).find(|(_, status)| status.is_deleted)
     else {

@@ -1,5 +1,7 @@
 //! Refusals, tokens, and the faults that could cost a like, one at a time.
 
+use std::collections::BTreeSet;
+
 use likewise_harness::binary;
 use likewise_harness::client::agent;
 use likewise_harness::cluster::Cluster;
@@ -174,6 +176,21 @@ fn a_node_that_knows_that_it_is_cut_off_is_refused() {
         assert!(ended.code == Some(1) && ended.stderr.contains("may be old"), "{ended:?}");
     }
     assert_eq!(counts(&url), [3, 0]);
+}
+
+#[test]
+fn no_marked_answer_is_used_at_any_step_of_a_merge() {
+    for likes in [1, 200] {
+        let node = Node::in_memory();
+        fill(&node.url, likes);
+        let mut routes = BTreeSet::new();
+        let code = relay::run(&node.url, &["merge", "post", "old", "new"], |request| {
+            let route = request.split(['?', '\r']).next().unwrap();
+            if routes.insert(route.to_owned()) { Fate::Marked } else { Fate::Delivered }
+        });
+        assert_eq!(code, Some(0));
+        assert_eq!(counts(&node.url), [0, likes]);
+    }
 }
 
 #[test]
