@@ -95,4 +95,5 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "--only 0,1,2,4,5,6,8,9,10,11,12,13,14,15,16,17,18,19 --without duplicates,all-but-one-post,posts-at-once,clients-of-votes,clears",
     ),
     ("a list is not the agreed one", "--without link-spare,clients-of-votes,drift"),
+    ("a write that changes nothing needs no copies", "--without clears,drift"),
 ];
