@@ -75,7 +75,7 @@ pub enum Command {
     Backup(BackupArgs),
     /// Merge a backup into a cluster; each like keeps its higher version, so it is safe to repeat
     Restore(RestoreArgs),
-    /// Undo a wrong import, deletions or unlikes with a continuous backup, and keep later clicks
+    /// Undo a wrong import, deletions or unlikes with a continuous backup, and keep later changes
     #[command(subcommand)]
     Undo(UndoCommand),
     /// Measure the throughput and latency of a node, by liking posts named `bench-…`

@@ -104,7 +104,7 @@ fn a_log_of_clicks_brings_back_the_likes_that_the_wrong_file_has_hidden() {
     site.write(&["like hello ann", "like hello bob", "unlike hello bob"]);
     site.write(&["like poll cid --kind vote:down"]);
     let ended = site.undo("import -", [&since, &until], wrong);
-    assert!(ended.stderr.contains("import that log with --again"), "{ended:?}");
+    assert!(ended.stderr.contains("a log of the clicks"), "{ended:?}");
 
     let log = MANUAL.split("```").find_map(|block| block.strip_prefix("csv\n")).unwrap();
     assert_eq!(run_with_input(&site.node.url, &["import", "-", "--again"], log).code, Some(0));

@@ -158,7 +158,7 @@ impl<'a> Writer<'a> {
             );
             note(
                 "if a user has repeated a like of the wrong file, that click left no trace, and the undo removes the \
-                 like; if you have a log of the clicks since the mistake, import that log with --again after the undo",
+                 like; docs/operating/undo.md says how a log of the clicks brings such likes back",
             );
         }
         Ok(())
