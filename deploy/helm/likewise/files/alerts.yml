@@ -490,8 +490,9 @@ groups:
           summary: "the backup at {{ $labels.instance }} is not running"
           description: >-
             New likes are not being backed up. The last line of the backup's log has the reason, usually the token or
-            the credentials for the bucket. Correct that. Check the clock of its machine before you start the process,
-            because a wrong clock can delete backups too early. See docs/operating/alerts.md#the-backup-has-stopped
+            the credentials for the bucket. Before you correct that, stop the process, check the clock of its
+            machine, and raise --keep. Otherwise the process can delete backups too early. See
+            docs/operating/alerts.md#the-backup-has-stopped
 
       - alert: LikewiseBackupOfOtherCluster
         expr: likewise_backup_other_cluster_deletion_timestamp_seconds > 0
