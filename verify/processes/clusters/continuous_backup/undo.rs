@@ -102,7 +102,7 @@ fn a_log_of_clicks_brings_back_the_likes_that_the_wrong_file_has_hidden() {
     assert_eq!(run_with_input(&site.node.url, &["import", "-"], wrong).code, Some(0));
     let until = site.save(&follower, &["like q bob"]);
     site.write(&["like hello ann", "like hello bob", "unlike hello bob"]);
-    site.write(&["like poll cid --kind vote:down"]);
+    site.write(&["like poll cid --kind vote:down", "like poll dan --kind vote:down"]);
     let ended = site.undo("import -", [&since, &until], wrong);
     assert!(ended.stderr.contains("a log of the clicks"), "{ended:?}");
 
@@ -110,6 +110,7 @@ fn a_log_of_clicks_brings_back_the_likes_that_the_wrong_file_has_hidden() {
     assert_eq!(run_with_input(&site.node.url, &["import", "-", "--again"], log).code, Some(0));
     assert_eq!(users(&site.node, "hello", "like"), ["ann"]);
     assert_eq!(users(&site.node, "poll", "vote:down"), ["cid"]);
+    assert!(users(&site.node, "poll", "vote:up").is_empty());
 }
 
 #[test]
