@@ -22,14 +22,16 @@ tests:
             exp_annotations:
               summary: a:8080 is down
               description: >-
-                Prometheus has not reached the node for a minute. Read the last lines of the node's log, and start the
-                node with its data folder. Never empty that folder. See docs/operating/alerts.md#a-node-is-down
+                Prometheus has not reached the node for a minute. Read the last lines of the node's log. Check that its
+                disk is mounted, and only then start the node with its data folder. Never empty that folder. See
+                docs/operating/alerts.md#a-node-is-down
           - exp_labels: {severity: critical, job: shop, instance: "d:8080"}
             exp_annotations:
               summary: d:8080 is down
               description: >-
-                Prometheus has not reached the node for a minute. Read the last lines of the node's log, and start the
-                node with its data folder. Never empty that folder. See docs/operating/alerts.md#a-node-is-down
+                Prometheus has not reached the node for a minute. Read the last lines of the node's log. Check that its
+                disk is mounted, and only then start the node with its data folder. Never empty that folder. See
+                docs/operating/alerts.md#a-node-is-down
 
   - name: a shard that stays out of reach is one alert, however many nodes report it
     interval: 15s
@@ -48,8 +50,8 @@ tests:
               summary: "shard b can't be reached; nodes that report it: 2"
               description: >-
                 The posts of this shard can't be read or liked through the reporting nodes. `likewise members` shows the
-                nodes of the shard. Start them with their data folders, or repair the network to them. Never empty these
-                folders. See docs/operating/alerts.md#a-shard-cant-be-reached
+                nodes of the shard. Leave running nodes running, and check the network to them. Start the others once
+                their disks are mounted. Never empty a data folder. See docs/operating/alerts.md#a-shard-cant-be-reached
 
   - name: too few zones are critical, no spare zone is a warning, and a restart is neither
     interval: 1m
@@ -322,9 +324,10 @@ tests:
             exp_annotations:
               summary: stuck has had no restore point for five minutes
               description: &backup-old >-
-                The backup lacks the latest likes. The log of `likewise backup --follow` says what the process waits
-                for. The alert also fires until the first full backup is complete, and if the clock of the backup's
-                machine is wrong. See docs/operating/alerts.md#the-backup-has-stopped
+                The backup lacks the latest likes. During a first full backup without errors, just wait. Otherwise read
+                the log of `likewise backup --follow`. Before you repair the cause, stop the process, check the clock of
+                its machine, and raise --keep, or the process can delete backups too early. See
+                docs/operating/alerts.md#the-backup-has-stopped
           - exp_labels: {severity: critical, target: gone}
             exp_annotations:
               summary: gone has had no restore point for five minutes

@@ -25,8 +25,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is down"
           description: >-
-            Prometheus has not reached the node for a minute. Read the last lines of the node's log, and start the node
-            with its data folder. Never empty that folder. See docs/operating/alerts.md#a-node-is-down
+            Prometheus has not reached the node for a minute. Read the last lines of the node's log. Check that its disk
+            is mounted, and only then start the node with its data folder. Never empty that folder. See
+            docs/operating/alerts.md#a-node-is-down
 
       - alert: LikewiseNodeNotReady
         # A failed disk and a lack of copies have alerts of their own.
@@ -295,8 +296,8 @@ groups:
           summary: "shard {{ $labels.shard }} can't be reached; nodes that report it: {{ $value }}"
           description: >-
             The posts of this shard can't be read or liked through the reporting nodes. `likewise members` shows the
-            nodes of the shard. Start them with their data folders, or repair the network to them. Never empty these
-            folders. See docs/operating/alerts.md#a-shard-cant-be-reached
+            nodes of the shard. Leave running nodes running, and check the network to them. Start the others once their
+            disks are mounted. Never empty a data folder. See docs/operating/alerts.md#a-shard-cant-be-reached
 
       - alert: LikewiseMoveStuck
         # One alert for a reason, not one for each node. The restart of a node holds a move up for less time.
@@ -463,9 +464,10 @@ groups:
         annotations:
           summary: "{{ $labels.target }} has had no restore point for five minutes"
           description: >-
-            The backup lacks the latest likes. The log of `likewise backup --follow` says what the process waits for.
-            The alert also fires until the first full backup is complete, and if the clock of the backup's machine is
-            wrong. See docs/operating/alerts.md#the-backup-has-stopped
+            The backup lacks the latest likes. During a first full backup without errors, just wait. Otherwise read the
+            log of `likewise backup --follow`. Before you repair the cause, stop the process, check the clock of its
+            machine, and raise --keep, or the process can delete backups too early. See
+            docs/operating/alerts.md#the-backup-has-stopped
 
       - alert: LikewiseBackupFails
         # The follower tries to delete old backups every ten minutes. A lack of likes has an alert of its own.
