@@ -23,15 +23,15 @@ tests:
               summary: a:8080 is down
               description: >-
                 Prometheus has not reached the node for a minute. Read the last lines of the node's log. Check that its
-                disk is mounted, and only then start the node with its data folder. Never empty that folder. See
-                docs/operating/alerts.md#a-node-is-down
+                disk is mounted, and only then start the node with its data folder. Never empty that folder.
+                If the node still runs, don't restart it. See docs/operating/alerts.md#a-node-is-down
           - exp_labels: {severity: critical, job: shop, instance: "d:8080"}
             exp_annotations:
               summary: d:8080 is down
               description: >-
                 Prometheus has not reached the node for a minute. Read the last lines of the node's log. Check that its
-                disk is mounted, and only then start the node with its data folder. Never empty that folder. See
-                docs/operating/alerts.md#a-node-is-down
+                disk is mounted, and only then start the node with its data folder. Never empty that folder.
+                If the node still runs, don't restart it. See docs/operating/alerts.md#a-node-is-down
 
   - name: a shard that stays out of reach is one alert, however many nodes report it
     interval: 15s
@@ -326,8 +326,8 @@ tests:
               description: &backup-old >-
                 The backup lacks the latest likes. During a first full backup without errors, just wait. Otherwise read
                 the log of `likewise backup --follow`. Before you repair the cause, stop the process, check the clock of
-                its machine, and raise --keep, or the process can delete backups too early. See
-                docs/operating/alerts.md#the-backup-has-stopped
+                its machine, and raise --keep, or the process can delete backups too early.
+                Then start the process again. See docs/operating/alerts.md#the-backup-has-stopped
           - exp_labels: {severity: critical, target: gone}
             exp_annotations:
               summary: gone has had no restore point for five minutes
@@ -371,8 +371,8 @@ tests:
               description: >-
                 New likes are not being backed up. The last line of the backup's log has the reason, usually the token
                 or the credentials for the bucket. Before you correct that, stop the process, check the clock of its
-                machine, and raise --keep. Otherwise the process can delete backups too early. See
-                docs/operating/alerts.md#the-backup-has-stopped
+                machine, and raise --keep. Otherwise the process can delete backups too early.
+                Then start the process again. See docs/operating/alerts.md#the-backup-has-stopped
       - eval_time: 15m
         alertname: LikewiseClusterLacksLikes
         exp_alerts:

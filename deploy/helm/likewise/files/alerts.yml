@@ -26,8 +26,8 @@ groups:
           summary: "{{ $labels.instance }} is down"
           description: >-
             Prometheus has not reached the node for a minute. Read the last lines of the node's log. Check that its disk
-            is mounted, and only then start the node with its data folder. Never empty that folder. See
-            docs/operating/alerts.md#a-node-is-down
+            is mounted, and only then start the node with its data folder. Never empty that folder.
+            If the node still runs, don't restart it. See docs/operating/alerts.md#a-node-is-down
 
       - alert: LikewiseNodeNotReady
         # A failed disk and a lack of copies have alerts of their own.
@@ -466,8 +466,8 @@ groups:
           description: >-
             The backup lacks the latest likes. During a first full backup without errors, just wait. Otherwise read the
             log of `likewise backup --follow`. Before you repair the cause, stop the process, check the clock of its
-            machine, and raise --keep, or the process can delete backups too early. See
-            docs/operating/alerts.md#the-backup-has-stopped
+            machine, and raise --keep, or the process can delete backups too early.
+            Then start the process again. See docs/operating/alerts.md#the-backup-has-stopped
 
       - alert: LikewiseBackupFails
         # The follower tries to delete old backups every ten minutes. A lack of likes has an alert of its own.
@@ -493,8 +493,8 @@ groups:
           description: >-
             New likes are not being backed up. The last line of the backup's log has the reason, usually the token or
             the credentials for the bucket. Before you correct that, stop the process, check the clock of its
-            machine, and raise --keep. Otherwise the process can delete backups too early. See
-            docs/operating/alerts.md#the-backup-has-stopped
+            machine, and raise --keep. Otherwise the process can delete backups too early.
+            Then start the process again. See docs/operating/alerts.md#the-backup-has-stopped
 
       - alert: LikewiseBackupOfOtherCluster
         expr: likewise_backup_other_cluster_deletion_timestamp_seconds > 0
