@@ -34,7 +34,7 @@ image: ## Build the container image
 
 lab: ## Make the lab, a web page that runs the protocol in a browser. Once before: rustup target add wasm32-unknown-unknown
 	$(CARGO_FOR_WASM) build --profile lab --target wasm32-unknown-unknown --package likewise-lab --lib
-	cargo run --quiet --example page -- target/wasm32-unknown-unknown/lab/likewise_lab.wasm target/lab/likewise.html
+	cargo run --quiet --package likewise-lab --example page -- target/wasm32-unknown-unknown/lab/likewise_lab.wasm target/lab/likewise.html
 
 package: ## Make the files of a release: archive, Debian package, Python wheels, SBOM and checksums
 	deploy/package/build
