@@ -50,6 +50,12 @@ DOUBLE_CLICK = [
     Call(1, "like", ["poll", "ann"], {"kind": "vote:up"}),
 ]
 
+# A bulk line without `seen` is a plain click.
+PLAIN_SWITCH = [
+    Call(0, "like", ["poll", "ann"], {"kind": "vote:down"}),
+    Call(0, "write", [[{"post": "poll", "user": "ann", "kind": "vote:up"}]], {}),
+]
+
 
 def _call(random: Random, post: object, user: object) -> Call:
     kind = random.choice(["like", "like", "🎉", *VOTES, *VOTES])
@@ -111,6 +117,15 @@ def _likes_of(kind: object, stored: list[Any]) -> set[tuple[str, ...]]:
     return {(line["post"], line["user"]) for line in stored if line.get("liked") and line.get("kind", "like") == kind}
 
 
+def _is_plain_switch(call: Call, stored: list[Any]) -> bool:
+    """Whether the call writes a plain upvote for a user who has a stored downvote, even one that was removed."""
+    if call.method != "write":
+        return False
+    line = call.arguments[0][0]
+    downvoters = {(like["post"], like["user"]) for like in stored if like.get("kind") == "vote:down"}
+    return line["kind"] == "vote:up" and (str(line["post"]), str(line["user"])) in downvoters
+
+
 def _play(caller: subprocess.Popen[str], client: str, case: str, story: list[Call], url: str) -> Iterator[Observation]:
     stored: list[Any] = []
     history = []
@@ -122,6 +137,12 @@ def _play(caller: subprocess.Popen[str], client: str, case: str, story: list[Cal
             # Without this read, the releases could differ as in DOUBLE_CLICK, and then in all later versions.
             history.append(f"  worker {call.worker}: state {call.arguments} {call.options}")
             _ask(caller, asdict(replace(call, method="state")) | settings)
+        if story is not PLAIN_SWITCH and _is_plain_switch(call, stored):
+            # Without this vote, the releases would differ as in PLAIN_SWITCH, and then in all later versions.
+            line = call.arguments[0][0]
+            vote = Call(call.worker, "like", [line["post"], line["user"]], {"kind": "vote:up"})
+            history.append(f"  worker {vote.worker}: like {vote.arguments} {vote.options}")
+            _ask(caller, asdict(vote) | settings)
         history.append(f"  worker {call.worker}: {call.method} {call.arguments} {call.options}")
         result = comparable(_ask(caller, asdict(call) | settings))
         # Lists are in the order of the node's clock, and two likes may or may not get the same time.
@@ -135,13 +156,14 @@ def _play(caller: subprocess.Popen[str], client: str, case: str, story: list[Cal
             "kind": kind,
             "was_liked": was_liked,
             "is_double_click_story": story is DOUBLE_CLICK,
+            "is_plain_switch_story": story is PLAIN_SWITCH,
         }
         yield Observation(case, "\n".join(history), facts, result)
 
 
 def observe(release: Release, seed: int) -> Iterator[Observation]:
     random = Random(seed)
-    stories = [DOUBLE_CLICK, *(_story(random) for _ in range(STORIES))]
+    stories = [DOUBLE_CLICK, *(_story(random) for _ in range(STORIES)), PLAIN_SWITCH]
     python_caller = Path(__file__).with_name("caller.py")
     commands: dict[str, list[str | Path]] = {
         "TypeScript": ["node", release.folder / "application/caller.js"],
