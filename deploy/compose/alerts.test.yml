@@ -325,9 +325,9 @@ tests:
               summary: stuck has had no restore point for five minutes
               description: &backup-old >-
                 The backup lacks the latest likes. During a first full backup without errors, just wait. Otherwise read
-                the log of `likewise backup --follow`. Before you repair the cause, stop the process, check the clock of
-                its machine, and raise --keep, or the process can delete backups too early.
-                Then start the process again. See docs/operating/alerts.md#the-backup-has-stopped
+                the log of `likewise backup --follow`. Follow the manual's steps in their order, because a process
+                that resumes can delete the backups that are older than --keep. See
+                docs/operating/alerts.md#the-backup-has-stopped
           - exp_labels: {severity: critical, target: gone}
             exp_annotations:
               summary: gone has had no restore point for five minutes
@@ -370,9 +370,9 @@ tests:
               summary: the backup at a is not running
               description: >-
                 New likes are not being backed up. The last line of the backup's log has the reason, usually the token
-                or the credentials for the bucket. Before you correct that, stop the process, check the clock of its
-                machine, and raise --keep. Otherwise the process can delete backups too early.
-                Then start the process again. See docs/operating/alerts.md#the-backup-has-stopped
+                or the credentials for the bucket. Follow the manual's steps in their order, because a process
+                that resumes can delete the backups that are older than --keep. See
+                docs/operating/alerts.md#the-backup-has-stopped
       - eval_time: 15m
         alertname: LikewiseClusterLacksLikes
         exp_alerts:

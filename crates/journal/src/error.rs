@@ -60,7 +60,8 @@ pub enum JournalError {
     /// A write or a sync failed. It is unknown which data has reached the disk, so the journal rejects all further
     /// commits until it is opened again.
     #[error(
-        "can't {action} {file}: {source}; the last writes may not be on disk: check the disk, then restart the node"
+        "can't {action} {file}: {source}; the last writes may not be on disk: check the disk, and save the likes \
+         before you restart the node (see docs/operating/alerts.md)"
     )]
     Poisoned {
         /// The operation.

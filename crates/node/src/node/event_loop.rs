@@ -394,7 +394,7 @@ impl EventLoop {
                 self.node.set_read_only(None);
             }
             writer::Event::Failed { error } => {
-                tracing::error!(%error, "the journal has failed: reads go on; restart the node to accept writes again");
+                tracing::error!(%error, "the journal has failed: reads go on, but writes are refused");
                 self.node.set_read_only(Some(error.to_string()));
                 self.handle(Input::JournalFailed);
             }

@@ -465,9 +465,9 @@ groups:
           summary: "{{ $labels.target }} has had no restore point for five minutes"
           description: >-
             The backup lacks the latest likes. During a first full backup without errors, just wait. Otherwise read the
-            log of `likewise backup --follow`. Before you repair the cause, stop the process, check the clock of its
-            machine, and raise --keep, or the process can delete backups too early.
-            Then start the process again. See docs/operating/alerts.md#the-backup-has-stopped
+            log of `likewise backup --follow`. Follow the manual's steps in their order, because a process
+            that resumes can delete the backups that are older than --keep. See
+            docs/operating/alerts.md#the-backup-has-stopped
 
       - alert: LikewiseBackupFails
         # The follower tries to delete old backups every ten minutes. A lack of likes has an alert of its own.
@@ -492,9 +492,9 @@ groups:
           summary: "the backup at {{ $labels.instance }} is not running"
           description: >-
             New likes are not being backed up. The last line of the backup's log has the reason, usually the token or
-            the credentials for the bucket. Before you correct that, stop the process, check the clock of its
-            machine, and raise --keep. Otherwise the process can delete backups too early.
-            Then start the process again. See docs/operating/alerts.md#the-backup-has-stopped
+            the credentials for the bucket. Follow the manual's steps in their order, because a process
+            that resumes can delete the backups that are older than --keep. See
+            docs/operating/alerts.md#the-backup-has-stopped
 
       - alert: LikewiseBackupOfOtherCluster
         expr: likewise_backup_other_cluster_deletion_timestamp_seconds > 0
