@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use jiff::Timestamp;
 use likewise_api::time::At;
+use likewise_state::exclusive;
 use likewise_state::id::{Kind, Like};
 use likewise_state::value::{Time, Value};
 use serde::{Deserialize, Serialize};
@@ -68,7 +69,7 @@ impl<'a> Line<'a> {
     /// Of the lines for one post, group and user, a node keeps the one with the highest rank.
     #[must_use]
     pub fn rank(&self) -> (u64, &str, u64) {
-        (self.version().div_ceil(2), self.kind(), self.version())
+        (exclusive::round(self.version()), self.kind(), self.version())
     }
 
     /// Names the like in a message.

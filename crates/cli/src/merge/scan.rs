@@ -16,6 +16,7 @@ use std::thread;
 use likewise_args::merge::Side;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
+use likewise_state::exclusive;
 use likewise_state::id::Kind;
 use likewise_state::state::State;
 use likewise_state::value::Value;
@@ -175,7 +176,7 @@ impl<'a> Scan<'a> {
         }
         let newest_first = |found: &Found<'b>| {
             let Held { like, value } = found.held;
-            let round = value.length().value().div_ceil(2);
+            let round = exclusive::round(value.length().value());
             (found.id, Reverse((round, like.kind, value)))
         };
         entries.sort_unstable_by(|first, second| {

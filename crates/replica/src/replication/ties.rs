@@ -11,6 +11,7 @@
 use std::collections::BTreeMap;
 
 use likewise_state::delta::Delta;
+use likewise_state::exclusive;
 use likewise_state::id::{Kind, Like, PostId, UserId};
 use likewise_state::value::Value;
 
@@ -21,7 +22,7 @@ pub(super) fn wins_tie(
     (vote, value): (Like<'_>, Value),
     (rival, entry): (Like<'_>, Value),
 ) -> bool {
-    let round = |value: Value| value.length().value().div_ceil(2);
+    let round = |value: Value| exclusive::round(value.length().value());
     value.liked() && round(value) == round(entry) && vote.kind > rival.kind
 }
 

@@ -23,6 +23,12 @@ use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
 use crate::mistake;
 
+/// The round of an entry with this length.
+#[must_use]
+pub const fn round(length: u64) -> u64 {
+    length.div_ceil(2)
+}
+
 /// The value of `kind` for a user whose entry in the group is `entry`, of the kind `chosen`.
 ///
 /// The name of the group comes before its choices. So the group has the end of the round, from which any choice wins.
