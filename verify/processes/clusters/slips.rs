@@ -245,7 +245,7 @@ fn a_disk_that_hangs_is_found_at_every_node() {
     site.expect_none();
     disk.hang();
     site.succeed(&["like", "p", "ann"]);
-    site.expect(&["not-writable", "no-spare-zone"], "repair the disk");
+    site.expect(&["not-writable", "no-spare-zone"], "save its likes");
     disk.resume();
     site.expect_none();
 }

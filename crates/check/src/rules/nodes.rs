@@ -119,9 +119,9 @@ fn find_sick(survey: &Survey, report: &mut Report) {
         let texts = Texts {
             problem: &format!("NODES can't store likes: {cause}."),
             harm: "Clicks fail there.",
-            remedy: "Make room on the disk. If the disk has failed, leave the node running, and save its likes as \
-                     docs/operating/alerts.md describes. Keep the data folder, because it may have the only copy of \
-                     some likes.",
+            remedy: "Make room on the disk. If the disk hangs or has failed, leave the node running, and save its likes \
+                     before you repair the disk (see docs/operating/alerts.md). Keep the data folder, because it may \
+                     have the only copy of some likes.",
         };
         report.find(Name::NotWritable, &members, texts);
     }
