@@ -1,16 +1,21 @@
 """The command blocks of the documents, and which of them have run."""
 
 import re
+import textwrap
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
 DOCUMENTS = ["docs/operating/kubernetes.md", "deploy/helm/likewise/README.md"]
 PRODUCTION_VALUES = "-f deploy/helm/likewise/values-production.yaml"
-BLOCKS: set[str] = {
-    commands
-    for document in DOCUMENTS
-    for commands in re.findall(r"^```sh\n(.*?)^```", (ROOT / document).read_text(), re.DOTALL | re.MULTILINE)
-}
+
+
+def blocks_of(document: str) -> list[str]:
+    """The shell blocks of a document, including those that are indented within a list."""
+    found = re.findall(r"^ *```sh\n(.*?)^ *```", (ROOT / document).read_text(), re.DOTALL | re.MULTILINE)
+    return [textwrap.dedent(commands) for commands in found]
+
+
+BLOCKS: set[str] = {commands for document in DOCUMENTS for commands in blocks_of(document)}
 
 # minikube is a cluster of its own. verify/deploy/manifests/run checks what `make run` would do.
 unused = {commands for commands in BLOCKS if not commands.startswith("minikube start")}

@@ -21,13 +21,14 @@ from operations import (
     voters,
 )
 from production import adopt_helm, adopt_kustomize, checked_helm, checked_kustomize
+from rescue import rescue
 
 Scenario = Callable[[Namespace], None]
 
 # Scenarios mostly wait, so those of a round run side by side, the longest first. The last round takes DNS down.
 ROUNDS: list[list[Scenario]] = [
     [grow, released, grow_shards, kustomize, copies, voters, helm, protections, shards, memory, grow_offline, offline],
-    [checked_kustomize, checked_helm, adopt_helm, adopt_kustomize],
+    [checked_kustomize, checked_helm, adopt_helm, adopt_kustomize, rescue],
     [lost_volume, lost_memory],
 ]
 # The CPU requests of their pods must fit on two cores.
