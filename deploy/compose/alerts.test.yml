@@ -22,16 +22,16 @@ tests:
             exp_annotations:
               summary: a:8080 is down
               description: >-
-                Prometheus has not reached the node for a minute. Read the last lines of the node's log. Check that its
-                disk is mounted, and only then start the node with its data folder. Never empty that folder.
-                If the node still runs, don't restart it. See docs/operating/alerts.md#a-node-is-down
+                Prometheus has not reached the node for a minute. Read the last lines of the node's log. If the node
+                still runs, don't restart it. Otherwise start it with the manual's steps, which check its disk first.
+                Never empty its data folder. See docs/operating/alerts.md#a-node-is-down
           - exp_labels: {severity: critical, job: shop, instance: "d:8080"}
             exp_annotations:
               summary: d:8080 is down
               description: >-
-                Prometheus has not reached the node for a minute. Read the last lines of the node's log. Check that its
-                disk is mounted, and only then start the node with its data folder. Never empty that folder.
-                If the node still runs, don't restart it. See docs/operating/alerts.md#a-node-is-down
+                Prometheus has not reached the node for a minute. Read the last lines of the node's log. If the node
+                still runs, don't restart it. Otherwise start it with the manual's steps, which check its disk first.
+                Never empty its data folder. See docs/operating/alerts.md#a-node-is-down
 
   - name: a shard that stays out of reach is one alert, however many nodes report it
     interval: 15s
@@ -430,9 +430,9 @@ tests:
             exp_annotations:
               summary: "a:8081 is overloaded"
               description: >-
-                The node gets more work than it can finish, so some clients time out. Give the node more CPU, and spread
-                the clients over all nodes. Don't add a fourth node to three. See
-                docs/operating/alerts.md#a-node-is-overloaded-or-slow
+                The node gets more work than it can finish, so some clients time out. Spread the clients over all nodes.
+                To add CPU, follow the manual's steps, because a resize can wipe a disk. Don't add a fourth node to
+                three. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
       - {eval_time: 5m30s, alertname: LikewiseNodeOverloaded, exp_alerts: []}
 
   - name: a lasting finding is one alert for each cluster, also while nodes restart, and ends with its remedy

@@ -25,9 +25,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is down"
           description: >-
-            Prometheus has not reached the node for a minute. Read the last lines of the node's log. Check that its disk
-            is mounted, and only then start the node with its data folder. Never empty that folder.
-            If the node still runs, don't restart it. See docs/operating/alerts.md#a-node-is-down
+            Prometheus has not reached the node for a minute. Read the last lines of the node's log. If the node still
+            runs, don't restart it. Otherwise start it with the manual's steps, which check its disk first. Never empty
+            its data folder. See docs/operating/alerts.md#a-node-is-down
 
       - alert: LikewiseNodeNotReady
         # A failed disk and a lack of copies have alerts of their own.
@@ -62,8 +62,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is overloaded"
           description: >-
-            The node gets more work than it can finish, so some clients time out. Give the node more CPU, and spread the
-            clients over all nodes. Don't add a fourth node to three. See
+            The node gets more work than it can finish, so some clients time out. Spread the clients over all nodes. To
+            add CPU, follow the manual's steps, because a resize can wipe a disk. Don't add a fourth node to three. See
             docs/operating/alerts.md#a-node-is-overloaded-or-slow
 
       - alert: LikewiseMemoryHigh
