@@ -23,15 +23,15 @@ tests:
               summary: a:8080 is down
               description: >-
                 Prometheus has not reached the node for a minute. Read the last lines of the node's log. If the node
-                still runs, don't restart it. Otherwise start it with the manual's steps, which check its disk first.
-                Never empty its data folder. See docs/operating/alerts.md#a-node-is-down
+                still runs, don't restart it. Otherwise start it only with the manual's steps. Never empty its data
+                folder. See docs/operating/alerts.md#a-node-is-down
           - exp_labels: {severity: critical, job: shop, instance: "d:8080"}
             exp_annotations:
               summary: d:8080 is down
               description: >-
                 Prometheus has not reached the node for a minute. Read the last lines of the node's log. If the node
-                still runs, don't restart it. Otherwise start it with the manual's steps, which check its disk first.
-                Never empty its data folder. See docs/operating/alerts.md#a-node-is-down
+                still runs, don't restart it. Otherwise start it only with the manual's steps. Never empty its data
+                folder. See docs/operating/alerts.md#a-node-is-down
 
   - name: a shard that stays out of reach is one alert, however many nodes report it
     interval: 15s
@@ -50,8 +50,8 @@ tests:
               summary: "shard b can't be reached; nodes that report it: 2"
               description: >-
                 The posts of this shard can't be read or liked through the reporting nodes. `likewise members` shows the
-                nodes of the shard. Leave running nodes running, and check the network to them. Start the others once
-                their disks are mounted. Never empty a data folder. See docs/operating/alerts.md#a-shard-cant-be-reached
+                nodes of the shard. Leave running nodes running, and check the network to them. Start the others only
+                with the manual's steps. Never empty a data folder. See docs/operating/alerts.md#a-shard-cant-be-reached
 
   - name: too few zones are critical, no spare zone is a warning, and a restart is neither
     interval: 1m
@@ -74,8 +74,9 @@ tests:
             exp_annotations:
               summary: "cut:8080 refuses writes for lack of copies; zones that it reaches: 1"
               description: >-
-                Reads go on. `likewise members` shows which nodes are down, unreachable or behind. Bring back a node of
-                another zone with its data folder, and writes resume. See docs/operating/alerts.md#writes-lack-copies
+                `likewise members` shows which nodes are down, unreachable or behind. Bring them back with the manual's
+                steps, which shut clients out before you start a node. Keep all data folders. See
+                docs/operating/alerts.md#writes-lack-copies
       - eval_time: 15m
         alertname: LikewiseNoSpareZone
         exp_alerts:
@@ -134,7 +135,7 @@ tests:
               summary: a:8080 can't reach a majority of the voters (1 online)
               description: >-
                 Requests with the consistency quorum or linearizable get a 503. `likewise members` shows which voters
-                are missing. Start them with their data folders, and don't shorten the list of voters. See
+                are missing. Start them only with the manual's steps, and don't shorten the list of voters. See
                 docs/operating/alerts.md#too-few-voters-answer
 
   - name: only a voter can be reported as inactive

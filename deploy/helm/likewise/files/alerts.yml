@@ -26,8 +26,8 @@ groups:
           summary: "{{ $labels.instance }} is down"
           description: >-
             Prometheus has not reached the node for a minute. Read the last lines of the node's log. If the node still
-            runs, don't restart it. Otherwise start it with the manual's steps, which check its disk first. Never empty
-            its data folder. See docs/operating/alerts.md#a-node-is-down
+            runs, don't restart it. Otherwise start it only with the manual's steps. Never empty its data folder. See
+            docs/operating/alerts.md#a-node-is-down
 
       - alert: LikewiseNodeNotReady
         # A failed disk and a lack of copies have alerts of their own.
@@ -49,10 +49,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is read-only"
           description: >-
-            The node's disk is full, hangs or has failed, and `likewise health` says which. If the disk is full, free
-            some space outside the data folder. Otherwise leave the node running, and save its likes. Keep the data
-            folder, which may have the only copy of some likes. See
-            docs/operating/alerts.md#a-disk-is-full-hangs-or-has-failed
+            The node's disk is full, hangs or has failed, and `likewise health` says which. Leave the node running, and
+            save its likes. Enlarge a full disk, but delete nothing. Keep the data folder, which may have the only copy
+            of some likes. See docs/operating/alerts.md#a-disk-is-full-hangs-or-has-failed
 
       - alert: LikewiseNodeOverloaded
         # The window bridges short pauses in an overload. A peak of less than a minute does not fire the alert.
@@ -95,8 +94,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses new likes: its memory is full"
           description: >-
-            Reads go on, and no like is lost. Save the likes of every node first, because a resize can wipe a disk. Then
-            add memory, and raise memory-max if you have set it. See docs/operating/alerts.md#the-memory-is-full
+            No like is lost, and reads go on until the repair. Add memory with the manual's steps. They first shut
+            clients out and save the likes of every node, because a resize can wipe a disk. See
+            docs/operating/alerts.md#the-memory-is-full
 
       - alert: LikewiseNodeBehind
         expr: likewise_behind == 1
@@ -260,8 +260,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses writes for lack of copies; zones that it reaches: {{ $value }}"
           description: >-
-            Reads go on. `likewise members` shows which nodes are down, unreachable or behind. Bring back a node of
-            another zone with its data folder, and writes resume. See docs/operating/alerts.md#writes-lack-copies
+            `likewise members` shows which nodes are down, unreachable or behind. Bring them back with the manual's
+            steps, which shut clients out before you start a node. Keep all data folders. See
+            docs/operating/alerts.md#writes-lack-copies
 
       - alert: LikewiseNoSpareZone
         # The restart of a node takes a zone away for less time.
@@ -296,8 +297,8 @@ groups:
           summary: "shard {{ $labels.shard }} can't be reached; nodes that report it: {{ $value }}"
           description: >-
             The posts of this shard can't be read or liked through the reporting nodes. `likewise members` shows the
-            nodes of the shard. Leave running nodes running, and check the network to them. Start the others once their
-            disks are mounted. Never empty a data folder. See docs/operating/alerts.md#a-shard-cant-be-reached
+            nodes of the shard. Leave running nodes running, and check the network to them. Start the others only with
+            the manual's steps. Never empty a data folder. See docs/operating/alerts.md#a-shard-cant-be-reached
 
       - alert: LikewiseMoveStuck
         # One alert for a reason, not one for each node. The restart of a node holds a move up for less time.
@@ -320,7 +321,7 @@ groups:
           summary: "{{ $labels.instance }} can't reach a majority of the voters ({{ $value }} online)"
           description: >-
             Requests with the consistency quorum or linearizable get a 503. `likewise members` shows which voters are
-            missing. Start them with their data folders, and don't shorten the list of voters. See
+            missing. Start them only with the manual's steps, and don't shorten the list of voters. See
             docs/operating/alerts.md#too-few-voters-answer
 
       - alert: LikewiseVoterWithoutVote
