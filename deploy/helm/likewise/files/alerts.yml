@@ -149,7 +149,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees members down: {{ $value }}"
           description: >-
-            `likewise members` shows which nodes are down. Start them with their data folders. If the nodes disagree
+            `likewise members` shows which nodes are down. Start them with the manual's steps. If the nodes disagree
             about who is down, the network is split. See docs/operating/alerts.md#a-node-is-down
 
       - alert: LikewiseLinkedButDown
