@@ -12,7 +12,9 @@ POD = "likes-likewise-0"
 
 def run_at_node(namespace: Namespace, commands: str) -> str:
     [address] = namespace.addresses()
-    return namespace.run(f"export LIKEWISE_URL=http://{address} LIKEWISE_TOKEN_FILE=admin.token\n{commands}")
+    # The page saves likes in the home folder.
+    variables = f"HOME=$PWD LIKEWISE_URL=http://{address} LIKEWISE_TOKEN_FILE=$PWD/admin.token"
+    return namespace.run(f"export {variables}\n{commands}")
 
 
 def run_block(namespace: Namespace, part: str) -> None:
@@ -56,10 +58,12 @@ def rescue(namespace: Namespace) -> None:
     namespace.wait("the new node is ready", lambda: namespace.container(POD).get("ready"))
     assert namespace.get(f"pvc/data-{POD}")["spec"]["volumeName"] != old_volume, "the volume was not replaced"
     assert likers(namespace) == set()
+    # Saving the empty node must not overwrite the earlier download.
+    run_block(namespace, "rescue=true")
 
     run_at_node(namespace, "likewise restore regular.backup")
     assert likers(namespace) == {"ann", "bob"}
     run_at_node(namespace, "likewise restore salvaged.backup")
     assert likers(namespace) == {"ann", "cy"}
-    run_at_node(namespace, "likewise restore rescue.backup")
+    run_at_node(namespace, 'for file in saved-*/rescue.backup; do likewise restore "$file"; done')
     assert likers(namespace) == {"ann", "cy", "dora"}
