@@ -431,9 +431,9 @@ tests:
             exp_annotations:
               summary: "a:8081 is overloaded"
               description: >-
-                The node gets more work than it can finish, so some clients time out. Spread the clients over all nodes.
-                To add CPU, follow the manual's steps, because a resize can wipe a disk. Don't add a fourth node to
-                three. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
+                The node gets more work than it can finish, so some clients time out. With min-copies 2, spread the
+                clients over all nodes. To add CPU, follow the manual's steps, because a resize can wipe a disk. Don't
+                add a fourth node to three. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
       - {eval_time: 5m30s, alertname: LikewiseNodeOverloaded, exp_alerts: []}
 
   - name: a lasting finding is one alert for each cluster, also while nodes restart, and ends with its remedy

@@ -61,9 +61,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is overloaded"
           description: >-
-            The node gets more work than it can finish, so some clients time out. Spread the clients over all nodes. To
-            add CPU, follow the manual's steps, because a resize can wipe a disk. Don't add a fourth node to three. See
-            docs/operating/alerts.md#a-node-is-overloaded-or-slow
+            The node gets more work than it can finish, so some clients time out. With min-copies 2, spread the
+            clients over all nodes. To add CPU, follow the manual's steps, because a resize can wipe a disk. Don't add a
+            fourth node to three. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
 
       - alert: LikewiseMemoryHigh
         expr: likewise_memory_used_bytes / likewise_memory_capacity_bytes > 0.8
@@ -383,8 +383,8 @@ groups:
           summary: "{{ $labels.instance }} rejects clients at its limit of {{ $labels.at }}"
           description: >-
             For the limit `connections`, give the node more memory and open files, or raise connections-max if you have
-            set it. For `requests`, spread the clients over all nodes. For `bulk`, send at most 8 bulk requests at a
-            time. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
+            set it. For `requests`, spread the clients over all nodes if they have min-copies 2. For `bulk`, send at
+            most 8 bulk requests at a time. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
 
       - alert: LikewiseWritesShed
         expr: rate(likewise_writes_shed_total[5m]) > 0.1
@@ -393,8 +393,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects writes because its queue is full"
           description: >-
-            Writes arrive faster than the disk can store them. Spread the clients over all nodes, or use a faster disk.
-            See docs/operating/alerts.md#a-node-is-overloaded-or-slow
+            Writes arrive faster than the disk can store them. Use a faster disk. With min-copies 2, you can also spread
+            the clients over all nodes. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
 
   - name: likewise-disk
     rules:
