@@ -253,10 +253,13 @@ fn a_disk_that_hangs_is_found_at_every_node() {
 #[test]
 fn a_move_is_a_finding_until_it_is_over() {
     let mut site = Site::start(&["a", "b"]);
+    // A move without likes ends within milliseconds. So `last` learns of the move only once the move is held up.
+    site.last().kill();
     let closed = site.run(&site.nodes[0], &["shard", "close", "b"]);
     // The move can't end while the receiving shard has too few zones.
     site.nodes[1].pause();
     site.nodes[2].pause();
+    site.last().restart();
     assert!(closed.stdout.contains("the last click stands pauses"), "{closed:?}");
     let metric = r#"likewise_check_finding{finding="move-in-progress"}"#;
     site.last().wait_for_metric(metric, TIMEOUT, |value| value == 1.0);
