@@ -253,10 +253,16 @@ fn a_disk_that_hangs_is_found_at_every_node() {
 #[test]
 fn a_move_is_a_finding_until_it_is_over() {
     let mut site = Site::start(&["a", "b"]);
-    // A move without likes ends within milliseconds. So `last` learns of the move only once the move is held up.
+    // Some of these posts are in the shard of `last`, which must keep them until two receiving nodes confirm.
+    for number in 0..8 {
+        let last = site.nodes.last().unwrap();
+        let liked = site.run(last, &["like", &format!("post-{number}"), "ann"]);
+        assert_eq!(liked.code, Some(0), "{liked:?}");
+    }
+    // Such a small move ends within milliseconds, so `last` must learn of the move only after the pause.
     site.last().kill();
     let closed = site.run(&site.nodes[0], &["shard", "close", "b"]);
-    // The move can't end while the receiving shard has too few zones.
+    // The move can't end at `last` while the receiving shard has too few zones.
     site.nodes[1].pause();
     site.nodes[2].pause();
     site.last().restart();
