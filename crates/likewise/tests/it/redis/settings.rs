@@ -27,6 +27,9 @@ fn the_errors_for_invalid_settings_say_what_to_do() {
 #[cfg(target_os = "linux")]
 #[test]
 fn a_small_node_takes_clients_while_it_has_memory_and_keeps_room_for_their_likes() {
+    use likewise_harness::client::metric;
+    use likewise_harness::wait::TIMEOUT;
+
     likewise::open_files::raise_limit(Some(0));
     let node = node(&["--memory-max", "64MiB"]);
     let mut clients = Vec::new();
@@ -46,11 +49,12 @@ fn a_small_node_takes_clients_while_it_has_memory_and_keeps_room_for_their_likes
     for client in &mut clients {
         assert!(client.say(&format!("ECHO {long}")).contains(&long));
     }
-    let bytes = |name| likewise_harness::client::metric(&node.url, name).unwrap();
-    assert!(bytes("likewise_memory_used_bytes") < bytes("likewise_memory_capacity_bytes"));
     for (user, client) in clients.iter_mut().enumerate() {
         assert_eq!(client.say(&format!("SADD post {user}")), "1");
     }
+    // Freed buffers count as used until the node's next measurement returns them to the system.
+    let capacity = metric(&node.url, "likewise_memory_capacity_bytes").unwrap();
+    node.wait_for_metric("likewise_memory_used_bytes", TIMEOUT, |used| used < capacity);
 }
 
 #[test]
