@@ -34,4 +34,4 @@ secretGenerator:
 
 images:
   - name: likewise
-    newTag: 0.7.0
+    newTag: 0.8.0
