@@ -159,12 +159,29 @@ fn there_are_no_cors_headers_by_default() {
 }
 
 #[test]
-fn an_open_node_refuses_every_change_from_a_page_of_another_origin() {
+fn an_open_node_refuses_every_change_that_a_page_can_send_without_a_preflight() {
     let served = served(with_origins(&[SHOP]));
+    let media_types = [
+        None,
+        Some(""),
+        Some("text/plain"),
+        Some("text/plain; a=application/json"),
+        Some("text/plain, application/json"),
+        Some("text/ping"),
+        Some("application/x-www-form-urlencoded"),
+        Some("multipart/form-data; boundary=application/json"),
+        Some("application/csp-report"),
+        Some("application/reports+json"),
+    ];
     for (path, methods) in routes() {
-        for method in methods.iter().filter(|method| *method != "GET" && path != "/v1/query") {
-            for origin in ["https://other.example", "null"] {
-                let answer = from(&mut served.client(), origin, method, &path);
+        if path == "/v1/query" || !methods.iter().any(|method| method == "POST") {
+            continue;
+        }
+        for origin in ["https://other.example", "null"] {
+            for media_type in media_types {
+                let mut headers = vec![("origin", origin)];
+                headers.extend(media_type.map(|name| ("content-type", name)));
+                let answer = served.client().request("POST", &path, &headers, b"");
                 assert!(answer.problem(403, "forbidden").contains("--cors-origins"));
             }
         }
@@ -174,6 +191,46 @@ fn an_open_node_refuses_every_change_from_a_page_of_another_origin() {
     let query = client.request("POST", "/v1/query", &[other], br#"{"posts":["post"]}"#);
     assert_eq!(query.json()["posts"][0]["likes"], 0);
     assert_eq!(client.get("/readyz").status, 200);
+}
+
+#[test]
+fn no_preflight_lets_a_page_of_another_origin_through() {
+    for settings in [Settings::default(), with_origins(&[SHOP])] {
+        let served = served(settings);
+        for (path, _) in routes() {
+            for origin in ["https://other.example", "null"] {
+                let answer = preflight(&mut served.client(), origin, &path);
+                for name in ["origin", "methods", "headers"] {
+                    let header = answer.header(&format!("access-control-allow-{name}"));
+                    assert_eq!(header, None, "{path}");
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn an_open_node_takes_the_changes_that_need_a_preflight_from_any_origin() {
+    let served = served(Settings::default());
+    let mut client = served.client();
+    for method in ["PUT", "DELETE"] {
+        assert_eq!(from(&mut client, SHOP, method, "/v1/posts/p/likes/ann").status, 200);
+    }
+    let mut post = |path, media_type, body: &[u8]| {
+        client.request("POST", path, &[("origin", SHOP), ("content-type", media_type)], body)
+    };
+    for media_type in [
+        "application/json",
+        "Application/JSON ; charset=utf-8",
+        "application/x-ndjson",
+        "application/ndjson",
+        "application/jsonl",
+    ] {
+        let answer = post("/v1/likes", media_type, br#"{"post":"p","user":"bob"}"#);
+        assert_eq!(answer.json()["accepted"], 1, "{media_type}");
+    }
+    let backup = served.client().get("/v1/backup").body;
+    assert_eq!(post("/v1/restore", "application/vnd.likewise.backup", &backup).status, 200);
 }
 
 #[test]
@@ -188,15 +245,15 @@ fn an_open_node_takes_changes_from_its_own_pages_and_through_a_proxy() {
         &[other, ("x-forwarded-for", "203.0.113.7")],
         &[other, ("forwarded", "for=203.0.113.7")],
     ] {
-        let mut request = ureq::put(format!("{own}/v1/posts/p/likes/ann"));
+        let mut request = ureq::post(format!("{own}/v1/likes")).content_type("text/plain");
         for &(name, value) in headers {
             request = request.header(name, value);
         }
-        assert!(request.send_empty().is_ok(), "{headers:?}");
+        assert!(request.send(r#"{"post":"p","user":"ann"}"#).is_ok(), "{headers:?}");
     }
     let mut bare_nginx = served.client();
     bare_nginx.send(
-        b"PUT /v1/posts/p/likes/bob HTTP/1.0\r\nHost: node\r\nOrigin: http://intranet\r\n\r\n",
+        b"POST /v1/likes HTTP/1.0\r\nHost: node\r\nContent-Length: 0\r\nOrigin: http://intranet\r\n\r\n",
     );
-    assert_eq!(bare_nginx.answer("PUT").status, 200);
+    assert_eq!(bare_nginx.answer("POST").status, 200);
 }

@@ -1,11 +1,13 @@
 //! Keeps the pages of other origins from changing a node that has no access control.
 //!
-//! CORS only hides the response from such a page: a browser sends a POST with plain text without asking first. With access
-//! control, the page lacks a token. Without it, the browser of a developer would let any site write to their node.
+//! A browser asks with a preflight request before it sends a PUT, a DELETE or a POST of JSON to another origin, and the
+//! node agrees only for `--cors-origins`. But a browser sends other POSTs without asking, such as those of forms and
+//! pings, and CORS then only hides the response. With access control, such a page lacks a token. Without it, the browser of
+//! a developer would let any site write to their node.
 
-use axum::http::Version;
-use axum::http::header::{HOST, ORIGIN};
+use axum::http::header::{CONTENT_TYPE, HOST, ORIGIN};
 use axum::http::request::Parts;
+use axum::http::{Method, Version};
 
 use crate::http::middleware::cors::CorsOrigins;
 use crate::http::response::error::{ApiError, excerpt};
@@ -15,10 +17,23 @@ use crate::http::response::error::{ApiError, excerpt};
 const FORWARDING_HEADERS: [&str; 6] =
     ["forwarded", "via", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip"];
 
-/// Refuses a change that a browser sends for a page whose origin is not allowed.
+/// JSON, JSON lines and backups. The list names the accepted types, because browsers also send types without a preflight
+/// that no form can have, such as `text/ping` and `application/csp-report`.
+const PREFLIGHTED_TYPES: [&str; 5] = [
+    "application/json",
+    "application/x-ndjson",
+    "application/ndjson",
+    "application/jsonl",
+    likewise_backup::format::MEDIA_TYPE,
+];
+
+/// Refuses a change that a browser may have sent, without a preflight, for a page whose origin is not allowed.
 pub(crate) fn check(cors: Option<&CorsOrigins>, request: &Parts) -> Result<(), ApiError> {
     let headers = &request.headers;
     let Some(origin) = headers.get(ORIGIN) else { return Ok(()) };
+    if needs_preflight(request) {
+        return Ok(());
+    }
     let is_allowed = cors.is_some_and(|cors| cors.allowed(Some(origin)).is_some());
     // No browser speaks HTTP/1.0, but nginx does if it has no settings for its headers.
     let is_forwarded = request.version == Version::HTTP_10
@@ -28,6 +43,18 @@ pub(crate) fn check(cors: Option<&CorsOrigins>, request: &Parts) -> Result<(), A
         return Ok(());
     }
     Err(ApiError::OtherOrigin(excerpt(&origin)))
+}
+
+/// Such a request has passed a preflight at the node or at a proxy, or does not come from a page of another origin.
+fn needs_preflight(request: &Parts) -> bool {
+    if request.method == Method::PUT || request.method == Method::DELETE {
+        return true;
+    }
+    let Some(value) = request.headers.get(CONTENT_TYPE) else { return false };
+    let text = String::from_utf8_lossy(value.as_bytes());
+    // A page can send `text/plain; a=application/json` without a preflight, so the parameters must not count.
+    let media_type = text.split(';').next().unwrap_or_default().trim_ascii();
+    PREFLIGHTED_TYPES.iter().any(|name| media_type.eq_ignore_ascii_case(name))
 }
 
 fn is_own(origin: &str, request: &Parts) -> bool {

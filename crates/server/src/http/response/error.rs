@@ -113,7 +113,8 @@ pub(crate) enum ApiError {
     #[error(transparent)]
     Denied(Denial),
     #[error(
-        "a page of the origin {0:?} may not change this node; to allow that, add the origin to --cors-origins"
+        "a page of the origin {0:?} may not change this node with such a POST; send Content-Type: application/json, \
+         or add the origin to --cors-origins"
     )]
     OtherOrigin(String),
     #[error("invalid backup: {0}; send the header of a backup, then its blocks, unchanged")]
