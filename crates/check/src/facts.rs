@@ -49,6 +49,8 @@ pub struct Setup {
     pub lacks_cluster_key: bool,
     /// The data folder and why it will not last, as in "/data is an emptyDir, …".
     pub short_lived_folder: Option<String>,
+    /// A file that the next start needs, and that is no longer in the data folder as the node has written it.
+    pub missing_file: Option<String>,
     /// The free space of the data folder's disk, in MiB.
     pub disk_free_mib: Option<u64>,
     /// The whole days for which the node's certificate is still valid. The number is negative after its end.

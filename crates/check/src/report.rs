@@ -47,7 +47,7 @@ impl Finding {
         use Name::*;
         match self.name {
             JoinUnanswered | ClocksDiffer | CopiesDiffer | TooManyNodes | FolderNotLasting => true,
-            OneZone | ZoneMissing => true,
+            FilesMissing | OneZone | ZoneMissing => true,
             FileNotLoaded => false,
             name => name.question() == Question::Access,
         }

@@ -5,7 +5,9 @@
 //!
 //! All errors are those of the operating system.
 
+use std::fs::File;
 use std::io;
+use std::path::Path;
 
 pub mod file;
 pub mod read_only;
@@ -40,6 +42,11 @@ pub trait Disk: Clone + Send + Sync + 'static {
     fn free_bytes(&self) -> Option<u64> {
         None
     }
+
+    /// The path of the folder, if it is in the file system, where other programs can change it.
+    fn folder_path(&self) -> Option<&Path> {
+        None
+    }
 }
 
 /// An open file.
@@ -57,4 +64,9 @@ pub trait DiskFile: Send + 'static {
     /// Returns once the content and the size are durable, but not the name: see [`Disk::sync_folder`]. After an error,
     /// what was written may be lost even if a later sync succeeds.
     fn sync(&self) -> io::Result<()>;
+
+    /// A second handle of the file, if the file is in the file system, and the process can open one more.
+    fn second_handle(&self) -> Option<File> {
+        None
+    }
 }

@@ -71,6 +71,15 @@ pub enum JournalError {
         /// The error of the system.
         source: Arc<io::Error>,
     },
+    /// Another program has destroyed the segment that takes new records, so no start would find them.
+    #[error(
+        "{file} was deleted, replaced or emptied; the last writes may not be on disk: leave the node running, and save \
+         the likes in its memory with `likewise backup FILE` (see docs/operating/alerts.md)"
+    )]
+    Destroyed {
+        /// The file.
+        file: String,
+    },
     /// A file is damaged.
     #[error("{file} is damaged at byte {offset}: {found}: {remedy}")]
     Corrupt {

@@ -374,12 +374,16 @@ impl<D: Disk> Journal<D> {
         let segment = Segment { number, first: self.sequence, bytes, closed: 0, snapshot };
         self.active = begin(file, self.store, segment, self.options.now)
             .map_err(|error| self.poison("begin", &name, error))?;
+        let active_file = self.active.file.second_handle().map(Arc::new);
         let mut extent = self.extent.lock();
         let ended = extent.segments.back_mut().expect("the list has the active segment");
         assert_eq!(ended.number + 1, number, "the numbers of the segments have no gaps");
         ended.closed = self.options.now;
         extent.segments.push_back(segment);
+        let ended_file = std::mem::replace(&mut extent.active_file, active_file);
         drop(extent);
+        // Closing a file is I/O, which must not happen under the lock.
+        drop(ended_file);
         self.stats.segments += 1;
         Ok(())
     }

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
+use std::sync::Arc;
 
 use likewise_state::delta::Delta;
 use likewise_state::state::State;
@@ -152,7 +153,10 @@ impl<D: Disk> Journal<D> {
             return Err(segment::missing(active.number));
         }
         let runs = Runs::read(disk, *store).begin(disk, *store, self.options.run, self.sequence)?;
-        *self.extent.lock() = Extent { segments, end: self.end(), runs };
+        let newest_snapshot = self.snapshots.last().copied();
+        let active_file = active.file.second_handle().map(Arc::new);
+        *self.extent.lock() =
+            Extent { segments, end: self.end(), runs, newest_snapshot, active_file };
         if self.active.version < SEGMENT.version {
             self.end_older_segment()?;
         }

@@ -4,6 +4,7 @@
 //! waits for a commit, and the journal keeps nothing for it: a reader that is too slow finds its segment gone.
 
 use std::collections::VecDeque;
+use std::fs::File;
 use std::io;
 use std::ops::ControlFlow;
 
@@ -18,6 +19,7 @@ use crate::limits::TAIL_READ_BYTES;
 use crate::record::{RECORD_HEADER_BYTES, Record, RecordPart, Seed};
 use crate::runs::Runs;
 use crate::segment::{self, SEGMENT, Segment};
+use crate::snapshot::Snapshot;
 use crate::store::StoreId;
 use crate::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -92,6 +94,9 @@ pub(crate) struct Extent {
     pub(crate) segments: VecDeque<Segment>,
     pub(crate) end: Position,
     pub(crate) runs: Runs,
+    pub(crate) newest_snapshot: Option<Snapshot>,
+    /// The file of the last segment, whatever has become of its name.
+    pub(crate) active_file: Option<std::sync::Arc<File>>,
 }
 
 /// Locked only for a moment, and never during I/O.

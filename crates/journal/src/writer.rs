@@ -38,8 +38,10 @@ mod direct;
 mod growth;
 mod snapshots;
 mod erasures;
+pub mod watch;
 
 use direct::{DirectCommits, lock};
+use watch::FolderWatch;
 
 /// The number of a batch, chosen by the caller. Numbers must increase, so that one event can report several batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -108,6 +110,8 @@ enum Message {
         journal_bytes: u64,
         took: Duration,
     },
+    /// The [`FolderWatch`] has found that new records would be lost.
+    Fail(JournalError),
     Close,
 }
 
@@ -118,6 +122,7 @@ pub struct Writer {
     sender: Sender<Message>,
     stats: SharedStats,
     stop: Arc<AtomicBool>,
+    watch: Option<FolderWatch>,
     /// Taken by `close`.
     thread: Option<JoinHandle<Result<(), JournalError>>>,
 }
@@ -140,6 +145,7 @@ impl Writer {
         let (sender, receiver) = mpsc::channel();
         let stats = SharedStats::default();
         let stop = Arc::new(AtomicBool::new(false));
+        let watch = FolderWatch::new(&journal, sender.clone());
         let mut core = Core {
             journal,
             state,
@@ -170,7 +176,7 @@ impl Writer {
         let core = Arc::new(Mutex::new(core));
         let direct = (!waits_for_syncs).then(|| core.clone() as Arc<dyn DirectCommits>);
         let thread = start("journal", move || Core::run(&core, &receiver));
-        Self { direct, sender, stats, stop, thread: Some(thread) }
+        Self { direct, sender, stats, stop, watch, thread: Some(thread) }
     }
 
     /// Submits a batch without blocking. A batch with an empty delta is a barrier: it is persisted when all batches
@@ -214,6 +220,12 @@ impl Writer {
     #[must_use]
     pub fn stats(&self) -> SharedStats {
         self.stats.clone()
+    }
+
+    /// The watch over the files of this writer. `None` for a simulated disk.
+    #[must_use]
+    pub fn watch(&self) -> Option<FolderWatch> {
+        self.watch.clone()
     }
 }
 
@@ -341,7 +353,8 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
     fn handle(&mut self, message: Message) -> bool {
         match message {
             Message::Submit(batch) if self.failed.is_none() => self.pending.push_back(batch),
-            Message::Submit(_) | Message::Wake => {}
+            Message::Fail(error) if self.failed.is_none() => self.fail(error),
+            Message::Submit(_) | Message::Fail(_) | Message::Wake => {}
             Message::SnapshotDone { result, journal_bytes, took } => {
                 self.snapshot_done(result, journal_bytes, took);
             }

@@ -55,6 +55,7 @@ mod early_timer;
 mod ports;
 mod recovering;
 mod stand_in;
+mod surroundings;
 pub mod shard_file;
 
 /// A node that has started and is ready to serve.

@@ -31,6 +31,7 @@ use likewise_journal::disk::Disk;
 use likewise_journal::error::JournalError;
 use likewise_journal::journal::{Durability, Journal};
 use likewise_journal::stats::{SharedStats, Stats};
+use likewise_journal::writer::watch::FolderWatch;
 use likewise_journal::writer::{self, Writer};
 use likewise_replica::cluster::directory::{Directory, Layout};
 use likewise_replica::cluster::member::{CountedMembers, Direction, LinkId, NodeId, Peer};
@@ -116,6 +117,7 @@ struct Shared {
     shed: AtomicU64,
     pace: SharedPace,
     journal: Option<SharedStats>,
+    folder_watch: Option<FolderWatch>,
     erase_within: Option<Duration>,
     persisting: Persisting,
     /// The disk error that made the node read-only, while it lasts.
@@ -289,6 +291,7 @@ impl Node {
             shed: AtomicU64::new(0),
             pace: SharedPace::default(),
             journal: writer.as_ref().map(Writer::stats),
+            folder_watch: writer.as_ref().and_then(Writer::watch),
             erase_within,
             persisting: Persisting::default(),
             read_only: Mutex::new(None),
@@ -444,6 +447,12 @@ impl Node {
             shed: self.0.shed.load(Ordering::Relaxed),
             read_only: self.read_only().is_some(),
         }
+    }
+
+    /// The watch over the files in the data folder, if the node has such a folder.
+    #[must_use]
+    pub fn folder_watch(&self) -> Option<&FolderWatch> {
+        self.0.folder_watch.as_ref()
     }
 
     fn read_only(&self) -> Option<String> {

@@ -90,6 +90,7 @@ names! {
         NoSyncs "no-syncs",
         InMemory "in-memory",
         FolderNotLasting "folder-not-lasting",
+        FilesMissing "files-missing",
     }
     Failover {
         OneZone "one-zone",

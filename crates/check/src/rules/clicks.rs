@@ -19,6 +19,7 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     };
     report.find(Name::MoveInProgress, &survey.with(|facts| facts.is_moving), texts);
     find_unsafe_storage(survey, report);
+    find_missing_files(survey, report);
     let answer = match survey.running().filter_map(Member::min_copies).min() {
         Some(copies @ 2..) => format!("Yes, {copies} nodes store it first."),
         _ => "Yes, as long as the disk lasts.".to_owned(),
@@ -115,5 +116,21 @@ fn find_unsafe_storage(survey: &Survey, report: &mut Report) {
             ),
         };
         report.find(Name::FolderNotLasting, &members, texts);
+    }
+}
+
+fn find_missing_files(survey: &Survey, report: &mut Report) {
+    let by_file = survey.grouped_by(|member| member.facts.as_ref()?.setup.missing_file.as_ref());
+    for (file, members) in by_file {
+        let texts = Texts {
+            problem: &format!(
+                "On NODES, the data folder or its file {file} was deleted, renamed, replaced or emptied."
+            ),
+            harm: "A restart can lose likes that the node still has in its memory, and writes can stop.",
+            remedy: "Leave NODES running, and save the likes with `likewise backup FILE` there. If the folder or the \
+                     file was only renamed, give it its old name again. Otherwise give the node an empty folder, and \
+                     restore the likes (see docs/operating/alerts.md#files-are-missing).",
+        };
+        report.find(Name::FilesMissing, &members, texts);
     }
 }

@@ -119,8 +119,8 @@ fn find_sick(survey: &Survey, report: &mut Report) {
         let texts = Texts {
             problem: &format!("NODES can't store likes: {cause}."),
             harm: "Clicks fail there.",
-            remedy: "Make room on the disk. If the disk hangs or has failed, leave the node running, and save its likes \
-                     before you repair the disk (see docs/operating/alerts.md). Keep the data folder, because it may \
+            remedy: "If the disk is full, make room on it. Otherwise leave the node running, and save its likes \
+                     before you repair anything (see docs/operating/alerts.md). Keep the data folder, because it may \
                      have the only copy of some likes.",
         };
         report.find(Name::NotWritable, &members, texts);

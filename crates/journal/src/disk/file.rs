@@ -140,6 +140,10 @@ impl Disk for FileDisk {
         let space = rustix::fs::fstatvfs(&self.folder.handle).ok()?;
         Some(space.f_bavail.saturating_mul(space.f_frsize))
     }
+
+    fn folder_path(&self) -> Option<&Path> {
+        Some(&self.folder.path)
+    }
 }
 
 impl DiskFile for File {
@@ -157,5 +161,9 @@ impl DiskFile for File {
 
     fn sync(&self) -> io::Result<()> {
         self.sync_data()
+    }
+
+    fn second_handle(&self) -> Option<File> {
+        self.try_clone().ok()
     }
 }

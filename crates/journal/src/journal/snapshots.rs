@@ -85,6 +85,7 @@ impl<D: Disk> Journal<D> {
             "snapshots end in the order in which they began"
         );
         self.snapshots.push(snapshot);
+        self.extent.lock().newest_snapshot = Some(snapshot);
         let surplus = self.snapshots.len().saturating_sub(SNAPSHOTS_KEPT);
         self.snapshots.drain(..surplus);
         self.stats.snapshots += 1;

@@ -70,7 +70,7 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
                 Message::SnapshotDone { journal_bytes, .. } => {
                     self.journal.snapshot_failed(journal_bytes);
                 }
-                Message::Submit(_) | Message::Wake | Message::Close => {}
+                Message::Submit(_) | Message::Fail(_) | Message::Wake | Message::Close => {}
             }
         }
         if self.journal.stats().journal_bytes >= STOP_JOURNAL_BYTES_MIN {

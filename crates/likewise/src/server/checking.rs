@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -16,6 +15,7 @@ use likewise_server::http::middleware::cors::CorsOrigins;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
+use super::surroundings::Surroundings;
 use crate::config::Config;
 use crate::hosting;
 
@@ -31,7 +31,7 @@ pub(super) struct Checker {
     secret: Arc<Secret>,
     cluster: Cluster,
     short_lived_folder: Option<String>,
-    disk_free_mib: Option<u64>,
+    surroundings: Surroundings,
     /// The current findings that the operator has been warned of, each with its nodes.
     warned: BTreeSet<(Name, Vec<String>)>,
 }
@@ -45,14 +45,14 @@ impl Checker {
         cluster: Cluster,
     ) -> Self {
         let short_lived_folder = config.data.as_deref().and_then(hosting::short_lived_folder);
-        let disk_free_mib = config.data.as_deref().and_then(free_mib);
+        let surroundings = Surroundings::measure(config.data.as_deref(), cluster.node());
         let checker = Self {
             config,
             api,
             secret,
             cluster,
             short_lived_folder,
-            disk_free_mib,
+            surroundings,
             warned: BTreeSet::new(),
         };
         checker.publish();
@@ -76,18 +76,20 @@ impl Checker {
     /// Keeps the setup current, and logs new findings.
     pub(super) async fn run(mut self) {
         let folder = self.config.data.clone();
-        let measure_disk = || {
+        let node = self.cluster.node().clone();
+        let measure = || {
             let folder = folder.clone();
-            spawn_blocking(move || free_mib(&folder?))
+            let node = node.clone();
+            spawn_blocking(move || Surroundings::measure(folder.as_deref(), &node))
         };
-        let mut measuring = measure_disk();
+        let mut measuring = measure();
         loop {
             // A script may check the cluster as soon as this node is ready, so peers hear of that at once.
             let _ = timeout(INTERVAL, self.cluster.node().readiness_changed()).await;
             // A disk that hangs must not keep the peers from hearing of it, so the last measurement then stays in use.
             if measuring.is_finished() {
-                self.disk_free_mib = measuring.await.ok().flatten();
-                measuring = measure_disk();
+                self.surroundings = measuring.await.unwrap_or_default();
+                measuring = measure();
             }
             self.publish();
             for finding in self.new_findings() {
@@ -111,7 +113,8 @@ impl Checker {
                 .is_some_and(|cluster| is_exposed(cluster.bind)),
             lacks_cluster_key: config.cluster.is_some() && !self.secret.is_secret(),
             short_lived_folder: self.short_lived_folder.clone(),
-            disk_free_mib: self.disk_free_mib,
+            missing_file: self.surroundings.missing_file.clone(),
+            disk_free_mib: self.surroundings.disk_free_mib,
             certificate_days: certificate_end.map(days_until),
             has_unloaded_file: self.api.stale_files.get() > 0,
             digests: self.digests(),
@@ -164,12 +167,6 @@ fn days_until(time: SystemTime) -> i64 {
         Ok(left) => left.as_secs().cast_signed() / DAY_SECONDS,
         Err(_) => -1,
     }
-}
-
-/// Some file systems in a network report no size at all.
-fn free_mib(folder: &Path) -> Option<u64> {
-    let space = rustix::fs::statvfs(folder).ok().filter(|space| space.f_blocks > 0)?;
-    Some(space.f_bavail.saturating_mul(space.f_frsize) >> 20)
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use serde_json::Value;
 const OF_MACHINE: &str = "--accept=folder-not-lasting,disk-low";
 
 /// The names of the findings that are not accepted. Checks that the exit code fits them.
-fn findings(node: &Node, more: &[&str]) -> Vec<String> {
+pub(crate) fn findings(node: &Node, more: &[&str]) -> Vec<String> {
     let ended = run(&node.url, &[&["check", "--json", OF_MACHINE], more].concat());
     let report: Value = serde_json::from_str(&ended.stdout).unwrap();
     let open = report["findings"]

@@ -16,6 +16,7 @@ mod redis;
 mod config;
 mod hosting;
 mod check;
+mod missing_files;
 mod cli;
 mod behind_proxy;
 mod remarks;
