@@ -41,9 +41,11 @@ pub struct Setup {
     pub expect_nodes: usize,
     /// Whether the node has no access control.
     pub is_open: bool,
-    /// The addresses for clients that other machines can reach.
-    pub exposed_addresses: Vec<String>,
-    /// Whether the node listens for peers on such an address.
+    /// How strangers can reach the node: its addresses for clients outside loopback, and phrases such as "through the
+    /// proxy in --trusted-proxies". Release 0.7.0 prints the phrases as it prints the addresses.
+    #[serde(rename = "exposed_addresses")]
+    pub ways_in: Vec<String>,
+    /// Whether the node listens for peers, or advertises its cluster port, on an address outside loopback.
     pub has_exposed_cluster_port: bool,
     /// Whether the node listens for peers, and has no cluster key.
     pub lacks_cluster_key: bool,

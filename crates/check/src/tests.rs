@@ -134,7 +134,7 @@ fn open_nodes_are_a_finding_only_if_other_machines_reach_them() {
         facts(member).setup.lacks_cluster_key = true;
     }
     assert_eq!(found(&survey), []);
-    facts(&mut survey.members[0]).setup.exposed_addresses = vec!["10.0.0.1:6379".to_owned()];
+    facts(&mut survey.members[0]).setup.ways_in = vec!["10.0.0.1:6379".to_owned()];
     assert_eq!(found(&survey), [OpenNode]);
     facts(&mut survey.members[0]).setup.has_exposed_cluster_port = true;
     assert_eq!(found(&survey), [OpenNode, NoClusterKey]);

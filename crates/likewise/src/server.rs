@@ -52,6 +52,7 @@ mod anonymous_secret;
 mod checking;
 mod copying;
 mod early_timer;
+mod exposure;
 mod ports;
 mod recovering;
 mod stand_in;

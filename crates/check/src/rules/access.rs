@@ -100,19 +100,17 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
 }
 
 fn find_open_ports(survey: &Survey, is_guarded: bool, report: &mut Report) {
-    let open = survey.with(|facts| {
-        facts.setup.is_open && (is_guarded || !facts.setup.exposed_addresses.is_empty())
-    });
+    let open =
+        survey.with(|facts| facts.setup.is_open && (is_guarded || !facts.setup.ways_in.is_empty()));
     let facts = open.iter().filter_map(|member| member.facts.as_ref());
-    let exposed: BTreeSet<String> =
-        facts.flat_map(|facts| facts.setup.exposed_addresses.clone()).collect();
-    let addresses = if exposed.is_empty() {
+    let ways_in: BTreeSet<String> = facts.flat_map(|facts| facts.setup.ways_in.clone()).collect();
+    let ways = if ways_in.is_empty() {
         String::new()
     } else {
-        format!(" ({})", listed(exposed.into_iter()))
+        format!(" ({})", listed(ways_in.into_iter()))
     };
     let texts = Texts {
-        problem: &format!("A client needs no token at NODES{addresses}."),
+        problem: &format!("A client needs no token at NODES{ways}."),
         harm: "Anyone who reaches such a node can change and delete all likes, and stop the node.",
         remedy: if is_guarded {
             "Restart NODES with the --tokens-file and the other settings for access that the other nodes have."

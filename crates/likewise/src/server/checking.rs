@@ -1,7 +1,6 @@
 //! Tells the cluster how this node is set up, and warns in the log of new findings of the check.
 
 use std::collections::BTreeSet;
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -15,6 +14,7 @@ use likewise_server::http::middleware::cors::CorsOrigins;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
+use super::exposure;
 use super::surroundings::Surroundings;
 use crate::config::Config;
 use crate::hosting;
@@ -100,17 +100,15 @@ impl Checker {
 
     fn publish(&self) {
         let config = &self.config;
-        let for_clients = [Some(config.http), config.redis].into_iter().flatten();
-        let exposed = for_clients.filter(|&address| is_exposed(address));
         let certificate_end = self.api.tls.as_ref().and_then(|tls| tls.now().end);
         self.cluster.publish_facts(Setup {
             expect_nodes: config.expect_nodes,
             is_open: config.access.is_open(),
-            exposed_addresses: exposed.map(|address| address.to_string()).collect(),
+            ways_in: exposure::ways_in(config),
             has_exposed_cluster_port: config
                 .cluster
                 .as_ref()
-                .is_some_and(|cluster| is_exposed(cluster.bind)),
+                .is_some_and(exposure::has_exposed_port),
             lacks_cluster_key: config.cluster.is_some() && !self.secret.is_secret(),
             short_lived_folder: self.short_lived_folder.clone(),
             missing_file: self.surroundings.missing_file.clone(),
@@ -156,30 +154,10 @@ impl Checker {
     }
 }
 
-/// Whether other machines can reach an address.
-fn is_exposed(address: SocketAddr) -> bool {
-    !address.ip().to_canonical().is_loopback()
-}
-
 /// The whole days until a time. The number is negative for a time in the past.
 fn days_until(time: SystemTime) -> i64 {
     match time.duration_since(SystemTime::now()) {
         Ok(left) => left.as_secs().cast_signed() / DAY_SECONDS,
         Err(_) => -1,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_loopback_addresses_are_not_exposed() {
-        for address in ["127.0.0.1:80", "127.1.2.3:80", "[::1]:80", "[::ffff:127.0.0.1]:80"] {
-            assert!(!is_exposed(address.parse().unwrap()), "{address}");
-        }
-        for address in ["0.0.0.0:80", "[::]:80", "10.0.0.1:80"] {
-            assert!(is_exposed(address.parse().unwrap()), "{address}");
-        }
     }
 }

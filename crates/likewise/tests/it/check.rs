@@ -90,6 +90,34 @@ fn unsafe_storage_is_found() {
 }
 
 #[test]
+fn an_open_node_on_loopback_is_found_if_a_setting_lets_strangers_in() {
+    let local_pages = "--cors-origins=http://localhost:3000,http://127.0.0.1,https://[::1],\
+                       http://[::1]:3000,http://app.localhost,chrome-extension://abc";
+    let cases: [(&str, &[&str]); 9] = [
+        ("--trusted-proxies=127.0.0.1", &["open-node"]),
+        ("--cors-origins=*", &["open-node"]),
+        ("--cors-origins=http://localhost:3000,https://shop.example", &["open-node"]),
+        ("--cors-origins=http://localhost.example", &["open-node"]),
+        ("--advertise-http=likes.example:443", &["open-node"]),
+        // The node has no peer, and so contacts no address.
+        ("--advertise=192.0.2.1:9293", &["no-cluster-key"]),
+        ("--advertise-http=localhost:8080", &[]),
+        ("--rate-limit=100", &[]),
+        (local_pages, &[]),
+    ];
+    for (flag, expected) in cases {
+        let folder = tempfile::tempdir().unwrap();
+        let node = Setup::new("open", folder.path()).with(&[flag]).start();
+        node.wait_until_ready();
+        assert_eq!(findings(&node, &["--accept=no-backup"]), expected, "{flag}");
+        if expected == ["open-node"] {
+            let (setting, _) = flag.split_once('=').unwrap();
+            assert!(run(&node.url, &["check", "--json"]).stdout.contains(setting));
+        }
+    }
+}
+
+#[test]
 fn only_admins_and_the_log_learn_which_node_is_open() {
     let folder = tempfile::tempdir().unwrap();
     let tokens = path(folder.path(), "tokens");
