@@ -55,6 +55,8 @@ pub struct Setup {
     pub missing_file: Option<String>,
     /// The free space of the data folder's disk, in MiB.
     pub disk_free_mib: Option<u64>,
+    /// The memory that the system allows the process, in MiB, if that is less than the node's `memory-max`.
+    pub lower_memory_limit_mib: Option<u64>,
     /// The whole days for which the node's certificate is still valid. The number is negative after its end.
     pub certificate_days: Option<i64>,
     /// Whether the last attempt to load the tokens, the keys or the certificate has failed.

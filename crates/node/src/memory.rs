@@ -20,6 +20,7 @@ mod system;
 
 pub use release::release;
 use system::Meter;
+pub use system::system_limit;
 
 /// The smallest limit that an operator can set. An empty node takes a quarter of it under load.
 pub const MEMORY_MAX_MIN: u64 = 64 << 20;

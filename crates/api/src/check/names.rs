@@ -116,6 +116,7 @@ names! {
     }
     Room {
         MemoryLow "memory-low",
+        MemoryMaxTooHigh "memory-max-too-high",
         DiskLow "disk-low",
     }
 }

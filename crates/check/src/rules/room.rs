@@ -9,6 +9,9 @@ use crate::survey::Survey;
 /// The share of its memory for likes that a node may use. The alert `LikewiseMemoryHigh` has the same limit.
 const MEMORY_PERCENT_MAX: u64 = 80;
 
+/// The share of the system's limit that a node takes by default.
+const SYSTEM_MEMORY_PERCENT: u64 = 90;
+
 /// By how much the journal can grow before the next snapshot, in MiB.
 const JOURNAL_MIB: u64 = 256;
 
@@ -21,9 +24,25 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
         let texts = Texts {
             problem: &format!("{percent}% of the memory for likes is used on NODES."),
             harm: "At 100%, a node refuses new likes.",
-            remedy: "Restart NODES with more memory, and raise --memory-max if you have set it.",
+            remedy: "Restart NODES with more memory, and raise --memory-max if you have set it, to at most 90% of that \
+                     memory.",
         };
         report.find(Name::MemoryLow, members, texts);
+    }
+    let by_limit = survey.grouped_by(|member| member.facts.as_ref()?.setup.lower_memory_limit_mib);
+    for (limit, members) in by_limit {
+        let safe_limit = limit.saturating_mul(SYSTEM_MEMORY_PERCENT) / 100;
+        let texts = Texts {
+            problem: &format!(
+                "The system allows NODES only {limit} MiB of memory, which is less than --memory-max."
+            ),
+            harm: "The system can end such a node, instead of the node refusing new likes.",
+            remedy: &format!(
+                "Raise the limit of the machine, the container or `ulimit`, or restart NODES with --memory-max \
+                 {safe_limit}MiB."
+            ),
+        };
+        report.find(Name::MemoryMaxTooHigh, &members, texts);
     }
     for (member, facts) in survey.facts() {
         let needed =

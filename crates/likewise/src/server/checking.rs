@@ -45,7 +45,7 @@ impl Checker {
         cluster: Cluster,
     ) -> Self {
         let short_lived_folder = config.data.as_deref().and_then(hosting::short_lived_folder);
-        let surroundings = Surroundings::measure(config.data.as_deref(), cluster.node());
+        let surroundings = Surroundings::measure(&config, cluster.node());
         let checker = Self {
             config,
             api,
@@ -75,12 +75,12 @@ impl Checker {
 
     /// Keeps the setup current, and logs new findings.
     pub(super) async fn run(mut self) {
-        let folder = self.config.data.clone();
+        let config = Arc::new(self.config.clone());
         let node = self.cluster.node().clone();
         let measure = || {
-            let folder = folder.clone();
+            let config = config.clone();
             let node = node.clone();
-            spawn_blocking(move || Surroundings::measure(folder.as_deref(), &node))
+            spawn_blocking(move || Surroundings::measure(&config, &node))
         };
         let mut measuring = measure();
         loop {
@@ -113,6 +113,7 @@ impl Checker {
             short_lived_folder: self.short_lived_folder.clone(),
             missing_file: self.surroundings.missing_file.clone(),
             disk_free_mib: self.surroundings.disk_free_mib,
+            lower_memory_limit_mib: self.surroundings.lower_memory_limit_mib,
             certificate_days: certificate_end.map(days_until),
             has_unloaded_file: self.api.stale_files.get() > 0,
             digests: self.digests(),

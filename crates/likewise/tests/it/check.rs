@@ -117,6 +117,27 @@ fn an_open_node_on_loopback_is_found_if_a_setting_lets_strangers_in() {
     }
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn a_memory_limit_above_that_of_the_system_is_found() {
+    use rustix::process::{Pid, Resource, Rlimit, prlimit};
+
+    let folder = tempfile::tempdir().unwrap();
+    let above_machine = Node::start(&folder.path().join("machine"), &["--memory-max=1000TiB"]);
+    assert_eq!(findings(&above_machine, &["--accept=no-backup"]), ["memory-max-too-high"]);
+
+    // The limit of a container can change while its node runs.
+    let node = Node::start(&folder.path().join("process"), &["--memory-max=1GiB"]);
+    assert!(findings(&node, &["--accept=no-backup"]).is_empty());
+    let pid = Pid::from_raw(node.process().id().cast_signed());
+    let limit = Rlimit { current: Some(1_000 << 20), maximum: Some(1_000 << 20) };
+    prlimit(pid, Resource::Data, limit).unwrap();
+    wait_until("the check names a limit that fits", TIMEOUT, || {
+        let report = run(&node.url, &["check", "--json"]).stdout;
+        check(report.contains("--memory-max 900MiB"), || report)
+    });
+}
+
 #[test]
 fn only_admins_and_the_log_learn_which_node_is_open() {
     let folder = tempfile::tempdir().unwrap();

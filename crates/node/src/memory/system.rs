@@ -26,6 +26,14 @@ pub(super) fn open() -> Option<(Meter, u64)> {
     Some((Meter { statm, counts_mappings: data == Some(allowed) }, allowed))
 }
 
+/// The lowest of all limits, at this moment. Unlike [`open`], this includes the address space (`ulimit -v`), which says too
+/// little about the usable memory to give a default.
+#[must_use]
+pub fn system_limit() -> Option<u64> {
+    let (_, allowed) = open()?;
+    Some(allowed.min(getrlimit(Resource::As).current.unwrap_or(u64::MAX)))
+}
+
 impl Meter {
     /// The bytes in use, without pages of files, which the kernel can drop.
     pub(super) fn read(&self) -> Option<u64> {
