@@ -120,8 +120,7 @@ fn only_pages_of_listed_origins_can_read_responses() {
             (&[], "none"),
         ] {
             let answer = client.request(method, path, headers, b"");
-            let is_refused = method == "PUT" && !headers.is_empty();
-            assert_eq!(answer.status, if is_refused { 403 } else { status }, "{name}");
+            assert_eq!(answer.status, status, "{name}");
             assert_eq!(answer.header("access-control-allow-origin"), None, "{name}");
             assert_eq!(answer.header("vary"), Some("origin"), "{name}");
         }
