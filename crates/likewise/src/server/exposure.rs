@@ -63,6 +63,20 @@ fn is_remote(authority: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::config::settings::Settings;
+
+    #[test]
+    fn a_cluster_port_on_loopback_is_exposed_if_another_address_is_advertised() {
+        for (advertise, expected) in [("localhost:9293", false), ("likes.example:9293", true)] {
+            let settings = Settings {
+                cluster: Some("127.0.0.1:9293".to_owned()),
+                advertise: Some(advertise.to_owned()),
+                ..Settings::default()
+            };
+            let cluster = Config::new(settings).unwrap().cluster.unwrap();
+            assert_eq!(has_exposed_port(&cluster), expected, "{advertise}");
+        }
+    }
 
     #[test]
     fn only_loopback_addresses_are_not_exposed() {

@@ -93,14 +93,12 @@ fn unsafe_storage_is_found() {
 fn an_open_node_on_loopback_is_found_if_a_setting_lets_strangers_in() {
     let local_pages = "--cors-origins=http://localhost:3000,http://127.0.0.1,https://[::1],\
                        http://[::1]:3000,http://app.localhost,chrome-extension://abc";
-    let cases: [(&str, &[&str]); 9] = [
+    let cases: [(&str, &[&str]); 8] = [
         ("--trusted-proxies=127.0.0.1", &["open-node"]),
         ("--cors-origins=*", &["open-node"]),
         ("--cors-origins=http://localhost:3000,https://shop.example", &["open-node"]),
         ("--cors-origins=http://localhost.example", &["open-node"]),
         ("--advertise-http=likes.example:443", &["open-node"]),
-        // The node has no peer, and so contacts no address.
-        ("--advertise=192.0.2.1:9293", &["no-cluster-key"]),
         ("--advertise-http=localhost:8080", &[]),
         ("--rate-limit=100", &[]),
         (local_pages, &[]),
@@ -120,7 +118,7 @@ fn an_open_node_on_loopback_is_found_if_a_setting_lets_strangers_in() {
 #[cfg(target_os = "linux")]
 #[test]
 fn a_memory_limit_above_that_of_the_system_is_found() {
-    use rustix::process::{Pid, Resource, Rlimit, prlimit};
+    use rustix::process::{Resource, Rlimit, prlimit};
 
     let folder = tempfile::tempdir().unwrap();
     let above_machine = Node::start(&folder.path().join("machine"), &["--memory-max=1000TiB"]);
@@ -129,7 +127,7 @@ fn a_memory_limit_above_that_of_the_system_is_found() {
     // The limit of a container can change while its node runs.
     let node = Node::start(&folder.path().join("process"), &["--memory-max=1GiB"]);
     assert!(findings(&node, &["--accept=no-backup"]).is_empty());
-    let pid = Pid::from_raw(node.process().id().cast_signed());
+    let pid = Some(node.process().pid());
     let limit = Rlimit { current: Some(1_000 << 20), maximum: Some(1_000 << 20) };
     prlimit(pid, Resource::Data, limit).unwrap();
     wait_until("the check names a limit that fits", TIMEOUT, || {
