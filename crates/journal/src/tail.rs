@@ -96,7 +96,7 @@ pub(crate) struct Extent {
     pub(crate) runs: Runs,
     pub(crate) newest_snapshot: Option<Snapshot>,
     /// The file of the last segment, whatever has become of its name.
-    pub(crate) active_file: Option<std::sync::Arc<File>>,
+    pub(crate) active_file: Option<Arc<File>>,
 }
 
 /// Locked only for a moment, and never during I/O.

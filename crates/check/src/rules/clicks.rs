@@ -127,9 +127,9 @@ fn find_missing_files(survey: &Survey, report: &mut Report) {
                 "On NODES, the data folder or its file {file} was deleted, renamed, replaced or emptied."
             ),
             harm: "A restart can lose likes that the node still has in its memory, and writes can stop.",
-            remedy: "Leave NODES running, and save the likes with `likewise backup FILE` there. If the folder or the \
-                     file was only renamed, give it its old name again. Otherwise give the node an empty folder, and \
-                     restore the likes (see docs/operating/alerts.md#files-are-missing).",
+            remedy: "Leave NODES running, and save the likes by downloading /v1/backup?rescue=true there. If the folder \
+                     or the file was only renamed, give it its old name again. Otherwise give the node an empty folder, \
+                     and restore the likes (see docs/operating/alerts.md#files-are-missing).",
         };
         report.find(Name::FilesMissing, &members, texts);
     }

@@ -52,7 +52,7 @@ fn a_node_whose_journal_is_destroyed_refuses_writes_and_its_backup_saves_the_lik
         let mut node = Node::start(&data, &["--durability", durability]);
         output(&node.url, &["like", "p", "ann"]);
         slip(&data);
-        assert!(node.wait_for_log("the journal has failed").contains("likewise backup FILE"));
+        assert!(node.wait_for_log("the journal has failed").contains("/v1/backup?rescue=true"));
         wait_until("the check has both findings", TIMEOUT, || {
             let found = findings(&node, &["--accept=no-backup,no-syncs"]);
             check(found == ["not-writable", "files-missing"], || format!("{found:?}"))
@@ -139,10 +139,12 @@ fn the_watch_follows_the_journal_into_a_new_segment_and_the_peers_hear_of_its_lo
     let mut harmed = Setup::new("harmed", folder.path()).with(&["--erase-within=1s"]).start();
     let mut peer = Setup::new("peer", folder.path()).join(&harmed.address).start();
     harmed.wait_until_ready();
+    peer.wait_until_ready();
     output(&harmed.url, &["like", "p", "ann"]);
-    output(&harmed.url, &["erase", "ann", "--yes"]);
+    output(&harmed.url, &["erase", "ann"]);
     // An erasure takes three snapshots. After them, the journal begins no further segment.
-    harmed.wait_for_metric("likewise_snapshots_total", TIMEOUT, |snapshots| snapshots >= 3.0);
+    harmed
+        .wait_for_metric("likewise_journal_snapshots_total", TIMEOUT, |snapshots| snapshots >= 3.0);
     for entry in fs::read_dir(&harmed.setup.data).unwrap() {
         let path = entry.unwrap().path();
         if path.extension().is_some_and(|extension| extension == "log") {
@@ -152,4 +154,12 @@ fn the_watch_follows_the_journal_into_a_new_segment_and_the_peers_hear_of_its_lo
     }
     harmed.wait_for_log("the journal has failed");
     peer.wait_for_log("On harmed, the data folder or its file journal-");
+
+    // A node that has fallen behind refuses a plain backup, but not the download that the log advises.
+    output(&peer.url, &["like", "p", "bob"]);
+    harmed.wait_for_log("harmed is behind");
+    let rescue = ureq::get(format!("{}/v1/backup?rescue=true", harmed.url)).call().unwrap();
+    let backup = folder.path().join("rescue.backup");
+    fs::write(&backup, rescue.into_body().read_to_vec().unwrap()).unwrap();
+    output(&peer.url, &["restore", "--check", backup.to_str().unwrap()]);
 }
