@@ -22,12 +22,12 @@ pub struct ImportArgs {
     #[arg(long, conflicts_with = "verify")]
     pub dry_run: bool,
     /// List the differences between the file and the cluster, and write nothing
-    #[arg(long, conflicts_with_all = ["anew", "again"])]
+    #[arg(long, conflicts_with = "again")]
     pub verify: bool,
     /// Import each like even if it was removed in Likewise, by an unlike, a changed vote, a clear or a deletion. This overrides what users did after the export, so use a fresh file. Reopen deleted posts and erased users first
     #[arg(long, conflicts_with = "anew")]
     pub again: bool,
-    /// Also import likes that a clear or a deletion has removed. Reopen deleted posts and erased users first
+    /// Also import likes that a clear or a deletion has removed. Reopen deleted posts and erased users first. With `--verify --json`, also print the fixes that bring such likes back
     #[arg(long)]
     pub anew: bool,
     /// Print the result as JSON

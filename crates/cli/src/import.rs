@@ -21,7 +21,8 @@ pub(crate) mod write;
 mod lanes;
 pub(crate) mod parts;
 pub(crate) mod stored;
-mod versions;
+mod clears;
+mod fixes;
 mod verify;
 
 /// Runs `likewise import`.
@@ -44,7 +45,7 @@ pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
     }
     source.bar.suspend(|| note(&(plan + &analysis.warnings())));
     match args.verify {
-        true => verify::run(&client, &source, &mut analysis, args.json),
+        true => verify::run(args, &client, &source, &mut analysis),
         false => write::run(args, &client, &source, &mut analysis),
     }
 }

@@ -4,6 +4,7 @@ use std::io::{BufRead, BufReader, Read};
 
 use likewise_api::time::At;
 use likewise_api::wording::{counted, sanitized};
+use likewise_args::import::ImportArgs;
 use likewise_import::analysis::Analysis;
 use likewise_import::like::{LINE_BYTES_MAX, Line};
 use likewise_import::source::Source;
@@ -11,9 +12,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::client::Client;
 use crate::error::ClientError;
+use crate::import::fixes::Fixes;
 use crate::import::parts::Parts;
 use crate::import::unusable;
-use crate::import::versions::Versions;
 use crate::output::{note, print_and_go_on};
 use crate::transfer::BLOCK_BYTES;
 
@@ -25,6 +26,14 @@ const TIME_DIFFERENCE_MAX: u32 = 60;
 enum Side {
     File,
     Cluster,
+}
+
+/// A post, user and group on which the file and the cluster disagree. For a switched vote, both have a like.
+struct Difference<'a> {
+    /// The like of the file.
+    wanted: Option<&'a Line<'a>>,
+    /// The like or the unlike of the cluster.
+    exported: Option<&'a Line<'a>>,
 }
 
 /// The counts of a comparison.
@@ -44,10 +53,10 @@ struct Tally {
 
 /// Prints the differences, and fails if there are any.
 pub(super) fn run(
+    args: &ImportArgs,
     client: &Client,
     source: &Source,
     analysis: &mut Analysis,
-    as_json: bool,
 ) -> Result<(), ClientError> {
     let mut parts = Parts::new()?;
     analysis.for_each_line(
@@ -59,15 +68,21 @@ pub(super) fn run(
     let apart = add_cluster(client, analysis, &mut parts)?;
     let rejected = analysis.rejected();
     let mut tally = Tally { apart, is_file_incomplete: rejected.count > 0, ..Tally::default() };
-    let mut versions = Versions::new(client);
-    parts.for_each_like(|lines| {
-        let differences = tally.compare(&mut versions, lines, as_json)?;
-        if differences.is_empty() { Ok(()) } else { print_and_go_on(differences) }
-    })?;
-    note(&rejected.text(analysis.unit()));
-    if as_json {
-        note(&tally.text());
+    if args.json {
+        let mut fixes = Fixes::new(client, args.anew);
+        parts.for_each_like(|lines| match tally.compare(lines) {
+            Some(difference) => difference.fix(&mut fixes, tally.is_file_incomplete),
+            None => Ok(()),
+        })?;
+        let remarks = fixes.finish()?;
+        note(&rejected.text(analysis.unit()));
+        note(&(tally.text() + &remarks));
     } else {
+        parts.for_each_like(|lines| match tally.compare(lines) {
+            Some(difference) => print_and_go_on(difference.text()),
+            None => Ok(()),
+        })?;
+        note(&rejected.text(analysis.unit()));
         print_and_go_on(tally.text())?;
     }
     match (tally.only_in_file + tally.only_in_cluster, rejected.count) {
@@ -104,41 +119,27 @@ fn add_cluster(
 }
 
 impl Tally {
-    /// Compares the lines of one like. Returns the differences as text, or as lines that would remove them.
-    fn compare(
-        &mut self,
-        versions: &mut Versions<'_>,
-        lines: &[(Side, Line<'_>)],
-        as_json: bool,
-    ) -> Result<String, ClientError> {
+    /// Compares the lines of one like, and counts the result.
+    fn compare<'a>(&mut self, lines: &'a [(Side, Line<'a>)]) -> Option<Difference<'a>> {
         let [file, cluster] = [Side::File, Side::Cluster].map(|wanted| {
             let of_side = lines.iter().filter(|(side, _)| *side == wanted);
             of_side.map(|(_, line)| line).max_by_key(|&line| line.rank())
         });
         let [wanted, found] = [file, cluster].map(|line| line.filter(|line| line.liked));
-        let mut text = String::new();
-        let Some(like) = wanted.or(found) else { return Ok(text) };
+        if wanted.is_none() && found.is_none() {
+            return None;
+        }
         if let Some((wanted, found)) = wanted.zip(found).filter(|(a, b)| a.kind() == b.kind()) {
             let apart =
                 wanted.at.zip(found.at).map(|(At(a), At(b))| a.seconds().abs_diff(b.seconds()));
             self.other_times += u64::from(apart > Some(TIME_DIFFERENCE_MAX));
             self.equal += 1;
-            return Ok(text);
+            return None;
         }
-        let seen = if as_json { versions.for_fix(like, cluster)? } else { 0 };
-        if let Some(found) = found {
-            self.only_in_cluster += 1;
-            if !(as_json && self.is_file_incomplete) {
-                text += &difference("only in Likewise", found, (false, seen), as_json);
-            }
-        }
-        if let Some(wanted) = wanted {
-            self.only_in_file += 1;
-            self.removed += u64::from(cluster.is_some());
-            let place = if cluster.is_some() { "removed in Likewise" } else { "only in the file" };
-            text += &difference(place, wanted, (true, seen.next_multiple_of(2)), as_json);
-        }
-        Ok(text)
+        self.only_in_cluster += u64::from(found.is_some());
+        self.only_in_file += u64::from(wanted.is_some());
+        self.removed += u64::from(wanted.is_some() && cluster.is_some());
+        Some(Difference { wanted, exported: cluster })
     }
 
     fn text(&self) -> String {
@@ -170,12 +171,39 @@ impl Tally {
     }
 }
 
-/// A difference as text, or as a line of a bulk write with this `liked` and `seen`.
-fn difference(place: &str, line: &Line<'_>, (liked, seen): (bool, u64), as_json: bool) -> String {
-    if as_json {
-        let remedy =
-            Line { liked, seen: Some(seen), at: line.at.filter(|_| liked), ..line.clone() };
-        return serde_json::to_string(&remedy).expect("likes serialize to JSON") + "\n";
+impl Difference<'_> {
+    /// The like of the cluster.
+    fn found(&self) -> Option<&Line<'_>> {
+        self.exported.filter(|line| line.liked)
     }
-    sanitized(&format!("{place}: {}", line.describe())) + "\n"
+
+    /// A line for each like that only one side has.
+    fn text(&self) -> String {
+        let line = |place: &str, like: &Line<'_>| {
+            sanitized(&format!("{place}: {}", like.describe())) + "\n"
+        };
+        let mut text = String::new();
+        if let Some(found) = self.found() {
+            text += &line("only in Likewise", found);
+        }
+        if let Some(wanted) = self.wanted {
+            let place =
+                if self.exported.is_some() { "removed in Likewise" } else { "only in the file" };
+            text += &line(place, wanted);
+        }
+        text
+    }
+
+    /// Adds the fixes. If the file is incomplete, a like of the cluster may be in a rejected row, and so must stay.
+    fn fix(&self, fixes: &mut Fixes<'_>, is_file_incomplete: bool) -> Result<(), ClientError> {
+        if let Some(found) = self.found()
+            && !is_file_incomplete
+        {
+            fixes.remove(found)?;
+        }
+        if let Some(wanted) = self.wanted {
+            fixes.give(wanted, self.exported)?;
+        }
+        Ok(())
+    }
 }

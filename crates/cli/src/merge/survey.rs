@@ -1,20 +1,15 @@
 //! What the node knows about whole ids: how many likes they have, and whether they are deleted.
 
-use likewise_api::query::{QueriedPost, QueryAnswer};
 use likewise_api::scopes::TotalAnswer;
 use likewise_api::users::UserAnswer;
 use likewise_args::merge::Side;
 use likewise_import::pairs::Pair;
 use likewise_state::floor::Floors;
-use likewise_state::length::CausalLength;
-use serde_json::json;
 
 use crate::client::{Client, NO_USER, encoded};
 use crate::error::ClientError;
+use crate::floors::{self, Queried};
 use crate::merge::plan::{Plan, described};
-
-/// The posts in one query. So many fit into a request, even if every byte of their ids is escaped.
-const QUERY_POSTS_MAX: usize = 250;
 
 struct Status {
     likes: u64,
@@ -64,19 +59,11 @@ fn statuses(
 
 /// No read says whether a post is deleted, so this function gets the floor of each post by asking for [`NO_USER`].
 fn of_posts(client: &Client, posts: &[&str]) -> Result<Vec<Status>, ClientError> {
-    let status = |post: &QueriedPost<'_>| {
-        let floor = post.version.and_then(CausalLength::new).unwrap_or_default();
-        let floors = Floors { post: floor, ..Floors::default() };
+    let status = |post: Queried| {
+        let floors = Floors { post: post.version, ..Floors::default() };
         Status { likes: post.likes, is_deleted: floors.deleted().is_some() }
     };
-    let mut statuses = Vec::new();
-    for posts in posts.chunks(QUERY_POSTS_MAX) {
-        let query = json!({ "posts": posts, "kind": "*", "user": NO_USER }).to_string();
-        let answer =
-            client.post("/v1/query?consistency=local", "application/json", query.as_bytes())?;
-        statuses.extend(answer.read::<QueryAnswer<'_>>()?.posts.iter().map(status));
-    }
-    Ok(statuses)
+    Ok(floors::query(client, posts, "*", NO_USER)?.into_iter().map(status).collect())
 }
 
 fn of_user(client: &Client, user: &str) -> Result<Status, ClientError> {

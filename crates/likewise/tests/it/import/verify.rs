@@ -1,7 +1,8 @@
 //! `likewise import --verify` and `--again`.
 
+use likewise_harness::binary;
 use likewise_harness::client::metric;
-use likewise_harness::command::{output, run_with_input};
+use likewise_harness::command::{Ended, output, run_with_input};
 use likewise_harness::node::Node;
 
 #[test]
@@ -89,36 +90,138 @@ fn a_like_that_the_file_lacks_may_belong_to_a_deleted_post_or_user() {
     assert!(ended.code == Some(0) && !ended.stdout.contains("likewise delete"), "{ended:?}");
 }
 
-#[test]
-fn the_fixes_work_for_posts_and_users_that_were_cleared_or_reopened() {
-    let table = "post,user,kind\np,ann,like\np,bob,like\np,ann,vote:down\np,bob,vote:up\n";
-    let clicks = "like p eve, like p bob, unlike p bob, like p ann --kind vote:up";
-    for removals in [
-        "delete p --likes, delete p --likes --kind vote:",
-        "delete p, delete p --reopen",
-        "erase ann --likes, erase eve, erase eve --reopen",
-    ] {
-        let node = Node::in_memory();
-        for command in removals.split(", ").chain(clicks.split(", ")) {
-            output(&node.url, &command.split(' ').collect::<Vec<_>>());
+/// A node with an `admin` token, which can read the clears from a backup, and a `read` token, which can't.
+struct Site {
+    node: Node,
+    folder: tempfile::TempDir,
+}
+
+const PERMISSIONS: [&str; 2] = ["admin", "read"];
+
+impl Site {
+    fn start() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let tokens = folder.path().join("tokens").display().to_string();
+        for permission in PERMISSIONS {
+            let made =
+                binary::run(&["token", permission, "--name", permission, "--add-to", &tokens]);
+            std::fs::write(folder.path().join(permission), made.stdout).unwrap();
         }
-        let verify = || run_with_input(&node.url, &["import", "-", "--verify", "--json"], table);
-        let fixed = run_with_input(&node.url, &["import", "-"], &verify().stdout);
-        assert_eq!(fixed.code, Some(0), "{removals}: {fixed:?}");
-        let ended = verify();
-        assert_eq!(ended.code, Some(0), "{removals}: {ended:?}");
+        let flags = ["--in-memory", "--tokens-file", &tokens];
+        Self { node: Node::start(&folder.path().join("data"), &flags), folder }
+    }
+
+    fn run(&self, permission: &str, command: &str, input: &str) -> Ended {
+        let token = self.folder.path().join(permission).display().to_string();
+        let arguments: Vec<&str> = command.split(' ').chain(["--token-file", &token]).collect();
+        run_with_input(&self.node.url, &arguments, input)
+    }
+
+    /// Runs commands that are separated by commas.
+    fn prepare(&self, commands: &str) {
+        for command in commands.split(", ") {
+            let ended = self.run("admin", command, "");
+            assert_eq!(ended.code, Some(0), "{command}: {ended:?}");
+        }
+    }
+
+    /// Checks a table, and imports the fixes, each of which must be valid and above the floors. Returns the check.
+    fn fix(&self, permission: &str, flags: &str, table: &str) -> Ended {
+        let checked = self.run(permission, &format!("import - {flags} --json"), table);
+        if !checked.stdout.is_empty() {
+            let fixed = self.run("admin", "import -", &checked.stdout);
+            assert!(fixed.code == Some(0) && !fixed.stderr.contains("had no effect"), "{fixed:?}");
+        }
+        checked
+    }
+
+    /// The post, the user and the kind of each like.
+    fn likes(&self) -> Vec<String> {
+        let mut likes = Vec::new();
+        for line in self.run("admin", "export -", "").stdout.lines() {
+            let line: serde_json::Value = serde_json::from_str(line).unwrap();
+            if line["liked"] == true {
+                let text = |name: &str| line[name].as_str().unwrap_or("like");
+                likes.push(["post", "user", "kind"].map(text).join(","));
+            }
+        }
+        likes.sort();
+        likes
+    }
+}
+
+#[test]
+fn only_the_fixes_with_anew_bring_back_cleared_likes() {
+    let rows = ["p,ann,like", "p,ann,vote:down", "p,bob,like", "p,bob,vote:up", "q,bob,like"];
+    let table = format!("post,user,kind\n{}\n", rows.join("\n"));
+    let clicks = "like p eve, like p bob, unlike p bob, like p ann --kind vote:up";
+    for (removals, allowed) in [
+        ("delete p --likes, delete p --likes --kind vote:", &rows[4..]),
+        ("delete p, delete p --reopen", &rows[4..]),
+        ("delete p --likes --kind vote:", &[rows[0], rows[2], rows[4]]),
+        ("erase ann --likes, erase eve, erase eve --reopen", &rows[2..]),
+        ("delete p, delete p --reopen, erase ann --likes, erase bob, erase bob --reopen", &[]),
+    ] {
+        for permission in PERMISSIONS {
+            let site = Site::start();
+            site.prepare(removals);
+            site.prepare(clicks);
+            let checked = site.fix(permission, "--verify", &table);
+            assert_eq!(site.likes(), allowed, "{removals}, {permission}");
+            let count = format!("\n{} likes of the file got no fix", rows.len() - allowed.len());
+            assert!(checked.stderr.contains(&count), "{removals}: {checked:?}");
+            assert!(checked.code == Some(1) && checked.stderr.contains("--verify --anew"));
+
+            let checked = site.fix(permission, "--verify --anew", &table);
+            assert!(!checked.stderr.contains("no fix"), "{removals}: {checked:?}");
+            assert_eq!(site.likes(), rows, "{removals}, {permission}");
+        }
+    }
+}
+
+#[test]
+fn a_deleted_post_and_an_erased_user_get_no_fix() {
+    let site = Site::start();
+    site.prepare("delete p, erase ann");
+    for permission in PERMISSIONS {
+        for flags in ["--verify", "--verify --anew"] {
+            let checked = site.fix(permission, flags, "post,user\np,bob\nq,ann\n");
+            let count = "2 likes of the file got no fix, because the post is deleted";
+            assert!(checked.stdout.is_empty() && checked.stderr.contains(count), "{checked:?}");
+        }
     }
 }
 
 #[test]
 fn many_fixes_take_few_requests() {
-    let node = Node::in_memory();
-    output(&node.url, &["delete", "p0", "--likes"]);
-    let rows: Vec<String> = (0..1_000).map(|user| format!("p{},u{user}\n", user % 2)).collect();
-    let table = format!("post,user\n{}", rows.concat());
-    let requests = || metric(&node.url, "likewise_http_requests_total").unwrap();
-    let before = requests();
-    let ended = run_with_input(&node.url, &["import", "-", "--verify", "--json"], &table);
-    assert_eq!(ended.stdout.lines().count(), rows.len(), "{}", ended.stderr);
-    assert!(requests() - before < 10.0);
+    let rows = |posts: [&str; 2], users: &str| -> String {
+        (0..1_000).map(|user| format!("{},{users}{user}\n", posts[user % 2])).collect()
+    };
+    let table = format!("post,user\n{}", rows(["cleared", "plain"], "u"));
+    for permission in PERMISSIONS {
+        let site = Site::start();
+        site.prepare("delete cleared --likes");
+        let extra = format!("post,user\n{}", rows(["cleared", "plain"], "extra"));
+        site.run("admin", "import - --anew", &extra);
+        assert_eq!(site.likes().len(), 1_000);
+        let requests = || metric(&site.node.url, "likewise_http_requests_total").unwrap();
+        for (flags, likes) in [("--verify", 500), ("--verify --anew", 1_000)] {
+            let before = requests();
+            let checked = site.fix(permission, flags, &table);
+            assert!(requests() - before < 10.0, "{permission} {flags}");
+            assert_eq!(checked.stderr.contains("must read a backup"), permission == "read");
+            assert_eq!(site.likes().len(), likes, "{permission} {flags}");
+        }
+    }
+}
+
+#[test]
+fn among_many_users_a_read_token_keeps_the_clear_of_a_user_and_removes_a_later_like() {
+    let site = Site::start();
+    site.prepare("erase u7 --likes, like other u7");
+    let rows: String = (0..200).map(|user| format!("p,u{user}\n")).collect();
+    let checked = site.run("read", "import - --verify --json", &format!("post,user\n{rows}"));
+    site.run("admin", "import -", &checked.stdout);
+    let likes = site.likes();
+    assert!(likes.len() == 199 && likes.iter().all(|like| !like.contains(",u7,")), "{likes:?}");
 }
