@@ -186,17 +186,44 @@ impl Client {
     /// # Errors
     /// If the node can't be reached or refuses the whole request.
     pub(crate) fn write_lines(&self, path: &str, lines: &[u8]) -> Result<BulkAnswer, ClientError> {
+        self.ask_patiently(NO_MAJORITY, |url| self.write_lines_at(url, path, lines))
+    }
+
+    /// Like [`Self::write_lines`], for lines that a node must not get without some `earlier` lines, which were written at
+    /// `earlier_url`. Any other node gets the earlier lines first. If it rejects one of those, none of `lines` is accepted.
+    pub(crate) fn write_lines_after(
+        &self,
+        path: &str,
+        earlier_url: &str,
+        earlier: &[u8],
+        lines: &[u8],
+    ) -> Result<BulkAnswer, ClientError> {
         self.ask_patiently(NO_MAJORITY, |url| {
-            let sent = self.send_post(url, path, "application/x-ndjson", lines);
-            let mut response = sent.map_err(unreachable(url))?;
-            let text = text(url, &mut response)?;
-            let status = response.status();
-            match serde_json::from_str(&text) {
-                Ok(answer) if !status.is_redirection() => Ok(answer),
-                _ if !status.is_success() => Err(refused(url, &response, &text)),
-                _ => Err(ClientError::Answer { url: url.to_owned(), answer: text }),
+            if url != earlier_url {
+                let answer = self.write_lines_at(url, path, earlier)?;
+                if answer.rejected > 0 {
+                    return Ok(BulkAnswer { errors: answer.errors, ..BulkAnswer::default() });
+                }
             }
+            self.write_lines_at(url, path, lines)
         })
+    }
+
+    fn write_lines_at(
+        &self,
+        url: &str,
+        path: &str,
+        lines: &[u8],
+    ) -> Result<BulkAnswer, ClientError> {
+        let sent = self.send_post(url, path, "application/x-ndjson", lines);
+        let mut response = sent.map_err(unreachable(url))?;
+        let text = text(url, &mut response)?;
+        let status = response.status();
+        match serde_json::from_str(&text) {
+            Ok(answer) if !status.is_redirection() => Ok(answer),
+            _ if !status.is_success() => Err(refused(url, &response, &text)),
+            _ => Err(ClientError::Answer { url: url.to_owned(), answer: text }),
+        }
     }
 
     /// GET of a stream of events, after the one with this id. It ends after a few minutes, because a client can't

@@ -8,19 +8,18 @@
 //!
 //! A move needs the versions of a like at both ids, and lists have no versions. So [`lookup`] asks for each like, and
 //! [`scan`] takes all versions from a backup and the later [`changes`].
-//! The command keeps no state: what is left to do is what the old ids still have.
+//! The command keeps no state: what is left to do is what the old ids still have. So after the loss of a node, the
+//! command begins another [pass](passes).
 
 use indicatif::{ProgressBar, ProgressStyle};
 use likewise_api::wording::{counted, listed};
 use likewise_args::merge::MergeArgs;
-use ureq::http::StatusCode;
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::merge::changes::Changes;
 use crate::merge::mover::Progress;
 use crate::merge::plan::Plan;
-use crate::output::{joined_lines, note, print_and_go_on};
+use crate::output::{joined_lines, print_and_go_on};
 
 mod plan;
 mod survey;
@@ -29,15 +28,9 @@ mod mover;
 mod lookup;
 mod buckets;
 mod changes;
+mod download;
 mod scan;
-
-/// So many likes are always looked up one by one. A node serves only two backups at a time, and many readers may log in at
-/// once.
-const FEW_LIKES: u64 = 100;
-
-/// About how many likes a scan passes in the time of one lookup. This number only affects the speed: both ways give the
-/// same result.
-const SCANNED_PER_LOOKUP: u64 = 1_000;
+mod passes;
 
 /// Runs `likewise merge`.
 ///
@@ -58,7 +51,7 @@ pub(crate) fn run(args: &MergeArgs) -> Result<(), ClientError> {
     }
 
     let progress = Progress::new(progress_bar(likes));
-    let result = move_all(&client, &plan, &counts, &progress);
+    let result = passes::run(&client, &plan, &counts, &progress);
     let tally = progress.finish();
     result.map_err(|cause| {
         cause.after(format!("the merge has moved {}", counted(tally.moved, "like")))
@@ -79,26 +72,6 @@ pub(crate) fn run(args: &MergeArgs) -> Result<(), ClientError> {
         "the old ids now have {}; run the command again to move late clicks\n",
         counted(remaining, "like")
     ))
-}
-
-fn move_all(
-    client: &Client,
-    plan: &Plan,
-    counts: &[u64],
-    progress: &Progress,
-) -> Result<(), ClientError> {
-    let likes: u64 = counts.iter().sum();
-    if likes > FEW_LIKES && likes > survey::count_all(client)? / SCANNED_PER_LOOKUP {
-        match Changes::from_now(client) {
-            Ok(changes) => return scan::run(client, plan, changes, progress),
-            Err(ClientError::Refused { status: StatusCode::FORBIDDEN, .. }) => note(
-                "reading the likes one by one; a token with the permission `admin` makes a large merge much faster",
-            ),
-            Err(error) => return Err(error),
-        }
-    }
-    let mut with_likes = plan.pairs.iter().zip(counts).filter(|(_, likes)| **likes > 0);
-    with_likes.try_for_each(|(pair, _)| lookup::run(client, plan.side, pair, progress))
 }
 
 /// Says how many likes move, and which pairs have nothing to move. An old id without likes may be a typo.

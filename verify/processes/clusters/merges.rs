@@ -8,6 +8,7 @@ use likewise_harness::wait::TIMEOUT;
 use serde_json::{Value, json};
 
 mod cases;
+mod lost_nodes;
 mod seeded;
 
 /// So few likes are looked up one by one, and so many are read from a backup.

@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
@@ -24,6 +24,8 @@ pub(crate) enum Fate {
     Killed,
     /// The node gets nothing. The command gets an empty answer with the mark of a node that is not current.
     Marked,
+    /// The node gets neither this request nor any later one, and the command's connections close. A backup arrives only half.
+    NodeLost,
 }
 
 /// How the request of a bulk write begins.
@@ -38,15 +40,27 @@ enum Reply {
     Answer(u16, Vec<u8>),
     Marked,
     Silence,
+    /// The connection closes after the first half of this body.
+    BrokenOff(Vec<u8>),
+    Closed,
 }
 
 /// Runs `likewise`, and returns the exit code, unless the command was killed.
 ///
 /// `decide` gets the head of each request before the node does, while no bulk write is in flight. Only a [`BACKUP`] is
 /// downloaded first, so that the backup lacks the clicks of `decide`.
-#[expect(clippy::print_stderr, reason = "a failed test must show the output of the command")]
 pub(crate) fn run(
     url: &str,
+    arguments: &[&str],
+    decide: impl FnMut(&str) -> Fate + Send,
+) -> Option<i32> {
+    run_with_others(url, &[], arguments, decide)
+}
+
+/// Like [`run`], with the URLs of further nodes, which the command reaches without the relay.
+pub(crate) fn run_with_others(
+    url: &str,
+    others: &[String],
     arguments: &[&str],
     decide: impl FnMut(&str) -> Fate + Send,
 ) -> Option<i32> {
@@ -55,10 +69,14 @@ pub(crate) fn run(
     let relay_url = format!("http://{}", listener.local_addr().unwrap());
     let decide = Mutex::new(decide);
     let is_killed = AtomicBool::new(false);
+    let is_lost = AtomicBool::new(false);
     let deliver = |head: &str, lines: &str| {
         let mut decide = decide.lock().unwrap();
         if is_killed.load(Ordering::SeqCst) {
             return Reply::Silence;
+        }
+        if is_lost.load(Ordering::SeqCst) {
+            return Reply::Closed;
         }
         let target = format!("{url}{}", head.split(' ').nth(1).unwrap());
         let backup = head.starts_with(BACKUP).then(|| {
@@ -81,6 +99,13 @@ pub(crate) fn run(
                 Reply::Silence
             }
             Fate::Marked => Reply::Marked,
+            Fate::NodeLost => {
+                is_lost.store(true, Ordering::SeqCst);
+                match backup {
+                    Some(Reply::Answer(_, body)) => Reply::BrokenOff(body),
+                    _ => Reply::Closed,
+                }
+            }
             _ if !is_bulk_write => backup.unwrap_or(Reply::ByNode),
             Fate::Delivered => post(lines),
             Fate::Repeated => {
@@ -89,15 +114,27 @@ pub(crate) fn run(
             }
         }
     };
+    let urls = [&[relay_url], others].concat().join(",");
+    let mut command = binary::command();
+    command.args(arguments).args(["--url", &urls]);
+    supervise(command, &listener, &is_killed, |client| serve(&client, url, deliver))
+}
+
+/// Runs the command until it ends or `is_killed` is set, and serves each of its connections in a thread.
+#[expect(clippy::print_stderr, reason = "a failed test must show the output of the command")]
+fn supervise(
+    mut command: Command,
+    listener: &TcpListener,
+    is_killed: &AtomicBool,
+    serve: impl Fn(TcpStream) + Copy + Send,
+) -> Option<i32> {
     thread::scope(|scope| {
-        let mut command = binary::command();
-        command.args(arguments).args(["--url", &relay_url]);
         let log = Log::default();
         let mut process =
             Process::start(command.stdout(Stdio::piped()).stderr(Stdio::piped()), &log).unwrap();
         let status = wait_until("the command ends", TIMEOUT * 4, || {
             while let Ok((client, _)) = listener.accept() {
-                scope.spawn(move || serve(&client, url, deliver));
+                scope.spawn(move || serve(client));
             }
             if is_killed.load(Ordering::SeqCst) {
                 process.signal(Signal::KILL);
@@ -105,14 +142,16 @@ pub(crate) fn run(
             }
             process.exit_status().ok_or_else(|| "the command still runs".to_owned())
         });
-        eprintln!("{arguments:?}: {status}: {:?}", log.from(0));
+        eprintln!("{:?}: {status}: {:?}", Vec::from_iter(command.get_args()), log.from(0));
         status.code()
     })
 }
 
 /// Passes the requests of one connection to `deliver`.
 fn serve(mut client: &TcpStream, url: &str, deliver: impl Fn(&str, &str) -> Reply) {
-    let mut node = &TcpStream::connect(url.trim_start_matches("http://")).unwrap();
+    // If the test has killed the node, the command's connection closes.
+    let Ok(node) = TcpStream::connect(url.trim_start_matches("http://")) else { return };
+    let mut node = &node;
     client.set_nonblocking(false).unwrap();
     client.set_nodelay(true).unwrap();
     let mut answers = node.try_clone().unwrap();
@@ -134,6 +173,12 @@ fn serve(mut client: &TcpStream, url: &str, deliver: impl Fn(&str, &str) -> Repl
                 client.write_all(head.as_bytes()).unwrap();
             }
             Reply::Silence => {}
+            Reply::BrokenOff(body) => {
+                let head = format!("HTTP/1.1 200 \r\ncontent-length: {}\r\n\r\n", body.len());
+                client.write_all(&[head.as_bytes(), &body[..body.len() / 2]].concat()).unwrap();
+                break;
+            }
+            Reply::Closed => break,
         }
     }
     // This ends the thread that copies the answers. The node may have closed the connection already.

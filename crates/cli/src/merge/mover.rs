@@ -2,6 +2,7 @@
 //!
 //! - A like is removed only after its copy is known to stand. That a node accepts a line does not show this: a line without
 //!   effect is accepted too.
+//! - A node gets a removal only after the copy. Another node may have died with the only copy on its disk.
 //! - Every line names a version. So a request can be repeated, and a removal spares a click that came after the read.
 
 use indicatif::ProgressBar;
@@ -14,6 +15,9 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::import::stored::Stored;
 use crate::merge::rule::{self, Held};
+use crate::output::note;
+
+const PATH: &str = "/v1/likes";
 
 /// What all movers of a merge have done so far.
 pub(super) struct Progress {
@@ -45,6 +49,17 @@ pub(super) struct Mover<'a> {
 impl Progress {
     pub(super) fn new(bar: ProgressBar) -> Self {
         Self { bar, tally: Mutex::default() }
+    }
+
+    /// Writes to standard error without damaging the bar.
+    pub(super) fn note(&self, text: &str) {
+        self.bar.suspend(|| note(text));
+    }
+
+    /// Starts the counts of another pass, which also retries the likes that have failed.
+    pub(super) fn begin_again(&self, moved: u64) {
+        self.bar.set_position(moved);
+        *self.tally.lock() = Tally { moved, ..Tally::default() };
     }
 
     pub(super) fn finish(self) -> Tally {
@@ -82,11 +97,17 @@ impl<'a> Mover<'a> {
     }
 
     pub(super) fn flush(&mut self) -> Result<(), ClientError> {
-        // Each copy raises a version. So all copies stand if each of them has changed something.
-        if self.send(&self.copies)?.changed != self.source_counts.len() as u64 {
-            self.removals = self.confirmed_removals()?;
+        if self.source_counts.is_empty() {
+            return Ok(());
         }
-        let moved = self.send(&self.removals)?.accepted;
+        let node_of_copies = self.client.url();
+        let copied = self.client.write_lines(PATH, &self.copies)?;
+        self.keep_rejection(&copied);
+        // Each copy raises a version. So all copies stand if each of them has changed something.
+        if copied.changed != self.source_counts.len() as u64 {
+            self.keep_confirmed_moves()?;
+        }
+        let moved = self.send_removals(node_of_copies)?;
         let sources = self.source_counts.drain(..).sum::<usize>() as u64;
         self.copies.clear();
         self.removals.clear();
@@ -97,38 +118,50 @@ impl<'a> Mover<'a> {
         Ok(())
     }
 
-    /// The removals whose copies stand. The answer to a bulk write does not name the lines without effect, so this
-    /// function reads each copy back.
-    fn confirmed_removals(&self) -> Result<Vec<u8>, ClientError> {
-        let mut removals = lines_of(&self.removals);
-        let mut confirmed = Vec::new();
-        for (copy, &source_count) in lines_of(&self.copies).zip(&self.source_counts) {
-            let copy: Line<'_> = serde_json::from_slice(copy).expect("`push` has written the line");
+    /// Drops the lines of the moves whose copies don't stand. The answer to a bulk write does not name the lines without
+    /// effect, so this function reads each copy back.
+    fn keep_confirmed_moves(&mut self) -> Result<(), ClientError> {
+        let all_copies = std::mem::take(&mut self.copies);
+        let all_removals = std::mem::take(&mut self.removals);
+        let mut removals = lines_of(&all_removals);
+        for (line, &source_count) in lines_of(&all_copies).zip(&self.source_counts) {
+            let copy: Line<'_> = serde_json::from_slice(line).expect("`push` has written the line");
             let stored = Stored::ask(self.client, &copy)?;
             let stands = stored.agrees_with(Some(&copy)) && Some(stored.version) >= copy.seen;
+            if stands {
+                self.copies.extend_from_slice(line);
+            }
             for removal in removals.by_ref().take(source_count) {
                 if stands {
-                    confirmed.extend_from_slice(removal);
+                    self.removals.extend_from_slice(removal);
                 }
             }
         }
-        Ok(confirmed)
+        Ok(())
     }
 
-    /// Sends lines, and returns how many were accepted and how many have changed something. The removals can exceed one
-    /// request if many old ids have the same new id.
-    fn send(&self, mut lines: &[u8]) -> Result<BulkAnswer, ClientError> {
-        let mut total = BulkAnswer::default();
+    /// Returns how many removals were accepted. They can exceed one request if many old ids have the same new id.
+    fn send_removals(&self, node_of_copies: &str) -> Result<u64, ClientError> {
+        let mut lines = self.removals.as_slice();
+        let mut accepted = 0;
         while let Some(end) = memchr::memrchr(b'\n', &lines[..lines.len().min(REQUEST_BYTES_MAX)]) {
-            let answer = self.client.write_lines("/v1/likes", &lines[..=end])?;
+            let answer = self.client.write_lines_after(
+                PATH,
+                node_of_copies,
+                &self.copies,
+                &lines[..=end],
+            )?;
             lines = &lines[end + 1..];
-            total.accepted += answer.accepted;
-            total.changed += answer.changed;
-            if let Some(error) = answer.errors.into_iter().next() {
-                self.progress.tally.lock().rejection.get_or_insert(error.detail);
-            }
+            accepted += answer.accepted;
+            self.keep_rejection(&answer);
         }
-        Ok(total)
+        Ok(accepted)
+    }
+
+    fn keep_rejection(&self, answer: &BulkAnswer) {
+        if let Some(error) = answer.errors.first() {
+            self.progress.tally.lock().rejection.get_or_insert_with(|| error.detail.clone());
+        }
     }
 }
 

@@ -12,6 +12,7 @@ use std::collections::HashMap;
 use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
+use std::time::Duration;
 
 use likewise_args::merge::Side;
 use likewise_state::delta::Delta;
@@ -27,6 +28,7 @@ use crate::error::ClientError;
 use crate::floors::scratch_state;
 use crate::merge::buckets::{BUCKETS, Buckets};
 use crate::merge::changes::Changes;
+use crate::merge::download::Download;
 use crate::merge::mover::{Mover, Progress};
 use crate::merge::plan::{Plan, ids_of, renamed};
 use crate::merge::rule::Held;
@@ -37,6 +39,9 @@ const LANES: usize = 2;
 
 /// About how many entries a step has. With short ids, each lane then sends its copies in one request.
 const STEP_ENTRIES: usize = LANES * 2_500;
+
+/// How long a node may send no byte of its backup. Then the node counts as lost.
+const SILENCE_MAX: Duration = Duration::from_secs(60);
 
 /// The part of a backup that concerns a merge.
 struct Scan<'a> {
@@ -69,10 +74,7 @@ pub(super) fn run(
     progress: &Progress,
 ) -> Result<(), ClientError> {
     let mut scan = Scan::new(plan)?;
-    let backup = client.temporary_backup()?;
-    let name = format!("from {}", client.url());
-    let backup = transfer::progress(None).wrap_read(backup);
-    for_each_entry(&name, backup, |entry, value| scan.add(entry, value))?;
+    read_backup(client, &mut scan)?;
 
     if !scan.has_votes {
         return move_buckets(client, &scan, 0..BUCKETS, progress);
@@ -84,6 +86,18 @@ pub(super) fn run(
         move_buckets(client, &scan, buckets, progress)?;
     }
     Ok(())
+}
+
+fn read_backup(client: &Client, scan: &mut Scan<'_>) -> Result<(), ClientError> {
+    let mut download = Download::new(client.temporary_backup()?, SILENCE_MAX);
+    let name = format!("from {}", client.url());
+    let backup = transfer::progress(None).wrap_read(&mut download);
+    match for_each_entry(&name, backup, |entry, value| scan.add(entry, value)) {
+        Err(ClientError::File { source, .. }) if download.has_broken_off => {
+            Err(client.disconnected(source))
+        }
+        result => result,
+    }
 }
 
 fn move_buckets(
