@@ -41,6 +41,7 @@ mod repeats;
 mod unlisted;
 pub mod batch;
 // From rows to the ids of a merge.
+pub mod size;
 pub mod pairs;
 
 /// What is wrong with a whole file, and what to do.

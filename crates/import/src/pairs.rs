@@ -3,6 +3,8 @@
 //! A table of likes has two ids in each row too. So the old id takes the place of the post, and the new id that of the
 //! user. Unlike an import, a merge refuses the whole file if one row is wrong.
 
+use std::io::BufRead;
+
 use encoding_rs::Encoding;
 
 use crate::Fault;
@@ -11,6 +13,7 @@ use crate::id::Evidence;
 use crate::names::Names;
 use crate::reading::{Ids, Quoting, Reading, encoding};
 use crate::row::Row;
+use crate::size::{LINES_MAX_DEFAULT, Size};
 use crate::source::Source;
 use crate::table::Table;
 use crate::words::words_of;
@@ -39,10 +42,13 @@ pub struct PairsReading {
     /// Encoding of the file, such as windows-1252, if it is neither UTF-8 nor UTF-16
     #[arg(long, value_name = "NAME", value_parser = encoding)]
     pub encoding: Option<&'static Encoding>,
+    /// Refuse a file with more lines than this, because each pair takes about 400 bytes of memory
+    #[arg(long, value_name = "COUNT", default_value_t = LINES_MAX_DEFAULT)]
+    pub lines_max: u64,
 }
 
 impl From<&PairsReading> for Reading {
-    fn from(&PairsReading { ids, quoting, encoding }: &PairsReading) -> Self {
+    fn from(&PairsReading { ids, quoting, encoding, .. }: &PairsReading) -> Self {
         Self { ids, quoting, encoding, ..Self::default() }
     }
 }
@@ -61,8 +67,9 @@ pub struct Pair {
 /// Reads all pairs of a file.
 ///
 /// # Errors
-/// If the file has no pairs, a row is no pair, or an id can be read in two ways.
+/// If the file is too large or has no pairs, a row is no pair, or an id can be read in two ways.
 pub fn read(source: &Source, reading: &PairsReading) -> Result<Vec<Pair>, Fault> {
+    check_size(source, reading.lines_max)?;
     let (table, columns) = find_table(source, reading)?;
     if let Some((_, doubt)) = table.doubts.iter().find(|(column, _)| columns.contains(column)) {
         return Err(undecided(doubt));
@@ -100,6 +107,21 @@ pub fn read(source: &Source, reading: &PairsReading) -> Result<Vec<Pair>, Fault>
         Ok(())
     })?;
     if pairs.is_empty() { Err("it has a header, but no pairs".into()) } else { Ok(pairs) }
+}
+
+/// Measures the text, which can be far larger than a compressed file.
+fn check_size(source: &Source, lines_max: u64) -> Result<(), Fault> {
+    let mut size = Size::new(lines_max);
+    let mut input = source.text()?.input;
+    loop {
+        let block = input.fill_buf()?;
+        if block.is_empty() {
+            return Ok(());
+        }
+        size.add(block)?;
+        let bytes = block.len();
+        input.consume(bytes);
+    }
 }
 
 /// The form of the table, and the columns of the old and the new id.

@@ -8,6 +8,7 @@ use likewise_harness::wait::TIMEOUT;
 use serde_json::{Value, json};
 
 mod cases;
+mod large_files;
 mod lost_nodes;
 mod seeded;
 

@@ -3,7 +3,9 @@
 use std::collections::HashMap;
 
 use likewise_args::merge::{MergeArgs, Side};
+use likewise_import::Fault;
 use likewise_import::pairs::{self, Pair};
+use likewise_import::size::PipeSize;
 use likewise_state::id::{Like, PostId, UserId};
 
 use crate::error::ClientError;
@@ -21,10 +23,13 @@ pub(super) struct Plan {
 impl Plan {
     pub(super) fn of(args: &MergeArgs) -> Result<Self, ClientError> {
         let pairs = if let Some(file) = &args.file {
-            let source = import::open(file, &(&args.reading).into())?;
-            let pairs = pairs::read(&source, &args.reading);
-            pairs
-                .map_err(|fault| ClientError::NotMerged(format!("{}: {}", source.name, fault.0)))?
+            let refused = |Fault(problem)| {
+                ClientError::NotMerged(format!("{}: {problem}", import::name_of(file)))
+            };
+            let mut size = PipeSize::new(args.reading.lines_max);
+            let check_pipe = |block: &[u8]| size.add(block).map_err(refused);
+            let source = import::open(file, &(&args.reading).into(), check_pipe)?;
+            pairs::read(&source, &args.reading).map_err(refused)?
         } else {
             let ids = args.old.clone().zip(args.new.clone());
             let (old, new) = ids.expect("clap requires both ids unless there is a file");

@@ -1,11 +1,18 @@
 //! Files of old and new ids.
 
+use std::io::Write;
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
+
 use crate::pairs::{self, PairsReading};
+use crate::size::{LINES_MAX_DEFAULT, PipeSize, Size};
 use crate::source::Source;
 
 /// The pairs of a file, or why the file is refused.
 fn read(file: &[u8]) -> Result<Vec<String>, String> {
-    let reading = PairsReading { ids: None, quoting: None, encoding: None };
+    let reading =
+        PairsReading { ids: None, quoting: None, encoding: None, lines_max: LINES_MAX_DEFAULT };
     let pairs = pairs::read(&Source::of_bytes(file, None), &reading).map_err(|fault| fault.0)?;
     Ok(pairs.iter().map(|pair| format!("{}>{}", pair.old, pair.new)).collect())
 }
@@ -50,4 +57,28 @@ fn a_refusal_names_its_cause() {
         let problem = read(file).unwrap_err();
         assert!(problem.contains(cause), "{problem}");
     }
+}
+
+#[test]
+fn few_long_lines_are_limited_by_their_bytes() {
+    let mut line = vec![b'a'; 1_000_000];
+    line[0] = b'\n';
+    let lines_taken = |lines_max| {
+        let mut size = Size::new(lines_max);
+        (0..3_000).take_while(|_| size.add(&line).is_ok()).count()
+    };
+    assert_eq!(lines_taken(LINES_MAX_DEFAULT), 1_000);
+    assert_eq!(lines_taken(2 * LINES_MAX_DEFAULT), 2_000);
+}
+
+#[test]
+fn a_compressed_pipe_is_measured_by_its_text() {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+    encoder.write_all(&b"a,b\n".repeat(100_000)).unwrap();
+    let packed = encoder.finish().unwrap();
+    let mut size = PipeSize::new(250_000);
+    size.add(&packed).unwrap();
+    size.add(&packed).unwrap();
+    let problem = size.add(&packed).unwrap_err().0;
+    assert!(problem.contains("more than 250000 lines"), "{problem}");
 }
