@@ -8,7 +8,7 @@ use crate::client::answer::Answer;
 use crate::client::trust::{Trust, is_loopback};
 use crate::client::{Client, check_one_node, encoded};
 use crate::error::ClientError;
-use crate::output::{note, print, wants_remarks};
+use crate::output::{note, one_line, print, wants_remarks};
 use crate::{backup, consumers, import, load, merge, top, transfer};
 
 pub(crate) mod reads;
@@ -75,7 +75,7 @@ fn write(args: &WriteArgs, like: bool) -> Result<(), ClientError> {
     let unchanged = if changed == Some(false) { " (unchanged)" } else { "" };
     // A write on a majority of the voters returns no count.
     let count = likes.map(|likes| counted(likes, "like") + ", ").unwrap_or_default();
-    print(format!("{user} {does} {post}{unchanged}: {count}version {version}\n"))?;
+    print(one_line(format!("{user} {does} {post}{unchanged}: {count}version {version}")))?;
     if wants_remarks(args.json) {
         note(&sanitized(&written.detail.unwrap_or_default()));
     }

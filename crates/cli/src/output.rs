@@ -57,6 +57,11 @@ pub(crate) fn joined_lines(lines: impl IntoIterator<Item = String>) -> String {
     lines.into_iter().map(|line| shown(line) + "\n").collect()
 }
 
+/// Like [`joined_lines`], for one line. Use it for each line that has an id.
+pub(crate) fn one_line(line: String) -> String {
+    joined_lines([line])
+}
+
 /// The bytes to write to an output. The text must not end within a character.
 pub(crate) fn safe_for<'a>(output: &impl IsTerminal, text: &'a [u8]) -> Cow<'a, [u8]> {
     if !output.is_terminal() {
@@ -66,7 +71,9 @@ pub(crate) fn safe_for<'a>(output: &impl IsTerminal, text: &'a [u8]) -> Cow<'a, 
     Cow::Owned(lines.join("\n").into_bytes())
 }
 
-fn escaped(line: &str) -> String {
+/// A text as a terminal gets it, in one line.
+#[must_use]
+pub fn escaped(line: &str) -> String {
     let mut shown = String::with_capacity(line.len());
     for character in line.chars() {
         if is_hidden(character) && character != '\t' {

@@ -1,5 +1,6 @@
 //! The command line as typed. [`crate::config`] validates the settings of `serve`.
 
+use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -7,6 +8,7 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
 use likewise_access::permission::Permission;
+use likewise_cli::output::escaped;
 use likewise_demo::args::DemoArgs;
 
 use crate::config::settings::Settings;
@@ -168,9 +170,20 @@ impl Args {
     /// Parses the command line of this process. Invalid arguments end it with a message and exit code 2.
     #[must_use]
     pub fn from_command_line() -> Self {
-        let matches = command().get_matches();
+        let matches =
+            command().try_get_matches().unwrap_or_else(|error| safe_to_show(error).exit());
         Self::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
     }
+}
+
+/// An error of clap repeats the wrong argument, which may be an id that a visitor has chosen. So a terminal gets the error
+/// for the same command line with escaped arguments.
+fn safe_to_show(error: clap::Error) -> clap::Error {
+    if !io::stderr().is_terminal() {
+        return error;
+    }
+    let arguments = std::env::args_os().map(|argument| escaped(&argument.to_string_lossy()));
+    command().try_get_matches_from(arguments).err().unwrap_or(error)
 }
 
 /// The command line, with its help.

@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
-use crate::output::{note, print, wants_remarks};
+use crate::output::{note, one_line, print, wants_remarks};
 
 /// The command that undoes a deletion.
 const RESTORE: &str = "`likewise restore BACKUP --anew --post POST`";
@@ -40,7 +40,7 @@ pub(super) fn run(args: &DeleteArgs) -> Result<(), ClientError> {
         };
         (result, Some(remark))
     };
-    print(if args.json { format!("{answer}\n") } else { result + "\n" })?;
+    print(one_line(if args.json { answer.to_string() } else { result }))?;
     note(&remark.filter(|_| explains).unwrap_or_default());
     Ok(())
 }

@@ -13,7 +13,7 @@ use serde::Deserialize;
 use crate::client::failover::Backoff;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
-use crate::output::{note, print_and_go_on, wants_remarks};
+use crate::output::{note, one_line, print_and_go_on, wants_remarks};
 
 /// The time between two rounds of requests to all members.
 const BACKOFF: Backoff = Backoff::between(Duration::from_secs(1), Duration::from_secs(60));
@@ -27,12 +27,13 @@ pub(super) fn run(args: &EraseArgs) -> Result<(), ClientError> {
     // The response to an erasure has these fields too.
     let ClearedUserAnswer { user, removed } = answer.read()?;
     let removed = counted(removed, "like");
-    print_and_go_on(match (args.json, args.reopen, args.likes) {
-        (true, ..) => format!("{answer}\n"),
-        (_, true, _) => format!("{user} can like posts\n"),
-        (_, _, true) => format!("{user}: removed {removed}\n"),
-        _ => format!("{user} is erased, with {removed}\n"),
-    })?;
+    let result = match (args.json, args.reopen, args.likes) {
+        (true, ..) => answer.to_string(),
+        (_, true, _) => format!("{user} can like posts"),
+        (_, _, true) => format!("{user}: removed {removed}"),
+        _ => format!("{user} is erased, with {removed}"),
+    };
+    print_and_go_on(one_line(result))?;
     if args.reopen && wants_remarks(args.json) {
         note(
             "the user's earlier likes stay removed; `likewise restore BACKUP --anew --user USER` brings them back",

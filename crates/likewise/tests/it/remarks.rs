@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
-use std::process::{Command, Stdio};
+use std::process::{Command, Output, Stdio};
 
 use likewise_harness::binary;
 use likewise_harness::command::{output, run, run_with_input};
@@ -34,6 +34,17 @@ fn at_terminal(
     command: &str,
     attach: fn(&mut Command, File) -> &mut Command,
 ) -> String {
+    let (ended, shown) = ended_at_terminal(node, command, attach);
+    assert!(ended.status.success(), "{ended:?}: {shown}");
+    shown
+}
+
+/// The same for a command that may fail.
+fn ended_at_terminal(
+    node: &Node,
+    command: &str,
+    attach: fn(&mut Command, File) -> &mut Command,
+) -> (Output, String) {
     let controller = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
     grantpt(&controller).unwrap();
     unlockpt(&controller).unwrap();
@@ -47,8 +58,7 @@ fn at_terminal(
     terminal.write_all(&[0]).unwrap();
     let shown = BufReader::new(File::from(controller)).split(0).next().unwrap().unwrap();
     let shown = String::from_utf8(shown).unwrap().replace("\r\n", "\n");
-    assert!(ended.status.success(), "{ended:?}: {shown}");
-    shown
+    (ended, shown)
 }
 
 #[test]
@@ -210,5 +220,38 @@ fn a_terminal_gets_the_control_characters_of_ids_as_text_and_a_pipe_gets_them_un
         assert!(!shown.contains(['\x1b', '\u{9b}']), "{command}: {shown:?}");
         let mut lines = shown.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
         assert!(lines.any(|line| line["post"] == id), "{command}: {shown}");
+    }
+}
+
+#[test]
+fn a_terminal_gets_the_result_of_each_write_as_one_line() {
+    let node = in_memory();
+    let id = "ann\nbob";
+    for command in [
+        "like ID p",
+        "unlike p ID",
+        "delete ID --likes",
+        "delete ID",
+        "delete ID --reopen",
+        "erase ID --likes",
+        "erase ID",
+        "erase ID --reopen",
+    ] {
+        let command = command.replace("ID", id);
+        let shown = at_terminal(&node, &command, Command::stdout);
+        assert!(shown.contains("ann\\u000abob") && shown.lines().count() == 1, "{shown:?}");
+        let piped = output(&node.url, &command.split(' ').collect::<Vec<_>>());
+        assert!(piped.contains(id), "{piped:?}");
+    }
+}
+
+#[test]
+fn a_terminal_gets_an_id_in_a_wrong_command_line_as_text() {
+    let node = in_memory();
+    let id = "ann\nbob\x1b[2J";
+    for command in ["erase eve ID", "merge ID a b", "like p eve --seen ID"] {
+        let (ended, shown) = ended_at_terminal(&node, &command.replace("ID", id), Command::stderr);
+        assert_eq!(ended.status.code(), Some(2));
+        assert!(shown.contains("ann\\u000abob\\u001b[2J"), "{shown:?}");
     }
 }
