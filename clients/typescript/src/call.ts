@@ -53,7 +53,8 @@ export class Call {
     if (this.#timeLeft() <= 0) deadline?.abort();
     else deadline?.start(this.#timeLeft());
     try {
-      const answer = await connection.retry(attempt, signal, { refusals, settle: (latest, node) => this.#race(begun, latest, node) });
+      const settle = (latest: Promise<T>, node: number) => this.#race(begun, latest, node);
+      const answer = await connection.retry(attempt, signal, { refusals, settle, timeLeft: () => this.#timeLeft() });
       if (begun.length < 2 || !isRepetition?.(answer)) return answer;
       // The caller may have a timeout of its own that equals the deadline, so half of the time stays unused.
       deadline?.start(Math.min(ORIGINAL_WAIT_MS, this.#timeLeft() / 2));

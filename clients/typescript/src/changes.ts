@@ -34,8 +34,10 @@ export async function* readChanges(connection: Connection, options: ChangesOptio
       const request = { method: "GET", path: "v1/changes", query: { after, limit, only, patience, wait: held ? `${held}ms` : null }, signal };
       const attempt = (node: number) => connection.attempt({ ...request, node }, signal, { timeout: connection.timeout + held, read: readPage });
       const search = () => preferLinked(connection.rotation, (node) => refusals.ask(node, attempt));
+      // A follower never runs out of attempts, so it need not leave the other nodes alone to wait for a skipped node.
+      const timeLeft = () => (isFollowing ? 0 : Infinity);
       // Without the budget, so that a busy client does not use up the retries of its feed.
-      page = await connection.retry(search, signal, { needsBudget: false, refusals });
+      page = await connection.retry(search, signal, { needsBudget: false, refusals, timeLeft });
       throwIfAborted(signal);
     } catch (error) {
       if (signal?.aborted) break;

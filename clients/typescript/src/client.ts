@@ -172,17 +172,13 @@ export class Likewise {
   async *events(options: WithIdValues<options.StreamOptions> = {}): AsyncGenerator<api.StreamEvent, void, undefined> {
     const { posts, user, after, signal, onError, ...parameters } = options;
     if (posts?.length === 0) throw new TypeError("`posts` is empty; name a post, or leave it out to stream all posts");
-    let wasOpen = false;
-    const onBreak = (error: LikewiseError | undefined, failures: number) => {
+    const onBreak = (error: LikewiseError | undefined) => {
       if (!error) return;
-      if (!error.isTemporary || (!wasOpen && failures >= this.#connection.attempts)) throw error;
+      if (!error.isTemporary) throw error;
       onError?.(error);
     };
     const query = { post: [posts ?? []].flat().map(idText), user: optionalId(user), ...parameters };
-    for await (const event of streamEvents(this.#connection, { query, after, signal, onBreak })) {
-      wasOpen = true;
-      yield event;
-    }
+    yield* streamEvents(this.#connection, { query, after, signal, onBreak, mustConnect: true });
   }
 
   /**

@@ -7,7 +7,10 @@ export interface ClientOptions {
   token?: Token;
   /** Milliseconds for one attempt; 10,000 by default. */
   timeout?: number;
-  /** Attempts for one request; by default 6, or one for each URL if that is more. */
+  /**
+   * Attempts for one request; by default 6, or one for each URL if that is more. If they have skipped a node because of
+   * its `Retry-After`, that node gets one further attempt.
+   */
   attempts?: number;
   /**
    * Milliseconds for a whole call, retries included; no limit by default. Each page of a list counts as one call.

@@ -19,7 +19,9 @@ interface Row {
 }
 
 ok(process.env.CLIENTS, "CLIENTS is not set; set it to the folder `clients` of the checkout");
-const ROWS: Row[] = JSON.parse(readFileSync(join(process.env.CLIENTS, "failures.json"), "utf8")).failures;
+const TABLE = JSON.parse(readFileSync(join(process.env.CLIENTS, "failures.json"), "utf8"));
+const ROWS: Row[] = TABLE.failures;
+const WAITS: { name: string; nodes: (number | "down" | "final")[][]; seconds: number }[] = TABLE.waits;
 const TWO_URLS = URLS.slice(0, 2);
 /** The fields with which Node.js reports each failure. */
 const NETWORK: Record<string, object> = {
@@ -58,6 +60,37 @@ const CALLS: Record<string, (likes: Likewise) => Promise<unknown>> = {
 };
 
 for (const [name, call] of Object.entries(CALLS)) {
+  for (const row of WAITS) {
+    test(`${row.name}: ${name}`, async (t) => {
+      const world = simulate(t);
+      for (const deadline of [undefined, 1000 * row.seconds + 1000]) {
+        world.now = 0;
+        const early: number[] = [];
+        world.nodes = row.nodes.map((answers, node) => {
+          let asked = 0;
+          let dueAt = 0;
+          return (request, url) => {
+            if (world.now < dueAt) early.push(node);
+            const answer = answers[Math.min(asked++, answers.length - 1)];
+            if (typeof answer !== "number") return (answer === "down" ? dead : proxyError(410))(request, url);
+            dueAt = world.now + 1000 * answer;
+            return problem("read-only", answer);
+          };
+        });
+        await rejects(world.finish(call(new Likewise(URLS.slice(0, row.nodes.length), { deadline }))), { status: 410 });
+        ok(world.now <= 1000 * row.seconds, `${world.now} ms`);
+        deepEqual(early, []);
+      }
+    });
+  }
+
+  test(`each skipped node gets only one further attempt: ${name}`, async (t) => {
+    const busy = () => problem("overloaded", 25);
+    const world = simulate(t, busy, busy, dead);
+    await rejects(world.finish(call(new Likewise(URLS))), { isTemporary: true });
+    deepEqual(world.log.map(({ node }) => node), [0, 1, 2, 2, 2, 2, 0, 1]);
+  });
+
   test(`no node is asked before its Retry-After: ${name}`, async (t) => {
     const world = simulate(t);
     for (const status of [429, 500, 503]) {
@@ -108,6 +141,32 @@ for (const [name, follow] of Object.entries(FOLLOWERS)) {
     deepEqual(world.log.slice(-3).map(({ at }) => at), [0, 165_000, 330_000]);
   });
 }
+
+test("a call does not wait for a node whose wait ends after the deadline", async (t) => {
+  const world = simulate(t, () => problem("read-only", 25), dead);
+  await rejects(world.finish(new Likewise(TWO_URLS, { deadline: 20_000 }).count("p")), /no answer from/);
+  ok(world.now < 8000, `${world.now} ms`);
+});
+
+test("a follower keeps asking a dead node while another node asks for a wait", async (t) => {
+  const page = () => json({ changes: [], next: "1", unavailable: [] });
+  const world = simulate(t, page, () => problem("read-only", 30));
+  const feed = new Likewise(TWO_URLS).changes({ follow: true });
+  await world.finish(feed.next());
+  world.nodes[0] = (request, url) => (world.now < 8000 ? dead : proxyError(410))(request, url);
+  await rejects(world.finish(feed.next()), { status: 410 });
+  ok(world.now < 16_000, `${world.now} ms`);
+});
+
+test("a click returns to a node that was behind, although the next node has asked for a long wait", async (t) => {
+  const written = (version: number) => () => json({ liked: version === 1, version, changed: true });
+  const world = simulate(t, written(1), () => problem("read-only", 20));
+  const likes = new Likewise(TWO_URLS);
+  await world.finish(likes.like("p", "ann"));
+  world.nodes[0] = () => (world.now < 1000 ? problem("behind") : written(2)());
+  await world.finish(likes.unlike("p", "ann"));
+  ok(world.now < 2000, `${world.now} ms`);
+});
 
 test("a click waits for a node that is behind", async (t) => {
   const world = simulate(t, (): Promise<Response> => (world.now ? json({ liked: true, version: 1, changed: true }) : problem("behind")));

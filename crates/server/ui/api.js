@@ -62,9 +62,9 @@ export function segment(id) {
 }
 
 class NodeConnection extends Connection {
-  /** @type {(failures: number, error?: LikewiseError) => number} */
-  backoff(failures, error) {
-    return super.backoff(failures, error, BACKOFF_MIN, BACKOFF_MAX);
+  /** @type {(failures: number, error: LikewiseError | undefined, least: number) => number} */
+  backoff(failures, error, least) {
+    return super.backoff(failures, error, Math.max(least, BACKOFF_MIN), BACKOFF_MAX);
   }
 
   /**

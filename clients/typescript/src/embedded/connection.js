@@ -125,9 +125,10 @@ export class Connection {
    * @param {boolean} [options.needsBudget]
    * @param {Refusals} [options.refusals]
    * @param {(latest: Promise<T>, node: number) => Promise<T>} [options.settle] waits for the outcome of each attempt
+   * @param {() => number} [options.timeLeft] the milliseconds for which the last round may wait for a skipped node
    * @returns {Promise<T>}
    */
-  async retry(attempt, signal, { needsBudget = true, refusals = new Refusals(this), settle = (latest) => latest } = {}) {
+  async retry(attempt, signal, { needsBudget = true, refusals = new Refusals(this), settle = (latest) => latest, timeLeft = () => Infinity } = {}) {
     for (let failures = 1; ; failures++) {
       throwIfAborted(signal);
       this.#inProgress++;
@@ -137,8 +138,13 @@ export class Connection {
         return await settle(maySend ? refusals.ask(node, attempt) : Promise.reject(refusals.latest ?? new LikewiseError("no budget for a retry")), node);
       } catch (error) {
         throwIfAborted(signal);
-        if (!isTemporary(error) || failures >= this.attempts || Math.min(...refusals.waits) > RETRY_AFTER_MS_MAX) throw error;
-        await pause(this.retryDelay(refusals, failures, error, RETRY_MS_MIN, RETRY_MS_MAX), signal);
+        if (!isTemporary(error) || Math.min(...refusals.waits) > RETRY_AFTER_MS_MAX) throw error;
+        const delay =
+          failures < this.attempts
+            ? this.retryDelay(refusals, failures, error, RETRY_MS_MIN, RETRY_MS_MAX)
+            : refusals.lastRoundDelay(Math.min(RETRY_AFTER_MS_MAX, timeLeft()));
+        if (delay === null) throw error;
+        await pause(delay, signal);
       } finally {
         this.#inProgress--;
       }
@@ -146,20 +152,17 @@ export class Connection {
   }
 
   /**
-   * Extends the backoff until a node may be asked. The last round through the nodes waits for all of them, because dead
-   * nodes would otherwise use up the attempts before a busy node is asked again.
+   * Extends the backoff until a node may be asked. A `Retry-After` changes the result only if all nodes have asked for a wait.
    * @param {Refusals} refusals
    * @param {number} failures
    * @param {LikewiseError | undefined} error
    * @param {number} least
    * @param {number} most
    */
-  retryDelay({ waits }, failures, error, least, most) {
-    const beginsLastRound = failures === Math.max(this.size, this.attempts - this.size);
-    const awaited = beginsLastRound ? waits.filter((wait) => wait <= RETRY_AFTER_MS_MAX) : [];
+  retryDelay({ waits, shortestRetryAfter }, failures, error, least, most) {
+    const backoff = this.backoff(failures, error, Math.max(least, shortestRetryAfter), most);
     const untilFirstNode = withJitter(Math.min(...waits));
-    // `least` is a margin for a timer that fires early.
-    return Math.max(this.backoff(failures, error, least, most), untilFirstNode, ...awaited.map((wait) => wait + least));
+    return Math.max(backoff, untilFirstNode);
   }
 
   /**
@@ -173,7 +176,7 @@ export class Connection {
   backoff(failures, error, least, most) {
     if (failures < this.#urls.length && error?.meaning.changeNode) return 0;
     const doublings = Math.max(0, failures - this.#urls.length);
-    return withJitter(Math.min(most, Math.max(least, error?.retryAfter ?? 0) * 2 ** doublings));
+    return withJitter(Math.min(most, least * 2 ** doublings));
   }
 
   /**

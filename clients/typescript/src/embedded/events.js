@@ -1,7 +1,7 @@
 // Server-Sent Events over fetch, because EventSource can't send a token.
 /** @import { StreamEvent } from "../api.js" */
 /** @import { Connection, Request } from "./connection.js" */
-import { Deadline, LikewiseError, pause } from "./connection.js";
+import { Deadline, LikewiseError, RETRY_AFTER_MS_MAX, pause } from "./connection.js";
 import { Refusals } from "./nodes.js";
 import { readRecords } from "./records.js";
 
@@ -17,22 +17,25 @@ const RECONNECT_MS_MAX = 20_000;
  * @param {Record<string, unknown>} [options.query]
  * @param {string} [options.after] the id of the last event of an earlier stream
  * @param {AbortSignal} [options.signal]
- * @param {(error: LikewiseError | undefined, failures: number) => void} options.onBreak called when a connection has
- *   ended or failed; ends the stream by throwing
+ * @param {(error: LikewiseError | undefined) => void} options.onBreak called when a connection has ended or failed; ends
+ *   the stream by throwing
+ * @param {boolean} [options.mustConnect] whether to throw if the attempts of one request open no first connection
  * @param {string} [options.path] of another stream, for the pages of a node
  * @param {Record<string, string>} [options.headers] replace the header with which the stream resumes
  * @param {typeof parseEvent} [options.parse] reads the events of that other stream
  * @returns {AsyncGenerator<StreamEvent, void, undefined>}
  */
-export async function* streamEvents(connection, { after, onBreak, parse = parseEvent, ...request }) {
+export async function* streamEvents(connection, { after, onBreak, mustConnect = false, parse = parseEvent, ...request }) {
   const { signal } = request;
   const position = { id: after };
   const refusals = new Refusals(connection);
   let failures = 0;
+  let wasOpen = false;
   while (!signal?.aborted) {
     let error;
     try {
       for await (const event of readEvents(connection, refusals, request, position, parse)) {
+        wasOpen = true;
         if (event.type !== "open") failures = 0;
         yield event;
       }
@@ -41,8 +44,14 @@ export async function* streamEvents(connection, { after, onBreak, parse = parseE
       error = thrown;
     }
     if (signal?.aborted) return;
-    onBreak(error, ++failures);
-    await pause(connection.retryDelay(refusals, failures, error, RECONNECT_MS_MIN, RECONNECT_MS_MAX), signal);
+    failures++;
+    const isLastRound = mustConnect && !wasOpen && failures >= connection.attempts;
+    const delay = isLastRound
+      ? refusals.lastRoundDelay(RETRY_AFTER_MS_MAX)
+      : connection.retryDelay(refusals, failures, error, RECONNECT_MS_MIN, RECONNECT_MS_MAX);
+    if (delay === null) throw error;
+    onBreak(error);
+    await pause(delay, signal);
   }
 }
 

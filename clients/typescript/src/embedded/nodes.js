@@ -1,4 +1,5 @@
 // What a client remembers about its nodes: which one is in use, how many retries each may get, and when.
+/** @import { LikewiseError } from "./connection.js" */
 
 /** The time between two searches for a node that is current. A search may take the timeouts of dead nodes. */
 const SEARCH_MS = 30_000;
@@ -7,6 +8,8 @@ const RETRIES_MAX = 10;
 /** A node counts as overloaded until it has given this many answers in a row, or for this long. */
 const RECOVERY_ANSWERS = 5;
 const OVERLOADED_MS = 60_000;
+/** A timer may fire a little early. */
+const TIMER_MARGIN_MS = 100;
 
 /**
  * Which node gets the next request. Requests go to one node until it fails, or marks an answer as possibly old.
@@ -87,13 +90,32 @@ export class Budget {
   }
 }
 
-/** Keeps one request away from each node until the `Retry-After` of that node has passed. */
+/**
+ * Keeps one request away from each node until the `Retry-After` of that node has passed. The request goes on at the other
+ * nodes, and skips the node that waits. Dead nodes could use up all attempts in that way. So the request ends with a last
+ * round, in which each skipped node gets one attempt.
+ */
 export class Refusals {
   #rotation;
   /** @type {number[]} */
   #dueAt;
   /** @type {unknown[]} */
   #errors = [];
+  /**
+   * The last `Retry-After` that holds for each node, in milliseconds.
+   * @type {number[]}
+   */
+  #retryAfters;
+  /**
+   * The nodes that were skipped since their last attempt.
+   * @type {Set<number>}
+   */
+  #skipped = new Set();
+  /**
+   * The remaining nodes of the last round, or null before that round.
+   * @type {number[] | null}
+   */
+  #lastRound = null;
   /**
    * The error of the attempt that has failed last.
    * @type {Error | undefined}
@@ -109,6 +131,7 @@ export class Refusals {
   constructor({ rotation, size }) {
     this.#rotation = rotation;
     this.#dueAt = Array(size).fill(0);
+    this.#retryAfters = Array(size).fill(0);
   }
 
   /** For each node, the milliseconds until the node may be asked. */
@@ -116,10 +139,40 @@ export class Refusals {
     return this.#dueAt.map((due) => Math.max(0, due - performance.now()));
   }
 
-  /** Moves the rotation past the nodes that must not be asked yet, and returns the node in use. */
+  /** The shortest wait that a node has asked for. It is 0 unless all nodes have asked for a wait. */
+  get shortestRetryAfter() {
+    return Math.min(...this.#retryAfters);
+  }
+
+  /** Moves the rotation to the node for the next attempt, and returns that node. */
   nextNode() {
-    while (!this.#isDue(this.#rotation.inUse)) this.#rotation.failed(this.#rotation.inUse);
-    return this.#rotation.inUse;
+    const rotation = this.#rotation;
+    const awaited = this.#lastRound?.shift();
+    if (awaited !== undefined) {
+      while (rotation.inUse !== awaited) rotation.failed(rotation.inUse);
+      return awaited;
+    }
+    while (!this.#isDue(rotation.inUse)) {
+      this.#skipped.add(rotation.inUse);
+      rotation.failed(rotation.inUse);
+    }
+    return rotation.inUse;
+  }
+
+  /**
+   * Begins or continues the last round. Returns the milliseconds until its next attempt, or null if the request has failed.
+   * @param {number} waitMax the round leaves out the nodes that need a longer wait
+   */
+  lastRoundDelay(waitMax) {
+    const { waits } = this;
+    const delayOf = (/** @type {number} */ node) => (waits[node] ? waits[node] + TIMER_MARGIN_MS : 0);
+    const nodes = this.#lastRound ?? [...this.#skipped];
+    this.#lastRound = nodes.filter((node) => delayOf(node) <= waitMax);
+    this.#lastRound.sort((first, second) => delayOf(first) - delayOf(second));
+    const [next] = this.#lastRound;
+    if (next !== undefined) return delayOf(next);
+    this.#endRequest();
+    return null;
   }
 
   /**
@@ -130,20 +183,46 @@ export class Refusals {
    */
   async ask(node, attempt) {
     if (!this.#isDue(node)) throw this.#errors[node];
-    return attempt(node).catch((error) => {
-      const end = performance.now() + (error?.retryAfter ?? 0);
-      // If the request must not change its node, the wait holds for all nodes.
-      const isForAll = !error?.meaning?.changeNode;
-      this.#dueAt = this.#dueAt.map((due, other) => (isForAll || other === node ? Math.max(due, end) : due));
-      this.#errors[node] = error;
-      this.latest = error;
-      if (error?.status === 429) this.rateLimit = error;
+    this.#skipped.delete(node);
+    try {
+      const result = await attempt(node);
+      this.#retryAfters[node] = 0;
+      this.#endRequest();
+      return result;
+    } catch (error) {
+      this.#note(node, /** @type {LikewiseError | undefined} */ (error));
       throw error;
-    });
+    }
   }
 
   clear() {
     this.#dueAt.fill(0);
+  }
+
+  /**
+   * @param {number} node
+   * @param {LikewiseError | undefined} error
+   */
+  #note(node, error) {
+    this.latest = error;
+    // The attempt of a click may go on to further nodes. The error of such a node says nothing about the first node.
+    if (this.#errors.includes(error)) return;
+    this.#errors[node] = error;
+    if (error?.status === 429) this.rateLimit = error;
+    const retryAfter = error?.retryAfter ?? 0;
+    // If the request must not change its node, the wait holds for all nodes.
+    const isForAll = !error?.meaning?.changeNode;
+    for (const [other, due] of this.#dueAt.entries()) {
+      if (other !== node && !isForAll) continue;
+      this.#dueAt[other] = Math.max(due, performance.now() + retryAfter);
+      this.#retryAfters[other] = retryAfter;
+    }
+  }
+
+  /** A stream and the change feed go on with further requests, for which only the waits still hold. */
+  #endRequest() {
+    this.#skipped.clear();
+    this.#lastRound = null;
   }
 
   /** @param {number} node */
