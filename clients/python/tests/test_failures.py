@@ -51,6 +51,14 @@ class Failures(BothClients):
         for proxy in proxies:
             self.assertEqual(proxy.requests, ["PUT /v1/posts/p/likes/ann?kind=like&seen=0"])
 
+    def test_the_wait_of_one_node_does_not_end_the_retries_at_another(self) -> None:
+        node = self.node()
+        restarting, waiting = self.proxy(node), self.proxy(node)
+        restarting.faults.extend([502, 502])
+        waiting.faults.append(("read-only", 3600))
+        self.assertEqual(self.client(restarting.url, waiting.url).like("p", "ann")["likes"], 1)
+        self.assertEqual(len(waiting.requests), 1)
+
     def test_retries_end(self) -> None:
         proxy = self.proxy(self.node())
         proxy.faults.extend([503] * 100)

@@ -4,19 +4,22 @@ import json
 import os
 import socket
 from email.utils import formatdate
+from itertools import pairwise, product
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
 from likewise import Refused, Unavailable
 from likewise.attempts import meaning_of
-from likewise.steps import Response
+from likewise.deadline import Deadline
+from likewise.steps import Request, Response
 from simulation import DEAD, HEALTHY, HUNG, Outcome, Simulation, in_turn, problem
 from urllib3 import HTTPConnectionPool, exceptions
 from urllib3.connection import HTTPConnection
 
 CLIENTS = Path(os.environ.get("CLIENTS") or Path(__file__).parents[2])
-ROWS = json.loads((CLIENTS / "failures.json").read_text())["failures"]
+TABLE = json.loads((CLIENTS / "failures.json").read_text())
+ROWS = TABLE["failures"]
 # These objects never connect. The exceptions only name them.
 CONNECTION = HTTPConnection("127.0.0.1")
 POOL = HTTPConnectionPool("127.0.0.1")
@@ -84,7 +87,36 @@ class RetryAfter(Simulation):
         for value, wait in ("25", 25), (formatdate(1025, usegmt=True), 25), ("soon", 0.05):
             node = in_turn(Response(503, {"Retry-After": value}), HEALTHY)
             self.simulated_client(node, DEAD, retry_for=60).count("p")
-            self.assertEqual(self.log, [(0, 0), (1, 0), (0, wait)])
+            self.assertEqual([at for place, at in self.log if place == 0], [0, wait])
+
+    def test_calls_streams_and_the_feed_go_on_as_each_row_says(self) -> None:
+        outcomes: dict[str, Outcome] = {"down": DEAD, "final": HEALTHY}
+        for row, sort in product(TABLE["waits"], ["call", "deadline", "stream", "feed"]):
+            with self.subTest(row["name"], sort=sort):
+                self.now = 0
+                nodes = [
+                    in_turn(*(outcomes.get(answer) or problem("read-only", answer) for answer in answers))
+                    for answers in row["nodes"]
+                ]
+                self.connect(*nodes, retry_for=row["seconds"])
+                deadline = Deadline(row["seconds"], reserves_time=True) if sort == "deadline" else None
+                request = Request("GET", "", deadline=deadline, idle=1 if sort == "stream" else None)
+                self.assertEqual(self.call(1, request=request, is_feed=sort == "feed"), 1)
+                for place, answers in enumerate(row["nodes"]):
+                    times = [at for asked, at in self.log if asked == place]
+                    for turn, (before, after) in enumerate(pairwise(times)):
+                        answer = answers[min(turn, len(answers) - 1)]
+                        if isinstance(answer, int):
+                            self.assertGreaterEqual(after, before + answer)
+
+    def test_the_wait_of_a_rate_limit_holds_for_all_nodes(self) -> None:
+        self.simulated_client(in_turn(Response(429, {"Retry-After": "3"}), HEALTHY), HEALTHY).count("p")
+        self.assertEqual(self.log, [(0, 0), (0, 3)])
+
+    def test_a_call_fails_at_once_if_all_nodes_ask_for_too_long_a_wait(self) -> None:
+        likes = self.simulated_client(problem("read-only", 3600), problem("read-only", 60))
+        self.assertRaises(Unavailable, likes.count, "p")
+        self.assertEqual((self.requests, self.now), (2, 0))
 
     def test_a_click_waits_for_a_node_that_is_behind(self) -> None:
         self.simulated_client(in_turn(problem("behind"), HEALTHY)).like("p", "ann")

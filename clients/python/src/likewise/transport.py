@@ -65,10 +65,19 @@ class _Progress:
     broken: dict[int, Refused] = field(default_factory=dict)
     # The node of the last outcome.
     node: int = 0
-    # The seconds that each node has asked for in the current round.
-    retry_after: dict[int, float] = field(default_factory=dict)
-    # The nodes of the current round that have refused `seen` as too new, without those that say that they may lag.
-    lacking: int = 0
+    # The time until which each node has asked to be left alone.
+    due_at: dict[int, float] = field(default_factory=dict)
+    # The nodes that the current round has skipped for that reason.
+    skipped: set[int] = field(default_factory=set)
+    # The waits up to this time count as over, even if a timer has fired a little early.
+    waited_until: float = 0
+    # The nodes that have refused `seen` as too new, without those that say that they may lag.
+    lacking: set[int] = field(default_factory=set)
+    # How often in a row all nodes have refused `seen` in that way.
+    lost_rounds: int = 0
+
+    def must_wait(self, node: int) -> bool:
+        return self.due_at.get(node, 0) > max(time.monotonic(), self.waited_until)
 
     def give_up(self, summary: str, hint: str = "") -> NoReturn:
         if self.broken:
@@ -128,23 +137,29 @@ class Transport:
         # The time for which a node has held the request must not use up the time for retries.
         retry_until = None if progress.request.held else time.monotonic() + self._retry_for
         backoff = BACKOFF_MIN
-        lost_rounds = 0
         while (response := (yield from self._try_each_node(progress))) is None:
-            lost_rounds = lost_rounds + 1 if progress.lacking == len(self._urls) else 0
-            if lost_rounds == LOST_ROUNDS:
-                raise VersionLost from progress.failure
-            shortest = LOST_PAUSE if lost_rounds else backoff * random.uniform(0.5, 1)
-            wait = max([shortest, *progress.retry_after.values()])
-            if lost_rounds:
-                # A short deadline overrules Retry-After here, because the click could otherwise never succeed in time.
-                yield Pause(min(wait, deadline.left() / 4) if deadline else wait)
+            if len(progress.lacking) == len(self._urls):
+                yield from _let_nodes_catch_up(progress)
                 continue
-            retry_until = retry_until or time.monotonic() + self._retry_for
-            if time.monotonic() + wait > retry_until or (deadline and wait >= deadline.left()):
+            now = time.monotonic()
+            next_round_at = max(now, self._next_round_at(progress, backoff))
+            wait = next_round_at - now
+            retry_until = retry_until or now + self._retry_for
+            if next_round_at > retry_until or (deadline and wait >= deadline.left()):
                 progress.give_up(f"{self._urls[progress.node]}{progress.request.target} failed")
             yield Pause(wait)
+            progress.waited_until = next_round_at
             backoff = min(2 * backoff, BACKOFF_MAX)
         return response
+
+    def _next_round_at(self, progress: _Progress, backoff: float) -> float:
+        """A `Retry-After` delays the next round only if all nodes have asked for a wait."""
+        first_due_at = min(progress.due_at.get(node, 0) for node in range(len(self._urls)))
+        next_round_at = max(time.monotonic() + backoff * random.uniform(0.5, 1), first_due_at)
+        # A skipped node has had its pause. The backoff of the other nodes could make the call end without that node.
+        for node in progress.skipped:
+            next_round_at = min(next_round_at, progress.due_at[node])
+        return next_round_at
 
     def _try_each_node(self, progress: _Progress) -> Steps[Response | None]:
         """One round of attempts. Returns None if the round has failed, and a later round may succeed."""
@@ -152,8 +167,7 @@ class Transport:
         first = self._rotation.in_use
         order = [(first + offset) % len(self._urls) for offset in range(len(self._urls))]
         untried = deque(order)
-        progress.retry_after.clear()
-        progress.lacking = 0
+        progress.skipped.clear()
         # The attempts without an outcome, and their nodes. See `_wait` for why there can be several.
         running: dict[Attempt, int] = {}
         while untried or running:
@@ -161,6 +175,10 @@ class Transport:
                 if deadline and not deadline.left():
                     self._miss_deadline(running, progress)
                 node = untried.popleft()
+                if progress.must_wait(node):
+                    progress.skipped.add(node)
+                    self._rotation.failed(node)
+                    continue
                 if progress.has_begun and not self._may_retry(progress, node):
                     # The request goes on, because the node may recover before a later round.
                     continue
@@ -197,19 +215,25 @@ class Transport:
             if outcome.status >= 500 and outcome.status not in TEMPORARY:
                 progress.broken[progress.node] = refusal
             is_lacking = progress.attempts.may_be_lost and is_seen_too_new(refusal) and STALE not in outcome.headers
-            with suppress(KeyError, ValueError, OverflowError, exceptions.InvalidHeader):
-                progress.retry_after[progress.node] = Retry().parse_retry_after(outcome.headers["Retry-After"])
         else:
             progress.failure = outcome
         meaning = meaning_of(progress.failure)
         self._budgets[progress.node].note(meaning.overloaded)
+        if isinstance(outcome, Response) and (retry_after := _retry_after(outcome)):
+            due_at = time.monotonic() + retry_after
+            # If the request must not change its node, the wait holds for all nodes.
+            for node in [progress.node] if meaning.change_node else range(len(self._urls)):
+                progress.due_at[node] = max(due_at, progress.due_at.get(node, 0))
         if not meaning.may_have_written:
             progress.attempts.unrefused -= 1
         if is_lacking:
-            progress.lacking += 1
-        elif not meaning.retry or len(progress.broken) == len(self._urls):
+            progress.lacking.add(progress.node)
+            return True
+        progress.lacking.clear()
+        progress.lost_rounds = 0
+        if not meaning.retry or len(progress.broken) == len(self._urls):
             raise progress.failure
-        return is_lacking or meaning.change_node
+        return meaning.change_node
 
     def _may_retry(self, progress: _Progress, node: int) -> bool:
         is_free = not progress.is_budgeted or len(self._in_progress.get()) <= FEW_REQUESTS
@@ -251,7 +275,7 @@ class Transport:
         while (other := self._rotation.in_use) not in pages:
             pages[other] = response
             # A node that has just asked for a wait counts as failed.
-            attempt = None if progress.retry_after.get(other) else (yield self._start(progress.request, other))
+            attempt = None if progress.must_wait(other) else (yield self._start(progress.request, other))
             page = attempt.result() if attempt else progress.failure
             if isinstance(page, Response):
                 self._note_marks(page, other)
@@ -272,6 +296,28 @@ class Transport:
             self._rotation.marked(node)
         elif response.status < 300:
             self._rotation.succeeded(node)
+
+
+def _retry_after(response: Response) -> float:
+    """The seconds that a response asks the client to wait. An invalid header asks for none."""
+    with suppress(KeyError, ValueError, OverflowError, exceptions.InvalidHeader):
+        return Retry().parse_retry_after(response.headers["Retry-After"])
+    return 0
+
+
+def _let_nodes_catch_up(progress: _Progress) -> Steps[None]:
+    """Pauses after all nodes have refused `seen` as too new, or raises `VersionLost` if they keep refusing it."""
+    progress.lacking.clear()
+    progress.lost_rounds += 1
+    if progress.lost_rounds == LOST_ROUNDS:
+        raise VersionLost from progress.failure
+    last_due_at = max(progress.due_at.values(), default=0)
+    wait = max(LOST_PAUSE, last_due_at - time.monotonic())
+    if deadline := progress.request.deadline:
+        # A short deadline overrules Retry-After here, because the click could otherwise never succeed in time.
+        wait = min(wait, deadline.left() / 4)
+    yield Pause(wait)
+    progress.due_at.clear()
 
 
 def _prefer_original(response: Response, running: list[Attempt], progress: _Progress) -> Steps[Response]:
