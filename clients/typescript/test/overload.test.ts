@@ -174,6 +174,18 @@ for (const [name, html] of Object.entries(ELEMENTS)) {
     ok(new Set(waits).size > 2, `${waits}`);
   });
 
+  test(`<${name}> leaves the wait of a node behind when it gets another base`, async (t) => {
+    const { world, window } = await openPage(t, html, () => problem("overloaded", 600));
+    const paths: string[] = [];
+    world.nodes[1] = (request, url) => {
+      paths.push(url.pathname);
+      return hung(request, url);
+    };
+    window.customElements.get("like-button").base = URLS[1];
+    await world.pass(500);
+    deepEqual(paths.sort(), ["/v1/events", "/v1/query"]);
+  });
+
   test(`<${name}> saves a click once the node answers, although the browser still seems offline`, async (t) => {
     const { world, window, post, button, shown } = await openPage(t, html, hung);
     Object.defineProperty(window.navigator, "onLine", { value: false });

@@ -18,7 +18,7 @@ let isRotating = false;
 export function joinSubscription(choice) {
   const all = [...subscriptions];
   if (all.some((subscription) => subscription.choices.has(choice))) return;
-  const subscription = all.find((candidate) => candidate.hasRoomFor(choice)) ?? new Subscription();
+  const subscription = all.find((candidate) => candidate.hasRoomFor(choice)) ?? new Subscription(choice.session.base);
   subscription.choices.add(choice);
   subscriptions.add(subscription);
   scheduleSubscriptions();

@@ -24,6 +24,7 @@ const FIRST_COUNTS_MS = 500;
 const TOKEN_WAIT_MS = 1000;
 
 export class Subscription {
+  #base;
   /** @type {Set<Choice>} */
   choices = new Set();
   /**
@@ -58,8 +59,14 @@ export class Subscription {
   /** True until the first poll. A page that bundles the elements may name its node only after their first read. */
   #isFirstRead = true;
 
+  /** @param {string} base A subscription stays with this node, because its wait and its need for a token come from there. */
+  constructor(base) {
+    this.#base = base;
+  }
+
   /** @param {Choice} choice */
   hasRoomFor(choice) {
+    if (choice.session.base !== this.#base) return false;
     const all = [...this.choices, choice];
     if (all.some(({ session }) => session.key !== choice.session.key)) return false;
     const query = streamQuery(all, choice.session.user);
