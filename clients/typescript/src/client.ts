@@ -305,10 +305,15 @@ function localIfAll<Given extends Query>(given: Given): Given {
   return given.kind === "*" ? { ...given, consistency: given.consistency ?? "local" } : given;
 }
 
+/**
+ * The `URL` of React Native keeps a URL as it was written, and finds a user in a path with an `@`. So this function splits
+ * the URL itself. It spells the origin as `fetch` reports it, because any other spelling would look like a redirect.
+ */
 function baseOf(url: string | URL): string {
-  const problem = `invalid URL ${JSON.stringify(url)}; use one such as "http://127.0.0.1:8080"`;
-  const base = resolveUrl(url);
-  if (!base || !["http:", "https:"].includes(base.protocol)) throw new TypeError(problem);
-  if (base.username || base.password) throw new TypeError(`the URL of ${base.host} has a user or password; use \`token\``);
-  return base.origin + base.pathname.replace(/\/*$/, "/");
+  const href = resolveUrl(String(url).trim())?.href ?? "";
+  const [, origin, path = ""] = /^(https?:\/\/[^/?#]+)([^?#]*)/i.exec(href) ?? [];
+  if (!origin) throw new TypeError(`invalid URL ${JSON.stringify(url)}; use one such as "http://127.0.0.1:8080"`);
+  if (origin.includes("@")) throw new TypeError(`the URL of ${origin.split("@").pop()} has a user or password; use \`token\``);
+  const defaultPort = /^https/i.test(origin) ? /:443$/ : /:80$/;
+  return origin.toLowerCase().replace(defaultPort, "") + path.replace(/\/*$/, "/");
 }

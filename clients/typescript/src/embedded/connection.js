@@ -213,7 +213,9 @@ export class Connection {
     if (token) headers.set("Authorization", `Bearer ${token}`);
     if (body !== undefined) headers.set("Content-Type", "application/json");
     const node = request.node ?? this.rotation.inUse;
-    const url = new URL(path + queryString(query), this.#urls[node]);
+    // The `URL` of React Native refuses many hosts in a base that is a string.
+    const base = new URL(this.#urls[node] ?? "");
+    const url = new URL(path + queryString(query), base);
     const noted = (/** @type {LikewiseError} */ error) => {
       if (request.signal?.aborted) return error;
       // `signal` is the client's own time limit.
@@ -418,7 +420,7 @@ async function fetchWithSameMethod(url, path, options) {
 function hasRoute(url, path) {
   // `unescape` gives one character for each byte. Unlike `decodeURIComponent`, it accepts any input.
   const segmentsOf = (/** @type {URL} */ { pathname }) => pathname.split("/").slice(1).map(unescape);
-  const route = segmentsOf(new URL(`/${path}`, url.origin));
+  const route = segmentsOf(new URL(`${url.origin}/${path}`));
   const end = segmentsOf(url).slice(-route.length);
   return route.every((name, place) => name === end[place]);
 }
