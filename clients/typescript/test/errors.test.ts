@@ -1,6 +1,7 @@
 // What readers and the author of a page learn when an element fails.
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { request } from "node:http";
 import { type TestContext, test } from "node:test";
 
 import { Likewise } from "likewise";
@@ -57,9 +58,33 @@ test("a lost first response is not taken for a wrong origin", async (t) => {
     const button = document.body.appendChild(document.createElement("like-button"));
     button.setAttribute("post", "blog/hello");
   });
-  await eventually(() => equal(proxy.requests.includes("HEAD /livez"), true));
+  await eventually(() => equal(proxy.requests.includes("HEAD /like-button.js"), true));
   proxy.faults = [];
   await page.getByRole("img", { name: "Likes: 0" }).waitFor();
+});
+
+test("a click outlasts an outage behind an Ingress that has only the API and the script", async (t) => {
+  const node = await startNode(t, "--cors-origins", "*");
+  let isDown = true;
+  let refusedClicks = 0;
+  const ingress = await serve(t, (incoming, outgoing) => {
+    const { method, headers, url = "" } = incoming;
+    const isApi = url.startsWith("/v1/");
+    if (!isApi && url !== "/like-button.js") return void outgoing.writeHead(404).end();
+    if (isApi && isDown) {
+      if (url.includes("/likes/")) refusedClicks++;
+      return void outgoing.writeHead(503).end();
+    }
+    const forwarded = request(node.url + url, { method, headers }, (response) => {
+      response.on("error", () => outgoing.destroy()).pipe(outgoing.writeHead(response.statusCode ?? 502, response.headers));
+    });
+    incoming.pipe(forwarded.on("error", () => outgoing.destroy()));
+  });
+  const page = await open(t, await serveSite(t, ingress, '<like-button post="p" user="ann"></like-button>'));
+  await click(page, "like-button", "Like");
+  await eventually(() => ok(refusedClicks > 1, "the click is not retried"));
+  isDown = false;
+  await eventually(async () => equal((await new Likewise(node.url).count("p")).likes, 1));
 });
 
 test("a refused query is explained in the console", async (t) => {

@@ -57,7 +57,8 @@ export class PageConnection extends Connection {
 }
 
 /**
- * Every origin may read the node's script, but only an allowed origin may read its other routes.
+ * Every origin may read the node's script. Only an allowed origin may read the node's headers on that script, and the
+ * node's other routes. A failure of those routes proves little, because the errors of a proxy have no CORS headers either.
  * @param {string} base
  * @param {AbortSignal} signal
  */
@@ -65,7 +66,9 @@ async function refusesOrigin(base, signal) {
   if (allowingNodes.has(base)) return false;
   const probe = (/** @type {string} */ path) => fetch(base + path, { method: "HEAD", cache: "no-store", signal }).catch(() => null);
   const script = await probe("like-button.js");
-  if (!script?.ok) return false;
-  const isRefused = (await probe("livez")) === null;
+  if (!script?.ok || script.headers.has("Likewise-Node")) return false;
+  // A proxy may handle CORS itself. It may publish only the API, or allow the origin only in successful responses.
+  const responses = await Promise.all([probe("v1/"), probe("livez")]);
+  const isRefused = responses.every((response) => response === null);
   return isRefused && !signal.aborted;
 }
