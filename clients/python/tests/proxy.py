@@ -38,6 +38,8 @@ class Proxy(ThreadingHTTPServer):
         # Called when the node has answered a request.
         self.before_response: Callable[[], object] = lambda: None
         self.requests: list[str] = []
+        # The header Content-Type of each POST.
+        self.post_types: list[str | None] = []
         self.clients: list[socket.socket] = []
         self.dripped_bytes = 0
         self.closed = threading.Event()
@@ -60,6 +62,8 @@ class Handler(BaseHTTPRequestHandler):
 
     def forward(self) -> None:
         self.server.requests.append(f"{self.command} {self.path}")
+        if self.command == "POST":
+            self.server.post_types.append(self.headers["Content-Type"])
         self.server.clients.append(self.connection)
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         fault = self.server.faults.popleft() if self.server.faults else None

@@ -21,6 +21,12 @@ class Writes(BothClients):
         self.between.faults.append("shorten")
         self.assertRaisesRegex(Unavailable, "cut off", list, self.likes.export())
 
+    def test_each_post_has_the_type_of_json(self) -> None:
+        self.likes.write([{"post": "p", "user": "ann"}])
+        self.likes.dual_write("p", "bob", liked=False)
+        self.likes.query(["p"])
+        self.assertEqual(self.between.post_types, ["application/json"] * 3)
+
     def test_each_click_takes_one_request(self) -> None:
         clicks = [self.likes.like, self.likes.like, self.likes.unlike, self.likes.like]
         self.assertEqual([click("p", "ann")["version"] for click in clicks], [1, 1, 2, 3])

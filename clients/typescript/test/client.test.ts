@@ -158,6 +158,17 @@ test("bad input is refused before it is sent", async (t) => {
   deepEqual(proxy.requests, []);
 });
 
+test("each POST has the type of JSON, also without a body", async (t) => {
+  const { likes, proxy } = await start(t, "--public", "counts", "--anonymous");
+  const { token } = await likes.createVisitor();
+  await likes.request("post", "v1/visitors");
+  await likes.query(["p"]);
+  const visitor = new Likewise(proxy.url, { token });
+  await rejects(visitor.write([{ post: "p", user: "ann" }]), { isTemporary: false });
+  await rejects(visitor.dualWrite("p", "ann", { liked: false }), { isTemporary: false });
+  deepEqual(proxy.postTypes, Array(5).fill("application/json"));
+});
+
 test("retries repeat `seen`, and a late duplicate changes nothing", async (t) => {
   const { likes, proxy } = await start(t);
   Object.assign(proxy, { faulty: /^PUT/, faults: ["lose", 503] });

@@ -48,7 +48,15 @@ test("a click from an origin that the node does not allow fails without retries"
   await alerts(page, REFUSED);
   await shows(page, "like-button", "Like");
   await logs(page, /was not saved: .* does not allow pages/);
-  equal(proxy.requests.filter((line) => line === "POST /v1/visitors").length, 1);
+  equal(proxy.preflights.filter((path) => path === "/v1/visitors").length, 1);
+});
+
+test("each POST of an element has the type of JSON, also the one for a new visitor", async (t) => {
+  const { likes, proxy, page } = await start(t, BUTTON);
+  await click(page, "like-button", "Like");
+  await eventually(async () => equal((await likes.count("blog/hello")).likes, 1));
+  ok(proxy.requests.includes("POST /v1/visitors"));
+  deepEqual(new Set(proxy.postTypes), new Set(["application/json"]));
 });
 
 test("a lost first response is not taken for a wrong origin", async (t) => {

@@ -93,6 +93,8 @@ export interface Proxy {
   requests: string[];
   /** The paths of the CORS preflights. */
   preflights: string[];
+  /** The header Content-Type of each POST. */
+  postTypes: (string | undefined)[];
   /** The faults for the next requests that match `faulty`. */
   faults: Fault[];
   faulty: RegExp;
@@ -110,6 +112,7 @@ export async function startProxy(t: TestContext, target: string): Promise<Proxy>
     const line = `${method} ${path}`;
     if (method === "OPTIONS") proxy.preflights.push(`${path}`);
     else proxy.requests.push(line);
+    if (method === "POST") proxy.postTypes.push(headers["content-type"]);
     const fault = method !== "OPTIONS" && proxy.faulty.test(line) ? proxy.faults.shift() : undefined;
     if (fault === "hang") return;
     if (typeof fault === "number") {
@@ -128,6 +131,6 @@ export async function startProxy(t: TestContext, target: string): Promise<Proxy>
     incoming.pipe(forwarded);
   });
   const cutStreams = () => streams.forEach((stream) => stream.destroy());
-  const proxy: Proxy = { url: `${url}/likes`, target, requests: [], preflights: [], faults: [], faulty: /./, cutStreams };
+  const proxy: Proxy = { url: `${url}/likes`, target, requests: [], preflights: [], postTypes: [], faults: [], faulty: /./, cutStreams };
   return proxy;
 }

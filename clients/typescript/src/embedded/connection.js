@@ -211,7 +211,8 @@ export class Connection {
     const headers = new Headers(request.headers);
     const token = await resolveToken(this.#token, signal);
     if (token) headers.set("Authorization", `Bearer ${token}`);
-    if (body !== undefined) headers.set("Content-Type", "application/json");
+    // A node accepts a POST from any origin only with such a type, because a browser then sends a preflight first.
+    if (body !== undefined || method.toUpperCase() === "POST") headers.set("Content-Type", "application/json");
     const node = request.node ?? this.rotation.inUse;
     // The `URL` of React Native refuses many hosts in a base that is a string.
     const base = new URL(this.#urls[node] ?? "");
