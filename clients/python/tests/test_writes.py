@@ -159,6 +159,10 @@ class Writes(BothClients):
     def test_ids_that_would_change_the_route_are_not_sent(self) -> None:
         for user in ["", ".", ".."]:
             self.assertRaisesRegex(ValueError, "can't be an id", self.likes.unlike, "p", user)
+        for dots in [".", ".."]:
+            self.assertRaisesRegex(ValueError, "can't be an id", self.likes.like, dots, "ann")
+            for method in ["count", "clear_post", "delete_post", "clear_user", "erase_user"]:
+                self.assertRaisesRegex(ValueError, "can't be an id", getattr(self.likes, method), dots)
         self.assertRaisesRegex(ValueError, "needs `seen`", self.likes.like, "p", "ann", replay=True)
         self.assertEqual(self.between.requests, [])
 

@@ -6,7 +6,7 @@ import { writeLines } from "./bulk.js";
 import { Call } from "./call.js";
 import { readChanges } from "./changes.js";
 import { Clicks, type Sender } from "./embedded/clicks.js";
-import { Connection, LikewiseError, resolveUrl, segment } from "./embedded/connection.js";
+import { Connection, LikewiseError, dotIdIn, resolveUrl, segment } from "./embedded/connection.js";
 import { streamEvents } from "./embedded/events.js";
 import { endOfRound, groupOf } from "./embedded/kind.js";
 import { readExport } from "./export.js";
@@ -198,6 +198,8 @@ export class Likewise {
   /** Calls any other JSON route, such as `request("GET", "v1/cluster")`. The request may be sent repeatedly. */
   async request<T>(method: string, path: string, options: options.RequestOptions = {}): Promise<T> {
     if (!path.startsWith("v1/")) throw new TypeError(`invalid path ${JSON.stringify(path)}; start it with "v1/"`);
+    const id = dotIdIn(path);
+    if (id) throw new TypeError(`invalid id "${id}" in the path ${JSON.stringify(path)}; use one other than "." and ".."`);
     return this.#beginCall({ staysWithNode: method.toUpperCase() !== "GET" }).request({ ...options, method, path });
   }
 

@@ -151,6 +151,16 @@ test("bad input is refused before it is sent", async (t) => {
   for (const id of ["", ".", "..", 1.5, undefined as unknown as string]) await rejects(likes.unlike("p", id), /invalid id/);
   await rejects(likes.like("p", "ann", { replay: true }), /needs `seen`/);
   await rejects(likes.events({ posts: [] }).next(), /is empty/);
+  for (const id of [".", ".."]) {
+    const methods = ["count", "history", "user", "clearPost", "deletePost", "reopenPost", "clearUser", "eraseUser", "reopenUser"] as const;
+    for (const method of methods) await rejects(likes[method](id), /invalid id/);
+    for (const method of ["likers", "liked"] as const) throws(() => likes[method](id), /invalid id/);
+    await rejects(likes.like(id, "ann"), /invalid id/);
+    await rejects(likes.dualWrite("p", id, { liked: false }), /invalid id/);
+  }
+  for (const path of ["v1/posts/p/likes/..", "v1/posts/p/likes/%2E?seen=1", "v1/users/../likes"]) {
+    await rejects(likes.request("DELETE", path), /invalid id "\.\.?" in the path/);
+  }
   await rejects(likes.request("GET", "//127.0.0.1:1/"), /invalid path/);
   throws(() => new Likewise("localhost:8080"), /invalid URL "localhost:8080"/);
   throws(() => new Likewise([]), /at least one/);

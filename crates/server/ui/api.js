@@ -1,7 +1,7 @@
 // Requests to the node that served the page. All paths are relative to it ("v1/cluster"), so that pages also work
 // behind a proxy that adds a path prefix.
 
-import { Connection, LikewiseError } from "./client.js";
+import { Connection, LikewiseError, dotIdIn } from "./client.js";
 
 /** URL of the node, with a slash at the end. This file is served from its folder ui/. */
 export const base = new URL("../", import.meta.url);
@@ -62,6 +62,16 @@ export function segment(id) {
 }
 
 class NodeConnection extends Connection {
+  /**
+   * A browser removes the ids `.` and `..` from a path, so the request would read or delete something else.
+   * @type {Connection["send"]}
+   */
+  async send(request, signal) {
+    const id = dotIdIn(request.path);
+    if (!id) return super.send(request, signal);
+    throw new LikewiseError(`a browser can’t put the id “${id}” into a URL; use the command “likewise” for this id`, { status: 400 });
+  }
+
   /** @type {(failures: number, error: LikewiseError | undefined, least: number) => number} */
   backoff(failures, error, least) {
     return super.backoff(failures, error, Math.max(least, BACKOFF_MIN), BACKOFF_MAX);

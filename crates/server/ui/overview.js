@@ -2,6 +2,7 @@
 
 import { get, segment } from "./api.js";
 import { choice } from "./choice.js";
+import { dotIdIn } from "./client.js";
 import { byId, find, h, list, mark, say } from "./dom.js";
 import { DOWNVOTE, andDownvotes, less, nounOf, withDownvotes } from "./downvotes.js";
 import { count, counted, sentence } from "./format.js";
@@ -40,6 +41,11 @@ async function loadSummary({ period, kind, prefix }) {
 /** The downvotes of a post since the beginning of a step, or of all time. @type {(post: string, period: string, since: string) => Promise<number>} */
 async function downvotesOf(post, period, since) {
   const path = `v1/posts/${segment(post)}`;
+  if (dotIdIn(path)) {
+    // A browser can't request this path, but the ranking takes the id as a parameter.
+    const { posts } = await get(`v1/top${query({ prefix: post, kind: DOWNVOTE, since, limit: POSTS_MAX })}`);
+    return posts.find((other) => other.post === post)?.likes ?? 0;
+  }
   if (!since) return (await get(`${path}?kind=${DOWNVOTE}&consistency=local`)).likes;
   return sumOf(await loadSteps(`${path}/history`, period, { kind: DOWNVOTE, since }), "likes");
 }

@@ -350,6 +350,18 @@ export function segment(text) {
   return encodeURIComponent(text);
 }
 
+/**
+ * The id `.` or `..` in the finished path of a post or a user, if the path has one.
+ * @param {string} path
+ */
+export function dotIdIn(path) {
+  const [route = ""] = path.split("?");
+  const [, ids = ""] = /(?:^|\/)v1\/(?:posts|users)\/(.*)/.exec(route) ?? [];
+  // A URL also drops these segments if their dots are percent-encoded.
+  const segments = ids.replace(/%2e/gi, ".").split("/");
+  return segments.find((id) => id === "." || id === "..");
+}
+
 /** @param {Record<string, unknown>} [query] */
 export function queryString(query = {}) {
   const parameters = new URLSearchParams();
