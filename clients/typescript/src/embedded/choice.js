@@ -5,10 +5,11 @@
 /** @import { Session } from "./session.js" */
 /** @import { Report } from "./tally.js" */
 import { Clicks, RESENDS_MAX } from "./clicks.js";
-import { LikewiseError, isTemporary, segment } from "./connection.js";
+import { LikewiseError, isTemporary } from "./connection.js";
 import { groupOf } from "./kind.js";
 import { retryWhenOnline } from "./offline.js";
 import { Tally } from "./tally.js";
+import { segment } from "./urls.js";
 import { createVisitor, dropVisitor } from "./visitor.js";
 
 /** The visitors as whom one click is tried. A node with a new secret, or another tab, can replace the visitor. */

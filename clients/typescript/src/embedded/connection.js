@@ -2,6 +2,7 @@
 /** @import { Problem, Token } from "../api.js" */
 import { meaningOf, rootCause } from "./failures.js";
 import { Budget, Refusals, Rotation } from "./nodes.js";
+import { queryString } from "./urls.js";
 
 const ATTEMPTS = 6;
 const TIMEOUT_MS = 10_000;
@@ -325,54 +326,6 @@ export async function pause(milliseconds, signal) {
   deadline.start(milliseconds);
   await new Promise((done) => deadline.signal.addEventListener("abort", done));
   deadline.release();
-}
-
-/**
- * Resolves a URL, which in a page may be relative. A `<base>` of another origin is ignored, because markup must not decide
- * which host gets a token. Returns null for an invalid URL.
- * @param {string | URL} url
- */
-export function resolveUrl(url) {
-  const base = globalThis.document?.baseURI;
-  try {
-    return new URL(url, !base || base.startsWith(`${globalThis.origin}/`) ? base : document.URL);
-  } catch {
-    return null;
-  }
-}
-
-/**
- * An id as a segment of a path. A URL drops the segments `.` and `..`, which would turn the request into another one.
- * @param {string} text
- */
-export function segment(text) {
-  if (["", ".", ".."].includes(text)) throw new TypeError(`invalid id "${text}"; use one other than "", "." and ".."`);
-  return encodeURIComponent(text);
-}
-
-/**
- * The id `.` or `..` in the finished path of a post or a user, if the path has one.
- * @param {string} path
- */
-export function dotIdIn(path) {
-  const [route = ""] = path.split("?");
-  const [, ids = ""] = /(?:^|\/)v1\/(?:posts|users)\/(.*)/.exec(route) ?? [];
-  // A URL also drops these segments if their dots are percent-encoded.
-  const segments = ids.replace(/%2e/gi, ".").split("/");
-  return segments.find((id) => id === "." || id === "..");
-}
-
-/** @param {Record<string, unknown>} [query] */
-export function queryString(query = {}) {
-  const parameters = new URLSearchParams();
-  for (const [name, values] of Object.entries(query)) {
-    for (const value of [values ?? []].flat()) {
-      parameters.append(name, value instanceof Date ? value.toISOString() : String(value));
-    }
-  }
-  // The node refuses a kind that starts with "+", the form's spelling of a space.
-  const text = parameters.toString().replaceAll("+", "%20");
-  return text && `?${text}`;
 }
 
 /**

@@ -2,7 +2,7 @@
 /** @import { Token } from "../api.js" */
 /** @import { Notice } from "./choice.js" */
 import { Choice } from "./choice.js";
-import { LikewiseError, resolveUrl } from "./connection.js";
+import { LikewiseError } from "./connection.js";
 import { renderedCount } from "./counts.js";
 import { isWorthRetrying, logError, logMistake } from "./errors.js";
 import { groupOf } from "./kind.js";
@@ -12,6 +12,7 @@ import { joinSubscription, leaveSubscription, onVisitorChange, retryTokens, sche
 import { Session } from "./session.js";
 import { SHARED_STYLE, sheetOf } from "./style.js";
 import { TokenError, UserToken } from "./token.js";
+import { resolveUrl } from "./urls.js";
 import { onStorage, visitorEvents } from "./visitor.js";
 
 /** A server has no HTMLElement, and must still be able to import the classes. */

@@ -2,13 +2,14 @@
 /** @import { CountEvent, Feed } from "../api.js" */
 /** @import { Choice } from "./choice.js" */
 /** @import { Session } from "./session.js" */
-import { Deadline, LikewiseError, pause, queryString, withJitter } from "./connection.js";
+import { Deadline, LikewiseError, pause, withJitter } from "./connection.js";
 import { logMistake } from "./errors.js";
 import { streamEvents } from "./events.js";
 import { selectorOf } from "./kind.js";
 import { PageConnection } from "./origin.js";
 import { isDenial } from "./session.js";
 import { TokenError } from "./token.js";
+import { queryString } from "./urls.js";
 
 /** Limits of one stream on the node: its posts, its pairs of post and kind, and 8 KiB of URL. */
 const POSTS_MAX = 100;

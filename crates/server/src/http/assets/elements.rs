@@ -13,7 +13,7 @@ pub(crate) const FILE: &str = "like-button.js";
 pub(super) const CLIENT_FILE: &str = "client.js";
 
 /// The number of modules, from the start of the table, that the pages need.
-const CLIENT_MODULES: usize = 6;
+const CLIENT_MODULES: usize = 7;
 
 /// The name of the file through which the pages with buttons import the rule for clicks.
 pub(super) const CLICKS_FILE: &str = "clicks.js";
@@ -37,6 +37,7 @@ modules! {
     "kind.js"
     "failures.js"
     "nodes.js"
+    "urls.js"
     "connection.js"
     "records.js"
     "events.js"
