@@ -5,11 +5,12 @@
 # docs/operating/installing.md#docker-compose has the steps for tokens and a backup.
 
 x-node: &node
-  environment:
-    # A write is acknowledged when two nodes have it on disk. With one copy, acknowledged likes and unlikes can be lost.
-    LIKEWISE_MIN_COPIES: "2"
-    # The value comes from the file .env in this folder. Until you set it there, clients need no token.
-    LIKEWISE_TOKENS_FILE:
+  # The settings are in a file, because an entry of `environment` replaces the operator's value in compose.yaml, even if
+  # the entry has no value.
+  env_file: [production.env]
+  # A tokens file that the shell or .env names wins against the one in compose.yaml. If they name none, this entry is
+  # TOKENS_FILE, which no node reads.
+  environment: ["${LIKEWISE_TOKENS_FILE:+LIKEWISE_}TOKENS_FILE"]
   # A folder, because a container does not notice that a mounted file was replaced.
   volumes: ["./access:/access:ro"]
 

@@ -123,8 +123,9 @@ run_compose() {
     local copy=$work/checkout node
     mkdir "$copy"
     git ls-files -z deploy | xargs -0 cp --parents --target-directory "$copy"
-    # Compose v1 does not know the key `name`.
+    # Compose v1 knows neither the key `name` nor `:+`. verify/deploy/manifests/own-settings tests the entry with `:+`.
     sed -i '/^name:/d' "$copy/deploy/compose/compose.yaml"
+    sed -i '/^  environment: .*:+/d' "$copy/deploy/compose/compose.production.yaml"
     local files=(--file deploy/compose/compose.yaml)
     compose() { env --chdir "$copy" /usr/bin/docker-compose --project-name likewise "${files[@]}" "$@"; }
     compose_up

@@ -144,16 +144,18 @@ fn each_node_of_compose_has_valid_settings() {
 fn only_the_production_file_asks_for_two_copies() {
     let compose = yaml("compose/compose.yaml");
     let production = yaml("compose/compose.production.yaml");
-    let flags = flags();
     for (name, node) in nodes(&compose) {
         assert!(node["environment"]["LIKEWISE_MIN_COPIES"].is_null(), "{name} has a new default");
-        let added = &production["services"][name]["environment"];
-        assert_eq!(added["LIKEWISE_MIN_COPIES"], "2", "{name}");
-        // A value would lock out the clients of a cluster that has no tokens yet.
-        assert_eq!(added.get("LIKEWISE_TOKENS_FILE"), Some(&Value::Null), "{name}");
-        for variable in added.as_object().unwrap().keys() {
-            assert!(flags.contains_key(variable), "likewise serve has no variable {variable}");
-        }
+        assert_eq!(words(&production["services"][name]["env_file"]), ["production.env"], "{name}");
+    }
+    let file = text("compose/production.env");
+    let added = Vec::from_iter(file.lines().filter(|line| line.starts_with("LIKEWISE_")));
+    // A tokens file would lock out the clients of a cluster that has no tokens yet.
+    assert_eq!(added, ["LIKEWISE_MIN_COPIES=2", "LIKEWISE_TOKENS_FILE"]);
+    let flags = flags();
+    for line in added {
+        let variable = line.split('=').next().unwrap();
+        assert!(flags.contains_key(variable), "likewise serve has no variable {variable}");
     }
 }
 
