@@ -130,6 +130,7 @@ ingress:
   className: ""
   annotations: {}
   # The path / also publishes /metrics, which needs no token. "Ingress" in README.md lists the paths that clients need.
+  # An entry can have a `pathType`, which is Prefix by default.
   hosts:
     - host: likes.example.org
       path: /

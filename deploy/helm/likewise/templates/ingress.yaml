@@ -20,7 +20,7 @@ spec:
       http:
         paths:
           - path: {{ default "/" .path }}
-            pathType: Prefix
+            pathType: {{ default "Prefix" .pathType }}
             backend:
               service:
                 name: {{ include "likewise.fullname" $ }}
