@@ -38,6 +38,7 @@ fn the_plain_renderings_have_the_expected_objects() {
     minikube.insert(4, "Service distributed-likes-service-cluster");
     assert_eq!(contents("kustomize-minikube"), minikube);
     assert_eq!(contents("kustomize-minikube-production"), minikube);
+    assert_eq!(contents("kustomize-minikube-tokens"), minikube);
     let mut chart: Vec<&str> =
         base.into_iter().filter(|object| *object != "Secret likewise-cluster").collect();
     chart[0] = "ConfigMap likewise-installed";
