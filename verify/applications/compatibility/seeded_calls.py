@@ -112,52 +112,17 @@ def _ask(caller: subprocess.Popen[str], call: dict[str, Any]) -> Any:
     return json.loads(line)
 
 
-def _likes_of(kind: object, stored: list[Any]) -> set[tuple[str, ...]]:
-    """The post and the user of each stored like of a kind."""
-    return {(line["post"], line["user"]) for line in stored if line.get("liked") and line.get("kind", "like") == kind}
-
-
-def _is_plain_switch(call: Call, stored: list[Any]) -> bool:
-    """Whether the call writes a plain upvote for a user who has a stored downvote, even one that was removed."""
-    if call.method != "write":
-        return False
-    line = call.arguments[0][0]
-    downvoters = {(like["post"], like["user"]) for like in stored if like.get("kind") == "vote:down"}
-    return line["kind"] == "vote:up" and (str(line["post"]), str(line["user"])) in downvoters
-
-
 def _play(caller: subprocess.Popen[str], client: str, case: str, story: list[Call], url: str) -> Iterator[Observation]:
-    stored: list[Any] = []
     history = []
     for call in story:
         settings = {"url": url, "timeout": TIMEOUT, "client": f"{case}, worker {call.worker}"}
-        kind = call.options.get("kind", "like")
-        was_liked = tuple(map(str, call.arguments)) in _likes_of(kind, stored)
-        if story is not DOUBLE_CLICK and was_liked and (call.method, kind) == ("like", "vote:up"):
-            # Without this read, the releases could differ as in DOUBLE_CLICK, and then in all later versions.
-            history.append(f"  worker {call.worker}: state {call.arguments} {call.options}")
-            _ask(caller, asdict(replace(call, method="state")) | settings)
-        if story is not PLAIN_SWITCH and _is_plain_switch(call, stored):
-            # Without this vote, the releases would differ as in PLAIN_SWITCH, and then in all later versions.
-            line = call.arguments[0][0]
-            vote = Call(call.worker, "like", [line["post"], line["user"]], {"kind": "vote:up"})
-            history.append(f"  worker {vote.worker}: like {vote.arguments} {vote.options}")
-            _ask(caller, asdict(vote) | settings)
         history.append(f"  worker {call.worker}: {call.method} {call.arguments} {call.options}")
         result = comparable(_ask(caller, asdict(call) | settings))
         # Lists are in the order of the node's clock, and two likes may or may not get the same time.
         if "items" in result and call.method != "top":
             result["items"] = unordered(result["items"])
-        stored = comparable(export(url))
-        result["stored"] = stored
-        facts = {
-            "client": client,
-            "method": call.method,
-            "kind": kind,
-            "was_liked": was_liked,
-            "is_double_click_story": story is DOUBLE_CLICK,
-            "is_plain_switch_story": story is PLAIN_SWITCH,
-        }
+        result["stored"] = comparable(export(url))
+        facts = {"client": client, "method": call.method, "kind": call.options.get("kind", "like")}
         yield Observation(case, "\n".join(history), facts, result)
 
 
