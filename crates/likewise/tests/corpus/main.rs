@@ -14,4 +14,5 @@ mod newer;
 mod tap;
 mod recording;
 mod release;
+mod members;
 mod release_recording;

@@ -33,7 +33,7 @@ pub(crate) fn releases() -> Vec<Version> {
 }
 
 /// A node with the name and the key of the recorded cluster.
-fn with_key(release: &Version, name: &str, folder: &Path) -> Setup {
+pub(crate) fn with_key(release: &Version, name: &str, folder: &Path) -> Setup {
     let key_file = release.key_file();
     let flags = ["--cluster-name", CLUSTER, "--cluster-key-file", key_file.to_str().unwrap()];
     Setup::new(name, folder).with(&flags)

@@ -3,14 +3,16 @@
 use std::path::Path;
 
 use likewise_harness::binary;
+use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::follower::Follower;
-use likewise_harness::node::Node;
+use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use super::folder::pack;
+use super::members::{COPY, ORIGINAL, PEER};
 use super::release::{
     anonymous_setups, describe_changes, describe_deletions, describe_digests, read_changes, run_at,
-    send, start_cluster,
+    send, start_cluster, with_key,
 };
 use super::version::Version;
 
@@ -27,6 +29,7 @@ fn a_release_is_recorded_on_request() {
     binary::keygen(&release.folder, "cluster.key");
     let scratch = tempfile::tempdir().unwrap();
     record_cluster(&release, scratch.path());
+    record_members(&release, scratch.path());
     record_tokens(&release, scratch.path());
 }
 
@@ -108,6 +111,34 @@ fn write_round(node: &Node, round: u32) {
         write("PUT", &format!("posts/{id}/likes/afterwards"));
         write("PUT", &format!("posts/afterwards/likes/{id}"));
     }
+}
+
+/// Records the folder of a node that knows a peer, and a copy of that folder on which a node has gone silent.
+fn record_members(release: &Version, scratch: &Path) {
+    let mut peer = with_key(release, PEER, scratch).start();
+    let mut original = with_key(release, ORIGINAL, scratch).join(&peer.address).start();
+    wait_until_formed(&[&peer, &original]);
+    wait_for_text(&original.setup.data.join("members"), &format!("\"{PEER}\""));
+    let data = scratch.join(COPY);
+    original.pause();
+    original.setup.copy_data(&data);
+    original.resume();
+    let mut copy = Setup { data, ..original.setup.clone() }.start();
+    wait_for_text(&copy.setup.data.join("duplicate"), &original.address);
+    for (name, node) in [(COPY, &mut copy), (ORIGINAL, &mut original)] {
+        node.kill();
+        // The tests replace the ports of this run only in the file `members`.
+        std::fs::remove_file(node.setup.data.join("peers")).unwrap();
+        pack(release, name, &node.setup.data);
+    }
+    peer.kill();
+}
+
+fn wait_for_text(file: &Path, wanted: &str) {
+    wait_until(&format!("{} has {wanted}", file.display()), TIMEOUT, || {
+        let text = std::fs::read_to_string(file).map_err(|error| error.to_string())?;
+        check(text.contains(wanted), || text.clone())
+    });
 }
 
 fn record_tokens(release: &Version, scratch: &Path) {
