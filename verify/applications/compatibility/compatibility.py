@@ -5,6 +5,7 @@ import time
 from pathlib import Path
 
 import previous_tests
+import proxied_writes
 import seeded_calls
 import seeded_imports
 from differences import compare
@@ -19,6 +20,9 @@ def check(part: str, previous: Release, today: Release, seed: int) -> bool:
     began = time.monotonic()
     if part == "tests":
         problems = previous_tests.check(previous, today)
+    elif part == "proxy":
+        print(f"seed {seed}")
+        problems = proxied_writes.check(today, seed)
     else:
         print(f"seed {seed}")
         observe = OBSERVERS[part]

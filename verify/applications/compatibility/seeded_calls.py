@@ -3,7 +3,8 @@
 import json
 import select
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from random import Random
@@ -32,6 +33,9 @@ ODD_OPTIONS: list[dict[str, Any]] = [
     {"replay": True},
     {"consistency": "strong"},
 ]
+
+# Takes the URL of a node, and yields the URL at which the clients reach the node.
+Route = Callable[[str], AbstractContextManager[str]]
 
 
 @dataclass
@@ -126,9 +130,9 @@ def _play(caller: subprocess.Popen[str], client: str, case: str, story: list[Cal
         yield Observation(case, "\n".join(history), facts, result)
 
 
-def observe(release: Release, seed: int) -> Iterator[Observation]:
+def observe(release: Release, seed: int, route: Route = nullcontext, count: int = STORIES) -> Iterator[Observation]:
     random = Random(seed)
-    stories = [DOUBLE_CLICK, *(_story(random) for _ in range(STORIES)), PLAIN_SWITCH]
+    stories = [DOUBLE_CLICK, *(_story(random) for _ in range(count)), PLAIN_SWITCH]
     python_caller = Path(__file__).with_name("caller.py")
     commands: dict[str, list[str | Path]] = {
         "TypeScript": ["node", release.folder / "application/caller.js"],
@@ -138,5 +142,5 @@ def observe(release: Release, seed: int) -> Iterator[Observation]:
     for client, command in commands.items():
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8") as caller:
             for number, story in enumerate(stories):
-                with release.empty_node() as url:
+                with release.empty_node() as node_url, route(node_url) as url:
                     yield from _play(caller, client, f"story {number} in {client}", story, url)
