@@ -356,6 +356,7 @@ fn me(
         http: http.to_string(),
         incarnation: recovery.map_or(1, |recovery| recovery.incarnation),
         takes_contexts: config.traces.is_some(),
+        takes_clicks: true,
         shard: config.own_shard.shard.clone(),
         can_move: config.voters.is_none(),
         answers_pulls: true,

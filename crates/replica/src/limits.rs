@@ -386,6 +386,8 @@ pub const FORWARDED_ANSWER_BYTES_MAX: usize = 7 << 19;
 
 /// How long users count as clicking after a click.
 pub const CLICKING_TIME: Duration = Duration::from_secs(1);
+/// The shortest time between two messages that tell a peer of clicks. The peer's [`CLICKING_TIME`] lasts until the next message.
+pub const CLICKS_MESSAGE_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a job [rests](crate::replication::pace) after a step, in percent of the time that the step took. A shorter rest
 /// makes the job faster, and clicks slower beside the job.
 pub const REST_PERCENT: u32 = 400;

@@ -279,6 +279,9 @@ pub enum Message {
     Pull(Box<Pull>),
     /// The new node has got some or all of those slots.
     Pulled(Box<Pulled>),
+    /// Users click at the sender, so long jobs [give way](crate::replication::pace). Only for peers that
+    /// [take this message](crate::cluster::member::Peer::takes_clicks).
+    Clicks,
 }
 
 impl Message {
@@ -312,7 +315,7 @@ impl Message {
                 bytes.extend_from_slice(fingerprints.as_slice());
             }
             Self::Equal { bootstrapped } => bytes.push(u8::from(*bootstrapped)),
-            Self::Busy => {}
+            Self::Busy | Self::Clicks => {}
             Self::Slots { bootstrapped, groups } => put_slots(&mut bytes, *bootstrapped, groups),
             Self::Moving(message) if cfg!(feature = "shards") => put_postcard(&mut bytes, message),
             Self::Pull(pull) => put_postcard(&mut bytes, pull),
@@ -387,6 +390,7 @@ impl Message {
             Self::Heartbeat { .. } => (27, "Heartbeat"),
             Self::Pull(_) => (28, "Pull"),
             Self::Pulled(_) => (29, "Pulled"),
+            Self::Clicks => (30, "Clicks"),
         }
     }
 
@@ -479,8 +483,9 @@ impl Message {
             27 => heartbeat(&mut reader)?,
             28 => Self::Pull(Box::new(Pull::read(&mut reader)?)),
             29 => Self::Pulled(read_postcard(&mut reader, |_| true)?),
+            30 => Self::Clicks,
             tag => {
-                return Err(reader.error(DecodeCause::UnknownVersion { found: tag, known: 29 }));
+                return Err(reader.error(DecodeCause::UnknownVersion { found: tag, known: 30 }));
             }
         };
         if reader.is_at_end() {

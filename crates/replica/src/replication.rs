@@ -149,8 +149,13 @@ impl Replication {
         &self.runtime.bounds
     }
 
-    pub(crate) fn note_click(&mut self) {
-        self.runtime.pace.note_click(self.runtime.now);
+    /// A client of this node has [clicked](pace).
+    pub(crate) fn client_clicked(&mut self) {
+        let now = self.now();
+        self.runtime.pace.note_click(now);
+        if self.runtime.pace.take_due_message(now) {
+            self.peers.tell_clicks(&mut self.runtime);
+        }
     }
 
     pub(crate) fn answer(&mut self, origin: Origin, answer: Answer) {

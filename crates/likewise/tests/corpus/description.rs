@@ -40,7 +40,7 @@ impl Side {
             }
             Message::Equal { bootstrapped } => format!("settled {bootstrapped}"),
             Message::CatchUp(catch_up) => catch_up.to_string(),
-            Message::Busy => String::new(),
+            Message::Busy | Message::Clicks => String::new(),
             Message::Slots { bootstrapped, groups } => {
                 let groups = groups.iter().map(|(group, marks)| format!("{group} {}", hex(marks)));
                 format!("settled {bootstrapped}, groups {}", list(groups))

@@ -65,6 +65,9 @@ pub(crate) struct Hello {
     /// Whether it takes [facts](super::facts). A node of release 0.6.0 would close the link.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     takes_facts: bool,
+    /// Whether it wants to hear when users click. A node of release 0.7.0 would close the link.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    takes_clicks: bool,
     /// Whether the node takes write sets, and reports newer entries. A node of release 0.6.0 sends write sets only to
     /// peers that say so.
     #[serde(default)]
@@ -137,6 +140,7 @@ impl Hello {
             started_empty: me.started_empty,
             wants_image: metadata.wants_image,
             takes_facts: metadata.takes_facts,
+            takes_clicks: me.takes_clicks,
             reports_newer: true,
             tells_standing: true,
             is_learner: me.is_learner,
@@ -220,6 +224,7 @@ impl Hello {
             http,
             incarnation,
             takes_contexts,
+            takes_clicks: self.takes_clicks,
             shard,
             can_move,
             answers_pulls: self.answers_pulls,
@@ -273,7 +278,14 @@ mod tests {
     fn peer(node: u64, name: &str) -> Peer {
         let http = "127.0.0.1:8080".to_owned();
         let named = Peer::named(NodeId(node), name);
-        Peer { http, incarnation: 7, can_move: false, answers_pulls: false, ..named }
+        Peer {
+            http,
+            incarnation: 7,
+            can_move: false,
+            answers_pulls: false,
+            takes_clicks: false,
+            ..named
+        }
     }
 
     fn hello_of(peer: &Peer) -> Vec<u8> {
@@ -341,6 +353,7 @@ mod tests {
         assert_eq!(String::from_utf8(hello(0xab, "likes-0")).unwrap(), before);
         let takes = Peer {
             takes_contexts: true,
+            takes_clicks: true,
             answers_pulls: true,
             is_learner: true,
             ..peer(0xab, "likes-0")

@@ -36,7 +36,7 @@ impl SharedPace {
 }
 
 impl Node {
-    /// Whether a user has just clicked, at this node or at a peer of its shard.
+    /// Whether a user has just clicked, at this node or at a peer.
     #[must_use]
     pub fn has_clicks(&self) -> bool {
         let until = Duration::from_millis(self.0.pace.clicks_until_millis.load(Ordering::Relaxed));

@@ -25,6 +25,9 @@ use crate::shards::forwarding::asking::Finished;
 impl Replica {
     /// Begins writes that the request thread could not merge. Most writes arrive at [`Self::accept_merged`] instead.
     pub(super) fn write(&mut self, request: RequestId, writes: Writes) {
+        if writes.is_click() {
+            self.replication.client_clicked();
+        }
         if let Consistency::Majority(level, timeout) = writes.consistency {
             return self.write_by_majority(request, writes, level, timeout);
         }
@@ -48,8 +51,8 @@ impl Replica {
     pub(super) fn accept_merged(&mut self, request: RequestId, mut merged: Merged) {
         let min_copies = self.replication.peers.copy_settings.min_copies;
         assert!(min_copies <= 1, "only the replica merges writes that wait for copies");
-        if merged.outcomes.len() == 1 {
-            self.replication.note_click();
+        if merged.is_click() {
+            self.replication.client_clicked();
         }
         match merged.division.take() {
             Some(divided) if self.role.forwarding().is_some() => {

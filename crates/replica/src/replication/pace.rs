@@ -4,6 +4,10 @@
 //! after each step, in proportion to the time that the step took. So a faster machine finishes sooner, and a busy machine
 //! leaves more time to clicks.
 //!
+//! A *click* is a client's request that writes one like. Only the node that has the client can see that, because several clicks
+//! share a frame or a forwarded bundle. So that node tells all its peers, whatever their shard: they must merge its changes, and
+//! answer what it forwards.
+//!
 //! | job | a step | rests |
 //! |---|---|---|
 //! | a move | makes, merges or drops a small part of a slot | always |
@@ -15,7 +19,9 @@
 
 use std::time::Duration;
 
-use crate::limits::{CLICKING_TIME, REST_MAX, REST_PERCENT, UNTIMED_STEP_INTERVAL};
+use crate::limits::{
+    CLICKING_TIME, CLICKS_MESSAGE_INTERVAL, REST_MAX, REST_PERCENT, UNTIMED_STEP_INTERVAL,
+};
 
 /// How long a job rests after a step that has taken this time.
 #[must_use]
@@ -30,14 +36,23 @@ pub(crate) struct Pace {
     pub(crate) stopwatch: Option<fn() -> Duration>,
     /// Until when users count as clicking.
     pub(crate) clicks_until: Duration,
+    /// From when on another click is told to the peers.
+    next_message_at: Duration,
 }
 
 impl Pace {
-    /// Notes a click: a request of a client, or a frame of a peer, that has a single like. The clicks at peers count, because
-    /// the peers must merge whatever this node writes. Larger frames don't count, or an import through a load balancer would
-    /// slow itself down.
+    /// Notes that a user has clicked, at this node or at a peer.
     pub(crate) fn note_click(&mut self, now: Duration) {
         self.clicks_until = now + CLICKING_TIME;
+    }
+
+    /// Whether it is time to tell the peers of a click. If so, the peers count as told.
+    pub(crate) fn take_due_message(&mut self, now: Duration) -> bool {
+        if now < self.next_message_at {
+            return false;
+        }
+        self.next_message_at = now + CLICKS_MESSAGE_INTERVAL;
+        true
     }
 
     pub(crate) fn has_clicks(self, now: Duration) -> bool {

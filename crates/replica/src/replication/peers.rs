@@ -250,6 +250,7 @@ impl Peers {
                 self.heartbeat_received(link, root, standing, runtime);
             }
             (Direction::Incoming, Message::CatchUp(catch_up)) => known.catch_up = Some(catch_up),
+            (Direction::Incoming, Message::Clicks) => runtime.pace.note_click(runtime.now),
             (Direction::Incoming, Message::Contexts { frame, contexts }) => {
                 // A peer that sends contexts without their frames loses them, and nothing else.
                 if known.traced.len() < runtime.bounds.frames_in_flight {
@@ -258,6 +259,15 @@ impl Peers {
             }
             (_, message) => {
                 runtime.close(link, format!("{} in the wrong direction", message.name()))
+            }
+        }
+    }
+
+    /// Tells the peers of all shards that users click at this node.
+    pub(crate) fn tell_clicks(&self, runtime: &mut Runtime) {
+        for receiver in self.receivers.by_node.values() {
+            if self.links[&receiver.link].peer.takes_clicks {
+                runtime.send(receiver.link, &Message::Clicks);
             }
         }
     }

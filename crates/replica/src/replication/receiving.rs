@@ -201,9 +201,6 @@ impl Replication {
             return;
         }
         let delta = frame.entries.delta();
-        if delta.is_some_and(|delta| delta.len() == 1 && delta.likes().next().is_some()) {
-            self.note_click();
-        }
         // A chunk counts as a full frame.
         self.entries_to_merge =
             delta.map_or(0, |delta| self.entries_to_merge.saturating_sub(delta.len()));

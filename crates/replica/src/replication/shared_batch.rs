@@ -80,6 +80,13 @@ pub struct Merged {
     pub(crate) division: Option<Box<Divided>>,
 }
 
+impl Merged {
+    /// Whether the request is a [click](super::pace). A request thread merges no floor, so each write is a like.
+    pub(crate) fn is_click(&self) -> bool {
+        self.outcomes.len() == 1 && self.division.is_none()
+    }
+}
+
 /// Changes that the replica has not taken yet.
 #[derive(Default)]
 struct Changes {

@@ -74,9 +74,6 @@ impl Replication {
         if let Err(error) = self.admit(&writes) {
             return self.answer(origin, Answer::Write(Err(error)));
         }
-        if writes.len() == 1 && !writes.concerns_floors() {
-            self.note_click();
-        }
         let (mut merged, last_changed) = self.merge_writes(&writes);
         let is_erasing = self.is_still_erasing(&writes);
         if let Some(unconfirmed) = &mut merged.unconfirmed {

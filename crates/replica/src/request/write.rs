@@ -304,6 +304,11 @@ impl Writes {
         })
     }
 
+    /// Whether this is a [click](crate::replication::pace), if the list is the whole request of a client.
+    pub(crate) const fn is_click(&self) -> bool {
+        self.len() == 1 && !self.concerns_floors
+    }
+
     /// Whether this is a single click whose outcome is the same in a list with the clicks of other clients. That is not so for
     /// a vote, because only a list of one write names the choice that it has replaced.
     pub(crate) fn is_shareable_click(&self) -> bool {

@@ -94,6 +94,8 @@ pub(crate) struct TestNode {
     pub(crate) placement: Option<Vec<u8>>,
     /// Whether the node accepts trace contexts on links that peers open from now on.
     pub(crate) takes_contexts: bool,
+    /// False for a node of release 0.7.0.
+    pub(crate) takes_clicks: bool,
     /// False for a node of release 0.6.0.
     pub(crate) answers_pulls: bool,
     /// The spans that the node has reported: the sender of the writes, their duration, and their contexts.
@@ -319,6 +321,7 @@ impl Cluster {
         Peer {
             node: described.id.unwrap_or(NodeId(node as u64)),
             takes_contexts: described.takes_contexts,
+            takes_clicks: described.takes_clicks,
             answers_pulls: described.answers_pulls,
             is_learner: described.replica.health_report().is_learner,
             shard: described.shard.clone(),
@@ -578,6 +581,7 @@ impl TestNode {
             identities: None,
             placement: None,
             takes_contexts: false,
+            takes_clicks: true,
             answers_pulls: true,
             applied: Vec::new(),
             shard: Shard::default(),

@@ -157,6 +157,7 @@ fn all_messages() -> impl Iterator<Item = Message> {
         .chain(copy_messages())
         .chain(pull_messages())
         .chain(heartbeats().pop())
+        .chain([Message::Clicks])
         .chain([contexts(2), Message::CatchUp(CatchUp { is_copying: true, percent: 40 })])
 }
 
@@ -183,6 +184,7 @@ fn messages_match_the_golden_files() {
     compare_with_golden("copies-4.bin", &copy_messages());
     compare_with_golden("heartbeats-4.bin", &heartbeats());
     compare_with_golden("pulls-4.bin", &pull_messages());
+    compare_with_golden("clicks-4.bin", &[Message::Clicks]);
 }
 
 /// Peers no longer send version 2, but old journals and backups have such deltas.

@@ -1,13 +1,14 @@
 //! Clicks wait neither for long jobs nor for the window of frames. All times here are simulated.
 
 use likewise_replica::limits::{
-    Bounds, ERASURE_PATIENCE, FRAME_ENTRIES_MAX, SWEEP_STEP, UNTIMED_STEP_INTERVAL,
+    Bounds, CLICKING_TIME, ERASURE_PATIENCE, FRAME_ENTRIES_MAX, SWEEP_STEP, UNTIMED_STEP_INTERVAL,
 };
 use likewise_replica::request::memory::Memory;
 use likewise_state::floor::{Floor, FloorChange};
 
 use super::cluster::Cluster;
 use super::copies::{in_zone, start};
+use super::shards::Sharded;
 use super::*;
 
 #[test]
@@ -93,4 +94,61 @@ fn healthy_nodes_sketch_nothing_while_they_erase() {
         cluster.run_for(UNTIMED_STEP_INTERVAL);
     }
     cluster.run_until_equal();
+}
+
+/// The nodes at which long jobs give way to clicks at present.
+fn nodes_that_give_way(cluster: &Cluster) -> Vec<usize> {
+    let nodes = 0..cluster.nodes.len();
+    nodes.filter(|&node| cluster.now < cluster.nodes[node].replica.clicks_until()).collect()
+}
+
+/// Node 0 gets two clicks in each turn, for three seconds. Checks that all nodes give way all the time, and only that long.
+fn assert_that_all_nodes_give_way(cluster: &mut Cluster, post: &str) {
+    let all = Vec::from_iter(0..cluster.nodes.len());
+    cluster.run_for(2 * CLICKING_TIME);
+    for turn in 0..30 {
+        let users = [format!("ann-{turn}"), format!("bob-{turn}")];
+        let likes = users.iter().map(|user| Like::new(post, "like", user).unwrap());
+        cluster.write_in_one_turn(0, likes.map(|like| Writes::one(like, Action::Like, None)));
+        cluster.run_for(Duration::from_millis(100));
+        assert_eq!(nodes_that_give_way(cluster), all, "turn {turn}");
+    }
+    cluster.run_for(CLICKING_TIME);
+    assert_eq!(nodes_that_give_way(cluster), [0; 0]);
+}
+
+#[test]
+fn a_node_that_gets_several_clicks_in_each_frame_gives_way() {
+    assert_that_all_nodes_give_way(&mut Cluster::connected(2), "post");
+}
+
+#[test]
+fn a_node_that_gets_only_bundles_of_clicks_gives_way() {
+    let mut world = Sharded::new(2, Bounds::default());
+    let post = world.post_of(1);
+    // The first click lets node 0 choose the node that it asks in the other shard.
+    world.like(0, &post, "first").unwrap();
+    assert_that_all_nodes_give_way(&mut world.cluster, &post);
+}
+
+#[test]
+fn the_repair_of_a_single_like_is_no_click() {
+    let mut cluster = Cluster::new(2);
+    for node in 0..2 {
+        cluster.recover(node, 0, 0);
+    }
+    cluster.recover(0, 0, 1);
+    cluster.connect(0, 1);
+    cluster.run_until_equal();
+    assert_eq!(nodes_that_give_way(&cluster), [0; 0]);
+}
+
+#[test]
+fn a_node_of_the_previous_release_is_not_told_of_clicks() {
+    let mut cluster = Cluster::new(3);
+    cluster.nodes[2].takes_clicks = false;
+    cluster.form();
+    cluster.like(0, 0, 0);
+    cluster.run_until_equal();
+    assert_eq!(nodes_that_give_way(&cluster), [0, 1]);
 }

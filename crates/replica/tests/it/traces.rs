@@ -160,8 +160,8 @@ fn outputs(replica: &mut Replica) -> Vec<String> {
 #[test]
 fn contexts_precede_their_frame_and_are_sent_only_to_peers_that_accept_them() {
     for (takes_contexts, expected) in [
-        (true, vec!["Persist 1", "Contexts 1: 1", "Delta 1: 1"]),
-        (false, vec!["Persist 1", "Delta 1: 1"]),
+        (true, vec!["Persist 1", "Clicks", "Contexts 1: 1", "Delta 1: 1"]),
+        (false, vec!["Persist 1", "Clicks", "Delta 1: 1"]),
     ] {
         let mut replica = linked(Direction::Outgoing, takes_contexts);
         let writes = Writes::one(like("ann"), Action::Like, None).traced(context(1));
