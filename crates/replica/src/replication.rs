@@ -47,6 +47,7 @@ use crate::limits::{Bounds, ERASED_ID_TIME, FIRST_SEARCH_STEP, PAUSE_BETWEEN_INP
 use crate::output::{BatchId, Output};
 use crate::replication::group_commit::{GroupCommit, JournalState, Waiter};
 use crate::replication::old_deletions::OldDeletions;
+use crate::replication::outbox::Source;
 use crate::replication::peers::Peers;
 use crate::replication::pending_copies::PendingCopies;
 use crate::replication::receiving::ReceivedFrame;
@@ -204,14 +205,16 @@ impl Replication {
         };
         let state = self.state.clone();
         for (entry, value) in entries.entries() {
-            state.merge_entry(entry, value, |entry, value, at| self.changed(entry, value, at));
+            state.merge_entry(entry, value, |entry, value, at| {
+                self.changed(entry, value, at, Source::Other)
+            });
         }
         state.begin_erased_user_search(FIRST_SEARCH_STEP);
     }
 
     /// Adds the change of a client to the next batch, and to the outboxes of the peers. `at` refers to the entry in the
     /// state.
-    fn changed(&mut self, entry: Entry<'_>, value: Value, at: EntryRef) {
+    fn changed(&mut self, entry: Entry<'_>, value: Value, at: EntryRef, source: Source) {
         if entry.post().is_none() {
             // This is the floor of a user. A later floor must not postpone the timer, or a steady stream of erasures would
             // keep all ids in memory.
@@ -221,7 +224,7 @@ impl Replication {
         // A choice that has lost to another one, such as `vote:up` to `vote:down`, is not sent. Peers derive the loss
         // from the winner.
         if !at.is_displaced() {
-            self.peers.receivers.changed(at, self.runtime.now);
+            self.peers.receivers.changed(at, source, self.runtime.now);
         }
     }
 

@@ -11,6 +11,9 @@
 //! in the outbox. So a slow peer never delays a client. Frames to a distant peer are further apart, so that the distance
 //! alone does not fill the window.
 //!
+//! With `min_copies` above 1, most changes are also in a [write set](super::write_set) for the same peer. The frame of that
+//! write set then takes the changes out of the outbox, so that they cross the line only once.
+//!
 //! An outbox is bounded too. A full outbox drops all its entries, and repair finds them again.
 //!
 //! An outbox lasts only as long as its link. The entries that are unacknowledged when the link closes are kept for the
@@ -25,6 +28,7 @@ use likewise_state::state::entry_ref::EntryRef;
 
 use crate::limits::{
     Bounds, CHUNK_BYTES_BESIDE_CLICKS, FRAMES_PER_ROUND_TRIP, IN_FLIGHT_BYTES_MAX, TICK_MAX,
+    TICK_MIN,
 };
 use crate::message::Message;
 use crate::replication::runtime::{Runtime, Steps};
@@ -38,6 +42,8 @@ pub(crate) struct Outbox {
     /// Each frame is a step.
     steps: Steps,
     entries: VecDeque<EntryRef>,
+    /// [`Source::WriteSet`] if that is the source of all waiting entries.
+    source: Source,
     /// How many entries at the front of `entries` are from the backlog, and so from before this link opened.
     backlog_len: usize,
     /// The number of the last frame that had entries of the backlog.
@@ -71,6 +77,16 @@ pub(crate) struct Outbox {
     /// When the next chunk may be sent. Only chunks for another shard have rests between them, so this is `None` for
     /// all others.
     chunk_due: Option<Duration>,
+}
+
+/// Where an entry of an outbox comes from.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Source {
+    /// A request whose write set has the entry too.
+    WriteSet,
+    /// Anything else, such as repair or a backlog.
+    #[default]
+    Other,
 }
 
 /// A position in an outbox, which numbers its entries from 0. The mark 5 stands for the entries 0 to 4.
@@ -146,7 +162,10 @@ impl Outbox {
     }
 
     /// Adds an entry. Returns false if the outbox was full, and so has dropped all its entries.
-    pub(crate) fn push(&mut self, entry: EntryRef, now: Duration) -> bool {
+    pub(crate) fn push(&mut self, entry: EntryRef, source: Source, now: Duration) -> bool {
+        if self.entries.is_empty() || source == Source::Other {
+            self.source = source;
+        }
         self.waiting_since.get_or_insert(now);
         self.entries.push_back(entry);
         if self.entries.len() <= self.bounds.outbox_entries {
@@ -295,6 +314,31 @@ impl Outbox {
         self.next_frame(Some(self.taken), Vec::new(), bytes, now, now)
     }
 
+    /// Makes this outbox send the waiting entries by itself, because the write sets may not give the peer all that it needs.
+    pub(crate) const fn ignore_write_sets(&mut self) {
+        self.source = Source::Other;
+    }
+
+    /// When the waiting entries are due, if write sets can take them along.
+    pub(crate) fn write_sets_due(&self) -> Option<Duration> {
+        self.entries_due().filter(|_| self.source == Source::WriteSet)
+    }
+
+    /// All write sets have left, and the last frame has the last of them. If they have all waiting entries, those entries
+    /// become a part of that frame. So the entries are delivered when the peer acknowledges the frame, and go into the
+    /// backlog if the link closes first.
+    pub(crate) fn write_sets_sent(&mut self, now: Duration) {
+        if self.source != Source::WriteSet || self.entries.is_empty() {
+            return;
+        }
+        assert_eq!(self.backlog_len, 0, "a backlog is in no write set");
+        self.due = now + self.frame_interval(TICK_MIN);
+        self.taken += self.entries.len() as u64;
+        let frame = self.in_flight.back_mut().expect("a frame of write sets has just left");
+        frame.entries.extend(self.entries.drain(..));
+        frame.since = self.waiting_since.take().unwrap_or(now);
+    }
+
     /// Adds a frame to the window, and returns its number.
     fn next_frame(
         &mut self,
@@ -349,11 +393,17 @@ impl Outbox {
 
     /// When the next frame is due, if the window has room.
     fn next_frame_at(&self) -> Duration {
-        let is_full = self.entries.len() >= self.bounds.frame_entries;
-        let entries = if is_full { Duration::ZERO } else { self.due };
-        let entries = (!self.entries.is_empty()).then_some(entries);
         let chunk = self.is_transferring().then(|| self.chunk_due.unwrap_or_default());
-        entries.into_iter().chain(chunk).min().unwrap_or(Duration::MAX)
+        self.entries_due().into_iter().chain(chunk).min().unwrap_or(Duration::MAX)
+    }
+
+    /// When the next frame of entries is due. `None` if no entry waits.
+    fn entries_due(&self) -> Option<Duration> {
+        if self.entries.is_empty() {
+            return None;
+        }
+        let is_full = self.entries.len() >= self.bounds.frame_entries;
+        Some(if is_full { Duration::ZERO } else { self.due })
     }
 
     /// Whether whole slots are still to be sent.

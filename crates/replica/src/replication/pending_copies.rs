@@ -8,7 +8,8 @@
 //! The [write set](super::write_set) of a request has the entries that its answer depends on. The module `write_sets` of
 //! [`peers`](super::peers) sends the write sets, and counts the zones that have acknowledged them.
 //!
-//! The changes also travel through the outboxes. But the acknowledgement of an outbox can't prove a copy:
+//! The changes also enter the outboxes, which send them to a peer that does not get the write set. But the acknowledgement of an
+//! outbox can't prove a copy:
 //!
 //! - An outbox may overflow, and then drops its entries.
 //! - A retry changes nothing, and so adds nothing to the outbox. Yet the first attempt may be on one disk only.
@@ -90,6 +91,11 @@ impl PendingCopies {
     /// Whether the queue is full. It has the same limits of requests and bytes as a batch of the journal.
     pub(super) fn is_full(&self, bounds: &Bounds) -> bool {
         self.requests.len() >= bounds.batch_requests || self.bytes >= bounds.batch_bytes
+    }
+
+    /// The number of the oldest piece that is still in the queue.
+    pub(super) const fn start(&self) -> u64 {
+        self.first_piece
     }
 
     /// The number that the next piece will get.

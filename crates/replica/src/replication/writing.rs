@@ -27,6 +27,7 @@ use likewise_state::value::Value;
 
 use super::Replication;
 use super::group_commit::Waiter;
+use super::outbox::Source;
 use super::pending_copies::{PendingRequest, Unconfirmed};
 use super::shared_batch::Merged;
 use super::ties::mark_ties;
@@ -91,16 +92,19 @@ impl Replication {
     pub(super) fn merge_writes(&mut self, writes: &Writes) -> (Merged, Option<EntryRef>) {
         let state = self.state.clone();
         let memory = self.peers.readiness.memory();
+        let needs_copies =
+            self.peers.copy_settings.min_copies > 1 && !mistake!("one disk is enough");
+        // The write set of an erasure leaves only after the sweep, and no write set has a trace context.
+        let is_in_write_set = needs_copies && !writes.concerns_floors() && writes.trace.is_none();
+        let source = if is_in_write_set { Source::WriteSet } else { Source::Other };
         let mut last_changed = None;
         let (outcomes, trace) = writes.merge(&state, memory, |entry, value, entry_ref| {
             last_changed = Some(entry_ref);
-            self.changed(entry, value, entry_ref);
+            self.changed(entry, value, entry_ref, source);
         });
         // A restored backup can bring the floor of a user without the user's id. The state must then search for that
         // user, to drop the user's likes. Usually there is no such floor, and this call returns at once.
         state.begin_erased_user_search(FIRST_SEARCH_STEP);
-        let needs_copies =
-            self.peers.copy_settings.min_copies > 1 && !mistake!("one disk is enough");
         let unconfirmed = needs_copies.then(|| {
             let write_set = write_set_of(writes, &outcomes, &state);
             Box::new(Unconfirmed { write_set, first_run: None })
@@ -248,10 +252,9 @@ impl Replication {
     #[inline]
     pub(crate) fn fill_outboxes(&mut self) {
         if !self.commit.is_all_in_outboxes() {
-            self.commit
-                .take_for_outboxes()
-                .into_iter()
-                .for_each(|entry| self.peers.receivers.changed(entry, self.runtime.now));
+            self.commit.take_for_outboxes().into_iter().for_each(|entry| {
+                self.peers.receivers.changed(entry, Source::Other, self.runtime.now)
+            });
         }
     }
 
@@ -263,7 +266,9 @@ impl Replication {
         trace: Option<TraceContext>,
     ) {
         let state = self.state.clone();
-        let on_change = |entry: Entry<'_>, value, entry_ref| self.changed(entry, value, entry_ref);
+        let on_change = |entry: Entry<'_>, value, entry_ref| {
+            self.changed(entry, value, entry_ref, Source::Other)
+        };
         if state.merge_entry(like.into(), target, on_change).changed() {
             trace.into_iter().for_each(|context| self.peers.receivers.trace(context));
         }

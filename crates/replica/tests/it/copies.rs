@@ -2,7 +2,7 @@
 
 use likewise_replica::cluster::copies::{CopySettings, Storage};
 use likewise_replica::cluster::shard::Shards;
-use likewise_replica::limits::{Bounds, COPIES_TIMEOUT};
+use likewise_replica::limits::{Bounds, COPIES_TIMEOUT, FRAME_ENTRIES_MAX};
 use likewise_replica::request::memory::Memory;
 use likewise_state::id::PostId;
 
@@ -174,4 +174,56 @@ fn a_forwarded_write_goes_to_a_node_that_reaches_enough_zones() {
     assert_ne!(forward(&mut cluster, 0, &post).unwrap(), NodeId(1));
     cluster.disconnect(3, 5);
     assert_eq!(forward(&mut cluster, 0, &post), Err(RequestError::ShardReadOnly("b".to_owned())));
+}
+
+/// Likes of this many new users, in one request.
+fn likes_of(round: usize, users: usize) -> Writes {
+    let mut writes = Writes::default();
+    for user in 0..users {
+        writes.push(like(&format!("{round}-{user}")), Action::Like, None, None);
+    }
+    writes
+}
+
+#[test]
+fn a_like_travels_only_in_its_write_set() {
+    let mut cluster = in_zones(&["x", "y", "z"]);
+    cluster.latency = Duration::from_millis(7);
+    let sizes = [1, 1, 300, 1, FRAME_ENTRIES_MAX + 1, 1, 1, 20];
+    for (round, users) in sizes.into_iter().enumerate() {
+        cluster.write_all(0, likes_of(round, users));
+        cluster.run_for(Duration::from_millis(2));
+    }
+    cluster.run_for(MOMENT);
+    cluster.assert_equal();
+    assert_eq!(cluster.frame_bytes, 0);
+}
+
+#[test]
+fn a_peer_that_has_missed_write_sets_gets_their_likes_without_repair() {
+    let bounds = Bounds { frames_in_flight: 2, ..Bounds::default() };
+    let mut cluster = start(&["x", "y", "z"].map(in_zone), &["a"], bounds);
+    cluster.nodes[2].disk_is_paused = true;
+    for round in 0..5 {
+        cluster.commit(0, likes_of(round, 3)).unwrap();
+    }
+    // This request still waits when the slow peer has room again.
+    cluster.nodes[1].disk_is_paused = true;
+    cluster.write_all(0, likes_of(5, 3));
+    cluster.resume_disk(2);
+    cluster.run_for(MOMENT);
+    assert_eq!(cluster.nodes[2].likes(), 18);
+    assert_eq!(cluster.sketched_slots, 0);
+}
+
+#[test]
+fn the_likes_of_a_lost_write_set_go_into_the_backlog() {
+    let mut cluster = in_zones(&["x", "y", "z"]);
+    let request = cluster.write_all(0, like_of("ann"));
+    cluster.disconnect(0, 2);
+    assert!(matches!(cluster.answer(0, request), Answer::Write(Ok(_))));
+    cluster.connect(0, 2);
+    cluster.run_for(Duration::from_millis(10));
+    assert_eq!(cluster.nodes[2].likes(), 1);
+    assert_eq!(cluster.sketched_slots, 0);
 }

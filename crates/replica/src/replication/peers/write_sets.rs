@@ -63,6 +63,7 @@ impl Receiver {
     /// When the next frame of write sets may leave. `None` if the peer gets none at present.
     ///
     /// A frame leaves at once if the peer has acknowledged the last one. Otherwise the write sets of a tick share a frame.
+    /// That frame leaves before the outbox would send the same changes.
     fn write_sets_due(
         &self,
         contact: &Contact,
@@ -74,7 +75,10 @@ impl Receiver {
         if !has_unsent || !self.is_same_shard || !contact.is_fit(now) || !self.outbox.may_send() {
             return None;
         }
-        Some(if in_flight.is_empty() { Duration::ZERO } else { *due })
+        if in_flight.is_empty() {
+            return Some(Duration::ZERO);
+        }
+        Some(self.outbox.write_sets_due().map_or(*due, |changes_due| changes_due.min(*due)))
     }
 }
 
@@ -138,6 +142,10 @@ impl Peers {
                 continue;
             }
             let Receiver { link, outbox, write_sets, .. } = receiver;
+            // A request leaves the queue when faster peers have confirmed it. This peer then never gets its write set.
+            if write_sets.sent < pending.start() {
+                outbox.ignore_write_sets();
+            }
             while write_sets.sent < pending.end() && outbox.may_send() {
                 let (write_set, end) =
                     pending.next_frame(write_sets.sent, runtime.bounds.frame_entries);
@@ -145,6 +153,9 @@ impl Peers {
                 frames.push((*link, Message::WriteSet { frame, write_set }));
                 write_sets.in_flight.push_back((frame, write_sets.sent..end));
                 write_sets.sent = end;
+            }
+            if write_sets.sent == pending.end() {
+                outbox.write_sets_sent(runtime.now);
             }
             write_sets.due = runtime.now + outbox.frame_interval(TICK_MIN);
         }

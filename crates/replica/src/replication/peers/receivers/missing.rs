@@ -8,7 +8,7 @@ use likewise_state::state::erasure::USER_FLOORS_SLOT;
 use super::Receivers;
 use crate::cluster::member::NodeId;
 use crate::limits::REPAIR_RETRY_INTERVAL;
-use crate::replication::outbox::Outbox;
+use crate::replication::outbox::{Outbox, Source};
 use crate::replication::peers::view::View;
 use crate::replication::runtime::Runtime;
 
@@ -36,7 +36,9 @@ impl Receivers {
         }
         self.metrics.entries_sent += entries.len() as u64;
         self.with_outbox(node, |outbox| {
-            let all_fit = entries.into_iter().all(|entry| outbox.push(entry, now));
+            // A missing entry may be waiting already. The peer needs its present value, and a write set may have an older one.
+            outbox.ignore_write_sets();
+            let all_fit = entries.into_iter().all(|entry| outbox.push(entry, Source::Other, now));
             assert!(all_fit, "there was room for them");
         });
     }

@@ -11,7 +11,7 @@ use likewise_state::state::entry_ref::EntryRef;
 
 use super::{Receiver, Receivers};
 use crate::cluster::member::NodeId;
-use crate::replication::outbox::Mark;
+use crate::replication::outbox::{Mark, Source};
 
 /// The slots whose changes go to one peer.
 #[derive(Clone, Copy, Default)]
@@ -52,12 +52,13 @@ impl Receivers {
     }
 
     /// Puts a change of a client into the outbox of each peer that wants its slot, and into the backlogs of absent peers.
-    pub(crate) fn changed(&mut self, entry: EntryRef, now: Duration) {
+    pub(crate) fn changed(&mut self, entry: EntryRef, source: Source, now: Duration) {
         self.last_change = now;
         self.progress.changed(1);
         self.backlogs.push(entry);
         self.push(
             entry,
+            source,
             |wanted| match entry.is_of_user_floor() {
                 true => wanted.user_floors,
                 false => wanted.of_clients.contains(entry.slot()),
@@ -75,7 +76,7 @@ impl Receivers {
             false => slots.contains(entry.slot()),
         };
         if is_relayed(&self.relayed) && !entry.is_displaced() {
-            self.push(entry, |wanted| is_relayed(&wanted.relayed), now);
+            self.push(entry, Source::Other, |wanted| is_relayed(&wanted.relayed), now);
         }
     }
 
@@ -95,13 +96,19 @@ impl Receivers {
     }
 
     #[inline]
-    fn push(&mut self, entry: EntryRef, wants: impl Fn(&WantedSlots) -> bool, now: Duration) {
+    fn push(
+        &mut self,
+        entry: EntryRef,
+        source: Source,
+        wants: impl Fn(&WantedSlots) -> bool,
+        now: Duration,
+    ) {
         let mut emptied = Vec::new();
         for (&node, Receiver { wanted, outbox, overflows, .. }) in &mut self.by_node {
             if !wants(wanted) {
                 continue;
             }
-            if !outbox.push(entry, now) {
+            if !outbox.push(entry, source, now) {
                 *overflows += 1;
                 emptied.push(node);
             }
