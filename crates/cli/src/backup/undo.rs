@@ -9,7 +9,6 @@
 //! Nothing is written before everything has been read. Each like is then mended by one write that names a version. So the
 //! command keeps no record of its progress: after a kill, the next run finds those likes that are not mended yet.
 
-use std::hash::{BuildHasher, RandomState};
 use std::path::Path;
 
 use likewise_args::undo::UndoCommand;
@@ -29,18 +28,18 @@ use crate::import::{analyze, unusable};
 use crate::output::note;
 use crate::transfer::progress;
 
+mod post_filter;
 mod period;
 mod floors;
+mod steps;
 mod verdict;
 mod writer;
 
 use floors::FloorHistory;
 use period::{Moment, Period};
-use verdict::Label;
+use post_filter::PostFilter;
+use steps::Label;
 use writer::Writer;
-
-/// The size of a [`PostFilter`]. With a million posts, it lets 6% of the other posts pass too.
-const FILTER_BYTES: usize = 16 << 20;
 
 /// Runs `likewise undo`.
 ///
@@ -152,34 +151,5 @@ impl Evidence {
             }
         })?;
         writer.flush()
-    }
-}
-
-/// A set of posts with a fixed size, which may contain further posts by chance. It only saves room in the temporary files.
-struct PostFilter {
-    hasher: RandomState,
-    marks: Vec<bool>,
-}
-
-impl PostFilter {
-    fn new() -> Self {
-        Self { hasher: RandomState::new(), marks: vec![false; FILTER_BYTES] }
-    }
-
-    fn add(&mut self, post: &str) {
-        let index = self.index(post);
-        self.marks[index] = true;
-    }
-
-    fn add_all(&mut self) {
-        self.marks.fill(true);
-    }
-
-    fn may_have(&self, post: &str) -> bool {
-        self.marks[self.index(post)]
-    }
-
-    fn index(&self, post: &str) -> usize {
-        self.hasher.hash_one(post) as usize % FILTER_BYTES
     }
 }
