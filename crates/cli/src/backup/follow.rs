@@ -148,5 +148,5 @@ fn append(
         *current = None;
         return Ok(follower.settings.interval);
     };
-    appender.store(draft, follower)
+    appender.store(draft, follower, nodes)
 }

@@ -13,7 +13,7 @@ use crate::backup::s3::{RETRY_TIMEOUT, S3};
 use crate::backup::spool::Spool;
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::output::print;
+use crate::output::{note, print};
 use crate::transfer::{copy, is_dash};
 
 /// Runs `likewise backup`.
@@ -27,12 +27,15 @@ pub(crate) fn run(args: &BackupArgs) -> Result<(), ClientError> {
     }
     let client = Client::of(&args.node)?;
     if is_dash(&args.file) {
-        return to_standard_output(&client);
+        to_standard_output(&client)?;
+        confirm(&client);
+        return Ok(());
     }
     let summary = match S3::of(&args.file, RETRY_TIMEOUT)? {
         Some(s3) => to_s3(&client, &s3, args.force)?,
         None => to_file(&client, args)?,
     };
+    confirm(&client);
     let report = if args.json {
         format!("{}\n", summary.json())
     } else {
@@ -41,10 +44,19 @@ pub(crate) fn run(args: &BackupArgs) -> Result<(), ClientError> {
     print(report)
 }
 
+/// The backup is stored, so the command succeeds even if no node learns of that.
+fn confirm(client: &Client) {
+    if let Err(error) = client.confirm_backup() {
+        note(&format!(
+            "warning: the backup is complete, but `likewise check` won't count it: {error}"
+        ));
+    }
+}
+
 fn to_file(client: &Client, args: &BackupArgs) -> Result<Summary, ClientError> {
     // Fail early, before the download.
     let mut pending = PendingFile::begin(&args.file, args.force)?;
-    copy(client, client.backup()?, |bytes| pending.write(bytes))?;
+    copy(client, client.temporary_backup()?, |bytes| pending.write(bytes))?;
     // The check reads the file again, so it covers the bytes that were really written.
     let summary = match check(&args.file.display().to_string(), pending.written()?) {
         Err(ClientError::Damaged { error, .. }) => return Err(incomplete(client, error)),
@@ -88,7 +100,7 @@ fn download(
     let mut checker = Checker::default();
     let mut checked = Ok(());
     let mut spool = Spool::new(write);
-    copy(client, client.backup()?, |bytes| {
+    copy(client, client.temporary_backup()?, |bytes| {
         if checked.is_ok() {
             checked = checker.push(bytes);
         }

@@ -38,6 +38,13 @@ type Header = (&'static str, &'static str);
 const ANY_MEDIA_TYPE: Header = ("accept", "*/*");
 const NOT_KEPT: Header = (TEMPORARY, "true");
 
+/// An empty page of a continuous backup that has caught up. Every node that answers `likewise check` counts this page as
+/// a backup, unless the request has [`NOT_KEPT`].
+const EMPTY_PAGE: &str = "/v1/backup?after=now";
+
+/// A download is not repeated after this problem.
+const NOT_READY: &str = "/problems/not-ready";
+
 /// A successful response.
 pub struct Fetched {
     /// The URL of the node that has answered.
@@ -62,7 +69,21 @@ impl Client {
     /// # Errors
     /// If no node can be reached, or all refuse the request.
     pub fn fetch(&self, path: &str, wait: Duration) -> Result<Fetched, ClientError> {
-        let ask = |url: &str| self.fetch_from(url, path, wait, ANY_MEDIA_TYPE);
+        self.fetch_with(path, wait, ANY_MEDIA_TYPE)
+    }
+
+    /// Like [`Self::fetch`], for a page of a backup that `likewise check` must not count.
+    pub(crate) fn fetch_temporary(&self, path: &str) -> Result<Fetched, ClientError> {
+        self.fetch_with(path, Duration::ZERO, NOT_KEPT)
+    }
+
+    fn fetch_with(
+        &self,
+        path: &str,
+        wait: Duration,
+        header: Header,
+    ) -> Result<Fetched, ClientError> {
+        let ask = |url: &str| self.fetch_from(url, path, wait, header);
         Ok(self.prefer_current(self.ask_in_turn(ask)?, |fetched| &fetched.headers, ask))
     }
 
@@ -87,15 +108,15 @@ impl Client {
         Ok(Fetched { url: url.to_owned(), headers: head.headers, body })
     }
 
-    /// Begins to download a backup. Its footer shows whether the backup is complete.
-    ///
-    /// # Errors
-    /// If no node can be reached, or all refuse the request.
-    pub fn backup(&self) -> Result<BodyReader<'static>, ClientError> {
-        Ok(self.download("/v1/backup", ANY_MEDIA_TYPE)?.into_body().into_reader())
+    /// Tells a node that a backup is stored, so that `likewise check` counts the backup.
+    pub(crate) fn confirm_backup(&self) -> Result<(), ClientError> {
+        let ask = |url: &str| self.fetch_from(url, EMPTY_PAGE, Duration::ZERO, ANY_MEDIA_TYPE);
+        self.ask_patiently(NOT_READY, ask)?;
+        Ok(())
     }
 
-    /// Like [`Self::backup`], for a command that will not keep the backup. `likewise check` does not count this download.
+    /// Begins to download a backup. Its footer shows whether the backup is complete. `likewise check` does not count the
+    /// download, unless the command stores the backup and [confirms](Self::confirm_backup) that.
     pub(crate) fn temporary_backup(&self) -> Result<BodyReader<'static>, ClientError> {
         Ok(self.download("/v1/backup", NOT_KEPT)?.into_body().into_reader())
     }
@@ -127,7 +148,7 @@ impl Client {
             let request = self.reading(url, path).header(name, value).config();
             accepted(url, request.timeout_recv_response(Some(timeout)).build().call())
         };
-        let first = self.ask_patiently("/problems/not-ready", |url| ask(url, ANSWER_TIMEOUT))?;
+        let first = self.ask_patiently(NOT_READY, |url| ask(url, ANSWER_TIMEOUT))?;
         let response =
             self.prefer_current(first, Response::headers, |url| ask(url, OTHER_NODE_TIMEOUT));
         if response.headers().contains_key(STALE) {

@@ -1,10 +1,12 @@
 //! `likewise check` at one or two nodes. `verify/processes` has the table of slips in whole clusters.
 
 use std::path::Path;
+use std::process::Command;
 
 use likewise_harness::binary;
 use likewise_harness::client::fetch;
 use likewise_harness::command::{output, run};
+use likewise_harness::follower::Follower;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::Value;
@@ -78,6 +80,88 @@ fn a_follower_counts_as_a_backup_once_it_has_caught_up() {
     }
     assert_ne!(cursor, "start");
     assert!(findings(&node, &[]).is_empty());
+}
+
+/// The binary, in a process that can't write a byte to any file.
+fn without_room() -> Command {
+    let mut command = Command::new("sh");
+    command.args(["-c", "trap '' XFSZ && ulimit -f 0 && exec \"$@\"", "sh"]);
+    command.arg(binary::command().get_program());
+    command
+}
+
+#[test]
+fn a_download_that_is_not_stored_or_is_a_rescue_is_no_backup() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Node::start(&folder.path().join("data"), &[]);
+    output(&node.url, &["like", "p", "ann"]);
+
+    for file in [path(folder.path(), "backup").as_str(), "-"] {
+        let mut command = without_room();
+        command.args(["backup", file, "--url", &node.url]);
+        command.stdout(std::fs::File::create(folder.path().join("output")).unwrap());
+        let ended = command.output().unwrap();
+        assert!(String::from_utf8_lossy(&ended.stderr).contains("File too large"), "{ended:?}");
+        assert_eq!(findings(&node, &[]), ["no-backup"], "the write to {file} has failed");
+    }
+
+    let url = format!("{}/v1/backup", node.url);
+    let download = |url: &str| ureq::get(url).call().unwrap().body_mut().read_to_vec().unwrap();
+    download(&format!("{url}?rescue=true"));
+    assert_eq!(findings(&node, &[]), ["no-backup"], "a rescue is no backup");
+    ureq::head(format!("{url}?after=start")).call().unwrap();
+    assert_eq!(findings(&node, &[]), ["no-backup"], "a HEAD gets no likes");
+    download(&url);
+    assert!(findings(&node, &[]).is_empty(), "the download of a script counts");
+}
+
+#[test]
+fn a_follower_counts_only_while_it_stores_its_pieces() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut node = Node::start(&folder.path().join("data"), &[]);
+    let url = node.url.clone();
+    let target = path(folder.path(), "backup");
+    let failing = Follower::start(without_room(), &target, &url, &[]);
+    failing.wait_for_log("the full backup failed", 1);
+    assert_eq!(findings(&node, &[]), ["no-backup"]);
+    drop(failing);
+
+    let slow = Follower::start(binary::command(), &target, &url, &["--interval", "1h"]);
+    slow.wait_for_log("is complete", 1);
+    assert!(findings(&node, &[]).is_empty(), "the first restore point counts at once");
+    drop(slow);
+
+    let follower = Follower::start(binary::command(), &target, &url, &["--interval", "20ms"]);
+    follower.wait_until_saved(&url);
+    let wait_until_counted = |node: &Node| {
+        wait_until("the follower counts", TIMEOUT, || {
+            let found = findings(node, &[]);
+            check(found.is_empty(), || format!("{found:?}"))
+        });
+    };
+    // A restart erases the node's record of the backup.
+    node.kill();
+    node.restart();
+    wait_until_counted(&node);
+
+    let moved = folder.path().join("moved");
+    std::fs::rename(&target, &moved).unwrap();
+    std::fs::write(&target, "a file is in the way").unwrap();
+    let wait_for_failures = || {
+        let before = follower.metric("failures_total");
+        wait_until("the follower fails twice more", TIMEOUT, || {
+            check(follower.metric("failures_total") >= before + 2.0, String::new)
+        });
+    };
+    output(&url, &["like", "p", "ann"]);
+    wait_for_failures();
+    node.kill();
+    node.restart();
+    wait_for_failures();
+    assert_eq!(findings(&node, &[]), ["no-backup"]);
+    std::fs::remove_file(&target).unwrap();
+    std::fs::rename(&moved, &target).unwrap();
+    wait_until_counted(&node);
 }
 
 #[test]

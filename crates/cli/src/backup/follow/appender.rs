@@ -61,6 +61,9 @@ pub(super) struct Appender {
     unavailable: String,
     /// Whether the last page may have been old.
     was_stale: bool,
+    /// Whether this process has stored a restore point, and no write has failed since. Only then may `likewise check`
+    /// count the pages as a backup.
+    is_storing: bool,
 }
 
 /// A piece that is not written yet.
@@ -133,7 +136,12 @@ impl Appender {
             let patience = settings.patience.as_millis();
             let path =
                 format!("/v1/backup?after={after}&limit={PAGE_ENTRIES}&patience={patience}ms");
-            let page = nodes.fetch(&path, Duration::ZERO).and_then(|page| {
+            let page = if self.is_storing {
+                nodes.fetch(&path, Duration::ZERO)
+            } else {
+                nodes.fetch_temporary(&path)
+            };
+            let page = page.and_then(|page| {
                 // After a failover, another URL has answered, and that node may belong to another cluster.
                 if page.url != checked {
                     self.check_cluster(Members::ask(nodes)?)?;
@@ -179,6 +187,7 @@ impl Appender {
         &mut self,
         draft: Draft,
         follower: &Follower,
+        nodes: &Client,
     ) -> Result<Duration, ClientError> {
         let is_point = draft.is_point();
         let is_stale = draft.stale_at.is_some();
@@ -205,7 +214,7 @@ impl Appender {
                 is_point,
             };
             let bytes = draft.bytes.len();
-            follower.target.write(&self.series.to_string(), &piece.to_string(), draft.bytes)?;
+            self.write(&piece, draft.bytes, follower, nodes)?;
             follower.metrics.count_piece(&piece, bytes, is_stale);
             (self.last, self.written) = (Some(piece), Some(Instant::now()));
         }
@@ -226,6 +235,24 @@ impl Appender {
             (false, true) => follower.settings.interval,
             (false, false) => follower.settings.interval.min(UNAVAILABLE_INTERVAL),
         })
+    }
+
+    fn write(
+        &mut self,
+        piece: &Piece,
+        bytes: Vec<u8>,
+        follower: &Follower,
+        nodes: &Client,
+    ) -> Result<(), ClientError> {
+        let written = follower.target.write(&self.series.to_string(), &piece.to_string(), bytes);
+        if written.is_err() {
+            self.is_storing = false;
+        } else if piece.is_point && !self.is_storing {
+            self.is_storing = true;
+            // The next page counts too, but `--interval` may be long. The next fetch reports a failure of the node.
+            let _ = nodes.confirm_backup();
+        }
+        written
     }
 }
 

@@ -129,11 +129,11 @@ impl FullBackups {
             }
         };
         if !draft.is_point() {
-            return next.store(draft, follower);
+            return next.store(draft, follower, &self.nodes);
         }
         // Again, because the cluster may have been replaced during the replay.
         sample::compare(follower, &self.nodes, self.reference)?;
-        next.store(draft, follower)?;
+        next.store(draft, follower, &self.nodes)?;
         let series = next.series;
         // The new series has caught up with the feed, so the old series can end here without a gap.
         *self.current.lock() = self.next.take();

@@ -1,6 +1,7 @@
 //! `GET /v1/backup`: a blocking thread produces the backup as fast as the client reads it.
 
 use axum::body::Body;
+use axum::http::Method;
 use axum::response::{AppendHeaders, IntoResponse, Response};
 use likewise_api::headers::{MORE, NEXT, REPLAYING, TEMPORARY, UNAVAILABLE};
 use likewise_backup::format::{Header, MEDIA_TYPE};
@@ -43,16 +44,19 @@ parameters!(ToRead: AFTER.about("`start`, or the last `Likewise-Next`, for one p
 /// `Likewise-More`, `Likewise-Replaying` and `Likewise-Unavailable` have the fields of `GET /v1/changes`. All pages from
 /// `start` to one that has caught up are together a backup of that moment.
 ///
-/// If you will not keep the download, send the header `Likewise-Temporary: true`. `likewise check` then does not count the
-/// download as a backup.
+/// `likewise check` counts the download as a backup, unless the request has `rescue=true` or the header
+/// `Likewise-Temporary: true`. To have a backup counted only once you have stored it, download it with that header, and
+/// then request `after=now` without the header.
 #[utoipa::path(
     get, path = "/v1/backup", operation_id = "createBackup", tag = "operation",
     params(ToRead),
     responses((status = 200, description = "The backup", body = [u8], content_type = "application/vnd.likewise.backup")),
 )]
 pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
-    let Call { api, uri, headers, .. } = call;
-    let is_kept = headers.get(TEMPORARY).is_none_or(|value| value != "true");
+    let Call { api, method, uri, headers, .. } = call;
+    let is_temporary = headers.get(TEMPORARY).is_some_and(|value| value == "true");
+    // The answer to a HEAD has no body.
+    let is_kept = method == Method::GET && !is_temporary;
     let parameters = ToRead::parse(uri)?;
     if parameters.text(&AFTER).is_some() {
         return page(api, &parameters, is_kept).await;
@@ -61,7 +65,8 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     if let Some(other) = for_pages.iter().find(|option| parameters.text(option).is_some()) {
         return Err(other.error("is only for pages; add after=start, or omit it"));
     }
-    if !parameters.is_set(&RESCUE)? {
+    let is_rescue = parameters.is_set(&RESCUE)?;
+    if !is_rescue {
         check_complete(api)?;
     }
     let Ok(permit) = api.backups.clone().try_acquire_owned() else {
@@ -72,7 +77,8 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     let api = api.clone();
     tokio::task::spawn_blocking(move || match produce(&api, totals, &download, permit) {
         Ok(()) => {
-            if is_kept {
+            // A rescue may lack any number of likes, and is made only once.
+            if is_kept && !is_rescue {
                 api.cluster.note_served_backup();
             }
             Handle::current().block_on(download.finish());
