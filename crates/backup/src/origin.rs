@@ -1,4 +1,4 @@
-//! The last field in the footer of a piece of a continuous backup: which cluster the piece is from.
+//! A field in the footer of a piece of a continuous backup: which cluster the piece is from.
 //!
 //! It consists of varints: `cluster`, `since`, `era`, the number of `nodes`, and their ids.
 

@@ -69,6 +69,13 @@ impl Part {
         Origin::decode(&mut self.after_cursor()?.1).ok()
     }
 
+    /// Whether this is the footer of a piece whose last page the node has marked as possibly old.
+    #[must_use]
+    pub fn is_marked(&self) -> bool {
+        let Some((_, mut reader)) = self.after_cursor() else { return false };
+        Origin::decode(&mut reader).is_ok() && reader.varint() == Ok(1)
+    }
+
     fn after_cursor(&self) -> Option<(&str, codec::Reader<'_>)> {
         let Content::Footer(footer) = &self.content else { return None };
         let appended = self.bytes.get(FRAME_HEAD_BYTES + footer.encode().len()..)?;

@@ -68,17 +68,18 @@ impl Writer {
         self.finish_with(now, &[])
     }
 
-    /// Like [`Self::finish`], for a piece of a continuous backup. Its footer has the cursor of the change feed, and
-    /// the origin.
+    /// Like [`Self::finish`], for a piece of a continuous backup. Its footer has the cursor of the change feed, the
+    /// origin, and whether the node has marked the last page as possibly old.
     ///
     /// # Panics
     /// If the cursor is longer than a block.
     #[must_use]
-    pub fn finish_piece(self, now: u64, cursor: &str, origin: &Origin) -> Vec<u8> {
+    pub fn finish_piece(self, now: u64, cursor: &str, origin: &Origin, is_marked: bool) -> Vec<u8> {
         let mut appended = Vec::new();
         put_varint(&mut appended, cursor.len() as u64);
         appended.extend_from_slice(cursor.as_bytes());
         origin.encode(&mut appended);
+        put_varint(&mut appended, u64::from(is_marked));
         self.finish_with(now, &appended)
     }
 

@@ -49,6 +49,8 @@ pub(super) struct Ending {
     pub(super) origin: Origin,
     /// The name of the node that the follower has read from.
     pub(super) node: String,
+    /// Whether that node has said that it may lack likes.
+    pub(super) is_marked: bool,
 }
 
 impl SeriesName {
@@ -164,6 +166,7 @@ impl<'a> Series<'a> {
                 }
                 ending.cursor.push_str(part.cursor().unwrap_or_default());
                 ending.origin = part.origin().unwrap_or_default();
+                ending.is_marked = part.is_marked();
                 Ok(())
             },
         )?;

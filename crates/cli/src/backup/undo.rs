@@ -29,6 +29,7 @@ use crate::output::note;
 use crate::transfer::progress;
 
 mod post_filter;
+mod points;
 mod period;
 mod floors;
 mod steps;

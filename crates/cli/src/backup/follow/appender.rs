@@ -168,7 +168,8 @@ impl Appender {
         }
         let writer = writer.expect("a page has a header");
         let ended = draft.time.as_millisecond().unsigned_abs();
-        draft.bytes.extend(writer.finish_piece(ended, &draft.cursor, &self.origin));
+        let is_marked = draft.stale_at.is_some();
+        draft.bytes.extend(writer.finish_piece(ended, &draft.cursor, &self.origin, is_marked));
         Ok(Some(draft))
     }
 

@@ -9,13 +9,13 @@ use likewise_state::entry::Entry;
 use likewise_state::value::Value;
 use serde::{Deserialize, Serialize};
 
-use crate::backup::catalog::{AGE_EXPECTED_MAX, Catalog};
+use super::points::Points;
+use crate::backup::catalog::Catalog;
 use crate::backup::selection::read;
 use crate::backup::series::Series;
 use crate::backup::target::Target;
 use crate::error::ClientError;
 use crate::error::target::TargetError;
-use crate::output::note;
 
 /// When an entry was seen, relative to the period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -51,17 +51,16 @@ impl<'a> Period<'a> {
         }
         let catalog = Catalog::read(target)?;
         let (cluster, first) = catalog.choose(args.cluster_id, since).map_err(explain)?;
-        let start = first.point(since).expect("the chosen series has a restore point");
-        let all = cluster.series.iter().map(|(_, series)| series);
-        let all_points = all.clone().flat_map(Series::points);
-        let saved_end = all_points.clone().filter(|&point| point >= until).min();
+        let latest_before = first.point(since).expect("the chosen series has a restore point");
+        let points = Points::read(cluster, latest_before, until)?;
+        let start = points.first();
+        let saved_end = points.after(until);
         let end = saved_end.unwrap_or(now);
-        let mut points: Vec<_> = all_points.filter(|point| (start..end).contains(point)).collect();
-        points.push(end);
-        points.sort_unstable();
-        check_gaps(&points, since, until)?;
+        points.check(end, since, until)?;
 
-        let mut series: Vec<_> = all.filter(|one| one.point(end) >= Some(start)).cloned().collect();
+        let all = cluster.series.iter().map(|(_, series)| series);
+        let mut series: Vec<_> =
+            all.filter(|one| one.point(end) >= Some(latest_before)).cloned().collect();
         for one in &mut series {
             one.check(end)?;
             one.pieces.retain(|piece| piece.time <= end);
@@ -117,26 +116,6 @@ impl<'a> Period<'a> {
     }
 }
 
-/// Refuses to widen the period by more than a running follower makes necessary, and warns about other gaps.
-fn check_gaps(points: &[Timestamp], since: Timestamp, until: Timestamp) -> Result<(), ClientError> {
-    for (&from, &to) in points.iter().zip(&points[1..]) {
-        if to.duration_since(from) <= AGE_EXPECTED_MAX {
-            continue;
-        }
-        let gap = format!("the backup has no restore point between {from:.3} and {to:.3}");
-        if since.duration_since(from).max(to.duration_since(until)) > AGE_EXPECTED_MAX {
-            return Err(ClientError::NotUndone(format!(
-                "{gap}, so it can't tell which changes of that time are in the period; to include all of them, use \
-                 --since {:.3} --until {:.3}",
-                since.min(from),
-                until.max(to)
-            )));
-        }
-        note(&format!("warning: {gap}; likes that came and went in that time may not come back"));
-    }
-    Ok(())
-}
-
 /// The usual message for a time before the backup names the flag of `likewise restore`.
 fn explain(error: TargetError) -> ClientError {
     match error {
@@ -144,23 +123,5 @@ fn explain(error: TargetError) -> ClientError {
             "{target} has no state from before the period; set --since to {earliest:.3} or later"
         )),
         error => error.into(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_period_may_contain_a_gap_but_may_not_begin_or_end_deep_within_one() {
-        let minute = |minute: i64| Timestamp::from_second(minute * 60).unwrap();
-        let points = [0, 30, 31, 59].map(minute);
-        assert!(check_gaps(&points, minute(1), minute(58)).is_ok());
-        for (since, until, advice) in
-            [(10, 58, "--since 1970-01-01T00:00:00.000Z"), (1, 40, "--until 1970-01-01T00:59:00")]
-        {
-            let error = check_gaps(&points, minute(since), minute(until)).unwrap_err().to_string();
-            assert!(error.contains(advice), "{error}");
-        }
     }
 }
