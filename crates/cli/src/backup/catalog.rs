@@ -184,7 +184,8 @@ impl<'a> Cluster<'a> {
         self.nodes.is_empty()
     }
 
-    fn has_any(&self, ids: &[u64]) -> bool {
+    /// Whether the series name any of these nodes.
+    pub(super) fn has_any(&self, ids: &[u64]) -> bool {
         ids.iter().any(|id| self.nodes.contains(id))
     }
 

@@ -18,6 +18,7 @@ use likewise_state::entry::Entry;
 use likewise_state::id::PostId;
 use likewise_state::value::Value;
 
+use crate::backup::members::Members;
 use crate::backup::s3::{RETRY_TIMEOUT, S3};
 use crate::backup::target::Target;
 use crate::backup_reader::for_each_entry;
@@ -31,8 +32,9 @@ use crate::transfer::progress;
 mod post_filter;
 mod points;
 mod period;
-mod floors;
 mod steps;
+mod foreign;
+mod floors;
 mod verdict;
 mod writer;
 
@@ -45,15 +47,19 @@ use writer::Writer;
 /// Runs `likewise undo`.
 ///
 /// # Errors
-/// If the backup does not cover the period, the file can't be read, or the node can't be reached or rejects a change.
+/// If the backup does not cover the period or is not of this cluster, the file can't be read, or the node can't be reached or
+/// rejects a change.
 pub(crate) fn run(command: &UndoCommand) -> Result<(), ClientError> {
     let (UndoCommand::Import { args, .. }
     | UndoCommand::Deletions(args)
     | UndoCommand::Unlikes { args, .. }) = command;
     let client = Client::of_current_nodes(&args.node)?;
     let target = open(&args.backup)?;
-    let period = Period::of(&target, args)?;
+    let period = Period::of(&target, args, &Members::ask(&client)?)?;
     note(&period.sentence());
+    if period.is_foreign {
+        foreign::check(&client, &period)?;
+    }
 
     let mut evidence =
         Evidence { posts: PostFilter::new(), floors: FloorHistory::new(), likes: Parts::new()? };
@@ -115,12 +121,13 @@ impl Evidence {
             self.posts.add_all();
             return Ok(());
         }
-        period.for_each_change(|entry| {
+        period.for_each_change(|entry, _| {
             if let Entry::Floor(floor) = entry
                 && let Some(post) = floor.post()
             {
                 self.posts.add(post.as_str());
             }
+            Ok(())
         })
     }
 

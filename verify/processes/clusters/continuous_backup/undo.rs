@@ -5,6 +5,7 @@ use likewise_harness::command::{Ended, output, run, run_with_input};
 use super::{Site, export, users};
 
 mod cut_off;
+mod foreign;
 mod seeded;
 
 const MANUAL: &str = include_str!("../../../../docs/operating/undo.md");

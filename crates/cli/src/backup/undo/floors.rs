@@ -88,8 +88,13 @@ impl FloorHistory {
 
     /// Whether any floor covers this entry now.
     pub(super) fn is_void(&self, line: &Line<'_>) -> bool {
-        !keeps(floors(&self.now, line), line)
+        is_covered(&self.now, line)
     }
+}
+
+/// Whether any floor of a state covers this entry.
+pub(super) fn is_covered(state: &State, line: &Line<'_>) -> bool {
+    !keeps(floors(state, line), line)
 }
 
 fn floors(state: &State, line: &Line<'_>) -> Floors {

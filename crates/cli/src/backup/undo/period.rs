@@ -11,11 +11,13 @@ use serde::{Deserialize, Serialize};
 
 use super::points::Points;
 use crate::backup::catalog::Catalog;
+use crate::backup::members::Members;
 use crate::backup::selection::read;
 use crate::backup::series::Series;
 use crate::backup::target::Target;
 use crate::error::ClientError;
 use crate::error::target::TargetError;
+use crate::output::note;
 
 /// When an entry was seen, relative to the period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -37,11 +39,18 @@ pub(super) struct Period<'a> {
     end: Timestamp,
     /// Whether the backup has no restore point after the period yet. The present state then serves as the last point.
     ends_now: bool,
+    /// Whether the backup names no node of the cluster. The present state then never serves as a point, because each like
+    /// that the backup lacks would look like a change of the period.
+    pub(super) is_foreign: bool,
 }
 
 impl<'a> Period<'a> {
     /// Finds the pieces, and checks that none is missing.
-    pub(super) fn of(target: &'a Target, args: &UndoArgs) -> Result<Self, ClientError> {
+    pub(super) fn of(
+        target: &'a Target,
+        args: &UndoArgs,
+        members: &Members,
+    ) -> Result<Self, ClientError> {
         let UndoArgs { since, until, .. } = *args;
         let now = Timestamp::now();
         if since >= until.min(now) {
@@ -51,21 +60,31 @@ impl<'a> Period<'a> {
         }
         let catalog = Catalog::read(target)?;
         let (cluster, first) = catalog.choose(args.cluster_id, since).map_err(explain)?;
+        let is_foreign = !cluster.has_any(&members.ids);
+        if is_foreign {
+            note(&format!(
+                "warning: {target} names no node of the cluster at {}, so only the changes that this backup has can be \
+                 undone",
+                members.url
+            ));
+        }
+        let all = cluster.series.iter().map(|(_, series)| series);
         let latest_before = first.point(since).expect("the chosen series has a restore point");
         let points = Points::read(cluster, latest_before, until)?;
         let start = points.first();
         let saved_end = points.after(until);
-        let end = saved_end.unwrap_or(now);
+        let ends_now = saved_end.is_none() && !is_foreign;
+        let last_piece = all.clone().map(Series::end).fold(start, Ord::max);
+        let end = if ends_now { now } else { saved_end.unwrap_or(last_piece) };
         points.check(end, since, until)?;
 
-        let all = cluster.series.iter().map(|(_, series)| series);
         let mut series: Vec<_> =
             all.filter(|one| one.point(end) >= Some(latest_before)).cloned().collect();
         for one in &mut series {
             one.check(end)?;
             one.pieces.retain(|piece| piece.time <= end);
         }
-        Ok(Self { series, since, until, start, end, ends_now: saved_end.is_none() })
+        Ok(Self { series, since, until, start, end, ends_now, is_foreign })
     }
 
     /// The moment of the entries that the cluster has now.
@@ -91,14 +110,11 @@ impl<'a> Period<'a> {
     /// Reads only the entries that were saved within the period.
     pub(super) fn for_each_change(
         &self,
-        mut visit: impl FnMut(Entry<'_>),
+        mut visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
     ) -> Result<(), ClientError> {
         self.series.iter().cloned().try_for_each(|mut series| {
             series.pieces.retain(|piece| piece.time > self.since);
-            read(&series, |entry, _, _| {
-                visit(entry);
-                Ok(())
-            })
+            read(&series, |entry, value, _| visit(entry, value))
         })
     }
 

@@ -30,7 +30,6 @@ pub(super) fn steps<'a>(lines: &'a [(Label, Line<'a>)]) -> Vec<Step<'a>> {
         Label::Row => None,
     });
     let mut all: Vec<Step<'a>> = saved.collect();
-    let order = |line: &'a Line<'a>| (line.rank(), line.at.map(|at| Reverse(at.0)));
     all.sort_by_key(|step| (order(step.line), step.moment));
     all.dedup_by_key(|step| order(step.line));
 
@@ -46,6 +45,11 @@ pub(super) fn steps<'a>(lines: &'a [(Label, Line<'a>)]) -> Vec<Step<'a>> {
         steps.push(step);
     }
     steps
+}
+
+/// Of two states of a like, a node keeps the one that is later in this order.
+pub(super) fn order<'a>(line: &'a Line<'_>) -> impl Ord + 'a {
+    (line.rank(), line.at.map(|at| Reverse(at.0)))
 }
 
 pub(super) fn is_same_like(earlier: &Line<'_>, present: &Line<'_>) -> bool {
