@@ -155,7 +155,7 @@ pub enum ClientError {
     #[error("nothing was undone: {0}")]
     NotUndone(String),
     /// The node has rejected some writes of an undo.
-    #[error("the undo has changed {}, but the node rejected {rejected} more ({reason}); run the command again", counted(*changed, "like"))]
+    #[error("the undo has changed {}, but the node rejected {rejected} more ({reason}); run the command again with {period}", counted(*changed, "like"))]
     PartlyUndone {
         /// The writes that have changed a like.
         changed: u64,
@@ -163,6 +163,8 @@ pub enum ClientError {
         rejected: u64,
         /// Why the first write was rejected.
         reason: String,
+        /// The flags for the same period.
+        period: String,
     },
     /// A backup would overwrite a file.
     #[error("{} already exists; choose another name, or overwrite it with --force", file.display())]

@@ -35,6 +35,7 @@ mod period;
 mod steps;
 mod foreign;
 mod floors;
+mod repeats;
 mod verdict;
 mod writer;
 
@@ -78,8 +79,10 @@ pub(crate) fn run(command: &UndoCommand) -> Result<(), ClientError> {
     })?;
 
     let mut writer = Writer::new(&client, command, args);
-    evidence.undo(command, &period, &mut writer).map_err(|cause| cause.after(writer.progress()))?;
-    writer.report()
+    evidence
+        .undo(command, &period, &mut writer)
+        .map_err(|cause| cause.after(writer.progress(&period)))?;
+    writer.report(&period)
 }
 
 fn open(path: &Path) -> Result<Target, ClientError> {
@@ -143,12 +146,15 @@ impl Evidence {
     }
 
     fn undo(
-        self,
+        mut self,
         command: &UndoCommand,
         period: &Period<'_>,
         writer: &mut Writer<'_>,
     ) -> Result<(), ClientError> {
         if matches!(command, UndoCommand::Deletions(_)) {
+            let posts = repeats::posts_removed_again(&mut self.likes, &self.floors)?;
+            repeats::warn_of(&posts);
+            self.floors.leave_alone(posts);
             // A deleted post takes no likes, so the posts come first.
             self.floors.reopen_posts(|post| writer.reopen(post))?;
         }

@@ -45,10 +45,10 @@ impl<L: Copy + Serialize + DeserializeOwned> Parts<L> {
 
     /// Calls `visit` with the lines of each post, user and group, in the order in which these lines were added.
     pub(crate) fn for_each_like(
-        self,
+        &mut self,
         mut visit: impl FnMut(&[(L, Line<'_>)]) -> Result<(), ClientError>,
     ) -> Result<(), ClientError> {
-        for file in self.files {
+        for file in &mut self.files {
             let bytes = read(file).map_err(ClientError::temporary_file)?;
             let parsed = serde_json::Deserializer::from_slice(&bytes).into_iter();
             let mut lines: Vec<(L, Line<'_>)> =
@@ -65,8 +65,9 @@ fn key<'a>(line: &'a Line<'_>) -> [&'a str; 3] {
     [&line.post, &line.user, line.group()]
 }
 
-fn read(file: BufWriter<File>) -> io::Result<Vec<u8>> {
-    let mut file = file.into_inner()?;
+fn read(file: &mut BufWriter<File>) -> io::Result<Vec<u8>> {
+    file.flush()?;
+    let file = file.get_mut();
     let mut bytes = Vec::new();
     file.rewind()?;
     file.read_to_end(&mut bytes).map(|_| bytes)

@@ -6,6 +6,7 @@ use super::{Site, export, users};
 
 mod cut_off;
 mod foreign;
+mod second_run;
 mod seeded;
 
 const MANUAL: &str = include_str!("../../../../docs/operating/undo.md");

@@ -1,6 +1,6 @@
 //! The clears, deletions and erasures at three times: at the start of the period, at its end, and now.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use likewise_import::like::Line;
 use likewise_state::entry::Entry;
@@ -22,18 +22,33 @@ pub(super) struct FloorHistory {
     now: State,
     /// The posts whose deletions were saved within the period. A full backup repeats older deletions.
     deleted: BTreeSet<String>,
+    /// For each post, the lengths to which the period has raised its floors.
+    raised: BTreeMap<String, Vec<CausalLength>>,
+    /// The posts whose last clear or deletion of the period is no part of the mistake.
+    left_alone: BTreeSet<String>,
 }
 
 impl FloorHistory {
     pub(super) fn new() -> Self {
-        let deleted = BTreeSet::new();
-        Self { start: scratch_state(), end: scratch_state(), now: scratch_state(), deleted }
+        Self {
+            start: scratch_state(),
+            end: scratch_state(),
+            now: scratch_state(),
+            deleted: BTreeSet::new(),
+            raised: BTreeMap::new(),
+            left_alone: BTreeSet::new(),
+        }
     }
 
     pub(super) fn add(&mut self, moment: Moment, floor: Entry<'_>, value: Value) {
+        if let (Some(post), Moment::During) = (floor.post(), moment) {
+            let is_raised = self.end.merge_entry(floor, value, |_, _, _| {}).entry.is_some();
+            if is_raised {
+                self.raised.entry(post.as_str().to_owned()).or_default().push(value.length());
+            }
+        }
         let states: &[&State] = match (floor.post(), moment) {
-            (None, _) | (_, Moment::After) => &[&self.now],
-            (_, Moment::During) => &[&self.end, &self.now],
+            (None, _) | (_, Moment::During | Moment::After) => &[&self.now],
             (_, Moment::Before) => &[&self.start, &self.end, &self.now],
         };
         for state in states {
@@ -46,6 +61,42 @@ impl FloorHistory {
         }
     }
 
+    /// Whether the period has changed the floors of any post more than once.
+    pub(super) fn has_post_with_several_changes(&self) -> bool {
+        self.raised.values().any(|lengths| lengths.len() > 1)
+    }
+
+    /// Whether the period has raised a floor of the post to a length between these two entries.
+    pub(super) fn is_raised_between(&self, earlier: &Line<'_>, later: &Line<'_>) -> bool {
+        let Some(lengths) = self.raised.get(&*earlier.post) else { return false };
+        lengths.iter().any(|length| (earlier.version()..later.version()).contains(&length.value()))
+    }
+
+    /// The posts that the period has deleted, reopened and deleted again, each with the floor of the first deletion.
+    pub(super) fn deleted_twice(&self) -> BTreeMap<String, CausalLength> {
+        let deleted_once = scratch_state();
+        let mut posts = BTreeMap::new();
+        for post in &self.deleted {
+            let like = Like::new(post, "like", NO_USER).expect("a backup has only valid ids");
+            let floor = Floor::Post(like.post);
+            let start = self.start.floors_of(like).post;
+            deleted_once.merge_entry(Entry::Floor(floor), start.into(), |_, _, _| {});
+            deleted_once.change_floor(floor, FloorChange::Open, 0);
+            deleted_once.change_floor(floor, FloorChange::Close, 0);
+            let first = deleted_once.floors_of(like).post;
+            let end = self.end.floors_of(like).post;
+            if is_closed(end) && end.has_later_generation_than(first) {
+                posts.insert(post.clone(), first);
+            }
+        }
+        posts
+    }
+
+    /// Treats these posts as if they were cleared or deleted after the period.
+    pub(super) fn leave_alone(&mut self, posts: BTreeSet<String>) {
+        self.left_alone = posts;
+    }
+
     /// Calls `reopen` for each post that is still closed by a deletion of the period.
     ///
     /// From then on, the reopening counts as a part of the period, even if an earlier run has made the reopening. So
@@ -54,7 +105,7 @@ impl FloorHistory {
         &self,
         mut reopen: impl FnMut(&str) -> Result<(), ClientError>,
     ) -> Result<(), ClientError> {
-        for post in &self.deleted {
+        for post in self.deleted.difference(&self.left_alone) {
             let like = Like::new(post, "like", NO_USER).expect("a backup has only valid ids");
             let [start, end, now] =
                 [&self.start, &self.end, &self.now].map(|state| state.floors_of(like).post);
@@ -77,6 +128,9 @@ impl FloorHistory {
 
     /// Whether the post was cleared or deleted after the period.
     pub(super) fn is_post_cleared_since(&self, line: &Line<'_>) -> bool {
+        if self.left_alone.contains(&*line.post) {
+            return true;
+        }
         let now = Floors { user: CausalLength::UNTOUCHED, ..floors(&self.now, line) };
         now.length() > floors(&self.end, line).length()
     }
@@ -102,6 +156,6 @@ fn floors(state: &State, line: &Line<'_>) -> Floors {
     state.floors_of(like.expect("a backup has only valid ids"))
 }
 
-fn keeps(floors: Floors, line: &Line<'_>) -> bool {
+pub(super) fn keeps(floors: Floors, line: &Line<'_>) -> bool {
     CausalLength::new(line.version()).is_some_and(|length| floors.keeps(length))
 }

@@ -122,10 +122,16 @@ impl<'a> Period<'a> {
         if saved_at <= self.since { Moment::Before } else { Moment::During }
     }
 
+    /// The flags with which a later run has the same period. A time such as `0s` would then mean a later moment.
+    pub(super) fn flags(&self) -> String {
+        format!("--since {:.3} --until {:.3}", self.since, self.until.min(self.end))
+    }
+
     pub(super) fn sentence(&self) -> String {
         let Self { start, end, .. } = self;
+        let flags = self.flags();
         format!(
-            "the period is from {start:.3} to {end:.3}\n\
+            "the period is from {start:.3} to {end:.3}; to repeat this undo, use {flags}\n\
              a backup does not record who made a change, so matching changes by real users in this period are undone too\n\
              a later click is lost too if it changed nothing, such as a like that the mistake had already added"
         )

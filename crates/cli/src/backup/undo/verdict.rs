@@ -5,6 +5,7 @@ use likewise_import::like::Line;
 
 use super::floors::FloorHistory;
 use super::period::{Moment, Period};
+use super::repeats::{Changes, is_after_undo};
 use super::steps::{Label, Step, is_same_like, steps};
 
 /// What becomes of a like that the mistake has changed.
@@ -36,7 +37,7 @@ pub(super) fn of<'a>(
     match command {
         UndoCommand::Deletions(_) => undo_deletion(&steps, floors),
         UndoCommand::Unlikes { post, .. } => {
-            undo_writes(&steps, floors, |line| line.post == *post && !line.liked)
+            undo_writes(&steps, floors, Changes::Once, |line| line.post == *post && !line.liked)
         }
         UndoCommand::Import { .. } => undo_import(lines, &steps, period, floors),
     }
@@ -50,13 +51,20 @@ fn undo_import<'a>(
 ) -> Option<Verdict<'a>> {
     let matches_row =
         |state: &Line<'_>| labelled(lines, Label::Row).any(|row| could_write(row, state, period));
-    let verdict = undo_writes(steps, floors, matches_row)?;
+    let verdict = undo_writes(steps, floors, changes_by_rows(lines), matches_row)?;
     if let Verdict::Remove(present) = verdict
         && let Some(earlier) = unsaved_vote(lines).filter(|vote| !floors.is_void(vote))
     {
         return Some(Verdict::Replace { earlier, present });
     }
     Some(verdict)
+}
+
+/// With `--again`, even a row that differs only by a later time gives a like another version.
+fn changes_by_rows(lines: &[(Label, Line<'_>)]) -> Changes {
+    let mut rows = labelled(lines, Label::Row).map(|row| (row.kind(), row.liked, row.seen, row.at));
+    let first = rows.next();
+    if rows.all(|row| Some(row) == first) { Changes::Once } else { Changes::Several }
 }
 
 /// A vote that the import has replaced before the backup could save that vote. Its only trace is the unlike of a choice that
@@ -93,6 +101,7 @@ fn could_write(row: &Line<'_>, state: &Line<'_>, period: &Period<'_>) -> bool {
 fn undo_writes<'a>(
     steps: &[Step<'a>],
     floors: &FloorHistory,
+    changes: Changes,
     matches_mistake: impl Fn(&Line<'_>) -> bool,
 ) -> Option<Verdict<'a>> {
     let is_mistake = |step: &Step<'_>| step.moment == Moment::During && matches_mistake(step.line);
@@ -111,6 +120,7 @@ fn undo_writes<'a>(
         None if !present.liked => Verdict::AlreadyRight,
         Some(earlier) if is_same_like(earlier, present) => Verdict::AlreadyRight,
         _ if last_mistake + 1 < steps.len() => Verdict::ChangedSince,
+        _ if is_after_undo(steps, is_mistake, changes) => Verdict::ChangedSince,
         None => Verdict::Remove(present),
         Some(earlier) => Verdict::Replace { earlier, present },
     })

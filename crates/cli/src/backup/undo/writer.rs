@@ -7,6 +7,7 @@ use likewise_import::like::{LINE_BYTES_MAX, Line};
 use serde::Serialize;
 use serde_json::json;
 
+use super::period::Period;
 use super::verdict::Verdict;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
@@ -136,16 +137,22 @@ impl<'a> Writer<'a> {
         Ok(())
     }
 
-    /// How far the undo has come, for an error.
-    pub(super) fn progress(&self) -> String {
-        format!("the undo has changed {}", counted(self.totals.changed, "like"))
+    /// How far the undo has come, for an error that advises a second run.
+    pub(super) fn progress(&self, period: &Period<'_>) -> String {
+        let changed = counted(self.totals.changed, "like");
+        format!("the undo has changed {changed}; keep the period with {}", period.flags())
     }
 
     /// Prints the totals, and fails if the node has rejected any line.
-    pub(super) fn report(self) -> Result<(), ClientError> {
+    pub(super) fn report(self, period: &Period<'_>) -> Result<(), ClientError> {
         if let Some(reason) = self.first_rejection {
             let Totals { changed, rejected, .. } = self.totals;
-            return Err(ClientError::PartlyUndone { changed, rejected, reason });
+            return Err(ClientError::PartlyUndone {
+                changed,
+                rejected,
+                reason,
+                period: period.flags(),
+            });
         }
         if self.args.json {
             return print(format!("{}\n", json!(self.totals)));
