@@ -1,14 +1,15 @@
-//! Compares `likewise undo` with a model on two shards, with votes, clears, erasures, clicks during the undo, and kills.
+//! Compares `likewise undo` with a model on two shards, with votes, clears, erasures, clicks during the undo, kills, the
+//! backup of another cluster, a restored cluster, and a second run with a longer period.
 //!
 //! The model knows no versions. It gets every real change, and simply never gets the mistake.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{ControlFlow, Range};
 use std::time::{Duration, UNIX_EPOCH};
 
 use likewise_harness::client::{agent, send};
 use likewise_harness::cluster::{form_with_shards, wait_until_formed};
-use likewise_harness::command::output;
+use likewise_harness::command::run;
 use likewise_harness::node::Node;
 use likewise_harness::random::Random;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
@@ -34,6 +35,9 @@ struct World {
     model: Likes,
     /// The time of the last like, in seconds. It runs backwards, so that an imported row changes the time of a real like.
     clock: u64,
+    /// The likes for which a longer period promises nothing: a user has clicked them since the mistake, or the file has
+    /// several rows for them.
+    ambiguous: BTreeSet<Key>,
 }
 
 fn entry(line: &Value) -> (Key, [String; 2]) {
@@ -43,11 +47,27 @@ fn entry(line: &Value) -> (Key, [String; 2]) {
     ([post, user, group].map(String::from), [kind, at].map(String::from))
 }
 
+fn likes_of(node: &Node) -> Likes {
+    let lines = export(node);
+    let lines = lines.iter().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    lines.filter(|line| line["liked"] == true).map(|line| entry(&line)).collect()
+}
+
 impl World {
+    fn new(site: Site, seed: u64) -> Self {
+        let random = Random::new(seed);
+        Self { site, random, model: Likes::new(), clock: 1 << 30, ambiguous: BTreeSet::new() }
+    }
+
     fn stored(&self) -> Likes {
-        let lines = export(&self.site.node);
-        let lines = lines.iter().map(|line| serde_json::from_str::<Value>(line).unwrap());
-        lines.filter(|line| line["liked"] == true).map(|line| entry(&line)).collect()
+        likes_of(&self.site.node)
+    }
+
+    /// The keys of the likes in which a node differs from the model.
+    fn differences(&self, node: &Node) -> BTreeSet<Key> {
+        let stored = likes_of(node);
+        let keys = stored.keys().chain(self.model.keys());
+        keys.filter(|&key| stored.get(key) != self.model.get(key)).cloned().collect()
     }
 
     fn request(&self, method: &str, path: &str, body: &str) -> Value {
@@ -88,6 +108,7 @@ impl World {
             let errors = answer["errors"].as_array().unwrap();
             for (index, click) in clicks.iter().enumerate() {
                 let (key, like) = entry(click);
+                self.ambiguous.insert(key.clone());
                 if errors.iter().any(|error| error["line"] == index + 1) {
                     shown.remove(&key);
                 } else if click["liked"] == true {
@@ -115,11 +136,9 @@ impl World {
 
     /// Runs the undo, and kills it after this many writes. Users click after the undo has read the state of the cluster.
     fn undo(&mut self, arguments: &[&str], writes_max: usize) -> ControlFlow<()> {
-        let mut requests = 0;
         let mut writes = 0;
         let code = relay::run(&self.site.node.url.clone(), arguments, |request| {
-            requests += 1;
-            if requests == 2 {
+            if request.starts_with(relay::BACKUP) {
                 self.click(4, true);
             }
             writes += usize::from(!request.starts_with("GET"));
@@ -127,6 +146,38 @@ impl World {
         });
         assert_eq!(code, (writes <= writes_max).then_some(0));
         if code.is_none() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    }
+
+    /// Undoes the mistake in a new cluster, into which the backup is restored.
+    fn undo_in_restored_cluster(&self, words: &str, since: &str) {
+        let node = self.site.restored(&[]);
+        let restored = Site { node, target: self.site.target.clone(), ..Site::new() };
+        let ended = restored.undo(words, [since, "0s"], "");
+        assert_eq!(ended.code, Some(0), "{ended:?}");
+        assert_eq!(self.differences(&restored.node), BTreeSet::new());
+    }
+
+    fn undo_with_backup_of(&self, other: &Site, words: &str, since: &str) {
+        let before = export(&self.site.node);
+        let command = format!("undo {words} --backup {} --since {since} --until 0s", other.target);
+        let ended = run(&self.site.node.url, &Vec::from_iter(command.split(' ')));
+        assert!(ended.code == Some(1) && ended.stderr.contains("the cluster lacks"), "{ended:?}");
+        assert!(export(&self.site.node) == before, "the undo has changed a like");
+    }
+
+    /// Runs the undo with a period that ends now. The likes in `repeated` were changed on purpose, and must stay.
+    fn undo_until_now(&self, words: &str, since: &str, repeated: &BTreeSet<Key>) {
+        let before = self.stored();
+        let ended = self.site.undo(words, [since, "0s"], "");
+        assert_eq!(ended.code, Some(0), "{ended:?}");
+        let after = self.stored();
+        // The owner has removed the likes of these two posts since the mistake, so the first undo has left them alone.
+        let is_checked = |key: &&Key| !["p10", "p11"].contains(&key[0].as_str());
+        let checked = Vec::from_iter(repeated.difference(&self.ambiguous).filter(is_checked));
+        assert!(!checked.is_empty(), "no change was repeated");
+        for key in checked {
+            assert_eq!(after.get(key), before.get(key), "{key:?}");
+        }
     }
 
     fn kill_and_restart(&self, other: &mut Node) {
@@ -164,7 +215,10 @@ fn compare(seed: u64, mistake: impl Fn(&mut World) -> String) {
     let mut nodes = form_with_shards(folder.path(), "a,b", &["a1", "b1"]);
     let site = Site { node: nodes.remove(0), ..Site::new() };
     let follower = site.follow(&[]);
-    let mut world = World { site, random: Random::new(seed), model: Likes::new(), clock: 1 << 30 };
+    let mut world = World::new(site, seed);
+    let mut staging = World::new(Site::new(), !seed);
+    let follower_of_staging = staging.site.follow(&[]);
+    staging.site.save(&follower_of_staging, &[]);
     world.click(10, true);
     world.remove("posts/p0/likes?kind=vote:", &["p0", "vote:"]);
     world.remove("posts/p1", &["p1"]);
@@ -175,8 +229,20 @@ fn compare(seed: u64, mistake: impl Fn(&mut World) -> String) {
     let since = world.site.save(&follower, &[]);
     world.click(3, false);
     world.site.save(&follower, &[]);
-    let words = mistake(&mut world);
+    let clock = world.clock;
+    let make_mistake = |world: &mut World| {
+        (world.random, world.clock) = (Random::new(seed + SEEDS.end), clock);
+        mistake(world)
+    };
+    world.ambiguous.clear();
+    let words = make_mistake(&mut world);
     let until = world.site.save(&follower, &[]);
+    let mistaken = world.differences(&world.site.node);
+
+    staging.click(1, true);
+    staging.site.save(&follower_of_staging, &[]);
+    world.undo_with_backup_of(&staging.site, &words, &since);
+    world.undo_in_restored_cluster(&words, &since);
 
     world.click(3, true);
     world.remove("posts/p10/likes", &["p10", "like"]);
@@ -198,6 +264,12 @@ fn compare(seed: u64, mistake: impl Fn(&mut World) -> String) {
             assert_eq!(stored.get(key), world.model.get(key), "{key:?}");
         }
     }
+
+    // The owner now makes the same changes on purpose.
+    world.site.save(&follower, &[]);
+    make_mistake(&mut world);
+    let repeated = &mistaken & &world.differences(&world.site.node);
+    world.undo_until_now(&words, &since, &repeated);
 }
 
 #[test]
@@ -209,9 +281,18 @@ fn the_undo_of_an_import_agrees_with_the_model() {
             for row in rows.iter_mut().step_by(10) {
                 row["liked"] = json!(false);
             }
+            let mut keys = BTreeSet::new();
+            for (key, _) in rows.iter().map(entry) {
+                world.ambiguous.extend(keys.replace(key));
+            }
             let file = format!("{}.ndjson", world.site.target);
+            // A plain import would skip the likes that the undo has removed.
+            let is_second_import = std::fs::exists(&file).unwrap();
+            let flags = if is_second_import { &["--again"] } else { flags };
             std::fs::write(&file, ndjson(&rows)).unwrap();
-            output(&world.site.node.url, &[&["import", &file], flags].concat());
+            // In the second import, the node rejects the rows of a deleted post and of an erased user.
+            let ended = run(&world.site.node.url, &[&["import", &file], flags].concat());
+            assert!(ended.code == Some(0) || is_second_import, "{ended:?}");
             format!("import {file}")
         });
     }
