@@ -21,6 +21,9 @@ const FIRST_BYTES: usize = 16 << 10;
 
 const BYTES_MIN: usize = 4 << 10;
 
+/// The window grows to at most this many times the bytes that the peers have confirmed at once.
+const GROWTH_MAX: usize = 2;
+
 /// How long a measured speed counts.
 const MEMORY_TIME: Duration = Duration::from_secs(10);
 
@@ -60,6 +63,8 @@ impl Window {
             if was_alone || before.bytes == BYTES_MIN { took } else { before.fastest.min(took) };
         let target = (2 * fastest).clamp(TARGET, TARGET_MAX);
         let fitting = (bytes as f64 * target.div_duration_f64(took)) as usize;
+        // A line may let a short burst pass at a higher speed than it can keep up.
+        let fitting = fitting.min(GROWTH_MAX * bytes);
         // Few bytes that were confirmed in time don't show that more would have been late.
         let bytes =
             if took <= target { before.bytes.max(fitting) } else { before.bytes.min(fitting) };
@@ -122,6 +127,15 @@ mod tests {
             window.confirmed(bytes, sent_at, now, true);
         }
         assert!(window.bytes(now) >= open);
+    }
+
+    #[test]
+    fn one_fast_burst_does_not_open_the_window_wide() {
+        let mut window = Window::default();
+        let sent_at = Instant::now();
+        let now = sent_at + Duration::from_millis(1);
+        window.confirmed(FIRST_BYTES, sent_at, now, true);
+        assert_eq!(window.bytes(now), 2 * FIRST_BYTES);
     }
 
     #[test]
