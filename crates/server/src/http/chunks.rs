@@ -7,7 +7,9 @@
 
 use std::collections::VecDeque;
 
+use axum::body::Body;
 use futures_util::FutureExt;
+use hyper::body::Body as _;
 use likewise_replica::limits::WRITES_MAX;
 use likewise_replica::request::write::Outcome;
 use parking_lot::Mutex;
@@ -16,7 +18,8 @@ use tokio::time::{Instant, sleep_until};
 use crate::api::Api;
 use crate::bulk_limits::{BulkLimits, Rests};
 use crate::http::limits::{
-    CHUNK_BYTES_MAX, CHUNK_WRITES_BESIDE_CLICKS, CHUNKS_IN_FLIGHT, WRITES_WITHOUT_REST,
+    BODY_BYTES_WITHOUT_REST, CHUNK_BYTES_MAX, CHUNK_WRITES_BESIDE_CLICKS, CHUNKS_IN_FLIGHT,
+    WRITES_WITHOUT_REST,
 };
 use crate::http::response::error::ApiError;
 use crate::http::writes::PendingOutcome;
@@ -43,6 +46,7 @@ pub(crate) struct Chunks<'a, T> {
     in_flight: VecDeque<Chunk<T>>,
     /// The writes of all chunks so far.
     writes: usize,
+    writes_without_rest: usize,
 }
 
 struct Chunk<T> {
@@ -55,9 +59,16 @@ struct Chunk<T> {
 }
 
 impl<'a, T> Chunks<'a, T> {
-    pub(crate) fn new(api: &'a Api) -> Self {
+    pub(crate) fn new(api: &'a Api, body: &Body) -> Self {
         let shared = (api.node.copy_status().wanted > 1).then_some(&api.bulk_limits);
-        Self { api, shared, own_rests: Rests::default(), in_flight: VecDeque::new(), writes: 0 }
+        Self {
+            api,
+            shared,
+            own_rests: Rests::default(),
+            in_flight: VecDeque::new(),
+            writes: 0,
+            writes_without_rest: writes_without_rest(body),
+        }
     }
 
     /// The size at which the next chunk is full.
@@ -103,7 +114,7 @@ impl<'a, T> Chunks<'a, T> {
     /// Rests before a chunk if users are clicking.
     async fn give_way(&mut self, size: ChunkSize) {
         self.writes += size.writes;
-        if self.writes <= WRITES_WITHOUT_REST || !self.api.node.has_clicks() {
+        if self.writes <= self.writes_without_rest || !self.api.node.has_clicks() {
             return;
         }
         let work = self.api.node.time_to_merge(size.writes);
@@ -157,5 +168,26 @@ impl<'a, T> Chunks<'a, T> {
 
     fn window_bytes(&self) -> usize {
         self.shared.map_or(usize::MAX, |shared| shared.lock().window.bytes(Instant::now()))
+    }
+}
+
+/// How many writes of a request don't give way to clicks. An import gets none, or each of its requests would begin with a
+/// burst that holds up the clicks at all nodes.
+fn writes_without_rest(body: &Body) -> usize {
+    if body.size_hint().lower() > BODY_BYTES_WITHOUT_REST { 0 } else { WRITES_WITHOUT_REST }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_batch_of_clicks_does_not_rest_and_a_request_of_an_import_rests_from_its_start() {
+        let body_of = |lines: usize| {
+            let line = format!("{{\"post\":\"{:070}\",\"user\":\"{:032}\"}}\n", 1, 2);
+            Body::from(line.repeat(lines))
+        };
+        assert_eq!(writes_without_rest(&body_of(WRITES_WITHOUT_REST)), WRITES_WITHOUT_REST);
+        assert_eq!(writes_without_rest(&body_of(5_000)), 0);
     }
 }

@@ -55,6 +55,9 @@ pub(crate) const CHUNK_WRITES_BESIDE_CLICKS: usize = 256;
 /// The first writes of a bulk request don't give way to clicks. Back ends send the clicks of their users in such batches.
 pub(crate) const WRITES_WITHOUT_REST: usize = 1_000;
 
+/// A bulk request that announces a longer body gives way to clicks from its first write on.
+pub(crate) const BODY_BYTES_WITHOUT_REST: u64 = 256 << 10;
+
 /// Full chunks of one bulk request that are being persisted. Small chunks may have as many bytes together. The server reads
 /// on when the oldest is durable.
 pub(crate) const CHUNKS_IN_FLIGHT: usize = 2;

@@ -80,7 +80,7 @@ pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
     let lease =
         |visitor| api.budgets.lease(Resource::Bytes, Some(visitor), visitor::bytes_of(body));
     let _lease = visitor.map(lease).transpose()?;
-    let mut bulk = Bulk::new(api, requester, visitor, anew);
+    let mut bulk = Bulk::new(api, requester, visitor, anew, body);
     let read = bulk.read(body).await;
     // Always wait for the chunks in flight, so that the response counts them.
     let persisted = bulk.wait_for_all().await;
@@ -121,8 +121,9 @@ impl<'a> Bulk<'a> {
         requester: &'a Requester,
         visitor: Option<&'a Visitor>,
         anew: Option<Anew>,
+        body: &Body,
     ) -> Self {
-        let in_flight = Chunks::new(api);
+        let in_flight = Chunks::new(api, body);
         Self {
             api,
             requester,

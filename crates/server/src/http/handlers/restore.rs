@@ -57,7 +57,7 @@ pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
     let _permit = api.bulk_permit(body)?;
     let mut restore = Restore {
         api,
-        in_flight: Chunks::new(api),
+        in_flight: Chunks::new(api, body),
         is_after_user_floor: false,
         answer: RestoredAnswer::default(),
     };
