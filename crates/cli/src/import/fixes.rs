@@ -1,7 +1,7 @@
 //! Turns the differences of `likewise import --verify --json` into lines that remove them.
 //!
 //! Like a plain import, the fixes give no like to a post or a user that was cleared or reopened, unless the user passes
-//! `--anew`. A fix that removes a like needs no flag.
+//! `--anew`. A fix that only removes a like needs no flag.
 
 use std::borrow::Cow;
 
@@ -17,12 +17,14 @@ use crate::output::print_and_go_on;
 /// The fixes that wait for their floors. When there are so many, they are printed.
 const BATCH_FIXES: usize = 10_000;
 
+/// An unlike, a like, or both if a vote is switched. The versions count from the floors, as those of an export do.
+type Fix = Vec<Line<'static>>;
+
 /// Collects fixes, and prints them in batches. Call [`Self::finish`] after the last one.
 pub(super) struct Fixes<'a> {
     clears: Clears<'a>,
     is_anew: bool,
-    /// The versions of these lines count from their floors, as those of an export do.
-    waiting: Vec<Line<'static>>,
+    waiting: Vec<Fix>,
     /// The likes that got no fix, because a clear or an earlier deletion covers them.
     cleared: u64,
     /// The likes that got no fix, because their post or their user is still deleted.
@@ -34,20 +36,26 @@ impl<'a> Fixes<'a> {
         Self { clears: Clears::new(client), is_anew, waiting: Vec::new(), cleared: 0, deleted: 0 }
     }
 
-    /// Adds the fix that removes a like of the export.
-    pub(super) fn remove(&mut self, exported: &Line<'_>) -> Result<(), ClientError> {
-        let seen = Some(exported.version());
-        self.push(Line { liked: false, seen, at: None, ..owned(exported) })
-    }
-
-    /// Adds the fix that gives a like of the file. `exported` is the export's line for that post, user and group.
-    pub(super) fn give(
+    /// Adds the fix for one post, user and group. `removed` is a like of the export that must go, and `wanted` is a like of
+    /// the file that must come. `exported` is the export's line, even if that is an unlike.
+    pub(super) fn add(
         &mut self,
-        like: &Line<'_>,
+        removed: Option<&Line<'_>>,
+        wanted: Option<&Line<'_>>,
         exported: Option<&Line<'_>>,
     ) -> Result<(), ClientError> {
-        let seen = exported.map_or(0, Line::version).next_multiple_of(2);
-        self.push(Line { seen: Some(seen), ..owned(like) })
+        let version = exported.map_or(0, Line::version);
+        let mut lines = Vec::new();
+        if let Some(removed) = removed {
+            lines.push(Line { liked: false, seen: Some(version), at: None, ..owned(removed) });
+        }
+        if let Some(wanted) = wanted {
+            lines.push(Line { seen: Some(version.next_multiple_of(2)), ..owned(wanted) });
+        }
+        if !lines.is_empty() {
+            self.waiting.push(lines);
+        }
+        if self.waiting.len() >= BATCH_FIXES { self.flush() } else { Ok(()) }
     }
 
     /// Prints the last fixes. Returns the remarks for standard error.
@@ -71,18 +79,13 @@ impl<'a> Fixes<'a> {
         Ok(remarks + &self.clears.warning().unwrap_or_default())
     }
 
-    fn push(&mut self, fix: Line<'static>) -> Result<(), ClientError> {
-        self.waiting.push(fix);
-        if self.waiting.len() >= BATCH_FIXES { self.flush() } else { Ok(()) }
-    }
-
     fn flush(&mut self) -> Result<(), ClientError> {
         if self.waiting.is_empty() {
             return Ok(());
         }
         let fixes = std::mem::take(&mut self.waiting);
         let batch: Vec<_> =
-            fixes.iter().map(|like| Wanted { like, is_removal: !like.liked }).collect();
+            fixes.iter().map(|fix| Wanted { like: &fix[0], is_removal: !fix[0].liked }).collect();
         let floors = self.clears.floors_of(&batch)?;
         let mut lines = Vec::new();
         for (fix, floors) in fixes.into_iter().zip(floors) {
@@ -91,16 +94,20 @@ impl<'a> Fixes<'a> {
         print_and_go_on(lines)
     }
 
-    /// Writes a fix with the version that the node has, or counts the fix as left out.
-    fn write(&mut self, fix: Line<'_>, floors: Floors, lines: &mut Vec<u8>) {
+    /// Writes a fix with the versions that the node has, or counts the fix as left out. Half of a switch would leave the
+    /// user without a vote, so a fix is left out as a whole.
+    fn write(&mut self, fix: Fix, floors: Floors, lines: &mut Vec<u8>) {
         let floor = floors.length().value();
-        if fix.liked && floors.deleted().is_some() {
+        let gives_like = fix.iter().any(|line| line.liked);
+        if gives_like && floors.deleted().is_some() {
             self.deleted += 1;
-        } else if fix.liked && floor > 0 && !self.is_anew {
+        } else if gives_like && floor > 0 && !self.is_anew {
             self.cleared += 1;
         } else {
-            let seen = fix.seen.map(|seen| seen.saturating_add(floor));
-            Line { seen, ..fix }.write(lines);
+            for line in fix {
+                let seen = line.seen.map(|seen| seen.saturating_add(floor));
+                Line { seen, ..line }.write(lines);
+            }
         }
     }
 }

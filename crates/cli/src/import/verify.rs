@@ -194,16 +194,9 @@ impl Difference<'_> {
         text
     }
 
-    /// Adds the fixes. If the file is incomplete, a like of the cluster may be in a rejected row, and so must stay.
+    /// Adds the fix. If the file is incomplete, a like of the cluster may be in a rejected row, and so must stay.
     fn fix(&self, fixes: &mut Fixes<'_>, is_file_incomplete: bool) -> Result<(), ClientError> {
-        if let Some(found) = self.found()
-            && !is_file_incomplete
-        {
-            fixes.remove(found)?;
-        }
-        if let Some(wanted) = self.wanted {
-            fixes.give(wanted, self.exported)?;
-        }
-        Ok(())
+        let removed = if is_file_incomplete { None } else { self.found() };
+        fixes.add(removed, self.wanted, self.exported)
     }
 }

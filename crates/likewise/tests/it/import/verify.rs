@@ -167,7 +167,10 @@ fn only_the_fixes_with_anew_bring_back_cleared_likes() {
             site.prepare(removals);
             site.prepare(clicks);
             let checked = site.fix(permission, "--verify", &table);
-            assert_eq!(site.likes(), allowed, "{removals}, {permission}");
+            // Ann's vote can't be switched to the cleared one, so she keeps the vote that she has.
+            let mut kept = [allowed, &["p,ann,vote:up"]].concat();
+            kept.sort_unstable();
+            assert_eq!(site.likes(), kept, "{removals}, {permission}");
             let count = format!("\n{} likes of the file got no fix", rows.len() - allowed.len());
             assert!(checked.stderr.contains(&count), "{removals}: {checked:?}");
             assert!(checked.code == Some(1) && checked.stderr.contains("--verify --anew"));
