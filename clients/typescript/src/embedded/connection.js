@@ -213,7 +213,8 @@ export class Connection {
     const token = await resolveToken(this.#token, signal);
     if (token) headers.set("Authorization", `Bearer ${token}`);
     // A node accepts a POST from any origin only with such a type, because a browser then sends a preflight first.
-    if (body !== undefined || method.toUpperCase() === "POST") headers.set("Content-Type", "application/json");
+    const lacksType = method.toUpperCase() === "POST" && !headers.has("Content-Type");
+    if (body !== undefined || lacksType) headers.set("Content-Type", "application/json");
     const node = request.node ?? this.rotation.inUse;
     // The `URL` of React Native refuses many hosts in a base that is a string.
     const base = new URL(this.#urls[node] ?? "");
