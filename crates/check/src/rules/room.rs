@@ -34,7 +34,7 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
         let safe_limit = limit.saturating_mul(SYSTEM_MEMORY_PERCENT) / 100;
         let texts = Texts {
             problem: &format!(
-                "The system allows NODES only {limit} MiB of memory, which is less than --memory-max."
+                "The system allows NODES only {limit} MiB of memory, which is less than --memory-max or its default."
             ),
             harm: "The system can end such a node, instead of the node refusing new likes.",
             remedy: &format!(

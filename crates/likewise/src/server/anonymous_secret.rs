@@ -17,7 +17,7 @@ use likewise_node::cluster::secret::Secret;
 use crate::config::Config;
 use crate::server::error::StartError;
 
-const NAME: &str = "anonymous.key";
+pub(super) const NAME: &str = "anonymous.key";
 
 /// Gives `access` its secret, if it needs one. The node must hold the lock of the data folder.
 pub(super) fn provide(

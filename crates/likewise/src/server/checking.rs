@@ -45,7 +45,7 @@ impl Checker {
         cluster: Cluster,
     ) -> Self {
         let short_lived_folder = config.data.as_deref().and_then(hosting::short_lived_folder);
-        let surroundings = Surroundings::measure(&config, cluster.node());
+        let surroundings = Surroundings::default().measure_again(&config, cluster.node());
         let checker = Self {
             config,
             api,
@@ -77,19 +77,19 @@ impl Checker {
     pub(super) async fn run(mut self) {
         let config = Arc::new(self.config.clone());
         let node = self.cluster.node().clone();
-        let measure = || {
+        let measure = |last: Surroundings| {
             let config = config.clone();
             let node = node.clone();
-            spawn_blocking(move || Surroundings::measure(&config, &node))
+            spawn_blocking(move || last.measure_again(&config, &node))
         };
-        let mut measuring = measure();
+        let mut measuring = measure(self.surroundings.clone());
         loop {
             // A script may check the cluster as soon as this node is ready, so peers hear of that at once.
             let _ = timeout(INTERVAL, self.cluster.node().readiness_changed()).await;
             // A disk that hangs must not keep the peers from hearing of it, so the last measurement then stays in use.
             if measuring.is_finished() {
                 self.surroundings = measuring.await.unwrap_or_default();
-                measuring = measure();
+                measuring = measure(self.surroundings.clone());
             }
             self.publish();
             for finding in self.new_findings() {

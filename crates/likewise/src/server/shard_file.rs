@@ -19,7 +19,7 @@ use likewise_state::state::State;
 use likewise_state::state::erasure::USER_FLOORS_SLOT;
 use serde::{Deserialize, Serialize};
 
-const NAME: &str = "shards";
+pub(super) const NAME: &str = "shards";
 
 /// The version that this release writes. It reads all up to this one.
 const VERSION: i64 = 2;

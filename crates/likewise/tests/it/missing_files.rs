@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use likewise_harness::binary;
 use likewise_harness::command::{output, run};
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
@@ -162,4 +163,35 @@ fn the_watch_follows_the_journal_into_a_new_segment_and_the_peers_hear_of_its_lo
     let backup = folder.path().join("rescue.backup");
     fs::write(&backup, rescue.into_body().read_to_vec().unwrap()).unwrap();
     output(&peer.url, &["restore", "--check", backup.to_str().unwrap()]);
+}
+
+#[test]
+fn the_secret_for_visitors_and_the_files_of_a_shard_are_missed_too() {
+    let folder = tempfile::tempdir().unwrap();
+    let tokens = folder.path().join("tokens").display().to_string();
+    let token = binary::run(&["token", "admin", "--name", "admin", "--add-to", &tokens]).stdout;
+    let token_file = folder.path().join("token").display().to_string();
+    fs::write(&token_file, token).unwrap();
+    let with_visitors = ["--tokens-file", &tokens, "--anonymous"];
+    let with_shards =
+        ["--tokens-file", &tokens, "--shards=a,b", "--shard=a", "--cluster=127.0.0.1:0"];
+    for (name, flags) in [("anonymous.key", &with_visitors[..]), ("shards", &with_shards)] {
+        let data = folder.path().join(name);
+        let node = Node::start(&data, flags);
+        let wait_until_missed = |expected: bool| {
+            wait_until("the check has noticed the change", TIMEOUT, || {
+                let report = run(&node.url, &["check", "--json", "--token-file", &token_file]);
+                let is_missed = report.stdout.contains(&format!("its file {name} was deleted"));
+                check(is_missed == expected, || format!("{report:?}"))
+            });
+        };
+        let file = data.join(name);
+        let content = fs::read(&file).unwrap();
+        fs::write(&file, "").unwrap();
+        wait_until_missed(true);
+        fs::write(&file, content).unwrap();
+        wait_until_missed(false);
+        fs::remove_file(&file).unwrap();
+        wait_until_missed(true);
+    }
 }
