@@ -9,7 +9,7 @@ use likewise_state::entry::Entry;
 use likewise_state::value::Value;
 use serde::{Deserialize, Serialize};
 
-use super::points::Points;
+use super::points::{check_gaps, warn_of_marks};
 use crate::backup::catalog::Catalog;
 use crate::backup::members::Members;
 use crate::backup::selection::read;
@@ -69,21 +69,23 @@ impl<'a> Period<'a> {
             ));
         }
         let all = cluster.series.iter().map(|(_, series)| series);
-        let latest_before = first.point(since).expect("the chosen series has a restore point");
-        let points = Points::read(cluster, latest_before, until)?;
-        let start = points.first();
-        let saved_end = points.after(until);
+        let start = first.point(since).expect("the chosen series has a restore point");
+        let all_points = all.clone().flat_map(Series::points);
+        let saved_end = all_points.clone().filter(|&point| point >= until).min();
         let ends_now = saved_end.is_none() && !is_foreign;
         let last_piece = all.clone().map(Series::end).fold(start, Ord::max);
         let end = if ends_now { now } else { saved_end.unwrap_or(last_piece) };
-        points.check(end, since, until)?;
+        let mut points: Vec<_> = all_points.filter(|point| (start..end).contains(point)).collect();
+        points.push(end);
+        points.sort_unstable();
+        check_gaps(&points, since, until)?;
 
-        let mut series: Vec<_> =
-            all.filter(|one| one.point(end) >= Some(latest_before)).cloned().collect();
+        let mut series: Vec<_> = all.filter(|one| one.point(end) >= Some(start)).cloned().collect();
         for one in &mut series {
             one.check(end)?;
             one.pieces.retain(|piece| piece.time <= end);
         }
+        warn_of_marks(&series, start)?;
         Ok(Self { series, since, until, start, end, ends_now, is_foreign })
     }
 
