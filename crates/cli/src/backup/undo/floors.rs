@@ -24,7 +24,7 @@ pub(super) struct FloorHistory {
     deleted: BTreeSet<String>,
     /// For each post, the lengths to which the period has raised its floors.
     raised: BTreeMap<String, Vec<CausalLength>>,
-    /// The posts whose last clear or deletion of the period is no part of the mistake.
+    /// The posts whose last clear or deletion of the period may have come after an undo.
     left_alone: BTreeSet<String>,
 }
 
@@ -72,29 +72,13 @@ impl FloorHistory {
         lengths.iter().any(|length| (earlier.version()..later.version()).contains(&length.value()))
     }
 
-    /// The posts that the period has deleted, reopened and deleted again, each with the floor of the first deletion.
-    pub(super) fn deleted_twice(&self) -> BTreeMap<String, CausalLength> {
-        let deleted_once = scratch_state();
-        let mut posts = BTreeMap::new();
-        for post in &self.deleted {
-            let like = Like::new(post, "like", NO_USER).expect("a backup has only valid ids");
-            let floor = Floor::Post(like.post);
-            let start = self.start.floors_of(like).post;
-            deleted_once.merge_entry(Entry::Floor(floor), start.into(), |_, _, _| {});
-            deleted_once.change_floor(floor, FloorChange::Open, 0);
-            deleted_once.change_floor(floor, FloorChange::Close, 0);
-            let first = deleted_once.floors_of(like).post;
-            let end = self.end.floors_of(like).post;
-            if is_closed(end) && end.has_later_generation_than(first) {
-                posts.insert(post.clone(), first);
-            }
-        }
-        posts
-    }
-
-    /// Treats these posts as if they were cleared or deleted after the period.
+    /// Keeps these posts as they are.
     pub(super) fn leave_alone(&mut self, posts: BTreeSet<String>) {
         self.left_alone = posts;
+    }
+
+    pub(super) fn is_left_alone(&self, line: &Line<'_>) -> bool {
+        self.left_alone.contains(&*line.post)
     }
 
     /// Calls `reopen` for each post that is still closed by a deletion of the period.
@@ -128,9 +112,6 @@ impl FloorHistory {
 
     /// Whether the post was cleared or deleted after the period.
     pub(super) fn is_post_cleared_since(&self, line: &Line<'_>) -> bool {
-        if self.left_alone.contains(&*line.post) {
-            return true;
-        }
         let now = Floors { user: CausalLength::UNTOUCHED, ..floors(&self.now, line) };
         now.length() > floors(&self.end, line).length()
     }
@@ -156,6 +137,6 @@ fn floors(state: &State, line: &Line<'_>) -> Floors {
     state.floors_of(like.expect("a backup has only valid ids"))
 }
 
-pub(super) fn keeps(floors: Floors, line: &Line<'_>) -> bool {
+fn keeps(floors: Floors, line: &Line<'_>) -> bool {
     CausalLength::new(line.version()).is_some_and(|length| floors.keeps(length))
 }

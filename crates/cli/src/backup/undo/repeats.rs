@@ -2,16 +2,16 @@
 //!
 //! A second run with `--until 0s` has a longer period, which contains the writes of the first run and all later changes. An
 //! undo keeps no record, so only its traces tell: a like that it has removed has a higher version when it returns, and a
-//! like that it has brought back has its old time, which no click has. In doubt, the like stays as it is.
+//! like that it has brought back has its old time, which no click has. A mistake that was mended in another way and
+//! then repeated leaves the same traces. So such a like stays as it is, and the report counts it on its own.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use likewise_api::wording::{counted, sanitized};
 use likewise_import::like::Line;
-use likewise_state::floor::Floors;
 use serde_json::json;
 
-use super::floors::{FloorHistory, keeps};
+use super::floors::FloorHistory;
 use super::period::Moment;
 use super::steps::{Label, Step, steps};
 use crate::error::ClientError;
@@ -26,7 +26,7 @@ pub(super) enum Changes {
     Several,
 }
 
-/// Whether the last of these steps only looks like the mistake, because the mistake was undone before that step.
+/// Whether the last of these steps comes after a trace of an undo.
 pub(super) fn is_after_undo(
     steps: &[Step<'_>],
     is_mistake: impl Fn(&Step<'_>) -> bool,
@@ -36,29 +36,21 @@ pub(super) fn is_after_undo(
     if brought_back(earlier).iter().any(|(_, copy)| !is_mistake(copy)) {
         return true;
     }
-    if changes == Changes::Several {
+    if changes == Changes::Several || !last.line.liked {
         return false;
     }
     let is_earlier_mistake =
         |step: &Step<'_>| is_mistake(step) && step.line.version() < last.line.version();
-    if last.line.liked {
-        return earlier.iter().any(is_earlier_mistake);
-    }
-    // A like between two unlikes was a real click, or `brought_back` would have found it. Only if the backup has missed
-    // that like can it be the write of an undo.
-    earlier.last().is_some_and(is_earlier_mistake)
+    earlier.iter().any(is_earlier_mistake)
 }
 
-/// The posts that were cleared or deleted again after an undo, within the period.
+/// The posts that were cleared or deleted again within the period, after their likes had been brought back.
 pub(super) fn posts_removed_again(
     likes: &mut Parts<Label>,
     floors: &FloorHistory,
 ) -> Result<BTreeSet<String>, ClientError> {
-    // The backup may have missed the writes of the undo, and a post without likes gets none. So a second deletion stays,
-    // unless it has removed new likes, which show that the post was in use again.
-    let mut deleted_twice = floors.deleted_twice();
     let mut posts = BTreeSet::new();
-    if deleted_twice.is_empty() && !floors.has_post_with_several_changes() {
+    if !floors.has_post_with_several_changes() {
         return Ok(posts);
     }
     likes.for_each_like(|lines| {
@@ -70,17 +62,8 @@ pub(super) fn posts_removed_again(
                 posts.insert(copy.line.post.to_string());
             }
         }
-        for Step { line, .. } in &steps {
-            if let Some(&first_deletion) = deleted_twice.get(&*line.post)
-                && keeps(Floors { post: first_deletion, ..Floors::default() }, line)
-                && floors.is_removed_in_period(line)
-            {
-                deleted_twice.remove(&*line.post);
-            }
-        }
         Ok(())
     })?;
-    posts.extend(deleted_twice.into_keys());
     Ok(posts)
 }
 
@@ -88,8 +71,8 @@ pub(super) fn posts_removed_again(
 pub(super) fn warn_of(posts: &BTreeSet<String>) {
     let Some(example) = posts.first() else { return };
     note(&sanitized(&format!(
-        "warning: leaving {} alone, such as {}: the period has a further clear or deletion after the post was brought \
-         back; if that was a mistake too, use `likewise restore --anew --post`",
+        "warning: leaving {} alone, such as {}: the period has a further clear or deletion after the likes were \
+         brought back",
         counted(posts.len() as u64, "post"),
         json!(example)
     )));

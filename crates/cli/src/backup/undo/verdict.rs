@@ -22,6 +22,8 @@ pub(super) enum Verdict<'a> {
     AlreadyRight,
     /// A later click, clear or deletion has changed the like.
     ChangedSince,
+    /// The change looks like the mistake, but an earlier undo seems to have mended this like before that change.
+    Repeated(&'a Line<'a>),
     /// The user was erased or cleared.
     UserRemoved,
 }
@@ -120,7 +122,7 @@ fn undo_writes<'a>(
         None if !present.liked => Verdict::AlreadyRight,
         Some(earlier) if is_same_like(earlier, present) => Verdict::AlreadyRight,
         _ if last_mistake + 1 < steps.len() => Verdict::ChangedSince,
-        _ if is_after_undo(steps, is_mistake, changes) => Verdict::ChangedSince,
+        _ if is_after_undo(steps, is_mistake, changes) => Verdict::Repeated(present),
         None => Verdict::Remove(present),
         Some(earlier) => Verdict::Replace { earlier, present },
     })
@@ -135,6 +137,7 @@ fn undo_deletion<'a>(steps: &[Step<'a>], floors: &FloorHistory) -> Option<Verdic
     }
     Some(match steps[last_removed + 1..].last() {
         _ if floors.is_removed_with_user(earlier) => Verdict::UserRemoved,
+        _ if floors.is_left_alone(earlier) => Verdict::Repeated(earlier),
         _ if floors.is_post_cleared_since(earlier) => Verdict::ChangedSince,
         Some(present) if is_same_like(earlier, present.line) => Verdict::AlreadyRight,
         Some(_) => Verdict::ChangedSince,

@@ -43,6 +43,7 @@ struct Totals {
     /// The likes that got no write.
     already_right: u64,
     changed_since: u64,
+    repeated: u64,
     user_removed: u64,
 }
 
@@ -77,11 +78,20 @@ impl<'a> Writer<'a> {
             Verdict::GiveAnew(like) => self.push(like)?,
             Verdict::AlreadyRight => self.totals.already_right += 1,
             Verdict::ChangedSince => self.totals.changed_since += 1,
+            Verdict::Repeated(like) => self.leave_repeated(like)?,
             Verdict::UserRemoved => self.totals.user_removed += 1,
         }
         self.waited = self.waited.map(|verdicts| verdicts + 1);
         let is_full = self.lines.len() + LINE_BYTES_MAX > REQUEST_BYTES_MAX;
         if is_full || self.waited >= Some(WAIT_VERDICTS_MAX) { self.flush() } else { Ok(()) }
+    }
+
+    fn leave_repeated(&mut self, like: &Line<'_>) -> Result<(), ClientError> {
+        self.totals.repeated += 1;
+        if self.args.dry_run {
+            self.list(&format!("leave alone: {}", like.describe()))?;
+        }
+        Ok(())
     }
 
     fn replace(&mut self, earlier: &Line<'_>, present: &Line<'_>) -> Result<(), ClientError> {
@@ -145,6 +155,14 @@ impl<'a> Writer<'a> {
 
     /// Prints the totals, and fails if the node has rejected any line.
     pub(super) fn report(self, period: &Period<'_>) -> Result<(), ClientError> {
+        if self.totals.repeated > 0 {
+            note(&format!(
+                "warning: for {}, the mistake seems to have been undone already, and the same change was then made \
+                 again; if that change was a mistake too, run this command again with a later --since, just before \
+                 that change",
+                counted(self.totals.repeated, "like")
+            ));
+        }
         if let Some(reason) = self.first_rejection {
             let Totals { changed, rejected, .. } = self.totals;
             return Err(ClientError::PartlyUndone {
@@ -192,6 +210,7 @@ impl Totals {
                 "like",
                 " alone: changed by a later click, clear or deletion",
             ),
+            (leave, self.repeated, "like", " alone: changed again after what looks like an undo"),
             (leave, self.user_removed, "like", " alone: the user was erased or cleared"),
         ] {
             if count > 0 {

@@ -29,40 +29,70 @@ fn a_second_undo_of_an_import_keeps_the_right_file_and_later_clicks() {
         let before = export(&site.node);
         for words in ["import - --dry-run", "import -"] {
             let ended = site.undo(words, [&since, "0s"], wrong);
-            assert!(ended.stdout.contains("4 likes alone: changed by a later"), "{ended:?}");
+            assert!(ended.stdout.contains("4 likes alone: changed again"), "{ended:?}");
+            assert!(ended.stderr.contains("a later --since"), "{ended:?}");
         }
         assert_eq!(export(&site.node), before);
     }
 }
 
 #[test]
-fn a_second_undo_keeps_later_unlikes_and_deletions() {
-    for saves_undo in SAVES_UNDO {
-        let site = Site::new();
-        let since = site.save(&site.follow(&[]), &["like p ann", "like gone ann"]);
-        site.save(&site.follow(&[]), &["unlike p ann", "delete gone", "delete empty"]);
-        let undo_both = || {
-            assert_eq!(site.undo("unlikes p", [&since, "0s"], "").code, Some(0));
-            site.undo("deletions", [&since, "0s"], "")
-        };
-        undo_both();
-        assert_eq!(
-            [users(&site.node, "p", "like"), users(&site.node, "gone", "like")],
-            [["ann"]; 2]
-        );
-        if saves_undo {
-            site.save(&site.follow(&[]), &[]);
+fn changes_after_an_undo_stay_and_are_reported_and_a_later_since_undoes_them() {
+    let site = Site::new();
+    let follower = site.follow(&[]);
+    let since = site.save(&follower, &["like p ann", "like gone ann"]);
+    let file = format!("{}.csv", site.target);
+    std::fs::write(&file, "post,user\nq,ann\n").unwrap();
+    let mistakes = ["unlike p ann", "delete gone", &format!("import {file} --again")];
+    let undos = ["unlikes p", "deletions", &format!("import {file}")];
+    let undo_all = |since: &str| {
+        for words in undos {
+            let ended = site.undo(words, [since, "0s"], "");
+            assert!(ended.code == Some(0) && !ended.stderr.contains("warning"), "{ended:?}");
         }
-        site.write(&["unlike p ann", "delete gone", "delete empty"]);
+        let likers = ["p", "gone", "q"].map(|post| users(&site.node, post, "like").join(" "));
+        assert_eq!(likers, ["ann", "ann", ""]);
+    };
+    site.save(&follower, &mistakes);
+    undo_all(&since);
+    let later = site.save(&follower, &[]);
+    site.save(&follower, &mistakes);
 
-        let before = export(&site.node);
-        let ended = undo_both();
-        assert!(ended.stderr.contains("leaving 2 posts alone"), "{ended:?}");
-        assert_eq!(export(&site.node), before);
-        for post in ["gone", "empty"] {
-            assert!(run(&site.node.url, &["like", post, "dan"]).stderr.contains("status 410"));
-        }
+    let before = export(&site.node);
+    for words in undos {
+        let ended = site.undo(words, [&since, "0s"], "");
+        assert_eq!(
+            ended.stdout,
+            "left 1 like alone: changed again after what looks like an undo\n"
+        );
+        let listed = site.undo(&format!("{words} --dry-run"), [&since, "0s"], "");
+        assert!(listed.stdout.starts_with("leave alone: "), "{listed:?}");
+        let json = site.undo(&format!("{words} --json"), [&since, "0s"], "");
+        assert!(json.stdout.contains("\"repeated\":1"), "{json:?}");
+        assert!(json.stderr.contains("a later --since"), "{json:?}");
     }
+    assert_eq!(export(&site.node), before);
+    assert!(run(&site.node.url, &["like", "gone", "dan"]).stderr.contains("status 410"));
+    undo_all(&later);
+}
+
+#[test]
+fn a_script_that_repeats_an_unlike_or_a_deletion_is_undone() {
+    let site = Site::new();
+    let since = site.save(&site.follow(&[]), &["like p ann", "like gone ann"]);
+    let mistakes = ["unlike p ann", "delete gone", "delete empty"];
+    site.save(&site.follow(&[]), &mistakes);
+    // No follower runs, so the backup misses this like.
+    site.write(&["like p ann", "delete gone --reopen", "delete empty --reopen"]);
+    site.write(&mistakes);
+    site.save(&site.follow(&[]), &[]);
+
+    for words in ["unlikes p", "deletions"] {
+        let ended = site.undo(words, [&since, "0s"], "");
+        assert!(ended.code == Some(0) && !ended.stderr.contains("warning"), "{ended:?}");
+    }
+    assert_eq!(["p", "gone"].map(|post| users(&site.node, post, "like")), [["ann"]; 2]);
+    assert_eq!(run(&site.node.url, &["like", "empty", "dan"]).code, Some(0));
 }
 
 #[test]
