@@ -37,9 +37,10 @@ type Header = (&'static str, &'static str);
 
 const ANY_MEDIA_TYPE: Header = ("accept", "*/*");
 const NOT_KEPT: Header = (TEMPORARY, "true");
+const STORED: Header = (TEMPORARY, "false");
 
 /// An empty page of a continuous backup that has caught up. Every node that answers `likewise check` counts this page as
-/// a backup, unless the request has [`NOT_KEPT`].
+/// a backup, unless the request has [`NOT_KEPT`]. With [`STORED`], a read-only node answers too, from 0.8.0 on.
 const EMPTY_PAGE: &str = "/v1/backup?after=now";
 
 /// A download is not repeated after this problem.
@@ -110,7 +111,7 @@ impl Client {
 
     /// Tells a node that a backup is stored, so that `likewise check` counts the backup.
     pub(crate) fn confirm_backup(&self) -> Result<(), ClientError> {
-        let ask = |url: &str| self.fetch_from(url, EMPTY_PAGE, Duration::ZERO, ANY_MEDIA_TYPE);
+        let ask = |url: &str| self.fetch_from(url, EMPTY_PAGE, Duration::ZERO, STORED);
         self.ask_patiently(NOT_READY, ask)?;
         Ok(())
     }

@@ -107,12 +107,36 @@ fn a_download_that_is_not_stored_or_is_a_rescue_is_no_backup() {
 
     let url = format!("{}/v1/backup", node.url);
     let download = |url: &str| ureq::get(url).call().unwrap().body_mut().read_to_vec().unwrap();
-    download(&format!("{url}?rescue=true"));
-    assert_eq!(findings(&node, &[]), ["no-backup"], "a rescue is no backup");
+    for query in ["rescue=true", "after=now&rescue=true", "after=start&rescue=true"] {
+        download(&format!("{url}?{query}"));
+        assert_eq!(findings(&node, &[]), ["no-backup"], "{query} is no backup");
+    }
     ureq::head(format!("{url}?after=start")).call().unwrap();
     assert_eq!(findings(&node, &[]), ["no-backup"], "a HEAD gets no likes");
     download(&url);
     assert!(findings(&node, &[]).is_empty(), "the download of a script counts");
+}
+
+#[test]
+fn a_stored_backup_of_a_read_only_node_counts() {
+    let folder = tempfile::tempdir().unwrap();
+    let ignoring_signal = ["sh", "-c", "trap '' XFSZ && exec \"$@\"", "sh"];
+    let node = Setup::single(&folder.path().join("data")).under(&ignoring_signal).start();
+    node.wait_until_ready();
+    output(&node.url, &["like", "p", "ann"]);
+    let pid = node.process().id().to_string();
+    assert!(Command::new("prlimit").args(["--fsize=1", "--pid", &pid]).status().unwrap().success());
+    assert!(ureq::put(format!("{}/v1/posts/p/likes/bob", node.url)).send_empty().is_err());
+    wait_until("the node is read-only", TIMEOUT, || {
+        let (status, answer) = fetch(&format!("{}/v1/changes?after=now", node.url)).unwrap();
+        check(status == 503, || answer)
+    });
+    let lacks_backup = || findings(&node, &[]).contains(&"no-backup".to_owned());
+    assert!(lacks_backup());
+
+    let ended = run(&node.url, &["backup", &path(folder.path(), "backup")]);
+    assert!(ended.code == Some(0) && !ended.stderr.contains("won't count"), "{ended:?}");
+    assert!(!lacks_backup());
 }
 
 #[test]

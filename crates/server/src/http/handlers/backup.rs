@@ -46,7 +46,8 @@ parameters!(ToRead: AFTER.about("`start`, or the last `Likewise-Next`, for one p
 ///
 /// `likewise check` counts the download as a backup, unless the request has `rescue=true` or the header
 /// `Likewise-Temporary: true`. To have a backup counted only once you have stored it, download it with that header, and
-/// then request `after=now` without the header.
+/// then request `after=now` with `Likewise-Temporary: false`. That request gets an empty backup without a cursor, and
+/// works at a read-only node too.
 #[utoipa::path(
     get, path = "/v1/backup", operation_id = "createBackup", tag = "operation",
     params(ToRead),
@@ -54,10 +55,16 @@ parameters!(ToRead: AFTER.about("`start`, or the last `Likewise-Next`, for one p
 )]
 pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, method, uri, headers, .. } = call;
-    let is_temporary = headers.get(TEMPORARY).is_some_and(|value| value == "true");
-    // The answer to a HEAD has no body.
-    let is_kept = method == Method::GET && !is_temporary;
     let parameters = ToRead::parse(uri)?;
+    let is_temporary = headers.get(TEMPORARY).is_some_and(|value| value == "true");
+    let is_stored = headers.get(TEMPORARY).is_some_and(|value| value == "false");
+    // A page ignores an invalid value of `rescue`.
+    let is_rescue = parameters.is_set(&RESCUE).unwrap_or(false);
+    // The answer to a HEAD has no body. A rescue may lack any number of likes, and is made only once.
+    let is_kept = method == Method::GET && !is_temporary && !is_rescue;
+    if is_kept && is_stored && parameters.text(&AFTER) == Some("now") {
+        return confirm(api);
+    }
     if parameters.text(&AFTER).is_some() {
         return page(api, &parameters, is_kept).await;
     }
@@ -65,8 +72,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     if let Some(other) = for_pages.iter().find(|option| parameters.text(option).is_some()) {
         return Err(other.error("is only for pages; add after=start, or omit it"));
     }
-    let is_rescue = parameters.is_set(&RESCUE)?;
-    if !is_rescue {
+    if !parameters.is_set(&RESCUE)? {
         check_complete(api)?;
     }
     let Ok(permit) = api.backups.clone().try_acquire_owned() else {
@@ -77,8 +83,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     let api = api.clone();
     tokio::task::spawn_blocking(move || match produce(&api, totals, &download, permit) {
         Ok(()) => {
-            // A rescue may lack any number of likes, and is made only once.
-            if is_kept && !is_rescue {
+            if is_kept {
                 api.cluster.note_served_backup();
             }
             Handle::current().block_on(download.finish());
@@ -89,15 +94,28 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     Ok(response)
 }
 
+/// Counts a backup that the client has stored. Reads no change feed, because a read-only node has none.
+fn confirm(api: &Api) -> Result<Response, ApiError> {
+    check_complete(api)?;
+    api.cluster.note_served_backup();
+    let (writer, mut bytes) = Writer::begin(&header_without_totals(api));
+    bytes.extend(writer.finish(now_millis()));
+    Ok(([("content-type", MEDIA_TYPE)], Body::from(bytes)).into_response())
+}
+
+fn header_without_totals(api: &Api) -> Header {
+    let cluster = api.cluster.name().to_owned();
+    let node = api.node.name().to_owned();
+    Header { cluster, node, begun: now_millis(), ..Header::default() }
+}
+
 /// A page of the change feed as a backup. Its header has no totals.
 async fn page<const N: usize>(
     api: &Api,
     parameters: &Parameters<'_, N>,
     is_kept: bool,
 ) -> Result<Response, ApiError> {
-    let cluster = api.cluster.name().to_owned();
-    let node = api.node.name().to_owned();
-    let header = Header { cluster, node, begun: now_millis(), ..Header::default() };
+    let header = header_without_totals(api);
     let (page, unavailable, _permit) =
         pages::read(api, parameters, &[question::WantedItems::Entries]).await?;
     // A follower that fails before it has caught up has no backup.
