@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 
 import seeded_calls
 from differences import Observation
-from proxy import proxy
+from origin_proxy import proxy
 from releases import TIMEOUT, Release
 from results import OPENER, comparable, export
 
