@@ -179,7 +179,7 @@ const CHECKED: &[Mistake] = &[
     // Deletions of posts and users. The first mistake is the rule of release 0.2.0.
     Mistake {
         name: "a deletion is a floor at the clock",
-        run: (Default, 264),
+        run: (Default, 177),
         found_by: &[DELETED, ERASED, STAYS, REMOVED],
     },
     Mistake {
@@ -253,12 +253,12 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "voters compare a choice without its group",
-        run: (Default, 420),
+        run: (Default, 33),
         found_by: &["a choice is linearizable", "a switch leaves a choice"],
     },
     Mistake {
         name: "voters confirm a displaced choice without its winner",
-        run: (Default, 113),
+        run: (Default, 177),
         found_by: &["a switch leaves a choice"],
     },
     Mistake {
@@ -476,7 +476,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a write without copies is acknowledged at its deadline",
-        run: (Copies, 1128),
+        run: (Copies, 19),
         found_by: &[CLICK],
     },
     Mistake {

@@ -6,7 +6,7 @@ use crate::scenario::Scenario::Marks;
 const UNMARKED: &[&str] = &["a node that lacks a like marks", "a node that has lost touch"];
 
 pub(super) const OF_MARKS: &[Mistake] = &[
-    unmarked_in(1013, "a member that is back has still left"),
+    unmarked_in(593, "a member that is back has still left"),
     unmarked_in(258, "a shard shrinks by silence"),
     unmarked_in(247, "new nodes make a majority"),
     unmarked_in(248, "a stalled peer bridges a split"),
