@@ -1,6 +1,7 @@
 // What <like-button> and <like-reactions> share: attributes, tokens, messages and events.
 /** @import { Token } from "../api.js" */
 /** @import { Notice } from "./choice.js" */
+import { resolveUrl } from "./address.js";
 import { Choice } from "./choice.js";
 import { LikewiseError } from "./connection.js";
 import { renderedCount } from "./counts.js";
@@ -12,7 +13,6 @@ import { joinSubscription, leaveSubscription, onVisitorChange, retryTokens, sche
 import { Session } from "./session.js";
 import { SHARED_STYLE, sheetOf } from "./style.js";
 import { TokenError, UserToken } from "./token.js";
-import { resolveUrl } from "./urls.js";
 import { onStorage, visitorEvents } from "./visitor.js";
 
 /** A server has no HTMLElement, and must still be able to import the classes. */

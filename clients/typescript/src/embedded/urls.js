@@ -1,18 +1,4 @@
-// The parts of a request's URL: the address of the node, the ids in the path, and the query.
-
-/**
- * Resolves a URL, which in a page may be relative. A `<base>` of another origin is ignored, because markup must not decide
- * which host gets a token. Returns null for an invalid URL.
- * @param {string | URL} url
- */
-export function resolveUrl(url) {
-  const base = globalThis.document?.baseURI;
-  try {
-    return new URL(url, !base || base.startsWith(`${globalThis.origin}/`) ? base : document.URL);
-  } catch {
-    return null;
-  }
-}
+// The parts of a request's URL: the ids in the path, and the query.
 
 /**
  * An id as a segment of a path. A URL drops the segments `.` and `..`, which would turn the request into another one.

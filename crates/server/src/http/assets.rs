@@ -112,8 +112,9 @@ static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
     files.chain([(elements::FILE, elements::script())]).map(asset).collect()
 });
 
-/// What browsers get of a file. Scripts lose their comments and their indentation, which would slow down every page. The
-/// lines of the comments stay, empty, so that an error in the browser's console has the line number of the source.
+/// What browsers get of a file. Files lose their indentation, and scripts and styles also their comments, which would slow
+/// down every page. The lines of the comments stay, empty, so that an error in the browser's console has the line number
+/// of the source.
 fn served_text(name: &str, source: &str) -> String {
     if name == elements::CLIENT_FILE {
         return elements::client(source);
@@ -121,14 +122,29 @@ fn served_text(name: &str, source: &str) -> String {
     if name == elements::CLICKS_FILE {
         return elements::clicks(source);
     }
-    if !name.ends_with(".js") {
-        return source.to_owned();
-    }
-    let lines = source.lines().map(|line| if elements::is_comment(line) { "" } else { line });
-    // In a template of several lines, the indentation is a part of the text.
-    let has_long_template = lines.clone().any(|line| line.matches('`').count() % 2 == 1);
-    let lines = lines.map(|line| if has_long_template { line } else { line.trim_start() });
+    let lines = source.lines().map(|line| if is_comment(name, line) { "" } else { line });
+    let needs_indentation = lines.clone().any(|line| has_end_of_long_text(name, line));
+    let lines = lines.map(|line| if needs_indentation { line } else { line.trim_start() });
     lines.flat_map(|line| [line, "\n"]).collect()
+}
+
+/// Whether a whole line of a file is a comment.
+fn is_comment(name: &str, line: &str) -> bool {
+    if name.ends_with(".js") {
+        return elements::is_comment(line);
+    }
+    let line = line.trim();
+    let ends_at_line_end = line.split_once("*/").is_some_and(|(_, after)| after.is_empty());
+    name.ends_with(".css") && line.starts_with("/*") && ends_at_line_end
+}
+
+/// Whether a line begins or ends a text of several lines, in which the indentation counts.
+fn has_end_of_long_text(name: &str, line: &str) -> bool {
+    let count = |text: &str| line.matches(text).count();
+    if name.ends_with(".js") {
+        return count("`") % 2 == 1;
+    }
+    count("<pre") != count("</pre") || count("<textarea") != count("</textarea")
 }
 
 /// The media type of a file, by its extension.
@@ -220,6 +236,15 @@ mod tests {
         assert!(TEXTS.is_sorted(), "keep the table sorted");
         let known = |name: &&str| media_type(name) != media_type("x.txt");
         assert!(TEXTS.iter().map(|(name, _)| name).all(known), "add its extension to `media_type`");
+    }
+
+    #[test]
+    fn styles_and_pages_lose_only_what_a_browser_ignores() {
+        let style = "/* All. */\n* {\n  /* a */ margin: 0; /* b */\n}\n";
+        assert_eq!(served_text("a.css", style), "\n* {\n/* a */ margin: 0; /* b */\n}\n");
+        assert_eq!(served_text("a.html", "<p>\n  <pre> a</pre>\n"), "<p>\n<pre> a</pre>\n");
+        let page = "<pre>a\n  b</pre>\n";
+        assert_eq!(served_text("a.html", page), page);
     }
 
     #[test]

@@ -41,6 +41,7 @@ modules! {
     "connection.js"
     "records.js"
     "events.js"
+    "address.js"
     "origin.js"
     "errors.js"
     "page.js"
