@@ -9,12 +9,14 @@ use std::time::Duration;
 use likewise_replica::limits::COPIES_TIMEOUT;
 use tokio::time::Instant;
 
-/// The time in which the peers should confirm a window. A line can get four times slower before a write fails.
-const TARGET: Duration = COPIES_TIMEOUT.checked_div(4).expect("4 is not 0");
+/// The time in which the peers should confirm a window. A round of repair takes the likes in flight for missing, and sends
+/// them again, at worst with the rest of their slots. A click can then have about four windows ahead of it, and must still be
+/// in time.
+const TARGET: Duration = COPIES_TIMEOUT.checked_div(8).expect("8 is not 0");
 
 /// A long line or a slow disk delays even the smallest chunk, and a small window would not help. So the target is at least twice
 /// the fastest confirmation, up to this time.
-const TARGET_MAX: Duration = COPIES_TIMEOUT.saturating_sub(TARGET);
+const TARGET_MAX: Duration = COPIES_TIMEOUT.saturating_sub(Duration::from_millis(500));
 
 /// The window while the speed is unknown. A new TCP connection carries that much in about two round trips.
 const FIRST_BYTES: usize = 16 << 10;
@@ -109,7 +111,9 @@ mod tests {
             for speed in [first_speed, first_speed / 3.0, first_speed] {
                 let times = send(&mut window, &mut now, speed);
                 assert!(times.iter().all(|&time| time < COPIES_TIMEOUT), "{speed}: {times:?}");
-                assert!(times[19].abs_diff(TARGET) < TARGET / 10, "{speed}: {times:?}");
+                // The line works for at least a round trip of each window, and four windows fit into the timeout.
+                assert!(times[19] > 2 * ROUND_TRIP * 9 / 10, "{speed}: {times:?}");
+                assert!(4 * times[19] < COPIES_TIMEOUT, "{speed}: {times:?}");
             }
         }
     }
@@ -127,6 +131,20 @@ mod tests {
             window.confirmed(bytes, sent_at, now, true);
         }
         assert!(window.bytes(now) >= open);
+    }
+
+    #[test]
+    fn a_slow_short_line_has_time_for_four_windows_and_as_much_again() {
+        let mut window = Window::default();
+        let mut now = Instant::now();
+        let time_of = |bytes: usize| Duration::from_secs_f64(bytes as f64 / 62_500.0);
+        for _ in 0..20 {
+            let bytes = window.bytes(now) / 2;
+            let sent_at = now;
+            now += time_of(bytes);
+            window.confirmed(bytes, sent_at, now, true);
+        }
+        assert!(time_of(8 * window.bytes(now)) < COPIES_TIMEOUT * 11 / 10);
     }
 
     #[test]
