@@ -289,8 +289,8 @@ fn a_node_and_redis_send_the_same_bytes_for_typed_commands_and_unwanted_replies(
         "*1\r\n$-1\r\n",
     ] {
         let [node, redis] = [Client::of(&node), redis.client()].map(|mut client| {
-            client.send(lines.as_bytes());
-            client.send(b"QUIT\r\n");
+            // One write, because a server that has closed after a protocol error answers a later write with a reset.
+            client.send(format!("{lines}QUIT\r\n").as_bytes());
             client.rest()
         });
         assert_eq!(node, redis, "{lines}");
