@@ -339,7 +339,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a wiped voter is active at once",
-        run: (Default, 4),
+        run: (Default, 318),
         // The first node of a voter has no data to lose, so this affects only replacements.
         found_by: &[POST, LIKE],
     },

@@ -64,7 +64,7 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "a reader is accepted if its position exists",
         "--without all-but-one-post,last-move,all-but-two-users,batches,duplicates,merged",
     ),
-    ("a wiped voter is active at once", "--without posts-at-once,clears,duplicates,loss,bounds"),
+    ("a wiped voter is active at once", "--only 1,2"),
     ("runs are counted", "--without drift,machines-without-a-vote,padding,troubles"),
     ("a floor is forgotten by a snapshot", "--without duplicates"),
     (
