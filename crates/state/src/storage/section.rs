@@ -85,18 +85,21 @@ impl Section {
             self.longer.remove(&user);
             self.entries -= 1;
         }
-        let Some(value) = value else { return };
-        if value.liked() {
-            self.users.insert(user);
-            self.times.insert(&self.users, user, value.at());
-            self.recent.note(value.at(), true);
-            self.likes += 1;
+        if let Some(value) = value {
+            if value.liked() {
+                self.users.insert(user);
+                self.times.insert(&self.users, user, value.at());
+                self.recent.note(value.at(), true);
+                self.likes += 1;
+            }
+            if value.length() > CausalLength::LIKED_ONCE {
+                self.longer.insert(user, value.length());
+                self.longest = self.longest.max(value.length());
+            }
+            self.entries += 1;
         }
-        if value.length() > CausalLength::LIKED_ONCE {
-            self.longer.insert(user, value.length());
-            self.longest = self.longest.max(value.length());
-        }
-        self.entries += 1;
+        // This is cheap, because the bitmap keeps a count for each range of 65,536 users.
+        debug_assert_eq!(self.likes, self.users.len(), "a section counts each user who likes");
     }
 
     /// Sorted times that include those from `since` on, if the section has many likes. O(1), unless `since` is earlier than ever.
