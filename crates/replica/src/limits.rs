@@ -193,7 +193,7 @@ pub const SKETCH_STEP: usize = 2_048;
 pub const LOOKUPS_PER_HASH: usize = 32;
 
 /// The work on a sketch no longer rests after this time, because the peer waits only for [`REPAIR_TIMEOUT`].
-pub const SKETCH_PATIENCE: Duration = Duration::from_secs(3);
+pub const SKETCH_RESTING_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// How long a node keeps the hashes of users after its last sketch. The next portion of a round comes within a round trip.
 pub const USER_HASHES_TIME: Duration = Duration::from_secs(2);
@@ -394,7 +394,7 @@ pub const REST_PERCENT: u32 = 400;
 /// The longest such rest. A step seems very long if the process was suspended during it.
 pub const REST_MAX: Duration = Duration::from_millis(50);
 /// An erasure no longer rests when its client has waited this long. The client packages give up after 5 s.
-pub const ERASURE_PATIENCE: Duration = Duration::from_secs(1);
+pub const ERASURE_RESTING_TIME_MAX: Duration = Duration::from_secs(1);
 /// Bytes of a chunk of a bulk transfer while users click. Larger chunks would make better use of a long line.
 pub const CHUNK_BYTES_BESIDE_CLICKS: usize = 16 << 10;
 /// The time between two steps at a replica that has no [stopwatch](crate::replica::Replica::with_stopwatch).

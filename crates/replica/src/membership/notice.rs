@@ -24,6 +24,12 @@ use crate::limits::MEMBERS_MAX;
 
 const VERSION: u8 = 1;
 
+const MEMBERS: u8 = 1;
+const LEAVING: u8 = 2;
+const FORGET: u8 = 3;
+const SHARD_PEERS: u8 = 4;
+const MEMBER_NAMES: u8 = 5;
+
 /// A notice to a peer.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Notice {
@@ -101,10 +107,10 @@ impl Notice {
         match self {
             Self::Members { members, shard_peers } => {
                 if shard_peers.is_empty() {
-                    bytes.push(1);
+                    bytes.push(MEMBERS);
                 } else {
                     let shard_peers = &shard_peers[..shard_peers.len().min(MEMBERS_MAX)];
-                    bytes.push(4);
+                    bytes.push(SHARD_PEERS);
                     bytes.put_u16_le(shard_peers.len() as u16);
                     shard_peers.iter().for_each(|shard_peer| shard_peer.put(&mut bytes));
                 }
@@ -114,16 +120,16 @@ impl Notice {
                 }
             }
             Self::Leaving(identity) => {
-                bytes.push(2);
+                bytes.push(LEAVING);
                 put_member(&mut bytes, &Member::down(*identity));
             }
             Self::Forget { node, incarnation } => {
-                bytes.push(3);
+                bytes.push(FORGET);
                 bytes.put_u64_le(node.0);
                 bytes.put_u64_le(*incarnation);
             }
             Self::MemberNames { receiver, members } => {
-                bytes.push(5);
+                bytes.push(MEMBER_NAMES);
                 put_text(&mut bytes, receiver);
                 for member in members.iter().take(MEMBERS_MAX) {
                     put_inherited(&mut bytes, member);
@@ -140,8 +146,8 @@ impl Notice {
             version => return Err(GossipError::UnknownTag(version)),
         }
         Ok(match bytes.try_get_u8()? {
-            tag @ (1 | 4) => {
-                let count = if tag == 4 { bytes.try_get_u16_le()? } else { 0 };
+            tag @ (MEMBERS | SHARD_PEERS) => {
+                let count = if tag == SHARD_PEERS { bytes.try_get_u16_le()? } else { 0 };
                 let shard_peers =
                     (0..count).map(|_| ShardPeer::read(&mut bytes)).collect::<Result<_, _>>()?;
                 let mut members = Vec::new();
@@ -151,12 +157,12 @@ impl Notice {
                 }
                 Self::Members { members, shard_peers }
             }
-            2 => Self::Leaving(*read_member(&mut bytes)?.id()),
-            3 => {
+            LEAVING => Self::Leaving(*read_member(&mut bytes)?.id()),
+            FORGET => {
                 let node = NodeId(bytes.try_get_u64_le()?);
                 Self::Forget { node, incarnation: bytes.try_get_u64_le()? }
             }
-            5 => {
+            MEMBER_NAMES => {
                 let receiver = read_text(&mut bytes)?;
                 let mut members = Vec::new();
                 while !bytes.is_empty() && members.len() < MEMBERS_MAX {

@@ -9,7 +9,7 @@ use likewise_state::state::State;
 use likewise_state::state::entry_ref::EntryRef;
 use likewise_state::state::sweep::{Erased, SweepDue};
 
-use crate::limits::{EMPTY_KINDS_TIME, ERASURE_PATIENCE, SWEEP_STEP};
+use crate::limits::{EMPTY_KINDS_TIME, ERASURE_RESTING_TIME_MAX, SWEEP_STEP};
 use crate::replication::pending_copies::FirstRun;
 use crate::replication::runtime::{Runtime, Steps};
 use crate::replication::shared_batch::Merged;
@@ -87,7 +87,7 @@ impl Sweeping {
         let &Runtime { ref state, now, pace, .. } = runtime;
         let (erased, rested_at) = pace.step(now, || state.sweep(SWEEP_STEP));
         let is_urgent = memory != Memory::Available
-            || self.waiting_since.is_some_and(|since| now >= since + ERASURE_PATIENCE);
+            || self.waiting_since.is_some_and(|since| now >= since + ERASURE_RESTING_TIME_MAX);
         if pace.has_clicks(now) && !is_urgent {
             self.steps.rest_until(rested_at);
         }

@@ -1,7 +1,8 @@
 //! Clicks wait neither for long jobs nor for the window of frames. All times here are simulated.
 
 use likewise_replica::limits::{
-    Bounds, CLICKING_TIME, ERASURE_PATIENCE, FRAME_ENTRIES_MAX, SWEEP_STEP, UNTIMED_STEP_INTERVAL,
+    Bounds, CLICKING_TIME, ERASURE_RESTING_TIME_MAX, FRAME_ENTRIES_MAX, SWEEP_STEP,
+    UNTIMED_STEP_INTERVAL,
 };
 use likewise_replica::request::memory::Memory;
 use likewise_state::floor::{Floor, FloorChange};
@@ -77,7 +78,7 @@ fn an_erasure_rests_only_while_users_click_at_some_node() {
 #[test]
 fn an_erasure_that_has_taken_long_rests_no_more() {
     let mut cluster = erasing_after_clicks_at(&[0]);
-    cluster.now += ERASURE_PATIENCE;
+    cluster.now += ERASURE_RESTING_TIME_MAX;
     assert!(cluster.nodes[0].state.is_erasing());
     cluster.like(0, 0, 2);
     assert_eq!(time_until_erased(cluster), Duration::ZERO);

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use super::{Repair, Stage};
-use crate::limits::{SKETCH_PATIENCE, USER_HASHES_TIME};
+use crate::limits::{SKETCH_RESTING_TIME_MAX, USER_HASHES_TIME};
 use crate::message::Message;
 use crate::replication::peers::Peers;
 use crate::replication::runtime::Runtime;
@@ -37,7 +37,7 @@ impl Repair {
             self.advance_response(peers, runtime);
         });
         let is_urgent = || peers.links.keys().any(|&link| peers.is_repair_urgent(link, now));
-        if pace.has_clicks(now) && now < since + SKETCH_PATIENCE && !is_urgent() {
+        if pace.has_clicks(now) && now < since + SKETCH_RESTING_TIME_MAX && !is_urgent() {
             self.steps.rest_until(rested_at);
         }
     }
