@@ -13,27 +13,22 @@ pub(crate) mod access;
 pub(crate) mod backup;
 pub(crate) mod room;
 
-/// The texts of a finding. In the problem and the remedy, `NODES` stands for the names of the finding's nodes.
-struct Texts<'a> {
-    problem: &'a str,
+/// The texts of a finding.
+struct Texts {
+    problem: String,
     harm: &'static str,
-    remedy: &'a str,
+    remedy: String,
 }
 
 impl Report {
-    /// Adds a finding about these members, unless there are none.
-    fn find(&mut self, name: Name, members: &[&Member], texts: Texts<'_>) {
+    /// Adds a finding about these members, unless there are none. `texts` gets their names, as in "a, b and c".
+    fn find(&mut self, name: Name, members: &[&Member], texts: impl FnOnce(&str) -> Texts) {
         if members.is_empty() {
             return;
         }
-        let with_names = |text: &str| text.replace("NODES", &names(members));
-        self.findings.push(Finding {
-            name,
-            nodes: members.iter().map(|member| member.name.clone()).collect(),
-            problem: with_names(texts.problem),
-            harm: texts.harm,
-            remedy: with_names(texts.remedy),
-        });
+        let Texts { problem, harm, remedy } = texts(&names(members));
+        let nodes = members.iter().map(|member| member.name.clone()).collect();
+        self.findings.push(Finding { name, nodes, problem, harm, remedy });
     }
 
     /// Sets the answer that holds if the question has no finding.
@@ -55,7 +50,7 @@ pub(crate) fn note_silent_members(survey: &Survey, report: &mut Report) {
         }
     }
     let text = format!(
-        "The state and most settings of {}. A node tells them only while it can be reached, and only from release 0.7.0 on.",
+        "The state and most settings of {}. A node tells them only while it can be reached.",
         names(&silent)
     );
     report.unknown.insert(0, (Question::Nodes, text));

@@ -109,32 +109,34 @@ fn find_open_ports(survey: &Survey, is_guarded: bool, report: &mut Report) {
     } else {
         format!(" ({})", listed(ways_in.into_iter()))
     };
-    let texts = Texts {
-        problem: &format!("A client needs no token at NODES{ways}."),
+    report.find(Name::OpenNode, &open, |nodes| Texts {
+        problem: format!("A client needs no token at {nodes}{ways}."),
         harm: "Anyone who reaches such a node can change and delete all likes, and stop the node.",
         remedy: if is_guarded {
-            "Restart NODES with the --tokens-file and the other settings for access that the other nodes have."
+            format!(
+                "Restart {nodes} with the --tokens-file and the other settings for access that the other nodes have."
+            )
         } else {
-            "Create a token with `likewise token admin --add-to FILE`, and one for each client. Then restart NODES with \
-             --tokens-file FILE."
+            format!(
+                "Create a token with `likewise token admin --add-to FILE`, and one for each client. Then restart {nodes} with \
+                 --tokens-file FILE."
+            )
         },
-    };
-    report.find(Name::OpenNode, &open, texts);
+    });
 
     let keyless = survey.with(|facts| {
         facts.setup.lacks_cluster_key && (is_guarded || facts.setup.has_exposed_cluster_port)
     });
-    let texts = Texts {
-        problem: "There is no cluster key on NODES.",
+    report.find(Name::NoClusterKey, &keyless, |nodes| Texts {
+        problem: format!("There is no cluster key on {nodes}."),
         harm: "Anyone who reaches the cluster port can join, and read and change all likes.",
         remedy: if survey.open_shards.is_empty() {
-            "Create a key with `likewise keygen FILE`. Stop all nodes, and start them with --cluster-key-file FILE."
+            "Create a key with `likewise keygen FILE`. Stop all nodes, and start them with --cluster-key-file FILE.".to_owned()
         } else {
             "The key decides which shard has a post. So start a new cluster with --cluster-key-file, stop all writes, and \
-             move the likes there with `likewise backup` and `likewise restore`."
+             move the likes there with `likewise backup` and `likewise restore`.".to_owned()
         },
-    };
-    report.find(Name::NoClusterKey, &keyless, texts);
+    });
 }
 
 /// Finds the nodes that differ from the largest group of equal nodes.
@@ -143,25 +145,24 @@ fn compare(survey: &Survey, comparison: &Comparison<'_>, report: &mut Report) {
     let mut groups: Vec<_> = by_digest.into_values().collect();
     groups.sort_by_key(|group| (Reverse(group.len()), group[0].name.clone()));
     let Some((largest, others)) = groups.split_first() else { return };
-    let texts = Texts {
-        problem: &format!(
-            "The nodes differ in {}: compare NODES with {}.",
+    report.find(comparison.name, &others.concat(), |nodes| Texts {
+        problem: format!(
+            "The nodes differ in {}: compare {nodes} with {}.",
             comparison.what,
             names(largest)
         ),
         harm: comparison.harm,
-        remedy: comparison.remedy,
-    };
-    report.find(comparison.name, &others.concat(), texts);
+        remedy: comparison.remedy.to_owned(),
+    });
 }
 
 fn find_outdated_files(survey: &Survey, report: &mut Report) {
-    let texts = Texts {
-        problem: "NODES could not load the newest tokens, keys or certificate.",
+    let outdated = survey.with(|facts| facts.setup.has_unloaded_file);
+    report.find(Name::FileNotLoaded, &outdated, |nodes| Texts {
+        problem: format!("{nodes} could not load the newest tokens, keys or certificate."),
         harm: "The previous version stays in use, so a revoked token may still work.",
-        remedy: "Mend the file or the URL that the log of NODES names.",
-    };
-    report.find(Name::FileNotLoaded, &survey.with(|facts| facts.setup.has_unloaded_file), texts);
+        remedy: format!("Mend the file or the URL that the log of {nodes} names."),
+    });
 
     let by_days = survey.grouped_by(|member| member.facts.as_ref()?.setup.certificate_days);
     for (&days, members) in by_days.range(..CERTIFICATE_DAYS_MIN) {
@@ -169,13 +170,12 @@ fn find_outdated_files(survey: &Survey, report: &mut Report) {
             Ok(days) => format!("ends within {}", counted(days + 1, "day")),
             Err(_) => "has ended".to_owned(),
         };
-        let texts = Texts {
-            problem: &format!(
-                "The certificate of NODES, or an intermediate one in its file, {end}."
+        report.find(Name::CertificateEnds, members, |nodes| Texts {
+            problem: format!(
+                "The certificate of {nodes}, or an intermediate one in its file, {end}."
             ),
             harm: "Clients refuse to connect after the end.",
-            remedy: "Replace the --tls-certificate-file and its key. A node loads the new files within seconds.",
-        };
-        report.find(Name::CertificateEnds, members, texts);
+            remedy: "Replace the --tls-certificate-file and its key. A node loads the new files within seconds.".to_owned(),
+        });
     }
 }

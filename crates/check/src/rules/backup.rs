@@ -26,10 +26,9 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     } else {
         ""
     };
-    let texts = Texts {
-        problem: &format!("No backup was taken from NODES within {hours} hours{restart}."),
+    report.find(Name::NoBackup, &survey.running().collect::<Vec<_>>(), |nodes| Texts {
+        problem: format!("No backup was taken from {nodes} within {hours} hours{restart}."),
         harm: "Without a backup, you can't get likes back after a wrong deletion or the loss of all disks.",
-        remedy: "Keep `likewise backup --follow TARGET` running, or run `likewise backup FILE` every day.",
-    };
-    report.find(Name::NoBackup, &survey.running().collect::<Vec<_>>(), texts);
+        remedy: "Keep `likewise backup --follow TARGET` running, or run `likewise backup FILE` every day.".to_owned(),
+    });
 }

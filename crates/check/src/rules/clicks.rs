@@ -12,12 +12,11 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     for shard in survey.shards() {
         find_too_many_nodes(&shard, survey, report);
     }
-    let texts = Texts {
-        problem: "Posts are moving between shards, on NODES.",
+    report.find(Name::MoveInProgress, &survey.with(|facts| facts.is_moving), |nodes| Texts {
+        problem: format!("Posts are moving between shards, on {nodes}."),
         harm: "While a post moves, a click without `seen` can lose against the user's previous click.",
-        remedy: "Wait until the move is over. `likewise shard list` shows the progress, and what holds the move up.",
-    };
-    report.find(Name::MoveInProgress, &survey.with(|facts| facts.is_moving), texts);
+        remedy: "Wait until the move is over. `likewise shard list` shows the progress, and what holds the move up.".to_owned(),
+    });
     find_unsafe_storage(survey, report);
     find_missing_files(survey, report);
     let answer = match survey.running().filter_map(Member::min_copies).min() {
@@ -31,20 +30,20 @@ fn find_too_few_copies(survey: &Survey, report: &mut Report) {
     let by_copies = survey.grouped_by(Member::min_copies);
     let Some((&fewest, members)) = by_copies.first_key_value() else { return };
     if by_copies.len() > 1 {
-        let texts = Texts {
-            problem: &format!("The nodes differ in min-copies: {}.", values_on(&by_copies)),
+        report.find(Name::CopiesDiffer, members, |_| Texts {
+            problem: format!("The nodes differ in min-copies: {}.", values_on(&by_copies)),
             harm: "A click may have only the lowest number of copies, and can then be lost.",
-            remedy: "Restart the nodes one by one with the same --min-copies. For three nodes, use 2.",
-        };
-        report.find(Name::CopiesDiffer, members, texts);
+            remedy:
+                "Restart the nodes one by one with the same --min-copies. For three nodes, use 2."
+                    .to_owned(),
+        });
     } else if fewest == 1 && !survey.is_single_node() {
-        let texts = Texts {
-            problem: "A click is acknowledged with only one copy, on NODES.",
+        report.find(Name::OneCopy, members, |nodes| Texts {
+            problem: format!("A click is acknowledged with only one copy, on {nodes}."),
             harm: "Unlikes can be lost whenever a node lags, and likes can be lost with a disk.",
             remedy: "Run three nodes, or three in each shard, with different values of --zone or with none. Then restart them \
-                     one by one with --min-copies 2.",
-        };
-        report.find(Name::OneCopy, members, texts);
+                     one by one with --min-copies 2.".to_owned(),
+        });
     }
 }
 
@@ -65,16 +64,15 @@ fn find_too_many_nodes(shard: &Shard<'_>, survey: &Survey, report: &mut Report) 
             shard.members.len() / 2 + 1
         )
     };
-    let texts = Texts {
-        problem: &format!(
-            "{} has {} nodes (NODES), but with min-copies {copies}, a click stands only on up to {nodes_max} nodes.",
+    report.find(Name::TooManyNodes, &shard.members, |nodes| Texts {
+        problem: format!(
+            "{} has {} nodes ({nodes}), but with min-copies {copies}, a click stands only on up to {nodes_max} nodes.",
             shard.subject(),
             shard.members.len()
         ),
         harm: "An unlike can be lost if the nodes that store it have all missed the like.",
-        remedy: &remedy,
-    };
-    report.find(Name::TooManyNodes, &shard.members, texts);
+        remedy,
+    });
 }
 
 fn find_unsafe_storage(survey: &Survey, report: &mut Report) {
@@ -88,49 +86,49 @@ fn find_unsafe_storage(survey: &Survey, report: &mut Report) {
         match storage {
             Storage::SyncedDisk => {}
             Storage::Disk => {
-                let texts = Texts {
-                    problem: "A click is acknowledged before it is synced to disk, on NODES.",
+                report.find(Name::NoSyncs, &members, |nodes| Texts {
+                    problem: format!(
+                        "A click is acknowledged before it is synced to disk, on {nodes}."
+                    ),
                     harm: "A power failure loses the latest clicks.",
-                    remedy: "Restart NODES with --durability always.",
-                };
-                report.find(Name::NoSyncs, &members, texts);
+                    remedy: format!("Restart {nodes} with --durability always."),
+                });
             }
             Storage::Memory => {
-                let texts = Texts {
-                    problem: "The likes are only in memory on NODES.",
+                report.find(Name::InMemory, &members, |nodes| Texts {
+                    problem: format!("The likes are only in memory on {nodes}."),
                     harm: "A node loses them when it stops.",
-                    remedy: &format!("Restart NODES without --in-memory. {keeping_likes}"),
-                };
-                report.find(Name::InMemory, &members, texts);
+                    remedy: format!("Restart {nodes} without --in-memory. {keeping_likes}"),
+                });
             }
         }
     }
     let folders =
         survey.grouped_by(|member| member.facts.as_ref()?.setup.short_lived_folder.as_ref());
     for (folder, members) in folders {
-        let texts = Texts {
-            problem: &format!("On NODES, the data folder {folder}."),
+        report.find(Name::FolderNotLasting, &members, |nodes| Texts {
+            problem: format!("On {nodes}, the data folder {folder}."),
             harm: "The node's likes are lost with the folder.",
-            remedy: &format!(
+            remedy: format!(
                 "Mount a lasting volume there, or set --data to a folder on one. {keeping_likes}"
             ),
-        };
-        report.find(Name::FolderNotLasting, &members, texts);
+        });
     }
 }
 
 fn find_missing_files(survey: &Survey, report: &mut Report) {
     let by_file = survey.grouped_by(|member| member.facts.as_ref()?.setup.missing_file.as_ref());
     for (file, members) in by_file {
-        let texts = Texts {
-            problem: &format!(
-                "On NODES, the data folder or its file {file} was deleted, renamed, replaced or emptied."
+        report.find(Name::FilesMissing, &members, |nodes| Texts {
+            problem: format!(
+                "On {nodes}, the data folder or its file {file} was deleted, renamed, replaced or emptied."
             ),
             harm: "A restart can lose likes that the node still has in its memory, and writes can stop.",
-            remedy: "Leave NODES running, and save the likes by downloading /v1/backup?rescue=true there. If the folder \
-                     or the file was only renamed, give it its old name again. Otherwise give the node an empty folder, \
-                     and restore the likes (see docs/operating/alerts.md#files-are-missing).",
-        };
-        report.find(Name::FilesMissing, &members, texts);
+            remedy: format!(
+                "Leave {nodes} running, and save the likes by downloading /v1/backup?rescue=true there. If the folder \
+                 or the file was only renamed, give it its old name again. Otherwise give the node an empty folder, \
+                 and restore the likes (see docs/operating/alerts.md#files-are-missing)."
+            ),
+        });
     }
 }

@@ -43,12 +43,11 @@ fn common_zone<'a>(shard: &Shard<'a>) -> Option<&'a str> {
 }
 
 fn find_one_zone(shard: &Shard<'_>, zone: &str, report: &mut Report) {
-    let texts = Texts {
-        problem: &format!("NODES have the same zone, {zone}."),
+    report.find(Name::OneZone, &shard.members, |nodes| Texts {
+        problem: format!("{nodes} have the same zone, {zone}."),
         harm: "The nodes of one zone count as one copy, so with --min-copies 2 all writes are refused.",
-        remedy: "Restart the nodes with a different --zone each. If the machines are in one place, leave --zone out.",
-    };
-    report.find(Name::OneZone, &shard.members, texts);
+        remedy: "Restart the nodes with a different --zone each. If the machines are in one place, leave --zone out.".to_owned(),
+    });
 }
 
 fn find_no_spare_zone(shard: &Shard<'_>, report: &mut Report) {
@@ -62,16 +61,15 @@ fn find_no_spare_zone(shard: &Shard<'_>, report: &mut Report) {
     } else {
         (format!("{zones} of the {wanted}"), "Writes are refused.")
     };
-    let texts = Texts {
-        problem: &format!(
-            "{} (NODES) can use only {reached} zones that min-copies asks for.",
+    report.find(Name::NoSpareZone, &shard.members, |nodes| Texts {
+        problem: format!(
+            "{} ({nodes}) can use only {reached} zones that min-copies asks for.",
             shard.subject()
         ),
         harm,
         remedy: "Start, reconnect or repair the nodes that are not well. Three nodes need three different values of \
-                 --zone, or none, and --min-copies 2.",
-    };
-    report.find(Name::NoSpareZone, &shard.members, texts);
+                 --zone, or none, and --min-copies 2.".to_owned(),
+    });
 }
 
 /// The zones that can store the writes of a shard. The result is below `wanted` only if no node takes writes.
@@ -90,16 +88,12 @@ fn find_too_few_expected(shard: &Shard<'_>, report: &mut Report) {
     let needed = shard.members.len().min(EXPECTED_NODES);
     let expects_too_few =
         |member: &&Member| member.expect_nodes().is_some_and(|nodes| nodes < needed);
-    let texts = Texts {
-        problem: &format!("--expect-nodes is missing or below {needed} on NODES."),
+    let members: Vec<&Member> = shard.running().filter(expects_too_few).collect();
+    report.find(Name::NoExpectNodes, &members, |nodes| Texts {
+        problem: format!("--expect-nodes is missing or below {needed} on {nodes}."),
         harm: "A node that has lost its disk may serve before it has all likes again.",
-        remedy: &format!("Restart NODES with --expect-nodes {needed}."),
-    };
-    report.find(
-        Name::NoExpectNodes,
-        &shard.running().filter(expects_too_few).collect::<Vec<_>>(),
-        texts,
-    );
+        remedy: format!("Restart {nodes} with --expect-nodes {needed}."),
+    });
 }
 
 fn find_missing_zones(survey: &Survey, report: &mut Report) {
@@ -109,12 +103,11 @@ fn find_missing_zones(survey: &Survey, report: &mut Report) {
     if with_zone.is_empty() || survey.running().all(|member| member.min_copies() <= Some(1)) {
         return;
     }
-    let texts = Texts {
-        problem: "Only some nodes have a zone.",
+    report.find(Name::ZoneMissing, &without_zone, |nodes| Texts {
+        problem: "Only some nodes have a zone.".to_owned(),
         harm: "Two copies of a write may be in the same place.",
-        remedy: "Set --zone on NODES.",
-    };
-    report.find(Name::ZoneMissing, &without_zone, texts);
+        remedy: format!("Set --zone on {nodes}."),
+    });
 }
 
 fn find_no_spare_voter(survey: &Survey, report: &mut Report) {
@@ -125,9 +118,9 @@ fn find_no_spare_voter(survey: &Survey, report: &mut Report) {
     if survey.voters.is_empty() || is_enough {
         return;
     }
-    let texts = Texts {
-        problem: &format!(
-            "The running nodes (NODES) include {running} of the voters {}, and a majority takes {majority}.",
+    report.find(Name::NoSpareVoter, &survey.running().collect::<Vec<_>>(), |nodes| Texts {
+        problem: format!(
+            "The running nodes ({nodes}) include {running} of the voters {}, and a majority takes {majority}.",
             survey.voters.join(",")
         ),
         harm: if running == majority {
@@ -135,7 +128,6 @@ fn find_no_spare_voter(survey: &Survey, report: &mut Report) {
         } else {
             "Requests with the consistency quorum or linearizable fail."
         },
-        remedy: "Start all voters. --voters must have the names of at least three nodes.",
-    };
-    report.find(Name::NoSpareVoter, &survey.running().collect::<Vec<_>>(), texts);
+        remedy: "Start all voters. --voters must have the names of at least three nodes.".to_owned(),
+    });
 }

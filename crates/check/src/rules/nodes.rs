@@ -52,19 +52,18 @@ fn find_unreachable(survey: &Survey, report: &mut Report) {
         let has_posts =
             member.shard.as_ref().is_some_and(|shard| survey.open_shards.contains(shard));
         let is_shard_lost = has_posts && survey.running().all(|other| other.shard != member.shard);
-        let texts = Texts {
-            problem: &format!("NODES is down, or can't be reached.{cause}"),
+        report.find(Name::NodeDown, &[member], |nodes| Texts {
+            problem: format!("{nodes} is down, or can't be reached.{cause}"),
             harm: if is_shard_lost {
                 "No other node of its shard answers, so the posts of that shard can't be read or liked. Keep its data folder."
             } else {
                 "The node serves no client, and stores no copy of new likes."
             },
-            remedy: &format!(
-                "Start NODES. If it runs, {CHECK_NETWORK}. If it will not return, run `likewise forget {}`.",
+            remedy: format!(
+                "Start {nodes}. If it runs, {CHECK_NETWORK}. If it will not return, run `likewise forget {}`.",
                 member.id
             ),
-        };
-        report.find(Name::NodeDown, &[member], texts);
+        });
     }
 }
 
@@ -83,31 +82,29 @@ fn find_missing(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
     if shard.members.len() >= expected || !survey.silent_seeds.is_empty() {
         return;
     }
-    let texts = Texts {
-        problem: &format!(
-            "{} has only {} (NODES), but --expect-nodes is {expected}.{}",
+    report.find(Name::NodesMissing, &shard.members, |nodes| Texts {
+        problem: format!(
+            "{} has only {} ({nodes}), but --expect-nodes is {expected}.{}",
             shard.subject(),
             counted(shard.members.len() as u64, "node"),
             likely_cause(survey)
         ),
         harm: "A new node serves no likes until the missing nodes are there.",
-        remedy: &format!(
+        remedy: format!(
             "Start the missing nodes with --join. If they run, {CHECK_NETWORK}. If you want fewer nodes, lower --expect-nodes."
         ),
-    };
-    report.find(Name::NodesMissing, &shard.members, texts);
+    });
 }
 
 fn find_silent_seeds(survey: &Survey, report: &mut Report) {
     let seeds = survey.silent_seeds.join(",");
-    let texts = Texts {
-        problem: &format!("NODES has found no peer at --join {seeds}.{}", likely_cause(survey)),
+    report.find(Name::JoinUnanswered, &survey.running().collect::<Vec<_>>(), |nodes| Texts {
+        problem: format!("{nodes} has found no peer at --join {seeds}.{}", likely_cause(survey)),
         harm: "The node gets no likes from the cluster, and gives none to it.",
-        remedy: &format!(
+        remedy: format!(
             "Start the other nodes, and put their --cluster addresses into --join. If that is done, {CHECK_NETWORK}."
         ),
-    };
-    report.find(Name::JoinUnanswered, &survey.running().collect::<Vec<_>>(), texts);
+    });
 }
 
 fn find_sick(survey: &Survey, report: &mut Report) {
@@ -116,55 +113,48 @@ fn find_sick(survey: &Survey, report: &mut Report) {
         None => member.is_stalled.then(|| "the disk or the memory takes no likes".to_owned()),
     };
     for (cause, members) in survey.grouped_by(cause_of) {
-        let texts = Texts {
-            problem: &format!("NODES can't store likes: {cause}."),
+        report.find(Name::NotWritable, &members, |nodes| Texts {
+            problem: format!("{nodes} can't store likes: {cause}."),
             harm: "Clicks fail there.",
             remedy: "If the disk is full, make room on it. Otherwise leave the node running, and save its likes \
                      before you repair anything (see docs/operating/alerts.md). Keep the data folder, because it may \
-                     have the only copy of some likes.",
-        };
-        report.find(Name::NotWritable, &members, texts);
+                     have the only copy of some likes.".to_owned(),
+        });
     }
     // A node that can't write falls behind, which is no second finding.
     let health_of = |member: &Member| {
         member.facts.as_ref().filter(|facts| facts.not_writable.is_none())?.not_current.clone()
     };
     for (health, members) in survey.grouped_by(health_of) {
-        let texts = Texts {
-            problem: &format!("The state of NODES is {health}."),
+        report.find(Name::NotCurrent, &members, |nodes| Texts {
+            problem: format!("The state of {nodes} is {health}."),
             harm: "Reads fail there, or may be old.",
-            remedy: "Mend the other findings about nodes and room, and wait. `likewise members` shows the progress.",
-        };
-        report.find(Name::NotCurrent, &members, texts);
+            remedy: "Mend the other findings about nodes and room, and wait. `likewise members` shows the progress.".to_owned(),
+        });
     }
 }
 
 fn find_same_names(survey: &Survey, report: &mut Report) {
     let by_name = survey.grouped_by(|member| Some(&member.name));
     for (name, members) in by_name.iter().filter(|(_, members)| members.len() > 1) {
-        let texts = Texts {
-            problem: &format!("{} running nodes have the name {name}.", members.len()),
+        report.find(Name::SameName, members, |_| Texts {
+            problem: format!("{} running nodes have the name {name}.", members.len()),
             harm: "The cluster can mistake one of them for the replacement of the other.",
             remedy: "A data folder keeps its name. So add a node with another --name to the shard of one of them. When \
-                     `likewise members` at the new node shows it in sync, stop the old node with `likewise leave`.",
-        };
-        report.find(Name::SameName, members, texts);
+                     `likewise members` at the new node shows it in sync, stop the old node with `likewise leave`.".to_owned(),
+        });
     }
 }
 
 fn find_mixed_releases(survey: &Survey, report: &mut Report) {
     let by_release = survey.grouped_by(|member| member.release.as_ref());
     if by_release.len() > 1 {
-        let texts = Texts {
-            problem: &format!("The nodes run different releases: {}.", values_on(&by_release)),
+        let members: Vec<&Member> = by_release.values().flatten().copied().collect();
+        report.find(Name::MixedReleases, &members, |_| Texts {
+            problem: format!("The nodes run different releases: {}.", values_on(&by_release)),
             harm: "The older nodes lack corrections, and the next release will refuse to link with them.",
-            remedy: "Finish the update: restart the older nodes with the newer release, one by one.",
-        };
-        report.find(
-            Name::MixedReleases,
-            &by_release.into_values().flatten().collect::<Vec<_>>(),
-            texts,
-        );
+            remedy: "Finish the update: restart the older nodes with the newer release, one by one.".to_owned(),
+        });
     }
 }
 
@@ -180,14 +170,13 @@ fn find_wrong_clocks(survey: &Survey, report: &mut Report) {
             continue;
         }
         let direction = if lead > median { "ahead of" } else { "behind" };
-        let texts = Texts {
-            problem: &format!(
-                "The clock of NODES is {difference} s {direction} that of {}.",
+        report.find(Name::ClocksDiffer, &[member], |nodes| Texts {
+            problem: format!(
+                "The clock of {nodes} is {difference} s {direction} that of {}.",
                 reference.name
             ),
             harm: "Likes get wrong times, and from 60 s on, nodes with a cluster key can't find each other.",
-            remedy: "Synchronize the clocks of all machines, for example with NTP.",
-        };
-        report.find(Name::ClocksDiffer, &[member], texts);
+            remedy: "Synchronize the clocks of all machines, for example with NTP.".to_owned(),
+        });
     }
 }

@@ -21,41 +21,40 @@ const SNAPSHOTS_TO_COME: u64 = 2;
 pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     let by_percent = survey.grouped_by(|member| member.facts.as_ref()?.memory_percent);
     for (percent, members) in by_percent.range(MEMORY_PERCENT_MAX + 1..) {
-        let texts = Texts {
-            problem: &format!("{percent}% of the memory for likes is used on NODES."),
+        report.find(Name::MemoryLow, members, |nodes| Texts {
+            problem: format!("{percent}% of the memory for likes is used on {nodes}."),
             harm: "At 100%, a node refuses new likes.",
-            remedy: "Restart NODES with more memory, and raise --memory-max if you have set it, to at most 90% of that \
-                     memory.",
-        };
-        report.find(Name::MemoryLow, members, texts);
+            remedy: format!(
+                "Restart {nodes} with more memory, and raise --memory-max if you have set it, to at most 90% of that \
+                 memory."
+            ),
+        });
     }
     let by_limit = survey.grouped_by(|member| member.facts.as_ref()?.setup.lower_memory_limit_mib);
     for (limit, members) in by_limit {
         let safe_limit = limit.saturating_mul(SYSTEM_MEMORY_PERCENT) / 100;
-        let texts = Texts {
-            problem: &format!(
-                "The system allows NODES only {limit} MiB of memory, which is less than --memory-max or its default."
+        report.find(Name::MemoryMaxTooHigh, &members, |nodes| Texts {
+            problem: format!(
+                "The system allows {nodes} only {limit} MiB of memory, which is less than --memory-max or its default."
             ),
             harm: "The system can end such a node, instead of the node refusing new likes.",
-            remedy: &format!(
-                "Raise the limit of the machine, the container or `ulimit`, or restart NODES with --memory-max \
+            remedy: format!(
+                "Raise the limit of the machine, the container or `ulimit`, or restart {nodes} with --memory-max \
                  {safe_limit}MiB."
             ),
-        };
-        report.find(Name::MemoryMaxTooHigh, &members, texts);
+        });
     }
     for (member, facts) in survey.facts() {
         let needed =
             facts.snapshot_mib.saturating_mul(SNAPSHOTS_TO_COME).saturating_add(JOURNAL_MIB);
         let Some(free) = facts.setup.disk_free_mib.filter(|&free| free < needed) else { continue };
-        let texts = Texts {
-            problem: &format!(
-                "The disk of NODES has {free} MiB free, and the node may soon need {needed} MiB."
+        report.find(Name::DiskLow, &[member], |nodes| Texts {
+            problem: format!(
+                "The disk of {nodes} has {free} MiB free, and the node may soon need {needed} MiB."
             ),
             harm: "A node with a full disk refuses all writes.",
-            remedy: "Enlarge the disk, or delete files outside the data folder.",
-        };
-        report.find(Name::DiskLow, &[member], texts);
+            remedy: "Enlarge the disk, or delete files outside the data folder.".to_owned(),
+        });
     }
     let unmeasured = survey.with(|facts| facts.memory_percent.is_none());
     if unmeasured.is_empty() {
