@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use likewise_replica::cluster::copies::CopySettings;
 
-use crate::facts::{Digests, Facts, Shared};
+use crate::facts::{Facts, Shared};
 
 /// The members of a cluster, or a single node.
 #[derive(Clone, Debug, Default)]
@@ -44,9 +44,9 @@ pub struct Member {
     pub uptime: Option<Duration>,
     /// Its zone, its `min-copies` and its storage.
     pub copies: Option<CopySettings>,
-    /// The digests that it has told when its link opened. Release 0.6.0 tells no others.
-    pub first_digests: Digests,
-    /// Its facts. A member with release 0.6.0 has none, and neither has an unreachable member.
+    /// The digest of its `private-kinds`. A node tells this digest when its link opens, and not among its facts.
+    pub private_kinds: Option<u64>,
+    /// Its facts. A member has none while it is unreachable, and until they arrive on its link.
     pub facts: Option<Facts>,
     /// The seconds by which its clock is ahead of the clock of the node that makes the survey.
     pub clock_lead: Option<i64>,
@@ -120,8 +120,10 @@ impl Member {
     }
 
     pub(crate) fn digest(&self, setting: Shared) -> Option<u64> {
-        let current = self.facts.as_ref().and_then(|facts| facts.setup.digests.get(setting));
-        current.or_else(|| self.first_digests.get(setting))
+        if setting == Shared::PrivateKinds {
+            return self.private_kinds;
+        }
+        self.facts.as_ref()?.setup.digests.get(setting)
     }
 }
 

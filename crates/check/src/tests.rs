@@ -6,7 +6,7 @@ use likewise_api::check::names::Name::{self, *};
 use likewise_replica::cluster::copies::{CopySettings, Storage};
 
 use crate::check;
-use crate::facts::{BACKUP_AGE_MAX, Facts, Setup, Shared};
+use crate::facts::{BACKUP_AGE_MAX, Facts, Setup};
 use crate::survey::{Member, Survey};
 
 /// Nodes with the settings of the production recipe.
@@ -110,7 +110,7 @@ fn what_a_peer_does_not_tell_is_unknown_and_no_finding() {
     survey.members[0].facts = None;
     assert_eq!(found(&survey), []);
     assert_eq!(states(&survey), ["unknown"; 6]);
-    survey.members[0].release = Some("0.6.0".to_owned());
+    survey.members[0].release = Some("0.8.0".to_owned());
     assert_eq!(found(&survey), [MixedReleases]);
 }
 
@@ -118,12 +118,25 @@ fn what_a_peer_does_not_tell_is_unknown_and_no_finding() {
 fn the_settings_of_a_node_that_is_down_are_not_compared() {
     let mut survey = cluster(3);
     for (member, digest) in survey.members.iter_mut().zip([1, 1, 2]) {
-        member.first_digests = [(Shared::PrivateKinds, digest)].into_iter().collect();
+        member.private_kinds = Some(digest);
     }
     survey.members[2].copies = Some(CopySettings::default());
     assert_eq!(found(&survey), [CopiesDiffer, NoSyncs, NoSpareZone, PrivateKindsDiffer]);
     survey.members[2].is_unreachable = true;
     assert_eq!(found(&survey), [NodeDown, NoSpareZone]);
+}
+
+#[test]
+fn a_name_stays_as_the_operator_wrote_it() {
+    let mut survey = cluster(3);
+    survey.members[0].name = "NODES".to_owned();
+    for (member, digest) in survey.members.iter_mut().zip([1, 1, 2]) {
+        member.private_kinds = Some(digest);
+    }
+    assert_eq!(
+        check(&survey).findings[0].problem,
+        "The nodes differ in private-kinds: compare n2 with NODES and n1."
+    );
 }
 
 #[test]

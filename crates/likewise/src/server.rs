@@ -359,7 +359,6 @@ fn me(
         takes_clicks: true,
         shard: config.own_shard.shard.clone(),
         can_move: config.voters.is_none(),
-        answers_pulls: true,
         round_trip: Duration::ZERO,
         started_empty: state.root_digest() == Digest::default(),
         // The cluster fills this in for each hello.

@@ -510,7 +510,6 @@ impl Shared {
             copies: Some(self.me.copies.clone()),
             visitor_settings: self.visitor_settings.clone(),
             wants_image: false,
-            takes_facts: true,
             is_yielding: self.twins.is_yielding(),
         }
     }
@@ -526,10 +525,6 @@ impl Shared {
         let node = peer.node;
         let members = self.members.lock().clone();
         let is_member = |id| members.iter().any(|member| member.identity.node == id);
-        // A node that has gone back to release 0.6.0 would never replace its facts.
-        if !metadata.takes_facts {
-            self.facts.forget(node);
-        }
         self.peer_metadata.keep(node, metadata, is_member);
     }
 

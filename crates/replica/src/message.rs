@@ -275,7 +275,7 @@ pub enum Message {
         /// The entries of these likes, and the floors that cover them.
         delta: Delta,
     },
-    /// A new node asks for whole slots. Only for peers that [answer pulls](crate::cluster::member::Peer::answers_pulls).
+    /// A new node asks for whole slots.
     Pull(Box<Pull>),
     /// The new node has got some or all of those slots.
     Pulled(Box<Pulled>),
@@ -488,11 +488,7 @@ impl Message {
                 return Err(reader.error(DecodeCause::UnknownVersion { found: tag, known: 30 }));
             }
         };
-        if reader.is_at_end() {
-            Ok(message)
-        } else {
-            Err(reader.error(DecodeCause::NumberTooLarge))
-        }
+        if reader.is_at_end() { Ok(message) } else { Err(reader.error(DecodeCause::TrailingBytes)) }
     }
 }
 

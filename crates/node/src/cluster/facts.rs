@@ -1,7 +1,7 @@
 //! Nodes tell each other their [`Facts`], so that any node can check the whole cluster without asking.
 //!
-//! A node sends its facts on each link that it has opened, if the peer's hello has asked for facts: at once, after each
-//! change, and once in each [`CLOCK_PERIOD`]. Each message replaces the previous one.
+//! A node sends its facts on each link that it has opened: at once, after each change, and once in each
+//! [`CLOCK_PERIOD`]. Each message replaces the previous one.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -79,7 +79,7 @@ impl KnownFacts {
         peers.insert(peer, (message, Instant::now()));
     }
 
-    pub(super) fn forget(&self, peer: NodeId) {
+    fn forget(&self, peer: NodeId) {
         self.of_peers.lock().remove(&peer);
     }
 

@@ -53,7 +53,7 @@ pub(crate) struct Hello {
     /// Whether it takes part when slots move. Nodes with voters don't.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     can_move: bool,
-    /// Whether a new node can pull slots from it, even if its memory is full.
+    /// Whether a new node can pull slots from it, even if its memory is full. Releases before 0.7.0 lack this field.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     answers_pulls: bool,
     /// Whether it had no entries when it started. Such a node wants to hear which members belong to its shard.
@@ -62,18 +62,16 @@ pub(crate) struct Hello {
     /// Whether it opens no link, but asks for an [image](super::image).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     wants_image: bool,
-    /// Whether it takes [facts](super::facts). A node of release 0.6.0 would close the link.
+    /// Whether it takes [facts](super::facts). A node of release 0.7.0 sends facts only to peers that say so.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     takes_facts: bool,
     /// Whether it wants to hear when users click. A node of release 0.7.0 would close the link.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     takes_clicks: bool,
-    /// Whether the node takes write sets, and reports newer entries. A node of release 0.6.0 sends write sets only to
-    /// peers that say so.
+    /// Whether the node takes write sets, and reports newer entries. A node of release 0.7.0 refuses a peer that does not.
     #[serde(default)]
     reports_newer: bool,
-    /// Whether the node takes heartbeats that tell the sender's standing. A node of release 0.6.0 sends such heartbeats
-    /// only to peers that say so.
+    /// Whether the node takes heartbeats that tell the sender's standing. Release 0.7.0 requires that too.
     #[serde(default)]
     tells_standing: bool,
     /// Whether it is a learner, which no node counts for a majority.
@@ -136,10 +134,10 @@ impl Hello {
             shards: own.list.as_ref().map(hash),
             shard: (*own != OwnShard::default()).then(|| own.shard.to_string()),
             can_move: me.can_move,
-            answers_pulls: me.answers_pulls,
+            answers_pulls: true,
             started_empty: me.started_empty,
             wants_image: metadata.wants_image,
-            takes_facts: metadata.takes_facts,
+            takes_facts: !metadata.wants_image,
             takes_clicks: me.takes_clicks,
             reports_newer: true,
             tells_standing: true,
@@ -163,8 +161,8 @@ impl Hello {
         own: &OwnShard,
     ) -> Result<(Peer, NodeMetadata), HelloError> {
         let hello = Self::decode(bytes)?;
-        // Release 0.5.0 speaks the same version of the protocol, so the handshake lets such a peer pass.
-        if !hello.reports_newer || !hello.tells_standing {
+        // Releases 0.5.0 and 0.6.0 speak the same version of the protocol, so the handshake lets such a peer pass.
+        if !hello.answers_pulls {
             return Err(HelloError::OldRelease);
         }
         hello.into_sender(key, own)
@@ -214,7 +212,6 @@ impl Hello {
             copies: Some(copies.clone()),
             visitor_settings: self.visitors,
             wants_image: self.wants_image,
-            takes_facts: self.takes_facts,
             is_yielding: self.is_yielding,
         };
         let Self { name, http, incarnation, takes_contexts, can_move, started_empty, .. } = self;
@@ -227,7 +224,6 @@ impl Hello {
             takes_clicks: self.takes_clicks,
             shard,
             can_move,
-            answers_pulls: self.answers_pulls,
             round_trip: Duration::ZERO,
             started_empty,
             is_learner: self.is_learner,
@@ -278,14 +274,7 @@ mod tests {
     fn peer(node: u64, name: &str) -> Peer {
         let http = "127.0.0.1:8080".to_owned();
         let named = Peer::named(NodeId(node), name);
-        Peer {
-            http,
-            incarnation: 7,
-            can_move: false,
-            answers_pulls: false,
-            takes_clicks: false,
-            ..named
-        }
+        Peer { http, incarnation: 7, can_move: false, takes_clicks: false, ..named }
     }
 
     fn hello_of(peer: &Peer) -> Vec<u8> {
@@ -325,7 +314,6 @@ mod tests {
                 copies: Some(CopySettings::default()),
                 visitor_settings,
                 wants_image: true,
-                takes_facts: true,
                 is_yielding: true,
             };
             let hello = Hello::new(&peer(1, "a"), metadata.clone(), &key(), &OwnShard::default());
@@ -339,11 +327,11 @@ mod tests {
         }
     }
 
-    /// Release 0.6.0 sends and expects exactly these bytes.
+    /// Release 0.7.0 sends and expects exactly these bytes.
     #[test]
     fn a_hello_is_that_of_the_previous_release() {
         let before = format!(
-            r#"{{"node":"00000000000000ab","name":"likes-0","http":"127.0.0.1:8080","incarnation":7,"digests":"{}","reports_newer":true,"tells_standing":true}}"#,
+            r#"{{"node":"00000000000000ab","name":"likes-0","http":"127.0.0.1:8080","incarnation":7,"digests":"{}","answers_pulls":true,"takes_facts":true,"reports_newer":true,"tells_standing":true}}"#,
             Digest::default().tag(&key())
         );
         let shard = Some(Shard::default());
@@ -354,7 +342,6 @@ mod tests {
         let takes = Peer {
             takes_contexts: true,
             takes_clicks: true,
-            answers_pulls: true,
             is_learner: true,
             ..peer(0xab, "likes-0")
         };

@@ -92,9 +92,7 @@ pub(crate) async fn carry(
     let SecureChannel { reader, writer, version, .. } = stream;
     tracing::debug!(peer = peer.name, ?direction, version, "link opened");
     let faults = PeerFaults::new(shared, peer.node);
-    let sends_facts =
-        direction == Direction::Outgoing && shared.peer_metadata.of(peer.node).takes_facts;
-    let facts = sends_facts.then(|| shared.facts.to_send());
+    let facts = (direction == Direction::Outgoing).then(|| shared.facts.to_send());
     let guard = LinkGuard {
         shared,
         peer: peer.node,

@@ -84,7 +84,7 @@ impl LinkError {
 }
 
 /// What the operator can do about a peer that is older than the previous release.
-pub(super) const OLD_PEER_REMEDY: &str = "the peer runs a release before 0.6.0: update the cluster one release at a time, \
+pub(super) const OLD_PEER_REMEDY: &str = "the peer runs a release before 0.7.0: update the cluster one release at a time, \
     or stop all nodes and start them with this release";
 
 /// What the operator can do about two nodes without a common version.

@@ -25,8 +25,6 @@ pub(crate) struct NodeMetadata {
     pub(crate) visitor_settings: VisitorSettings,
     /// Whether it is no member yet, and asks for an image.
     pub(crate) wants_image: bool,
-    /// Whether it takes and sends [facts](super::facts).
-    pub(crate) takes_facts: bool,
     /// Whether it is about to leave its id to a [twin](super::twins).
     pub(crate) is_yielding: bool,
 }

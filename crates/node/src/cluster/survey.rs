@@ -79,7 +79,7 @@ impl Cluster {
             release: view.version,
             uptime: view.uptime,
             copies: view.copies,
-            first_digests: view.visitor_settings.digests(),
+            private_kinds: view.visitor_settings.private_kinds,
             facts,
             clock_lead,
         }

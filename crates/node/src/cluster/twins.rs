@@ -215,8 +215,10 @@ impl TwinSearch {
                 .ok()
         };
         let channel = timeout(HANDSHAKE_TIMEOUT, opening).await.ok()??;
+        // A twin counts even if its release is too old for a link, because the gossip of both would use one id.
+        let hello = Hello::decode(&channel.hello).ok()?;
         let (peer, told) =
-            Hello::read(&channel.hello, &self.secret.digest_key(), shared.node.own_shard()).ok()?;
+            hello.into_sender(&self.secret.digest_key(), shared.node.own_shard()).ok()?;
         let keeps_id = told.uptime?.as_millis() >= own_uptime && !told.is_yielding;
         (peer.node == shared.me.node).then_some(Answer { channel, keeps_id })
     }

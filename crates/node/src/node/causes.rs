@@ -67,10 +67,6 @@ impl Node {
                  that the peer's disk does not hang",
                 self.name_of(peer)
             ),
-            Wait::OldRelease(peer) => format!(
-                "{} can store no more likes, and release 0.6.0 then sends none; update that peer",
-                self.name_of(peer)
-            ),
             Wait::Likes(peer) => format!("this node is getting the likes of {}", self.name_of(peer)),
             Wait::Disk => "this node is saving the likes that it has copied".to_owned(),
             Wait::Slots => "this node has yet to get the posts of its shard, or to hear which nodes hold the other posts".to_owned(),

@@ -263,8 +263,8 @@ impl Node {
             None if was.cause().is_some() => tracing::info!("{name} is current again"),
             None => {}
         }
-        // These waits may need the operator.
-        if let Some(wait @ (Wait::Absent(_) | Wait::OldRelease(_))) = now.report.wait()
+        // This wait may need the operator.
+        if let Some(wait @ Wait::Absent(_)) = now.report.wait()
             && was.wait() != Some(wait)
         {
             tracing::warn!("{name} is {}: {}", health.name(), self.describe_wait(wait));

@@ -75,8 +75,6 @@ pub enum Wait {
     Absent(NodeId),
     /// A peer that takes the link of this node, but sends no heartbeats.
     Silent(NodeId),
-    /// A stalled peer of release 0.6.0, which can't send its likes.
-    OldRelease(NodeId),
     /// The likes of a linked peer.
     Likes(NodeId),
     /// Its own disk, which saves the copied likes.

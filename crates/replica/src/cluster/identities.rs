@@ -150,7 +150,7 @@ impl PersistedIdentities {
         if reader.is_at_end() {
             Ok(Self { voters_hash, is_complete, identities })
         } else {
-            Err(reader.error(DecodeCause::NumberTooLarge))
+            Err(reader.error(DecodeCause::TrailingBytes))
         }
     }
 }
@@ -183,6 +183,8 @@ mod tests {
             let bytes = saved.encode();
             prop_assert_eq!(PersistedIdentities::decode(&bytes), Ok(saved));
             prop_assert!(PersistedIdentities::decode(&bytes[..bytes.len() - 1]).is_err());
+            let longer = [bytes, vec![0]].concat();
+            prop_assert_eq!(PersistedIdentities::decode(&longer).unwrap_err().cause, DecodeCause::TrailingBytes);
         }
     }
 

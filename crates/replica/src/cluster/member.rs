@@ -53,8 +53,6 @@ pub struct Peer {
     pub shard: Shard,
     /// Whether it takes part when slots move. Nodes with voters don't.
     pub can_move: bool,
-    /// Whether a new node can [pull](crate::message::Pull) slots from it. A node of release 0.6.0 would close the link.
-    pub answers_pulls: bool,
     /// Whether it had no entries when it started.
     pub started_empty: bool,
     /// Whether it was a [learner](crate::cluster::health::Standing) when the link opened.
@@ -109,7 +107,6 @@ impl Peer {
             takes_clicks: true,
             shard: Shard::default(),
             can_move: true,
-            answers_pulls: true,
             started_empty: false,
             is_learner: false,
             copies: CopySettings::default(),

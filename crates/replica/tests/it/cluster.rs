@@ -96,8 +96,6 @@ pub(crate) struct TestNode {
     pub(crate) takes_contexts: bool,
     /// False for a node of release 0.7.0.
     pub(crate) takes_clicks: bool,
-    /// False for a node of release 0.6.0.
-    pub(crate) answers_pulls: bool,
     /// The spans that the node has reported: the sender of the writes, their duration, and their contexts.
     pub(crate) applied: Vec<(String, Duration, Vec<TraceContext>)>,
     /// The node's shard, if there are several.
@@ -322,7 +320,6 @@ impl Cluster {
             node: described.id.unwrap_or(NodeId(node as u64)),
             takes_contexts: described.takes_contexts,
             takes_clicks: described.takes_clicks,
-            answers_pulls: described.answers_pulls,
             is_learner: described.replica.health_report().is_learner,
             shard: described.shard.clone(),
             copies: described.copies.clone(),
@@ -582,7 +579,6 @@ impl TestNode {
             placement: None,
             takes_contexts: false,
             takes_clicks: true,
-            answers_pulls: true,
             applied: Vec::new(),
             shard: Shard::default(),
             copies: CopySettings::default(),

@@ -132,17 +132,6 @@ fn stalled_peers_give_their_likes_and_take_none() {
 }
 
 #[test]
-fn a_full_peer_of_the_previous_release_is_skipped_once_another_peer_has_given_its_likes() {
-    let mut cluster = beside_a_full_peer(2);
-    cluster.nodes[2].answers_pulls = false;
-    cluster.connect(0, 2);
-    assert_eq!(wait_of_new_node(&mut cluster), Some(Wait::OldRelease(NodeId(2))));
-    cluster.connect(0, 1);
-    assert_eq!(wait_of_new_node(&mut cluster), None);
-    assert_eq!(cluster.nodes[0].likes(), 500);
-}
-
-#[test]
 fn a_new_peer_counts_only_when_no_older_member_is_missing() {
     let mut cluster = Cluster::new(4);
     cluster.handle(2, Input::Alone);

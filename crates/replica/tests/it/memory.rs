@@ -109,14 +109,10 @@ fn a_node_is_no_longer_behind_when_its_peer_stalls_too() {
 
 #[test]
 fn reads_go_on_if_no_node_is_fitter() {
-    let mut cluster = Cluster::new(3);
+    let mut cluster = Cluster::new(2);
     cluster.recover(0, 1, 1);
     cluster.recover(1, 1, 2);
-    // Otherwise the empty node would get all likes, and so be the fittest.
-    cluster.nodes.iter_mut().for_each(|node| node.answers_pulls = false);
-    for (one, other) in [(0, 1), (0, 2), (1, 2)] {
-        cluster.connect(one, other);
-    }
+    cluster.connect(0, 1);
     cluster.handle(0, Input::Memory(Memory::Critical));
     cluster.handle(1, Input::JournalStalled);
     cluster.run_for(SETTLED);
@@ -125,14 +121,9 @@ fn reads_go_on_if_no_node_is_fitter() {
         Some(false),
         "no use in waiting"
     );
-    assert_eq!(
-        cluster.nodes[2].replica.is_bootstrapped(NodeId(1)),
-        None,
-        "an empty node must wait"
-    );
     (0..2).for_each(|node| cluster.handle(node, Input::Alone));
     cluster.run_for(SETTLED);
-    assert_eq!(behind(&cluster), [false; 3]);
+    assert_eq!(behind(&cluster), [false; 2]);
 }
 
 #[test]

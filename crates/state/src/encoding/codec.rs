@@ -69,6 +69,9 @@ pub enum DecodeCause {
     /// A number does not fit into its field.
     #[error("a number is too large")]
     NumberTooLarge,
+    /// The input goes on after its last field.
+    #[error("there are bytes after the last field")]
+    TrailingBytes,
     /// A text is not UTF-8.
     #[error("a text is not UTF-8")]
     NotUtf8,

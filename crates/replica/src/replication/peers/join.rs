@@ -17,7 +17,6 @@ use likewise_state::slot::Slots;
 
 use super::Peers;
 use super::contacts::Contact;
-use super::heartbeat::Heartbeat;
 use super::stage::Stage;
 use crate::cluster::health::Wait;
 use crate::cluster::member::{CountedMembers, NodeId};
@@ -41,77 +40,106 @@ impl Contact {
     }
 }
 
+/// What another node is to the join.
+enum Role {
+    /// This node has copied from the peer, which was not new, and has heard how that peer stands.
+    Source,
+    /// This node has copied from the peer, but the peer was new too, or has sent no heartbeat yet.
+    New,
+    /// The peer is linked and of this shard, but this node does not have all of its entries yet.
+    Unfinished,
+    /// This node has not copied from the peer, and has no link to it in this shard.
+    Absent,
+}
+
 impl Peers {
     /// Ends the steps of the start that depend on copies. Returns what the join waits for, if peers are missing.
     pub(super) fn review_join(&mut self, now: Duration) -> Option<Wait> {
-        let has_source = self.contacts.by_node.keys().any(|&node| self.is_source(node));
-        let is_done_with =
-            |node| self.has_copied_from(node) || has_source && self.cannot_give(node, now);
-        let unfinished = self.receivers.of_this_shard().find(|&node| !is_done_with(node));
-        let done: Vec<NodeId> =
-            self.contacts.by_node.keys().copied().filter(|&node| is_done_with(node)).collect();
+        let mut sources = Vec::new();
+        let mut new_peers = Vec::new();
+        let mut unfinished = Vec::new();
+        for &node in self.contacts.by_node.keys() {
+            match self.role_of(node) {
+                Role::Source => sources.push(node),
+                Role::New => new_peers.push(node),
+                Role::Unfinished => unfinished.push(node),
+                Role::Absent => {}
+            }
+        }
+        mistake!("a new node skips a full peer" => if !sources.is_empty() {
+            let stalled = Some(super::heartbeat::Heartbeat::Stalled);
+            sources.extend(unfinished.extract_if(.., |node| self.contacts.heartbeat(*node, now) == stalled));
+        });
+
         // The likes of stalled peers are enough if no other peer has any to give.
-        if has_source && unfinished.is_none() {
+        if !sources.is_empty() && unfinished.is_empty() {
             self.end_first_catch_up();
         }
+        // Only a new node with `--expect-nodes` needs more than the first catch-up.
         if !matches!(self.readiness.stage, Stage::Joining | Stage::Copying) {
             return None;
         }
 
         let expected = self.readiness.doubts.expected_nodes;
         mistake!("a new node is ready with the likes of one peer" => let expected = 2);
-        let CountedMembers { older, left, .. } = &self.contacts.members;
-        // An old member restarts as a new node for as long as its shard has no likes.
-        let has_old_likes = has_source || !self.readiness.doubts.is_learner;
-        let has_likes_of =
-            |node: &NodeId| done.contains(node) || has_old_likes && left.contains(node);
-        let skipped = older.iter().copied().find(|node| !has_likes_of(node));
+        let skipped = self.skipped_member(&sources, &new_peers);
         mistake!("new nodes count each other" => let skipped = None);
-        let counted = done.iter().filter(|&&node| {
-            skipped.is_none() || self.is_source(node) || self.cannot_give(node, now)
-        });
-        if 1 + counted.count() >= expected {
+        let found = 1 + sources.len() + new_peers.len();
+        // A skipped member may have the only copy of a like, so new peers can't stand in for that member.
+        let counted = if skipped.is_some() { 1 + sources.len() } else { found };
+        if counted >= expected {
+            // If all peers are new, only the membership can tell that there is no older peer to catch up with.
             if self.readiness.is_first_catch_up_over() {
-                self.readiness.stage = Stage::Copied;
+                self.readiness.stage.step_to(Stage::Copied);
             }
             return None;
         }
-        Some(match (unfinished, skipped) {
-            (Some(node), _) if self.contacts.heartbeat(node, now).is_none() => Wait::Silent(node),
-            (Some(node), _) if self.cannot_give(node, now) => Wait::OldRelease(node),
-            (Some(node), _) => Wait::Likes(node),
-            (None, Some(node)) if 1 + done.len() >= expected => Wait::Absent(node),
-            (None, _) => Wait::Nodes { expected, found: 1 + done.len() },
-        })
+
+        // A linked peer is named first, because its copy may be all that the join lacks.
+        if let Some(&node) = unfinished.first() {
+            let is_silent = self.contacts.heartbeat(node, now).is_none();
+            return Some(if is_silent { Wait::Silent(node) } else { Wait::Likes(node) });
+        }
+        // The skipped member is named only if forgetting it would leave enough nodes.
+        if let Some(node) = skipped
+            && found >= expected
+        {
+            return Some(Wait::Absent(node));
+        }
+        Some(Wait::Nodes { expected, found })
+    }
+
+    /// The first older member whose likes this node may lack.
+    fn skipped_member(&self, sources: &[NodeId], new_peers: &[NodeId]) -> Option<NodeId> {
+        let CountedMembers { older, left, .. } = &self.contacts.members;
+        // An old member restarts as a new node for as long as its shard has no likes.
+        let has_old_likes = !sources.is_empty() || !self.readiness.doubts.is_learner;
+        for member in older {
+            let is_copied = sources.contains(member) || new_peers.contains(member);
+            // A member that has left has given its likes to the old nodes.
+            let is_handed_over = has_old_likes && left.contains(member);
+            if !is_copied && !is_handed_over {
+                return Some(*member);
+            }
+        }
+        None
+    }
+
+    fn role_of(&self, node: NodeId) -> Role {
+        if !self.has_copied_from(node) {
+            let is_linked = self.link_to(node).is_some_and(|link| link.is_same_shard);
+            return if is_linked { Role::Unfinished } else { Role::Absent };
+        }
+        let contact = &self.contacts.by_node[&node];
+        let was_bootstrapped = contact.copied.is_some_and(|copied| copied.is_of_bootstrapped);
+        if was_bootstrapped && contact.last_heartbeat.is_some() { Role::Source } else { Role::New }
     }
 
     /// Whether this node has had all entries that a peer has in the slots of this shard.
     pub(super) fn has_copied_from(&self, node: NodeId) -> bool {
-        let contact = &self.contacts.by_node[&node];
-        let mut wanted = self.readiness.doubts.serving.owned;
-        // A peer of release 0.6.0 gives only the slots that it serves.
-        if let Some(link) = self.link_to(node)
-            && (!link.peer.answers_pulls
-                || mistake!("a new node skips the slots that its peer does not serve"))
-        {
-            wanted &= link.served_by_peer;
-        }
-        contact.copied.is_some_and(|copied| copied.slots.includes(&wanted))
-    }
-
-    /// Whether this node has copied from a peer that was not new, and has heard how that peer stands.
-    fn is_source(&self, node: NodeId) -> bool {
-        let contact = &self.contacts.by_node[&node];
-        self.has_copied_from(node)
-            && contact.copied.is_some_and(|copied| copied.is_of_bootstrapped)
-            && contact.last_heartbeat.is_some()
-    }
-
-    /// Whether a peer is stalled and runs release 0.6.0, which sends nothing then. The join skips such a peer once it has
-    /// a source. Otherwise one hung disk would block every replacement of a node during an update.
-    fn cannot_give(&self, node: NodeId, now: Duration) -> bool {
-        let Some(link) = self.link_to(node).filter(|link| link.is_same_shard) else { return false };
-        let answers_pulls = link.peer.answers_pulls && !mistake!("a new node skips a full peer");
-        !answers_pulls && self.contacts.heartbeat(node, now) == Some(Heartbeat::Stalled)
+        let wanted = self.readiness.doubts.serving.owned;
+        mistake!("a new node skips the slots that its peer does not serve" =>
+            let wanted = self.link_to(node).map_or(wanted, |link| wanted & link.served_by_peer));
+        self.contacts.by_node[&node].copied.is_some_and(|copied| copied.slots.includes(&wanted))
     }
 }

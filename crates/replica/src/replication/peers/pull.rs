@@ -48,7 +48,7 @@ impl Peers {
             let Some(slots) = self.slots_to_pull(node, runtime.now) else { continue };
             let link = self.receivers.by_node[&node].link;
             let known = self.links.get_mut(&link).expect("a receiver has a link");
-            if known.is_pulling || !known.peer.answers_pulls {
+            if known.is_pulling {
                 continue;
             }
             known.is_pulling = true;

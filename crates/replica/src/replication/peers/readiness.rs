@@ -115,9 +115,9 @@ impl Readiness {
     }
 
     /// The entries that a new node has copied are durable.
-    pub(crate) const fn join_saved(&mut self, now: Duration) {
+    pub(crate) fn join_saved(&mut self, now: Duration) {
         assert!(matches!(self.stage, Stage::Saving), "a join ends only after its batch");
-        self.stage = Stage::CaughtUp;
+        self.stage.step_to(Stage::CaughtUp);
         // The peers of a new cluster may still be saving their own copies, and don't count before that.
         self.doubts.had_enough_nodes_at = Some(now);
         self.review_soon();

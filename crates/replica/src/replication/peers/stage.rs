@@ -10,7 +10,7 @@
 
 use crate::cluster::start::Start;
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stage {
     /// The node has data of its own, and looks for a peer to catch up with.
     Restarting,
@@ -27,8 +27,18 @@ pub(crate) enum Stage {
     CaughtUp,
 }
 
+/// The arrows above: each stage, and the stage that follows it.
+const STEPS: [(Stage, Stage); 6] = [
+    (Stage::Restarting, Stage::CaughtUp),
+    (Stage::Empty, Stage::CaughtUp),
+    (Stage::Joining, Stage::Copying),
+    (Stage::Copying, Stage::Copied),
+    (Stage::Copied, Stage::Saving),
+    (Stage::Saving, Stage::CaughtUp),
+];
+
 impl Stage {
-    /// Takes the facts of the start. If a new node has entries, they are from an unfinished join, and so are not its own data.
+    /// Chooses the first stage. If a new node has entries, they are from an unfinished join, and so are not its own data.
     pub(super) const fn begin(&mut self, start: Start) {
         if start.peers_to_copy() > 0 {
             *self = Self::Joining;
@@ -37,10 +47,15 @@ impl Stage {
         }
     }
 
-    pub(super) const fn end_first_catch_up(&mut self) {
+    pub(super) fn step_to(&mut self, next: Self) {
+        assert!(STEPS.contains(&(*self, next)), "a node can't go from {self:?} to {next:?}");
+        *self = next;
+    }
+
+    pub(super) fn end_first_catch_up(&mut self) {
         match self {
-            Self::Restarting | Self::Empty => *self = Self::CaughtUp,
-            Self::Joining => *self = Self::Copying,
+            Self::Restarting | Self::Empty => self.step_to(Self::CaughtUp),
+            Self::Joining => self.step_to(Self::Copying),
             Self::Copying | Self::Copied | Self::Saving | Self::CaughtUp => {}
         }
     }
@@ -50,7 +65,7 @@ impl Stage {
     pub(crate) fn begin_saving(&mut self) -> bool {
         let is_due = *self == Self::Copied;
         if is_due {
-            *self = Self::Saving;
+            self.step_to(Self::Saving);
         }
         is_due
     }
