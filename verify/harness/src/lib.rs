@@ -11,6 +11,7 @@ pub mod command;
 pub mod log;
 pub mod process;
 mod port;
+pub mod relay;
 pub mod node;
 pub mod cluster;
 pub mod growing;

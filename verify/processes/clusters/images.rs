@@ -9,9 +9,8 @@ use likewise_harness::client::{agent, fetch, get, metric};
 use likewise_harness::log::Log;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::process::{Process, free_address};
+use likewise_harness::relay::Relay;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
-
-use crate::line::Line;
 
 /// A few more than a node needs to give an image.
 const LIKES: usize = 104_000;
@@ -199,9 +198,10 @@ fn a_slow_image_goes_on_unless_it_holds_up_an_erasure() {
     let donor = Setup::new("donor", folder.path()).with(&["--erase-within", "1s"]).start();
     fill(&donor, 200);
     let copy_slowly = |name: &str, donor: &Node, bytes: usize| {
-        let (line, log) = (Line::to(&donor.address), Log::default());
+        let line = Relay::tcp_only(donor.address.parse().unwrap());
+        let log = Log::default();
         line.set_slow(true);
-        let setup = Setup::new(name, folder.path()).join(&line.address);
+        let setup = Setup::new(name, folder.path()).join(&line.address.to_string());
         let process = Process::start(&mut setup.command(), &log).unwrap();
         wait_until("the image flows", TIMEOUT, || {
             check(line.bytes() > bytes, || log.from(0).join("\n"))

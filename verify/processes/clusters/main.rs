@@ -10,7 +10,6 @@ mod hanging_disk;
 mod health;
 #[cfg(target_os = "linux")]
 mod gray;
-mod line;
 mod images;
 mod interrupted_joins;
 mod joining;

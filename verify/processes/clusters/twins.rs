@@ -8,10 +8,9 @@ use likewise_harness::client::{agent, fetch, send};
 use likewise_harness::cluster::Cluster;
 use likewise_harness::node::{ANY_PORT, Node, Setup};
 use likewise_harness::record::Record;
+use likewise_harness::relay::Relay;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::{binary, command};
-
-use crate::line::Line;
 
 const SILENT: &str = "this node has gone silent";
 
@@ -126,10 +125,10 @@ fn a_node_that_reaches_itself_at_its_previous_address_goes_on() {
     let (mut cluster, record, _) = cluster_and_copy();
     let node = &mut cluster.nodes[ORIGINAL];
     node.kill();
-    let line = Line::to(&node.address);
+    let line = Relay::tcp_only(node.address.parse().unwrap());
     let file = node.setup.data.join("members");
     let members = std::fs::read_to_string(&file).unwrap();
-    std::fs::write(file, members.replace(&node.address, &line.address)).unwrap();
+    std::fs::write(file, members.replace(&node.address, &line.address.to_string())).unwrap();
     node.restart();
     wait_until("the node asks itself", TIMEOUT, || check(line.bytes() > 0, String::new));
     expect_service(&cluster, record);

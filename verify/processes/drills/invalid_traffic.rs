@@ -12,12 +12,12 @@ use likewise_harness::node::Setup;
 use likewise_harness::random::Random;
 use likewise_harness::record::Record;
 use likewise_harness::record::post_of;
+use likewise_harness::relay::Recorded;
 use likewise_harness::wait::{DETECTION_TIMEOUT, wait_until};
 
 use super::Drill;
 use super::keyed_cluster::{KeyedCluster, Outsider, refused};
 use super::reader::Reader;
-use super::relay::Recorded;
 use super::tally::Tally;
 
 pub(crate) const MALFORMED: Drill = Drill {

@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream, UdpSocket};
+use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_harness::binary::keygen;
 use likewise_harness::client::metric;
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::node::{Node, Setup};
+use likewise_harness::relay::{Relay, free_port};
 use likewise_harness::wait::check;
 use tempfile::TempDir;
 use tokio::net::TcpSocket;
-
-use super::relay::{Relay, free_port};
 
 /// The address of the client without the key. It is not the address of a node, because nodes limit each address.
 const OUTSIDER: &str = "127.0.0.9:0";
@@ -26,7 +26,7 @@ pub(crate) struct KeyedCluster {
     pub(crate) a: Node,
     /// The node whose advertised address is the relay.
     pub(crate) b: Node,
-    pub(crate) relay: Relay,
+    pub(crate) relay: Arc<Relay>,
     /// The real address of `b`.
     pub(crate) b_address: SocketAddr,
     pub(crate) folder: TempDir,
@@ -40,7 +40,7 @@ impl KeyedCluster {
             |name| Setup::new(name, folder.path()).with(&["--cluster-key-file", &key]);
         let a = setup_with_key("a").start();
         let b_address = free_port().0.local_addr().unwrap();
-        let relay = Relay::start(b_address);
+        let relay = Relay::recording(b_address);
         let mut setup = setup_with_key("b").join(&a.address);
         setup.cluster = Some(b_address.to_string());
         let b = setup.with(&["--advertise", &relay.address.to_string()]).start();

@@ -14,7 +14,6 @@ mod audit;
 mod reader;
 mod disks;
 mod pair;
-mod relay;
 mod keyed_cluster;
 mod kills;
 mod full_disk;

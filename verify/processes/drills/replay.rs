@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::load::Load;
 use likewise_harness::record::Record;
+use likewise_harness::relay::Recorded;
 use likewise_harness::wait::{TIMEOUT, check, wait_until, wait_until_elapsed};
 
 use super::Drill;
 use super::keyed_cluster::{KeyedCluster, Outsider, refused};
-use super::relay::Recorded;
 use super::tally::Tally;
 
 pub(crate) const REPLAYED: Drill = Drill {
