@@ -1,7 +1,7 @@
 //! Clusters of nodes on loopback.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use likewise_harness::node::Setup;
 use likewise_harness::view::View;
@@ -18,7 +18,7 @@ const NAMES: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
 const EQUAL_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The status of the cluster, as reported by the connected node.
-pub(crate) fn view(connection: &mut Connection) -> View {
+fn view(connection: &mut Connection) -> View {
     let body = connection.get("/v1/cluster");
     serde_json::from_str(&body).expect("the response is JSON")
 }
@@ -33,11 +33,6 @@ pub(crate) fn start_voting(folder: &Path, size: usize) -> Vec<Node> {
     let nodes = start(folder, size, &["--voters", &NAMES[..size].join(",")]);
     nodes.iter().for_each(|node| node.child.wait_until_voting());
     nodes
-}
-
-/// Starts a cluster whose nodes belong to these shards in turn.
-pub(crate) fn start_sharded(folder: &Path, size: usize, shards: usize) -> Vec<Node> {
-    start_each(folder, size, Durability::Always, |number, setup| in_shard(setup, number, shards))
 }
 
 /// Puts the node with this number into its shard. A single shard means that there is no list of them.
@@ -80,14 +75,12 @@ pub(crate) fn wait_until_connected(nodes: &[Node]) {
     }
 }
 
-/// Waits until all nodes have the same digest, and returns the time that it took.
-pub(crate) fn wait_until_equal<'a>(nodes: impl IntoIterator<Item = &'a Node>) -> Duration {
-    let start = Instant::now();
+/// Waits until all nodes have the same digest.
+pub(crate) fn wait_until_equal<'a>(nodes: impl IntoIterator<Item = &'a Node>) {
     let mut connections: Vec<Connection> = nodes.into_iter().map(Node::connection).collect();
     wait_until("all nodes are equal", EQUAL_TIMEOUT, || {
         let digests: Vec<String> =
             connections.iter_mut().map(|connection| view(connection).digest).collect();
         check(digests.iter().all(|digest| *digest == digests[0]), || format!("{digests:?}"))
     });
-    start.elapsed()
 }

@@ -35,7 +35,7 @@ impl Competitors {
 }
 
 /// The name and version of PostgreSQL, if it is installed and can access `folder`. Otherwise prints why it is skipped.
-pub(crate) fn find_postgres(folder: &Path) -> Option<String> {
+fn find_postgres(folder: &Path) -> Option<String> {
     let Some(version) = postgres::version() else {
         skip("PostgreSQL: it is not installed");
         return None;

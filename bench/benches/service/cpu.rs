@@ -43,16 +43,6 @@ impl CpuClock {
         Duration::from_nanos(self.nanoseconds_by_thread.values().sum())
     }
 
-    /// The CPU time so far of the threads with this name.
-    pub(crate) fn read_thread(&mut self, name: &str) -> Duration {
-        self.read();
-        let has_name = |thread: &PathBuf| {
-            std::fs::read_to_string(thread.join("comm")).is_ok_and(|comm| comm.trim_end() == name)
-        };
-        let named = self.nanoseconds_by_thread.iter().filter(|(thread, _)| has_name(thread));
-        Duration::from_nanos(named.map(|(_, nanoseconds)| nanoseconds).sum())
-    }
-
     /// Waits until all threads sleep, and returns the exact CPU time.
     pub(crate) fn read_asleep(&mut self) -> Duration {
         let started = Instant::now();

@@ -57,16 +57,6 @@ pub(crate) fn bulk(to: &mut Vec<u8>, lines: &[u8]) -> usize {
     1
 }
 
-/// Appends a bulk write of likes without times, given as the numbers of their posts and users. It has one response.
-pub(crate) fn write_now(to: &mut Vec<u8>, likes: impl Iterator<Item = (u64, u64)>) -> usize {
-    let mut lines = Vec::new();
-    for (post, user) in likes {
-        let written = writeln!(lines, r#"{{"post":"post-{post:06}","user":"user-{user:06}"}}"#);
-        written.expect("writing to a vector can't fail");
-    }
-    bulk(to, &lines)
-}
-
 /// Appends a line of a bulk write. `at` is in seconds since 1970.
 pub(crate) fn line(
     to: &mut Vec<u8>,

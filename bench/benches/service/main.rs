@@ -5,16 +5,11 @@
 //! - `comparison`: throughput and memory next to Valkey and PostgreSQL. Missing servers are skipped with a message.
 //! - `more_nodes`: how many likes and counts more nodes and more shards serve.
 //! - `scaling`: what each request costs at ten times the data.
-//! - `kinds`: what a feed with several kinds costs.
 //! - `growth`: a node with a hundred times the data; see [`growth`].
-//! - `recovery`: start, backup, restore, join and return next to Valkey, and nodes that are far apart.
-//! - `catching_up`: a join and a return under load, at two sizes.
-//! - `changes`: how fast consumers read the change feed.
+//! - `recovery`: start, backup, restore, join and return next to Valkey.
 //! - `import`: the time and the memory of `likewise import`.
 //! - `merge`: the time and the memory of `likewise merge`, next to an import of the same likes.
 //! - `moving`: latency and bytes while shards are opened and closed.
-//! - `visitors`: how much one abusive visitor delays other users.
-//! - `visibility`, `rate`, `idle`, `consistency`, `shards` and `reserve`: see [`replication`].
 //! - `copies`: likes with `--min-copies 2`, next to one copy and to `consistency=quorum`.
 //! - `overload`: what servers answer in time during a peak, next to nginx and Valkey; see [`overload`].
 //! - `crowd`: likes and live counts while thousands of readers watch one post.
@@ -41,10 +36,8 @@ mod http;
 mod resp;
 mod sql;
 mod load;
-mod paced;
 mod steady;
 mod open_loop;
-mod relay;
 mod restore;
 mod service;
 mod node;
@@ -55,15 +48,11 @@ mod competitors;
 mod comparison;
 mod more_nodes;
 mod scaling;
-mod kinds;
 mod growth;
 mod recovery;
-mod changes;
 mod import;
 mod merge;
 mod moving;
-mod visitors;
-mod replication;
 mod copies;
 mod overload;
 mod crowd;
@@ -89,10 +78,8 @@ struct Scale {
     likes: u32,
     /// Likes in `growth`.
     growth_likes: u32,
-    /// The scale of `recovery` and `catching_up`.
+    /// The scale of `recovery`.
     recovery: recovery::Scale,
-    /// The scale of the parts about clusters.
-    cluster: replication::Scale,
     /// The scale of `overload` and `crowd`.
     overload: overload::Scale,
 }
@@ -105,7 +92,6 @@ impl Scale {
         likes: 20_000,
         growth_likes: 50_000,
         recovery: recovery::Scale::QUICK,
-        cluster: replication::QUICK,
         overload: overload::Scale::QUICK,
     };
 
@@ -129,7 +115,6 @@ impl Scale {
             likes,
             growth_likes: likes * 100,
             recovery: recovery::Scale::full(likes * 10, long_runs),
-            cluster: replication::FULL,
             overload: overload::Scale::FULL,
         }
     }
@@ -138,25 +123,15 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Benchmark); 24] = [
+const PARTS: [(&str, Benchmark); 14] = [
     ("comparison", comparison::run),
     ("more_nodes", more_nodes::run),
     ("scaling", scaling::run),
-    ("kinds", kinds::run),
     ("growth", growth::run),
     ("recovery", recovery::run),
-    ("catching_up", recovery::under_load::run),
-    ("changes", changes::run),
     ("import", import::run),
     ("merge", merge::run),
     ("moving", moving::run),
-    ("visitors", visitors::run),
-    ("visibility", |folder, scale| replication::visibility::run(folder, scale.cluster)),
-    ("rate", |folder, scale| replication::rate::run(folder, scale.cluster)),
-    ("idle", |folder, scale| replication::idle::run(folder, scale.cluster)),
-    ("consistency", |folder, scale| replication::consistency::run(folder, scale.cluster)),
-    ("shards", |folder, scale| replication::shards::run(folder, scale.cluster)),
-    ("reserve", |folder, scale| replication::reserve::run(folder, scale.cluster)),
     ("copies", copies::run),
     ("overload", overload::run),
     ("crowd", crowd::run),

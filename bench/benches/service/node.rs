@@ -61,15 +61,6 @@ impl Node {
         lines.map(|line| value(line).expect("the value of a metric is a number")).sum()
     }
 
-    /// Runs something while the node is down.
-    pub(crate) fn without<T>(&mut self, run: impl FnOnce() -> T) -> T {
-        self.child.kill();
-        let result = run();
-        self.child.restart();
-        self.child.wait_until_ready();
-        result
-    }
-
     pub(crate) fn wait_until_idle(&self) {
         CpuClock::of(self.process()).wait_until_idle();
     }

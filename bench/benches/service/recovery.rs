@@ -5,9 +5,7 @@
 
 mod cost;
 mod data;
-mod distance;
 mod nodes;
-pub(crate) mod under_load;
 mod valkey;
 
 use std::path::Path;
@@ -24,27 +22,15 @@ pub(crate) struct Scale {
     likes: u32,
     /// The tables show the median of this many runs.
     runs: usize,
-    /// How long a steady load lasts.
-    load_time: Duration,
     /// How long the servers must be quiet before a step is over. A snapshot begins up to two seconds after a restore.
     quiet_time: Duration,
 }
 
 impl Scale {
-    pub(crate) const QUICK: Self = Self {
-        likes: 20_000,
-        runs: 1,
-        load_time: Duration::from_millis(300),
-        quiet_time: Duration::ZERO,
-    };
+    pub(crate) const QUICK: Self = Self { likes: 20_000, runs: 1, quiet_time: Duration::ZERO };
 
     pub(crate) const fn full(likes: u32, runs: usize) -> Self {
-        Self {
-            likes,
-            runs,
-            load_time: Duration::from_secs(20),
-            quiet_time: Duration::from_millis(2_500),
-        }
+        Self { likes, runs, quiet_time: Duration::from_millis(2_500) }
     }
 }
 
@@ -90,7 +76,6 @@ pub(crate) fn run(folder: &Path, scale: crate::Scale) {
             [cost.cpu, cost.wall].map(seconds).into_iter().chain(of_valkey.into_iter().flatten());
         print_row(row, &Vec::from_iter(cells));
     }
-    distance::measure(node, folder, data, scale);
 }
 
 fn seconds(time: f64) -> String {

@@ -1,6 +1,6 @@
 //! Three nodes with two copies, each in a region of its own: the time of a click, and of a join.
 //!
-//! [Relays](crate::relay) delay the links. They lose nothing and have no limit of bandwidth, so a real join can take longer.
+//! [Relays](Relay) delay the links. They lose nothing and have no limit of bandwidth, so a real join can take longer.
 
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use likewise_harness::node::Setup;
 use likewise_harness::process::free_address;
+use likewise_harness::relay::Relay;
 
 use crate::figures::{grouped, median, milliseconds, print_head, print_row, quantile};
 use crate::ids::Ids;
@@ -18,7 +19,7 @@ use crate::node::Node;
 use crate::open_loop::{Call, OpenLoop, Outcome};
 use crate::protocol::Request;
 use crate::service::{Durability, Service};
-use crate::{Scale, cluster, relay, restore};
+use crate::{Scale, cluster, restore};
 
 const REGIONS: [&str; 3] = ["America", "Europe", "Asia"];
 
@@ -109,10 +110,11 @@ fn measure_clicks(node: &Node, scale: Scale, next_like: impl Fn() -> Like + Sync
 fn start(region: usize, mut setup: Setup, processes: &Arc<Processes>) -> (Node, SocketAddr) {
     let back = free_address();
     let callers = Arc::clone(processes);
-    let front = relay::start(back, move |stream| {
+    let relay = Relay::delaying(back, move |stream| {
         let caller = region_of_caller(stream, &callers)?;
         Some(Duration::from_millis(ROUND_TRIPS[caller][region]) / 2)
     });
+    let front = relay.address;
     setup.cluster = Some(back.to_string());
     let mut node =
         Node::start(setup.with(&["--advertise", &front.to_string()]), Durability::Always);

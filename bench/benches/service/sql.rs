@@ -118,7 +118,7 @@ pub(crate) fn open_prepared(address: SocketAddr) -> io::Result<TcpStream> {
 }
 
 /// Opens a connection, and waits until the server is ready for queries.
-pub(crate) fn open(address: SocketAddr) -> io::Result<TcpStream> {
+fn open(address: SocketAddr) -> io::Result<TcpStream> {
     let mut stream = TcpStream::connect(address)?;
     let version = 3u32 << 16;
     let parameters = format!("user\0{USER}\0database\0postgres\0\0");
@@ -129,31 +129,8 @@ pub(crate) fn open(address: SocketAddr) -> io::Result<TcpStream> {
     Ok(stream)
 }
 
-/// Executes SQL commands, and returns the messages of the response.
-fn execute(stream: &mut TcpStream, text: &str) -> io::Result<Vec<u8>> {
-    let mut query = Vec::new();
-    message(&mut query, b'Q', |to| string(to, text));
-    exchange(stream, &query)
-}
-
-/// The number that an SQL query returns.
-pub(crate) fn number(stream: &mut TcpStream, text: &str) -> io::Result<f64> {
-    let received = execute(stream, text)?;
-    let mut rest = received.as_slice();
-    while let Some((&[kind, a, b, c, d], body)) = rest.split_first_chunk() {
-        let (body, next) = body.split_at(u32::from_be_bytes([a, b, c, d]) as usize - 4);
-        if kind == b'D' {
-            // A row begins with the number of its columns, and a column with its length.
-            let value = str::from_utf8(&body[6..]).map_err(io::Error::other)?;
-            return value.parse().map_err(io::Error::other);
-        }
-        rest = next;
-    }
-    Err(io::Error::other("the query returned no row"))
-}
-
 /// Sends bytes, and reads until the server is ready for queries.
-fn exchange(stream: &mut TcpStream, request: &[u8]) -> io::Result<Vec<u8>> {
+fn exchange(stream: &mut TcpStream, request: &[u8]) -> io::Result<()> {
     stream.write_all(request)?;
     let (mut received, mut part) = (Vec::new(), [0; 4096]);
     while answer(&received).map_err(io::Error::other)?.is_none() {
@@ -163,7 +140,7 @@ fn exchange(stream: &mut TcpStream, request: &[u8]) -> io::Result<Vec<u8>> {
         }
         received.extend_from_slice(&part[..bytes]);
     }
-    Ok(received)
+    Ok(())
 }
 
 /// Appends a message: its type, its length, and what `body` appends.

@@ -50,7 +50,7 @@ impl Costs {
 }
 
 /// Waits until the servers have been quiet for some time.
-pub(super) fn wait_until_quiet(time: Duration) {
+fn wait_until_quiet(time: Duration) {
     let began = Instant::now();
     while !time.is_zero() {
         assert!(began.elapsed() < START_TIMEOUT, "the servers do not become quiet");

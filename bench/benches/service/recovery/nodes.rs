@@ -35,7 +35,7 @@ pub(super) fn filled(folder: &Path, data: Data) -> Node {
 }
 
 /// Starts a node, and waits until it is ready.
-pub(super) fn start(setup: Setup) -> Node {
+fn start(setup: Setup) -> Node {
     // A node whose peer is gone would otherwise wait ten seconds for that peer at each start.
     let node =
         Node::start(setup.under(&["env", "LIKEWISE_TEST_JOIN_TIMEOUT=1ms"]), Durability::Always);
@@ -44,13 +44,13 @@ pub(super) fn start(setup: Setup) -> Node {
 }
 
 /// Starts a new node that joins another one, and waits until it is ready.
-pub(super) fn join(name: &str, folder: &Path, seed: &Node) -> Node {
+fn join(name: &str, folder: &Path, seed: &Node) -> Node {
     let node = Node::start(Setup::new(name, folder).join(&seed.child.address), Durability::Always);
     wait_until_ready(&node);
     node
 }
 
-pub(super) fn restart(node: &mut Node) {
+fn restart(node: &mut Node) {
     node.child.restart();
     wait_until_ready(node);
 }
@@ -62,7 +62,7 @@ fn wait_until_ready(node: &Node) {
     });
 }
 
-pub(super) fn wait_until_equal(nodes: &[&Node]) {
+fn wait_until_equal(nodes: &[&Node]) {
     wait_until("the nodes have the same likes", START_TIMEOUT, || {
         sleep(CHECK_INTERVAL);
         let digests = nodes.iter().map(|node| Ok(node.child.view()?.digest));
@@ -72,7 +72,7 @@ pub(super) fn wait_until_equal(nodes: &[&Node]) {
 }
 
 /// Stops the peer, and gives the node changes that no backlog has: a backlog is only in memory, so a restart drops it.
-pub(super) fn leave_behind(peer: &mut Node, node: &mut Node, data: Data, series: u32) {
+fn leave_behind(peer: &mut Node, node: &mut Node, data: Data, series: u32) {
     peer.stop();
     restore::write_all(node.http(), 0..MISSED, move |number| data.later(series, number.into()));
     node.stop();
@@ -80,7 +80,7 @@ pub(super) fn leave_behind(peer: &mut Node, node: &mut Node, data: Data, series:
 }
 
 /// Stops a peer for good.
-pub(super) fn remove(mut peer: Node) {
+fn remove(mut peer: Node) {
     peer.stop();
     std::fs::remove_dir_all(&peer.child.setup.data).expect("the folder can be removed");
 }
