@@ -6,12 +6,12 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use rustls::RootCertStore;
-use rustls::crypto::ring;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use ureq::Agent;
-use ureq::tls::{Certificate, RootCerts, TlsConfig};
+use ureq::tls::{Certificate, RootCerts};
 
+use crate::authorities;
 use crate::file_error::{AccessFileError, FileKind};
 use crate::jwks::Keys;
 use crate::reload::FILE_BYTES_MAX;
@@ -35,9 +35,7 @@ impl JwksUrl {
         let shown = self.to_string();
         let shown = Path::new(&shown);
         let failed = |error| FileKind::JwksUrl.unreadable(shown, io::Error::other(cause(&error)));
-        let tls = TlsConfig::builder()
-            .unversioned_rustls_crypto_provider(Arc::new(ring::default_provider()))
-            .root_certs(authorities(ca_file)?);
+        let tls = authorities::public().root_certs(authorities(ca_file)?);
         // `ureq` takes a proxy from the first of `ALL_PROXY`, `HTTPS_PROXY` and `HTTP_PROXY` that is set, whatever the
         // scheme of the URL, and sends `user:password@` as basic authentication. docs/operating/access.md promises both.
         let config = Agent::config_builder()

@@ -8,7 +8,7 @@
 //! no token                    ──> --public?                 ──> reads posts
 //! ```
 //!
-//! In reading order: [`permission`] (permissions), [`tokens`], [`jwt`] with [`jwks`], [`jwks_url`], [`provider`],
+//! In reading order: [`permission`] (permissions), [`tokens`], [`jwt`] with [`jwks`], [`authorities`], [`jwks_url`], [`provider`],
 //! [`signature`] and [`verified`], [`anonymous`], [`visitors`] (what they see) with [`kinds`], [`denial`] and [`file_error`] (the errors),
 //! [`reload`] (changed files) with [`text`]. On an [open](AccessSettings::is_open) node, all routes are public and tokens are not checked.
 
@@ -30,6 +30,7 @@ use crate::visitors::VisitorRules;
 pub mod permission;
 pub mod tokens;
 pub mod jwks;
+pub mod authorities;
 pub mod jwks_url;
 mod provider;
 pub mod signature;

@@ -13,6 +13,7 @@ pub mod backup;
 pub mod consumers;
 pub mod import;
 pub mod merge;
+pub mod port_variable;
 pub mod reads;
 pub mod shards;
 pub mod undo;

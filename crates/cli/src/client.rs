@@ -8,7 +8,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use likewise_api::problem::ProblemDocument;
 use likewise_api::writes::BulkAnswer;
-use likewise_args::NodeArgs;
+use likewise_args::{NodeArgs, port_variable};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use ureq::http::{HeaderMap, Response, StatusCode};
 use ureq::typestate::WithoutBody;
@@ -20,7 +20,6 @@ use crate::client::marks::Marked;
 use crate::client::token::Token;
 use crate::client::trust::Trust;
 use crate::error::{ClientError, excerpt};
-use crate::port_variable;
 
 pub mod answer;
 pub mod downloads;

@@ -9,7 +9,7 @@ use crate::client::trust::{Trust, is_loopback};
 use crate::client::{Client, check_one_node, encoded};
 use crate::error::ClientError;
 use crate::output::{note, one_line, print, wants_remarks};
-use crate::{backup, consumers, import, load, merge, top, transfer};
+use crate::{backup, consumers, export, import, load, merge, restore, top, undo};
 
 pub(crate) mod reads;
 mod delete;
@@ -42,10 +42,10 @@ pub fn run(command: &Command) -> Result<(), ClientError> {
         Command::Changes(args) => consumers::changes::run(args),
         Command::Mirror(args) => consumers::mirror::run(args),
         Command::Import(args) => import::run(args),
-        Command::Export(args) => transfer::export(args),
-        Command::Backup(args) => backup::take::run(args),
-        Command::Restore(args) => backup::restore::run(args),
-        Command::Undo(command) => backup::undo::run(command),
+        Command::Export(args) => export::run(args),
+        Command::Backup(args) => backup::run(args),
+        Command::Restore(args) => restore::run(args),
+        Command::Undo(command) => undo::run(command),
         Command::Bench(args) => load::bench::run(args),
         Command::Check(args) => check::run(args),
         Command::Health(args) => health(args),

@@ -1,19 +1,17 @@
 //! The errors of commands, each with its remedy and its exit code.
 
 use std::io;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use likewise_api::wording::counted;
+use likewise_archive::error::ArchiveError;
 use likewise_backup::error::BackupError;
 use thiserror::Error;
 use ureq::http::StatusCode;
 
 use crate::error::consumer::ConsumerError;
-use crate::error::target::TargetError;
 
 pub mod consumer;
-pub mod target;
 
 /// Why a command failed.
 #[derive(Debug, Error)]
@@ -166,12 +164,6 @@ pub enum ClientError {
         /// The flags for the same period.
         period: String,
     },
-    /// A backup would overwrite a file.
-    #[error("{} already exists; choose another name, or overwrite it with --force", file.display())]
-    Exists {
-        /// The file.
-        file: PathBuf,
-    },
     /// The backup that a node sent is incomplete or damaged.
     #[error("invalid backup from {url}: {error}; try again")]
     Incomplete {
@@ -181,18 +173,9 @@ pub enum ClientError {
         #[source]
         error: BackupError,
     },
-    /// A file is not a backup, or a damaged one.
-    #[error("invalid backup {file}: {error}; use another copy of it or another backup")]
-    Damaged {
-        /// The file.
-        file: String,
-        /// What is wrong with it.
-        #[source]
-        error: BackupError,
-    },
-    /// A bucket or the target of a continuous backup can't be used.
+    /// A backup can't be stored or read.
     #[error(transparent)]
-    Target(#[from] TargetError),
+    Archive(#[from] ArchiveError),
 }
 
 impl ClientError {
@@ -202,7 +185,7 @@ impl ClientError {
         match self {
             Self::Interrupted { cause, .. } => cause.exit_code(),
             Self::Consumer(error) => error.exit_code(),
-            Self::Usage(_) => 2,
+            Self::Usage(_) | Self::Archive(ArchiveError::Usage(_)) => 2,
             Self::Unreachable { .. } => 3,
             _ => 1,
         }

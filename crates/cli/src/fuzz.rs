@@ -6,10 +6,11 @@ use likewise_import::batch::for_each_batch;
 use likewise_import::reading::Reading;
 use likewise_import::source::Source;
 
+use crate::bulk::file::unusable;
+use crate::bulk::writer::Tally;
 use crate::client::answer::Answer;
+use crate::commands;
 use crate::error::ClientError;
-use crate::import::write::Imported;
-use crate::{commands, import};
 
 /// Reads a file to import, and returns the requests for it: the number of lines of each, and its bytes.
 ///
@@ -17,7 +18,7 @@ use crate::{commands, import};
 /// If the file has no likes, or can't be read to its end.
 pub fn import_requests(file: &[u8]) -> Result<Vec<(usize, Vec<u8>)>, ClientError> {
     let source = Source::of_bytes(file, None);
-    let refused = |fault| import::unusable(&source, fault);
+    let refused = |fault| unusable(&source, fault);
     let mut analysis = Analysis::of(&source, &Reading::default(), &[]).map_err(refused)?;
     let mut requests = Vec::new();
     let read = for_each_batch(&source, &mut analysis, false, 1, &mut |batch| {
@@ -34,7 +35,7 @@ pub fn import_requests(file: &[u8]) -> Result<Vec<(usize, Vec<u8>)>, ClientError
 /// If the response is invalid.
 pub fn import_errors(response: &str) -> Result<Vec<(u64, String)>, ClientError> {
     let answer = Answer::parse("URL", response.to_owned())?.read()?;
-    let mut imported = Imported::default();
+    let mut imported = Tally::default();
     imported.add(&answer, &[1, 2]);
     imported.add(&answer, &[3, 4]);
     Ok(imported.rejected.shown)

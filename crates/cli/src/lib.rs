@@ -6,13 +6,15 @@
 pub mod error;
 pub mod output;
 pub mod signals;
-pub mod port_variable;
 pub mod client;
 mod transfer;
-mod backup_reader;
-mod floors;
+mod bulk;
+// The commands. None of them imports another one, and `commands` has the small ones and the dispatcher.
 mod import;
-pub mod backup;
+mod export;
+mod backup;
+mod restore;
+mod undo;
 mod merge;
 mod consumers;
 pub mod load;

@@ -26,7 +26,6 @@ mod survey;
 mod rule;
 mod mover;
 mod lookup;
-mod buckets;
 mod changes;
 mod download;
 mod scan;

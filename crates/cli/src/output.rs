@@ -6,6 +6,7 @@
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
 
+use jiff::Timestamp;
 use likewise_api::wording::is_hidden;
 
 use crate::error::ClientError;
@@ -31,6 +32,11 @@ pub fn print_and_go_on(text: impl AsRef<[u8]>) -> Result<(), ClientError> {
 pub fn note(text: &str) {
     let lines: String = text.split_terminator('\n').flat_map(|line| [line, "\n"]).collect();
     let _ = io::stderr().write_all(&safe_for(&io::stderr(), lines.as_bytes()));
+}
+
+/// Like [`note`], with the time, for a command that keeps running.
+pub(crate) fn log(line: &str) {
+    note(&format!("{:.3} {line}", Timestamp::now()));
 }
 
 /// Whether to explain the result of a command that has gone well. Only a person at a terminal reads such a remark: cron
@@ -83,4 +89,20 @@ pub fn escaped(line: &str) -> String {
         }
     }
     shown
+}
+
+/// The maximum width of a column, in characters. A longer cell is printed in full and shifts the rest of its row, so
+/// that one very long name does not widen all rows.
+const COLUMN_CHARS_MAX: usize = 64;
+
+/// Formats rows of the same length, with each column as wide as its widest cell.
+pub(crate) fn table(rows: &[Vec<String>]) -> String {
+    let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max();
+    let width = |column| width(column).unwrap_or_default().min(COLUMN_CHARS_MAX);
+    let widths: Vec<usize> = (0..rows.first().map_or(0, Vec::len)).map(width).collect();
+    let line = |row: &Vec<String>| {
+        let cells = row.iter().zip(&widths).map(|(cell, &width)| format!("{cell:width$}  "));
+        format!("{}\n", cells.collect::<String>().trim_end())
+    };
+    rows.iter().map(line).collect()
 }

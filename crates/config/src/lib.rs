@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use likewise_access::AccessSettings;
 use likewise_access::kinds::KindList;
-use likewise_cli::port_variable;
+use likewise_args::port_variable;
 use likewise_journal::journal::Durability;
 use likewise_journal::limits::NODE_BYTES_MAX;
 use likewise_node::cluster::handshake::Versions;

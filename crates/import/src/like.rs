@@ -68,8 +68,8 @@ impl<'a> Line<'a> {
 
     /// Of the lines for one post, group and user, a node keeps the one with the highest rank.
     #[must_use]
-    pub fn rank(&self) -> (u64, &str, u64) {
-        (exclusive::round(self.version()), self.kind(), self.version())
+    pub fn rank(&self) -> exclusive::Rank<'_> {
+        exclusive::rank(self.kind(), self.version())
     }
 
     /// Names the like in a message.

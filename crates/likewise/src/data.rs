@@ -7,9 +7,10 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use likewise_archive::error::ArchiveError;
+use likewise_archive::file::PendingFile;
 use likewise_backup::format::Header;
 use likewise_backup::writer::Writer;
-use likewise_cli::backup::keep::PendingFile;
 use likewise_cli::error::ClientError;
 use likewise_cli::output::print_and_go_on;
 use likewise_journal::disk::read_only::ReadOnlyDisk;
@@ -57,6 +58,9 @@ pub enum DataError {
     /// Standard output or standard error can't be written.
     #[error("can't write the output: {0}")]
     Output(#[source] io::Error),
+    /// The backup can't be written.
+    #[error(transparent)]
+    Backup(#[from] ArchiveError),
     /// The system can't provide random numbers.
     #[error("the system can't provide random numbers: {0}")]
     Random(#[from] getrandom::Error),

@@ -4,8 +4,9 @@ use std::fs::File;
 use std::io::Write;
 use std::os::unix::fs::FileExt;
 
+use likewise_archive::reading::BLOCK_BYTES;
+
 use crate::error::ClientError;
-use crate::transfer::BLOCK_BYTES;
 
 /// Passes bytes to a receiver that may be slow. If the disk has no room for the file, the receiver gets all bytes at
 /// once, and each later chunk as it arrives.

@@ -1,18 +1,14 @@
 //! Which TLS certificates a client accepts.
-//!
-//! With `--ca-file`, only certificates of those CAs. Otherwise those of public CAs, which are compiled in
-//! (`webpki-roots`), so that the program also works in a container without system certificates.
 
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use likewise_access::reload;
+use likewise_access::authorities;
 use likewise_args::NodeArgs;
 use rustls::crypto::ring;
-use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, RootCertStore};
-use ureq::tls::{Certificate, RootCerts, TlsConfig};
+use ureq::tls::TlsConfig;
 
 use crate::error::ClientError;
 
@@ -38,14 +34,12 @@ impl Trust {
     /// # Errors
     /// If the file can't be read or has no certificate.
     pub(crate) fn tls_config(&self) -> Result<TlsConfig, ClientError> {
-        let builder = TlsConfig::builder()
-            .unversioned_rustls_crypto_provider(Arc::new(ring::default_provider()));
-        Ok(match self {
-            Self::PublicCas => builder.root_certs(RootCerts::WebPki),
-            Self::File(file) => builder.root_certs(RootCerts::Specific(Arc::new(roots(file)?))),
-            Self::Any => builder.disable_verification(true),
-        }
-        .build())
+        let builder = match self {
+            Self::PublicCas => authorities::public(),
+            Self::File(file) => authorities::of_file(file).map_err(unreadable(file))?,
+            Self::Any => authorities::public().disable_verification(true),
+        };
+        Ok(builder.build())
     }
 
     /// The TLS configuration for [`rustls`], which `likewise bench` uses directly.
@@ -60,9 +54,8 @@ impl Trust {
         match self {
             Self::PublicCas => store.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned()),
             Self::File(file) => {
-                let certificates = roots(file)?;
-                let certificates = certificates.iter().map(|root| CertificateDer::from(root.der()));
-                store.add_parsable_certificates(certificates.map(CertificateDer::into_owned));
+                let certificates = authorities::certificates(file).map_err(unreadable(file))?;
+                store.add_parsable_certificates(certificates);
             }
             Self::Any => unreachable!("only health checks accept any certificate"),
         }
@@ -73,17 +66,8 @@ impl Trust {
     }
 }
 
-fn roots(file: &Path) -> Result<Vec<Certificate<'static>>, ClientError> {
-    let failed =
-        || ClientError::file(format!("read the certificates of --ca-file {}", file.display()));
-    let bytes = reload::bytes(file).map_err(failed())?;
-    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&bytes).collect();
-    let found = found.map_err(|error| failed()(std::io::Error::other(error)))?;
-    if found.is_empty() {
-        let problem = "the file has none; it must start with -----BEGIN CERTIFICATE-----";
-        return Err(failed()(std::io::Error::other(problem)));
-    }
-    Ok(found.iter().map(|certificate| Certificate::from_der(certificate).to_owned()).collect())
+fn unreadable(file: &Path) -> impl FnOnce(io::Error) -> ClientError {
+    ClientError::file(format!("read the certificates of --ca-file {}", file.display()))
 }
 
 /// Whether a URL points to this machine.

@@ -10,10 +10,9 @@ use serde_json::json;
 use textwrap::{Options, WordSplitter};
 use ureq::http::StatusCode;
 
-use super::members::table;
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::output::print_and_go_on;
+use crate::output::{print_and_go_on, table};
 
 /// The width of the output in characters, unless the terminal is narrower.
 const COLUMNS_MAX: usize = 80;

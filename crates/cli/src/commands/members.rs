@@ -6,7 +6,7 @@ use likewise_args::{ForgetArgs, ListArgs, NodeArgs};
 
 use crate::client::{Client, check_one_node, encoded};
 use crate::error::ClientError;
-use crate::output::print;
+use crate::output::{print, table};
 
 /// The columns, which fit into 80 characters with the usual names. `--json` has all that is known.
 const HEADINGS: [&str; 5] = ["NAME", "STATE", "SYNC", "SINCE (UTC)", "ADDRESS"];
@@ -94,22 +94,6 @@ fn row(member: &MemberAnswer<'_>) -> Vec<String> {
     };
     let sync = member.progress.clone().unwrap_or(sync);
     vec![format!("{}{mark}", member.label()), member.state.to_owned(), sync, since, address]
-}
-
-/// The maximum width of a column, in characters. A longer cell is printed in full and shifts the rest of its row, so
-/// that one very long name does not widen all rows.
-const COLUMN_CHARS_MAX: usize = 64;
-
-/// Formats rows of the same length, with each column as wide as its widest cell.
-pub(super) fn table(rows: &[Vec<String>]) -> String {
-    let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max();
-    let width = |column| width(column).unwrap_or_default().min(COLUMN_CHARS_MAX);
-    let widths: Vec<usize> = (0..rows.first().map_or(0, Vec::len)).map(width).collect();
-    let line = |row: &Vec<String>| {
-        let cells = row.iter().zip(&widths).map(|(cell, &width)| format!("{cell:width$}  "));
-        format!("{}\n", cells.collect::<String>().trim_end())
-    };
-    rows.iter().map(line).collect()
 }
 
 /// `likewise leave`

@@ -9,11 +9,10 @@ use likewise_api::shards::{MoveAnswer, ShardNode, ShardState, ShardsAnswer};
 use likewise_api::wording::{count, counted, sanitized};
 use likewise_args::shards::{ChangeArgs, ShardCommand};
 
-use super::members::table;
 use crate::client::answer::Answer;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
-use crate::output::{note, print};
+use crate::output::{note, print, table};
 
 const PATH: &str = "/v1/cluster/shards";
 

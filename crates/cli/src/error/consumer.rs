@@ -79,9 +79,7 @@ impl ConsumerError {
 /// Adds to a node's refusal of a cursor where that is saved, and how to begin again.
 pub(crate) fn of_saved_cursor(error: ClientError, place: &str, remedy: &str) -> ClientError {
     match error {
-        ClientError::Refused { status, detail, .. }
-            if status == 400 && detail.contains("cursor") =>
-        {
+        ClientError::Refused { detail, problem, .. } if problem == "/problems/invalid-cursor" => {
             ConsumerError::Cursor { place: place.into(), detail, remedy: remedy.into() }.into()
         }
         error => error,

@@ -11,9 +11,9 @@ use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
 use likewise_state::state::State;
 
+use crate::bulk::floors;
 use crate::client::{Client, NO_USER};
 use crate::error::ClientError;
-use crate::floors;
 
 /// The most users whose floors are queried for one batch of differences. The other users count as never cleared. If that is
 /// wrong, the fix gets a version below the user's floor, and has no effect.

@@ -4,19 +4,19 @@ use std::io::{BufRead, BufReader, Read};
 
 use likewise_api::time::At;
 use likewise_api::wording::{counted, sanitized};
+use likewise_archive::reading::BLOCK_BYTES;
 use likewise_args::import::ImportArgs;
 use likewise_import::analysis::Analysis;
 use likewise_import::like::{LINE_BYTES_MAX, Line};
 use likewise_import::source::Source;
 use serde::{Deserialize, Serialize};
 
+use crate::bulk::by_like::ByLike;
+use crate::bulk::file::unusable;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::import::fixes::Fixes;
-use crate::import::parts::Parts;
-use crate::import::unusable;
 use crate::output::{note, print_and_go_on};
-use crate::transfer::BLOCK_BYTES;
 
 /// An application that writes to both databases gets times that differ by less than this, in seconds.
 const TIME_DIFFERENCE_MAX: u32 = 60;
@@ -58,7 +58,7 @@ pub(super) fn run(
     source: &Source,
     analysis: &mut Analysis,
 ) -> Result<(), ClientError> {
-    let mut parts = Parts::new()?;
+    let mut parts = ByLike::new()?;
     analysis.for_each_line(
         source,
         |fault| unusable(source, fault),
@@ -95,7 +95,7 @@ pub(super) fn run(
 fn add_cluster(
     client: &Client,
     analysis: &Analysis,
-    parts: &mut Parts<Side>,
+    parts: &mut ByLike<Side>,
 ) -> Result<u64, ClientError> {
     let mut export = BufReader::with_capacity(BLOCK_BYTES, client.export()?);
     let mut bytes = Vec::new();

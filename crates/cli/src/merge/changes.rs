@@ -1,12 +1,12 @@
 //! Reads what has changed in the cluster since a merge began.
 
-use likewise_api::headers::{MORE, NEXT, REPLAYING, UNAVAILABLE};
-use likewise_api::wording::sanitized;
+use likewise_archive::reading::for_each_entry;
+use likewise_archive::source::Page;
 use likewise_state::entry::Entry;
 use likewise_state::value::Value;
 
-use crate::backup_reader::for_each_entry;
-use crate::client::{Client, header_text};
+use crate::bulk::pages;
+use crate::client::Client;
 use crate::error::ClientError;
 use crate::error::consumer::ConsumerError;
 
@@ -29,18 +29,13 @@ impl<'a> Changes<'a> {
         mut visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
     ) -> Result<(), ClientError> {
         loop {
-            let page = self.client.temporary_page(&self.cursor)?;
-            let header = |name| header_text(&page.headers, name);
-            if let Some(shards) = header(UNAVAILABLE) {
-                return Err(ConsumerError::Unavailable { shards: sanitized(shards) }.into());
+            let Page { url, bytes, end } = pages::parse(self.client.temporary_page(&self.cursor)?)?;
+            if !end.unavailable.is_empty() {
+                return Err(ConsumerError::Unavailable { shards: end.unavailable }.into());
             }
-            for_each_entry(&format!("from {}", page.url), page.body.as_slice(), &mut visit)?;
-            let next = header(NEXT).ok_or_else(|| ClientError::Answer {
-                url: page.url.clone(),
-                answer: format!("a page without the header {NEXT}"),
-            })?;
-            next.clone_into(&mut self.cursor);
-            if header(MORE) != Some("true") && header(REPLAYING) != Some("true") {
+            for_each_entry(&format!("from {url}"), bytes.as_slice(), &mut visit)?;
+            self.cursor.clone_from(&end.cursor);
+            if end.has_caught_up() {
                 return Ok(());
             }
         }

@@ -8,7 +8,7 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::thread;
 use std::time::Duration;
 
-use crate::transfer::BLOCK_BYTES;
+use likewise_archive::reading::BLOCK_BYTES;
 
 /// The blocks that were read and not yet taken. When there are so many, the reading thread waits.
 const WAITING_BLOCKS_MAX: usize = 4;

@@ -8,9 +8,9 @@ use likewise_state::length::CausalLength;
 use likewise_state::value::Value;
 use serde::Deserialize;
 
+use crate::bulk::stored::Stored;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
-use crate::import::stored::Stored;
 use crate::merge::mover::{Mover, Progress};
 use crate::merge::plan::renamed;
 use crate::merge::rule::Held;

@@ -6,14 +6,14 @@
 //! - Every line names a version. So a request can be repeated, and a removal spares a click that came after the read.
 
 use indicatif::ProgressBar;
-use likewise_api::writes::BulkAnswer;
 use likewise_import::batch::REQUEST_BYTES_MAX;
-use likewise_import::like::{LINE_BYTES_MAX, Line};
+use likewise_import::like::Line;
 use parking_lot::Mutex;
 
+use crate::bulk::stored::Stored;
+use crate::bulk::writer::{Writer, is_full};
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::import::stored::Stored;
 use crate::merge::rule::{self, Held};
 use crate::output::note;
 
@@ -37,6 +37,7 @@ pub(super) struct Tally {
 /// Collects moves, and sends them when they fill a request. Call [`Self::flush`] after the last move.
 pub(super) struct Mover<'a> {
     client: &'a Client,
+    writer: Writer<'a>,
     progress: &'a Progress,
     /// One line for each move.
     copies: Vec<u8>,
@@ -69,9 +70,10 @@ impl Progress {
 }
 
 impl<'a> Mover<'a> {
-    pub(super) const fn new(client: &'a Client, progress: &'a Progress) -> Self {
+    pub(super) fn new(client: &'a Client, progress: &'a Progress) -> Self {
         Self {
             client,
+            writer: Writer::new(client, PATH),
             progress,
             copies: Vec::new(),
             removals: Vec::new(),
@@ -90,7 +92,7 @@ impl<'a> Mover<'a> {
             Line { liked: false, at: None, ..line(source) }.write(&mut self.removals);
         }
         self.source_counts.push(sources.len());
-        if self.copies.len().max(self.removals.len()) + LINE_BYTES_MAX > REQUEST_BYTES_MAX {
+        if is_full(&self.copies) || is_full(&self.removals) {
             self.flush()?;
         }
         Ok(())
@@ -100,9 +102,14 @@ impl<'a> Mover<'a> {
         if self.source_counts.is_empty() {
             return Ok(());
         }
+        // Otherwise a removal could be sent for a move whose copy has failed.
+        assert_eq!(
+            memchr::memchr_iter(b'\n', &self.copies).count(),
+            self.source_counts.len(),
+            "each move has one copy"
+        );
         let node_of_copies = self.client.url();
-        let copied = self.client.write_lines(PATH, &self.copies)?;
-        self.keep_rejection(&copied);
+        let copied = self.writer.send(&self.copies, &[])?;
         // Each copy raises a version. So all copies stand if each of them has changed something.
         if copied.changed != self.source_counts.len() as u64 {
             self.keep_confirmed_moves()?;
@@ -113,8 +120,9 @@ impl<'a> Mover<'a> {
         self.removals.clear();
         self.progress.bar.inc(sources);
         let mut tally = self.progress.tally.lock();
-        tally.moved += moved;
+        tally.moved = tally.moved.saturating_add(moved);
         tally.failed += sources.saturating_sub(moved);
+        tally.rejection = tally.rejection.take().or_else(|| self.writer.tally.first_rejection());
         Ok(())
     }
 
@@ -141,7 +149,7 @@ impl<'a> Mover<'a> {
     }
 
     /// Returns how many removals were accepted. They can exceed one request if many old ids have the same new id.
-    fn send_removals(&self, node_of_copies: &str) -> Result<u64, ClientError> {
+    fn send_removals(&mut self, node_of_copies: &str) -> Result<u64, ClientError> {
         let mut lines = self.removals.as_slice();
         let mut accepted = 0;
         while let Some(end) = memchr::memrchr(b'\n', &lines[..lines.len().min(REQUEST_BYTES_MAX)]) {
@@ -152,16 +160,10 @@ impl<'a> Mover<'a> {
                 &lines[..=end],
             )?;
             lines = &lines[end + 1..];
-            accepted += answer.accepted;
-            self.keep_rejection(&answer);
+            accepted = answer.accepted.saturating_add(accepted);
+            self.writer.tally.add(&answer, &[]);
         }
         Ok(accepted)
-    }
-
-    fn keep_rejection(&self, answer: &BulkAnswer) {
-        if let Some(error) = answer.errors.first() {
-            self.progress.tally.lock().rejection.get_or_insert_with(|| error.detail.clone());
-        }
     }
 }
 

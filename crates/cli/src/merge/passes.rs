@@ -6,6 +6,7 @@
 
 use std::thread::sleep;
 
+use likewise_archive::error::ArchiveError;
 use ureq::http::StatusCode;
 
 use crate::client::Client;
@@ -67,7 +68,7 @@ fn lost_node(client: &Client, error: &ClientError) -> Option<String> {
             Some("the node that has sent the changes does not answer any more".to_owned())
         }
         // Through a proxy, a backup that broke off can arrive as a complete response.
-        ClientError::Damaged { .. } => {
+        ClientError::Archive(ArchiveError::Damaged { .. }) => {
             Some(format!("the backup from {} is incomplete", client.url()))
         }
         ClientError::Refused {

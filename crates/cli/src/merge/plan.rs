@@ -8,8 +8,8 @@ use likewise_import::pairs::{self, Pair};
 use likewise_import::size::PipeSize;
 use likewise_state::id::{Like, PostId, UserId};
 
+use crate::bulk::file::{name_of, open};
 use crate::error::ClientError;
-use crate::import;
 
 /// Pairs of valid ids, in which each old id occurs once, and no new id is also an old id. So a second run moves no like
 /// further than the first run has.
@@ -23,12 +23,11 @@ pub(super) struct Plan {
 impl Plan {
     pub(super) fn of(args: &MergeArgs) -> Result<Self, ClientError> {
         let pairs = if let Some(file) = &args.file {
-            let refused = |Fault(problem)| {
-                ClientError::NotMerged(format!("{}: {problem}", import::name_of(file)))
-            };
+            let refused =
+                |Fault(problem)| ClientError::NotMerged(format!("{}: {problem}", name_of(file)));
             let mut size = PipeSize::new(args.reading.lines_max);
             let check_pipe = |block: &[u8]| size.add(block).map_err(refused);
-            let source = import::open(file, &(&args.reading).into(), check_pipe)?;
+            let source = open(file, &(&args.reading).into(), check_pipe)?;
             pairs::read(&source, &args.reading).map_err(refused)?
         } else {
             let ids = args.old.clone().zip(args.new.clone());

@@ -42,6 +42,12 @@ pub(super) fn merged<'a>(target: Held<'a>, sources: &[Held<'a>]) -> Held<'a> {
     let versions =
         sources.iter().map(|source| version_above(target.value.length(), source.value.length()));
     let version = versions.max().and_then(CausalLength::new).unwrap_or(CausalLength::MAX);
+    // The old ids lose their likes once this copy stands, so the copy must be a like that beats what the new id holds.
+    assert!(version.liked(), "a copy is a like");
+    assert!(
+        version > target.value.length() || version == CausalLength::MAX,
+        "a copy raises the version"
+    );
     Held {
         like: Like { kind: winner.like.kind, ..target.like },
         value: Value::new(version, winner.value.at()),

@@ -9,11 +9,14 @@
 
 use std::cmp::Reverse;
 use std::collections::HashMap;
+use std::hash::{BuildHasher, RandomState};
 use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
+use likewise_archive::error::ArchiveError;
+use likewise_archive::reading::for_each_entry;
 use likewise_args::merge::Side;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
@@ -22,11 +25,10 @@ use likewise_state::id::Kind;
 use likewise_state::state::State;
 use likewise_state::value::Value;
 
-use crate::backup_reader::for_each_entry;
+use crate::bulk::buckets::{BUCKETS, Buckets};
+use crate::bulk::floors::scratch_state;
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::floors::scratch_state;
-use crate::merge::buckets::{BUCKETS, Buckets};
 use crate::merge::changes::Changes;
 use crate::merge::download::Download;
 use crate::merge::mover::{Mover, Progress};
@@ -50,7 +52,11 @@ struct Scan<'a> {
     new_ids: HashMap<&'a str, &'a str>,
     /// This state has only floors.
     floors: State,
-    buckets: Buckets,
+    buckets: Buckets<Delta>,
+    /// Chooses the bucket of an id. Visitors choose ids, so the key is random.
+    hasher: RandomState,
+    /// The buckets with lower numbers are being moved or done, and ignore further likes.
+    closed: usize,
     /// How many entries were found at the old and the new ids.
     entries: usize,
     /// Whether any of those entries is of a group.
@@ -80,10 +86,10 @@ pub(super) fn run(
         return move_buckets(client, &scan, 0..BUCKETS, progress);
     }
     let step_buckets = (BUCKETS * STEP_ENTRIES / scan.entries).max(1).next_multiple_of(LANES);
-    for _ in 0..BUCKETS.div_ceil(step_buckets) {
+    for first in (0..BUCKETS).step_by(step_buckets) {
         changes.catch_up(|entry, value| scan.add(entry, value))?;
-        let buckets = scan.buckets.close(step_buckets);
-        move_buckets(client, &scan, buckets, progress)?;
+        scan.closed = BUCKETS.min(first + step_buckets);
+        move_buckets(client, &scan, first..scan.closed, progress)?;
     }
     Ok(())
 }
@@ -93,7 +99,7 @@ fn read_backup(client: &Client, scan: &mut Scan<'_>) -> Result<(), ClientError> 
     let name = format!("from {}", client.url());
     let backup = transfer::progress(None).wrap_read(&mut download);
     match for_each_entry(&name, backup, |entry, value| scan.add(entry, value)) {
-        Err(ClientError::File { source, .. }) if download.has_broken_off => {
+        Err(ClientError::Archive(ArchiveError::File { source, .. })) if download.has_broken_off => {
             Err(client.disconnected(source))
         }
         result => result,
@@ -129,12 +135,13 @@ impl<'a> Scan<'a> {
             new_ids.insert(pair.old.as_str(), pair.new.as_str());
             new_ids.insert(pair.new.as_str(), pair.new.as_str());
         }
-        let buckets = Buckets::new().map_err(ClientError::temporary_file)?;
         Ok(Self {
             side: plan.side,
             new_ids,
             floors: scratch_state(),
-            buckets,
+            buckets: Buckets::new()?,
+            hasher: RandomState::new(),
+            closed: 0,
             entries: 0,
             has_votes: false,
         })
@@ -149,13 +156,17 @@ impl<'a> Scan<'a> {
         if self.new_ids.contains_key(id) {
             self.entries += 1;
             self.has_votes |= like.kind.or_group().is_group();
-            self.buckets.push(staying_id, like, value).map_err(ClientError::temporary_file)?;
+            let number = self.hasher.hash_one(staying_id) as usize % BUCKETS;
+            if number >= self.closed {
+                self.buckets.push(number, |block| block.push(like, value))?;
+            }
         }
         Ok(())
     }
 
     fn move_bucket(&self, number: usize, mover: &mut Mover<'_>) -> Result<(), ClientError> {
-        let blocks = self.buckets.load(number).map_err(ClientError::temporary_file)?;
+        let decode = |block| Delta::decode(block).expect("this process wrote the block");
+        let blocks = Vec::from_iter(self.buckets.load(number)?.into_iter().map(decode));
         let entries = self.sorted_entries(&blocks);
         let mut sources = Vec::new();
         for meeting in entries.chunk_by(|first, second| first.destination == second.destination) {
@@ -190,8 +201,8 @@ impl<'a> Scan<'a> {
         }
         let newest_first = |found: &Found<'b>| {
             let Held { like, value } = found.held;
-            let round = exclusive::round(value.length().value());
-            (found.id, Reverse((round, like.kind, value)))
+            let rank = exclusive::rank(like.kind.as_str(), value.length().value());
+            (found.id, Reverse((rank, value)))
         };
         entries.sort_unstable_by(|first, second| {
             let order = first.destination.cmp(&second.destination);

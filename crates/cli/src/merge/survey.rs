@@ -6,9 +6,9 @@ use likewise_args::merge::Side;
 use likewise_import::pairs::Pair;
 use likewise_state::floor::Floors;
 
+use crate::bulk::floors::{self, Queried};
 use crate::client::{Client, NO_USER, encoded};
 use crate::error::ClientError;
-use crate::floors::{self, Queried};
 use crate::merge::plan::{Plan, described};
 
 struct Status {

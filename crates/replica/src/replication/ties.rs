@@ -22,8 +22,12 @@ pub(super) fn wins_tie(
     (vote, value): (Like<'_>, Value),
     (rival, entry): (Like<'_>, Value),
 ) -> bool {
-    let round = |value: Value| exclusive::round(value.length().value());
-    value.liked() && round(value) == round(entry) && vote.kind > rival.kind
+    let of_vote = exclusive::rank(vote.kind.as_str(), value.length().value());
+    let of_rival = exclusive::rank(rival.kind.as_str(), entry.length().value());
+    value.liked()
+        && vote.kind != rival.kind
+        && of_vote.round == of_rival.round
+        && of_vote > of_rival
 }
 
 /// Marks each waiting plain vote that has won a tie against a reported entry. O(waiting writes) if any choice is reported.

@@ -23,10 +23,19 @@ use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
 use crate::mistake;
 
-/// The round of an entry with this length.
+/// The place of an entry among those of its post, group and user. A merge keeps the entry with the greatest rank.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Rank<'a> {
+    /// The round of the entry. The fields are compared in the order in which they stand here.
+    pub round: u64,
+    kind: &'a str,
+    length: u64,
+}
+
+/// The rank of an entry with this kind and length.
 #[must_use]
-pub const fn round(length: u64) -> u64 {
-    length.div_ceil(2)
+pub const fn rank(kind: &str, length: u64) -> Rank<'_> {
+    Rank { round: length.div_ceil(2), kind, length }
 }
 
 /// The value of `kind` for a user whose entry in the group is `entry`, of the kind `chosen`.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use likewise_state::delta::Delta;
+use likewise_state::exclusive::rank;
 use likewise_state::floor::Floor;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
@@ -122,6 +123,24 @@ proptest! {
             check(copy, &entries);
             prop_assert_eq!(copy.root_digest(), state.root_digest());
             prop_assert_eq!(copy.post(post(), group()), state.post(post(), group()));
+        }
+    }
+}
+
+#[test]
+fn a_merge_keeps_the_entry_with_the_greater_rank() {
+    let all = Vec::from_iter((0..3).flat_map(|kind| (1..8).map(move |version| (kind, version))));
+    for &(first_kind, first_version) in &all {
+        for &(second_kind, second_version) in &all {
+            let state = State::new(Keys::for_tests());
+            merge(&state, &[Entry::Choice(0, first_kind, first_version)]);
+            let changes = merge(&state, &[Entry::Choice(0, second_kind, second_version)]);
+            let [first, second] = [first_kind, second_kind].map(choice);
+            assert_eq!(
+                !changes.is_empty(),
+                rank(&second, second_version) > rank(&first, first_version),
+                "{second} at {second_version} after {first} at {first_version}"
+            );
         }
     }
 }

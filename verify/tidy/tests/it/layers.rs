@@ -5,13 +5,37 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::tidy::{assert_none, files};
+use super::tidy::{assert_none, files, root};
 
 /// The crates and modules that declare their parts from the lowest to the highest. The others use the reading order.
-const ORDERED: [&str; 5] = ["state", "replica", "cli", "cli/backup", "cli/backup/follow"];
+const ORDERED: [&str; 6] = ["state", "replica", "archive", "archive/follow", "cli", "cli/bulk"];
 
 /// The modules whose inside is checked too: each of these modules, and each module below it, is treated like a crate.
-const NESTED_MODULES: [&str; 1] = ["crates/cli/src/backup"];
+const NESTED_MODULES: [&str; 6] = [
+    "crates/archive/src/follow",
+    "crates/cli/src/backup",
+    "crates/cli/src/bulk",
+    "crates/cli/src/commands",
+    "crates/cli/src/consumers.rs",
+    "crates/cli/src/restore",
+];
+
+/// The parts that are commands, for each parent that has such parts. What commands share belongs into another part.
+const COMMANDS: [(&str, &[&str]); 3] = [
+    (
+        "cli",
+        &["import", "export", "backup", "restore", "undo", "merge", "consumers", "load", "top"],
+    ),
+    ("cli/commands", &["reads", "delete", "erase", "watch", "members", "check", "shards"]),
+    ("cli/consumers", &["changes", "mirror"]),
+];
+
+/// The crates that a crate must not depend on, not even through other crates.
+const UNKNOWN_CRATES: [(&str, &[&str]); 3] = [
+    ("config", &["cli"]),
+    ("archive", &["args", "cli", "node", "server"]),
+    ("cli", &["node", "server"]),
+];
 
 /// The parts that still import each other in a circle. A cycle may get smaller or vanish, but none may be added.
 const KNOWN_CYCLES: &[&str] = &[
@@ -233,4 +257,47 @@ fn the_parts_of_an_ordered_crate_import_only_from_those_above_them() {
         }
     }
     assert_none("name the part, and import only from the parts declared above it", &offenders);
+}
+
+#[test]
+fn no_command_imports_the_module_of_another_command() {
+    let parents = Parent::all();
+    let mut offenders = Vec::new();
+    for (name, commands) in COMMANDS {
+        let parent = parents.iter().find(|parent| parent.name == name).unwrap();
+        for command in commands {
+            assert!(parent.parts.iter().any(|part| part == command), "{name} lacks {command}");
+        }
+        for Import { file, part, target } in &parent.imports {
+            if part != target && commands.contains(&&**part) && commands.contains(&&**target) {
+                offenders.push(format!("{file}: {target}"));
+            }
+        }
+    }
+    assert_none("move what the commands share into a module below them", &offenders);
+}
+
+/// The crates in `crates/` that a crate needs, directly or through others, apart from its tests.
+fn dependencies(name: &str) -> BTreeSet<String> {
+    let manifest =
+        std::fs::read_to_string(root().join(format!("crates/{name}/Cargo.toml"))).unwrap();
+    let shipped = manifest.split("[dev-dependencies]").next().unwrap();
+    let mut found = BTreeSet::new();
+    for direct in shipped.lines().filter_map(|line| line.strip_prefix("likewise-")).map(first_name)
+    {
+        found.extend(dependencies(direct));
+        found.insert(direct.to_owned());
+    }
+    found
+}
+
+#[test]
+fn no_crate_depends_on_one_that_it_must_not_know() {
+    assert!(dependencies("demo").contains("archive"), "indirect dependencies are found");
+    for (name, unknown) in UNKNOWN_CRATES {
+        let found = dependencies(name);
+        for other in unknown {
+            assert!(!found.contains(*other), "{name} depends on {other}");
+        }
+    }
 }

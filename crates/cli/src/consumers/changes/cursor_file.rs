@@ -4,9 +4,10 @@ use std::fs::{File, TryLockError};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
+use likewise_archive::file::{partial_name, publish};
+
 use crate::error::ClientError;
 use crate::error::consumer::{ConsumerError, of_saved_cursor};
-use crate::transfer::{partial_name, publish};
 
 /// The longest cursor file, in bytes. A longer cursor would not fit into a request.
 const FILE_BYTES_MAX: u64 = 64 << 10;

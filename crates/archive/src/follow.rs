@@ -1,0 +1,121 @@
+//! The follower keeps a target current.
+//!
+//! One thread appends the changes to the current series. Another thread makes the next full backup. The new series
+//! becomes the current one only when its full backup is complete, so there is no gap between two series. All progress
+//! is in the target, and the process may be killed at any time.
+
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, SyncSender};
+use std::time::{Duration, Instant};
+
+use crate::catalog::Catalog;
+use crate::error::ArchiveError;
+use crate::source::{Members, Source};
+
+pub mod metrics;
+pub mod follower;
+mod appender;
+mod others;
+mod sample;
+mod full;
+
+use appender::{Appender, CurrentSeries};
+use follower::{Failures, Follower};
+use full::FullBackups;
+
+/// Why a follower ends. Its caller sends `Ok` to stop it.
+pub type End = Result<(), ArchiveError>;
+
+/// Runs until the caller sends to `end`. The follower outlasts failures of the nodes and of the target. Each of its two
+/// threads has a source of its own.
+///
+/// # Errors
+/// If a source refuses the requests for good.
+pub fn run(
+    follower: &Arc<Follower>,
+    catalog: Catalog<'_>,
+    [nodes, nodes_for_full]: [Box<dyn Source>; 2],
+    (end, ended): (SyncSender<End>, Receiver<End>),
+) -> End {
+    let Some(members) = wait_for_members(follower, &*nodes, &ended)? else { return Ok(()) };
+    let current = Arc::new(CurrentSeries::new(resume(follower, &catalog, &members)?));
+    let full = FullBackups::new(
+        Arc::clone(follower),
+        Arc::clone(&current),
+        nodes_for_full,
+        &catalog,
+        &members,
+    )?;
+    drop(catalog);
+    std::thread::spawn(move || end.send(Err(full.run())).is_ok());
+    follow(follower, &current, &*nodes, &ended)
+}
+
+/// `None` if the follower is stopped before a node answers.
+fn wait_for_members(
+    follower: &Follower,
+    nodes: &dyn Source,
+    ended: &Receiver<End>,
+) -> Result<Option<Members>, ArchiveError> {
+    let mut failures = Failures::default();
+    loop {
+        let wait = match nodes.members() {
+            Ok(members) => return Ok(Some(members)),
+            Err(error) => failures.judge(follower, "saving changes", Err(error))?,
+        };
+        if ended.recv_timeout(wait).is_ok() {
+            return Ok(None);
+        }
+    }
+}
+
+/// Continues the series that earlier followers of the same cluster have left, if there is one.
+fn resume(
+    follower: &Follower,
+    catalog: &Catalog<'_>,
+    members: &Members,
+) -> Result<Option<Appender>, ArchiveError> {
+    others::report(follower, catalog, members);
+    follower.metrics.resume(catalog.previous(members));
+    let Some(own) = catalog.own(members) else { return Ok(None) };
+    let Some((era, series)) = own.latest() else { return Ok(None) };
+    Appender::resume(series, own.origin(*era, members))
+}
+
+/// Appends changes until the follower is stopped, or the thread of the full backups fails.
+fn follow(
+    follower: &Follower,
+    current: &CurrentSeries,
+    nodes: &dyn Source,
+    ended: &Receiver<End>,
+) -> Result<(), ArchiveError> {
+    let mut failures = Failures::default();
+    loop {
+        let started = Instant::now();
+        let appended = append(follower, current, nodes);
+        let wait = failures.judge(follower, "saving changes", appended)?;
+        if let Ok(result) = ended.recv_timeout(wait.saturating_sub(started.elapsed())) {
+            result?;
+            // The changes since the last piece. Nodes that stop at the same time are no reason to fail.
+            if let Err(error) = append(follower, current, nodes) {
+                follower.target.log(format!("the last changes are not saved: {error}"));
+            }
+            return Ok(());
+        }
+    }
+}
+
+/// Appends a piece to the current series, and returns when the next piece is due.
+fn append(
+    follower: &Follower,
+    current: &CurrentSeries,
+    nodes: &dyn Source,
+) -> Result<Duration, ArchiveError> {
+    let mut current = current.lock();
+    let Some(appender) = current.as_mut() else { return Ok(follower.settings.interval) };
+    let Some(draft) = appender.fetch(nodes, follower)? else {
+        *current = None;
+        return Ok(follower.settings.interval);
+    };
+    appender.store(draft, follower, nodes)
+}

@@ -1,0 +1,108 @@
+//! The metrics of a follower.
+
+use jiff::Timestamp;
+use parking_lot::Mutex;
+
+use crate::piece::{Piece, is_future};
+use crate::series::Series;
+
+/// What a follower has achieved.
+pub struct Metrics {
+    /// The value of the label `target`, escaped.
+    target: String,
+    values: Mutex<Values>,
+}
+
+/// A time is that of 1970 until there is another one.
+#[derive(Clone, Copy, Default)]
+struct Values {
+    point: Timestamp,
+    full: Timestamp,
+    is_lacking: bool,
+    deletion_of_other_cluster: Option<Timestamp>,
+    failures: u64,
+    bytes: u64,
+}
+
+impl Metrics {
+    pub(super) fn new(target: &str) -> Self {
+        let target = target.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
+        Self { target, values: Mutex::default() }
+    }
+
+    /// Takes the times from the target, so that a restart does not hide an old backup.
+    pub fn resume(&self, latest: Option<&Series<'_>>) {
+        let mut values = self.values.lock();
+        let points = || latest.into_iter().flat_map(Series::points).filter(|&at| !is_future(at));
+        values.full = points().next().unwrap_or_default();
+        values.point = points().next_back().unwrap_or_default();
+    }
+
+    /// A piece is stored. If it `is_stale`, it can be restored, but it is no success: recent likes may be missing.
+    pub(super) fn count_piece(&self, piece: &Piece, bytes: usize, is_stale: bool) {
+        let mut values = self.values.lock();
+        values.bytes += bytes as u64;
+        if piece.is_point && !is_stale {
+            // A time of the future would hide later failures.
+            let time = values.point.max(piece.time);
+            values.point = if is_future(time) { Timestamp::now() } else { time };
+        }
+    }
+
+    pub(super) fn complete_full_backup(&self, now: Timestamp) {
+        self.values.lock().full = now;
+    }
+
+    pub(super) fn set_lacking(&self, is_lacking: bool) {
+        self.values.lock().is_lacking = is_lacking;
+    }
+
+    pub(super) fn set_deletion_of_other_cluster(&self, time: Option<Timestamp>) {
+        self.values.lock().deletion_of_other_cluster = time;
+    }
+
+    pub(super) fn will_delete_other_cluster(&self) -> bool {
+        self.values.lock().deletion_of_other_cluster.is_some()
+    }
+
+    pub(super) fn count_failure(&self) {
+        self.values.lock().failures += 1;
+    }
+
+    /// The metrics in the text format of Prometheus.
+    pub fn text(&self) -> String {
+        let Values { point, full, is_lacking, deletion_of_other_cluster, failures, bytes } =
+            *self.values.lock();
+        let seconds = |time: Timestamp| time.as_duration().as_secs_f64();
+        let metrics = [
+            (
+                "last_success_timestamp_seconds",
+                seconds(point),
+                "Time of the latest restore point from a current node",
+            ),
+            (
+                "last_full_timestamp_seconds",
+                seconds(full),
+                "When the latest full backup was complete",
+            ),
+            (
+                "cluster_lacks_likes",
+                f64::from(is_lacking),
+                "Whether the cluster lacks likes of the backup",
+            ),
+            (
+                "other_cluster_deletion_timestamp_seconds",
+                seconds(deletion_of_other_cluster.unwrap_or_default()),
+                "When the follower will begin to delete the backups of another cluster, or 0",
+            ),
+            ("failures_total", failures as f64, "Attempts that failed and are retried"),
+            ("written_bytes_total", bytes as f64, "Bytes of the pieces written"),
+        ];
+        let lines = metrics.map(|(name, value, help)| {
+            let kind = if name.ends_with("_total") { "counter" } else { "gauge" };
+            let (name, target) = (format!("likewise_backup_{name}"), &self.target);
+            format!("# HELP {name} {help}.\n# TYPE {name} {kind}\n{name}{{target=\"{target}\"}} {value}\n")
+        });
+        lines.concat()
+    }
+}

@@ -1,0 +1,191 @@
+//! Objects in S3, with blocking calls. `object_store` signs and retries the requests, and finds the credentials.
+
+use std::path::Path;
+use std::time::Duration;
+
+use object_store::aws::AmazonS3;
+use object_store::path::Path as Key;
+use object_store::{BackoffConfig, ObjectStore, ObjectStoreExt, RetryConfig};
+use tokio::runtime::{Builder, Runtime};
+
+use crate::error::{ArchiveError, Log};
+use crate::parallel;
+
+mod variables;
+mod transport;
+pub mod transfer;
+
+/// How long a command repeats a failed request. Amazon refuses a request 15 minutes after it was signed.
+pub const RETRY_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// The longest wait before a request is repeated.
+const BACKOFF_MAX: Duration = Duration::from_secs(10);
+
+/// An object or a prefix in a bucket. Its methods take names below that, or `""` for the object itself.
+pub struct S3 {
+    /// `s3://bucket/key`, for messages.
+    pub address: String,
+    key: Key,
+    store: AmazonS3,
+    runtime: Runtime,
+}
+
+impl S3 {
+    /// The location that an `s3://` address names, or `None` for any other path. It sends no request.
+    pub fn of(
+        path: &Path,
+        retry_timeout: Duration,
+        log: Log,
+    ) -> Result<Option<Self>, ArchiveError> {
+        let Some(address) = path.to_str().and_then(|path| path.strip_prefix("s3://")) else {
+            return Ok(None);
+        };
+        let (bucket, key) = parse(address)?;
+        let address = format!("s3://{}", address.trim_end_matches('/'));
+        let backoff = BackoffConfig { max_backoff: BACKOFF_MAX, ..BackoffConfig::default() };
+        let retry = RetryConfig { backoff, max_retries: usize::MAX, retry_timeout };
+        let variables = variables::Variables::of_process();
+        // Not all stores can delete several objects with one request.
+        let builder = variables.builder()?.with_disable_bulk_delete(true);
+        let builder = builder.with_bucket_name(bucket).with_retry(retry);
+        let store = builder.with_http_connector(transport::Transport::new(variables, log)?).build();
+        let store = store.map_err(failed(format!("use {address}")))?;
+        // Requests block the threads of their callers. The worker only runs the timers between retries.
+        let runtime = Builder::new_multi_thread().worker_threads(1).enable_time().build();
+        let runtime = runtime.map_err(ArchiveError::file("start a thread"))?;
+        Ok(Some(Self { address, key, store, runtime }))
+    }
+
+    /// Whether the address has no key, and so can't be an object.
+    pub fn is_bucket(&self) -> bool {
+        self.key.as_ref().is_empty()
+    }
+
+    /// The size of the object, if there is one.
+    pub fn size(&self) -> Result<Option<u64>, ArchiveError> {
+        if self.is_bucket() {
+            return Ok(None);
+        }
+        let found = self.runtime.block_on(self.store.head(&self.key));
+        let found = optional(found).map_err(self.failed("look up", ""))?;
+        // Some servers show a prefix as an empty object.
+        Ok(found.map(|object| object.size).filter(|&size| size > 0))
+    }
+
+    /// Like [`Self::size`], for an address that may be a prefix. A policy for `likes/*` forbids to look up `likes` itself.
+    pub fn size_unless_prefix(&self) -> Result<Option<u64>, ArchiveError> {
+        match self.size() {
+            Err(error)
+                if is_denied(&error) && (!self.list("")?.is_empty() || !self.is_listed()) =>
+            {
+                Ok(None)
+            }
+            result => result,
+        }
+    }
+
+    /// Whether the prefix above may be listed, and has the object.
+    fn is_listed(&self) -> bool {
+        let mut parts = Vec::from_iter(self.key.parts());
+        parts.pop();
+        let listed =
+            self.runtime.block_on(self.store.list_with_delimiter(Some(&Key::from_iter(parts))));
+        listed.is_ok_and(|listed| {
+            listed.objects.iter().any(|object| object.location == self.key && object.size > 0)
+        })
+    }
+
+    /// The names of the prefixes and objects directly below `folder`.
+    pub(crate) fn list(&self, folder: &str) -> Result<Vec<String>, ArchiveError> {
+        let listed = self.runtime.block_on(self.store.list_with_delimiter(Some(&self.at(folder))));
+        let listed = listed.map_err(self.failed("list", folder))?;
+        let objects = listed.objects.into_iter().map(|object| object.location);
+        let keys = listed.common_prefixes.into_iter().chain(objects);
+        Ok(keys.filter_map(|key| key.filename().map(str::to_owned)).collect())
+    }
+
+    /// The content of a small object, if it exists.
+    pub(crate) fn read(&self, name: &str) -> Result<Option<Vec<u8>>, ArchiveError> {
+        let read = async { self.store.get(&self.at(name)).await?.bytes().await };
+        let bytes = optional(self.runtime.block_on(read)).map_err(self.failed("read", name))?;
+        Ok(bytes.map(Vec::from))
+    }
+
+    pub(crate) fn write(&self, name: &str, bytes: Vec<u8>) -> Result<(), ArchiveError> {
+        let written = self.runtime.block_on(self.store.put(&self.at(name), bytes.into()));
+        written.map(drop).map_err(self.failed("write", name))
+    }
+
+    /// Deletes objects in `folder`, a few at a time.
+    pub(crate) fn delete(&self, folder: &str, names: &[String]) -> Result<(), ArchiveError> {
+        let delete = |name: &String| {
+            let key = self.at(&format!("{folder}/{name}"));
+            optional(self.runtime.block_on(self.store.delete(&key)))
+        };
+        let deleted = parallel::map(names, &delete).try_for_each(|result| result.map(drop));
+        deleted.map_err(self.failed("delete", folder))
+    }
+
+    fn at(&self, name: &str) -> Key {
+        self.key.parts().chain(Key::from(name).parts()).collect()
+    }
+
+    fn failed(
+        &self,
+        action: &str,
+        name: &str,
+    ) -> impl FnOnce(object_store::Error) -> ArchiveError + use<> {
+        failed(format!("{action} {}/{name}", self.address).trim_end_matches('/').to_owned())
+    }
+}
+
+/// The bucket and the key in what follows `s3://`.
+fn parse(address: &str) -> Result<(&str, Key), ArchiveError> {
+    let (bucket, key) = address.split_once('/').unwrap_or((address, ""));
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
+    if bucket.is_empty() || !bucket.chars().all(is_allowed) {
+        // Without the address, because it may be invalid for having a password.
+        return Err(ArchiveError::Usage(
+            "invalid bucket in the S3 address; use s3://bucket/prefix, and set the server in AWS_ENDPOINT_URL and the \
+             credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+                .to_owned(),
+        ));
+    }
+    let key = Key::parse(key).map_err(|_| {
+        ArchiveError::Usage(format!("invalid S3 key {key:?}; remove parts that are empty, . or .."))
+    })?;
+    Ok((bucket, key))
+}
+
+/// Whether S3 has refused access to an object.
+pub(crate) fn is_denied(error: &ArchiveError) -> bool {
+    let ArchiveError::S3 { source, .. } = error else { return false };
+    matches!(**source, object_store::Error::PermissionDenied { .. })
+}
+
+fn optional<T>(result: object_store::Result<T>) -> object_store::Result<Option<T>> {
+    match result {
+        Err(object_store::Error::NotFound { .. }) => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+fn failed(what: String) -> impl FnOnce(object_store::Error) -> ArchiveError {
+    |source| ArchiveError::S3 { what, source: Box::new(source) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_has_a_bucket_and_may_have_a_key() {
+        for (address, key) in [("b", ""), ("b/", ""), ("b/a/c d/", "a/c d")] {
+            assert_eq!(parse(address).unwrap(), ("b", Key::parse(key).unwrap()));
+        }
+        for address in ["", "/a", "b/a//c", "b/../c", "id:hunter2@b/a", "host:9000/b"] {
+            let error = parse(address).unwrap_err().to_string();
+            assert!(error.starts_with("invalid") && !error.contains("hunter2"), "{error}");
+        }
+    }
+}

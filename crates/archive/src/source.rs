@@ -1,0 +1,67 @@
+//! Where a follower gets the likes: from the HTTP API of a cluster, or from anything else with a change feed.
+
+use jiff::Timestamp;
+use likewise_state::id::Like;
+
+use crate::error::ArchiveError;
+
+/// The nodes that one thread of a follower reads from. Errors are of the kind [`ArchiveError::Source`].
+pub trait Source: Send {
+    /// The members of the cluster.
+    fn members(&self) -> Result<Members, ArchiveError>;
+
+    /// The page of the change feed after a cursor. If the follower `is_storing` its pieces, the page counts as a backup.
+    fn page(&self, cursor: &str, is_storing: bool) -> Result<Page, ArchiveError>;
+
+    /// Tells the nodes that a restore point is stored. The next page reports a failure of the nodes.
+    fn confirm(&self);
+
+    /// The version that the cluster has of each like, or `None` if the cluster can't tell.
+    fn versions(&self, likes: &[Like<'_>]) -> Result<Vec<Option<u64>>, ArchiveError>;
+}
+
+/// The members as one node knows them, also those that are down. A copy of a cluster may have its name, its key and its
+/// likes, but not the ids of its nodes.
+pub struct Members {
+    /// The URL of that node.
+    pub url: String,
+    /// The clock of that node, rounded down to a second.
+    pub clock: Option<Timestamp>,
+    /// The ids of the members.
+    pub ids: Vec<u64>,
+    /// The names of the members.
+    pub names: Vec<String>,
+}
+
+/// A page of the change feed, in the format of a backup.
+pub struct Page {
+    /// The URL of the node that has answered.
+    pub url: String,
+    /// The backup.
+    pub bytes: Vec<u8>,
+    /// Where the feed stands after the page.
+    pub end: PageEnd,
+}
+
+/// Where the change feed stands after a page.
+#[derive(Clone, Default)]
+pub struct PageEnd {
+    /// The cursor for the next page.
+    pub cursor: String,
+    /// Whether another page is ready.
+    pub has_more: bool,
+    /// Whether a replay has begun and has not ended.
+    pub is_replaying: bool,
+    /// The names of the shards that have not answered, or nothing.
+    pub unavailable: String,
+    /// The warning for the operator, if the node has said that the page may be old.
+    pub stale: Option<String>,
+}
+
+impl PageEnd {
+    /// Whether the feed has caught up.
+    #[must_use]
+    pub const fn has_caught_up(&self) -> bool {
+        !self.has_more && !self.is_replaying && self.unavailable.is_empty()
+    }
+}

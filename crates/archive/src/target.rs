@@ -1,0 +1,143 @@
+//! The place of a continuous backup: a folder, or a prefix in S3. It has folders with files, which appear atomically.
+
+use std::fmt;
+use std::fs::DirBuilder;
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use crate::error::{ArchiveError, Log};
+use crate::file::{PendingFile, sync_folder};
+use crate::s3::S3;
+
+/// Only the owner may look into a folder of backups.
+const MODE: u32 = 0o700;
+
+/// A folder, or a prefix in S3.
+pub struct Target {
+    place: Place,
+    log: Log,
+}
+
+enum Place {
+    Folder(PathBuf),
+    S3(Box<S3>),
+}
+
+impl Target {
+    /// The target at a path or an `s3://` address. This creates nothing, and sends no request.
+    pub fn at(path: &Path, retry_timeout: Duration, log: Log) -> Result<Self, ArchiveError> {
+        let place = match S3::of(path, retry_timeout, log)? {
+            Some(s3) => Place::S3(Box::new(s3)),
+            None => Place::Folder(path.to_owned()),
+        };
+        Ok(Self { place, log })
+    }
+
+    /// The target at an address that is already open.
+    #[must_use]
+    pub fn in_s3(s3: S3, log: Log) -> Self {
+        Self { place: Place::S3(Box::new(s3)), log }
+    }
+
+    /// Whether the target is a folder that does not exist.
+    #[must_use]
+    pub fn lacks_folder(&self) -> bool {
+        matches!(&self.place, Place::Folder(root) if !root.is_dir())
+    }
+
+    /// Creates the folder of the target, unless it exists or the target is in S3.
+    pub fn create(&self) -> Result<(), ArchiveError> {
+        match &self.place {
+            Place::Folder(root) => create_folder(root),
+            Place::S3(_) => Ok(()),
+        }
+    }
+
+    /// Tells the operator something about this target.
+    pub(crate) fn log(&self, line: impl fmt::Display) {
+        (self.log)(&line.to_string());
+    }
+
+    /// The names in `folder`, or with `""` in the target itself. A folder that does not exist has none.
+    pub(crate) fn list(&self, folder: &str) -> Result<Vec<String>, ArchiveError> {
+        let path = match &self.place {
+            Place::Folder(root) => root.join(folder),
+            Place::S3(s3) => return s3.list(folder),
+        };
+        let names = std::fs::read_dir(&path).and_then(|entries| {
+            entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
+        });
+        let names = optional(names).map_err(ArchiveError::file(format!("list {}", path.display())));
+        Ok(names?.unwrap_or_default())
+    }
+
+    /// The content of a file, if it exists.
+    pub(crate) fn read(&self, folder: &str, name: &str) -> Result<Option<Vec<u8>>, ArchiveError> {
+        match &self.place {
+            Place::Folder(root) => optional(std::fs::read(root.join(folder).join(name)))
+                .map_err(ArchiveError::file(format!("read {self}/{folder}/{name}"))),
+            Place::S3(s3) => s3.read(&format!("{folder}/{name}")),
+        }
+    }
+
+    /// Writes a file, and returns when it is durable.
+    pub(crate) fn write(
+        &self,
+        folder: &str,
+        name: &str,
+        bytes: Vec<u8>,
+    ) -> Result<(), ArchiveError> {
+        let folder = match &self.place {
+            Place::Folder(root) => root.join(folder),
+            Place::S3(s3) => return s3.write(&format!("{folder}/{name}"), bytes),
+        };
+        create_folder(&folder)?;
+        let mut pending = PendingFile::begin(&folder.join(name), true)?;
+        pending.write(&bytes)?;
+        pending.written()?;
+        pending.publish()
+    }
+
+    /// Deletes files in this order, and then their folder unless it has others. Files that are gone already are no error.
+    pub(crate) fn delete(&self, folder: &str, names: &[String]) -> Result<(), ArchiveError> {
+        let folder = match &self.place {
+            Place::Folder(root) => root.join(folder),
+            Place::S3(s3) => return s3.delete(folder, names),
+        };
+        let failed = || ArchiveError::file(format!("delete {}", folder.display()));
+        for name in names {
+            optional(std::fs::remove_file(folder.join(name))).map_err(failed())?;
+        }
+        match optional(std::fs::remove_dir(&folder)) {
+            Err(error) if error.kind() != ErrorKind::DirectoryNotEmpty => Err(failed()(error)),
+            _ => Ok(()),
+        }
+    }
+}
+
+impl fmt::Display for Target {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.place {
+            Place::Folder(root) => root.components().as_path().display().fmt(f),
+            Place::S3(s3) => s3.address.fmt(f),
+        }
+    }
+}
+
+/// Creates a folder and its parents durably.
+fn create_folder(path: &Path) -> Result<(), ArchiveError> {
+    let is_missing = |folder: &&Path| !folder.as_os_str().is_empty() && !folder.is_dir();
+    let missing: Vec<&Path> = path.ancestors().take_while(is_missing).collect();
+    let created = DirBuilder::new().recursive(true).mode(MODE).create(path);
+    let synced = created.and_then(|()| missing.into_iter().try_for_each(sync_folder));
+    synced.map_err(ArchiveError::file(format!("create the folder {}", path.display())))
+}
+
+fn optional<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
+    }
+}

@@ -1,0 +1,131 @@
+//! The pieces of a target that a restore needs for the state at some time.
+
+use jiff::{SignedDuration, Timestamp};
+use likewise_api::wording::counted;
+use likewise_archive::catalog::{AGE_EXPECTED_MAX, Catalog};
+use likewise_archive::error::ArchiveError;
+use likewise_archive::series::Series;
+use likewise_archive::target::Target;
+use likewise_state::entry::Entry;
+use likewise_state::floor::{Floor, is_closed};
+use likewise_state::value::Value;
+use serde_json::json;
+
+use crate::bulk::pieces::read;
+use crate::error::ClientError;
+use crate::output::note;
+
+pub(super) struct Selection<'a> {
+    /// The pieces of one series up to the requested time.
+    state: Series<'a>,
+    /// The time of the last restore point among them.
+    point: Timestamp,
+    /// Pieces of the latest series. A restore of an earlier state takes the erasures from them, and nothing else.
+    later: Option<Series<'a>>,
+    /// The id of the cluster, if the user has named one.
+    cluster: Option<u64>,
+}
+
+impl<'a> Selection<'a> {
+    /// Selects the state at `until` or the latest one, and checks that none of its pieces is missing.
+    pub(super) fn of(
+        target: &'a Target,
+        cluster: Option<u64>,
+        until: Option<Timestamp>,
+        repeats_erasures: bool,
+    ) -> Result<Self, ArchiveError> {
+        let end = until.unwrap_or(Timestamp::MAX);
+        let catalog = Catalog::read(target)?;
+        let (chosen, state) = catalog.choose(cluster, end)?;
+        let mut state = state.clone();
+        state.check(end)?;
+        state.pieces.retain(|piece| piece.time <= end);
+        let point = state.point(end).expect("the latest series has a restore point");
+        let mut later = None;
+        if until.is_some() && repeats_erasures {
+            later = catalog.latest(Some(chosen)).cloned();
+        }
+        if let Some(later) = &mut later {
+            later.check(Timestamp::MAX)?;
+            // A newer series repeats all floors in its full backup, so the series between the two are not needed.
+            later.pieces.retain(|piece| later.name != state.name || piece.time > end);
+        }
+        if until.is_some_and(|until| until.duration_since(point) > AGE_EXPECTED_MAX) {
+            note(&format!(
+                "warning: the last complete state before {end:.3} is that of {point:.3}; the follower was not running or \
+                 was behind, or its last pieces are lost"
+            ));
+        }
+        Ok(Self { state, point, later, cluster })
+    }
+
+    /// Reads and checks all pieces. The later erasures come first, so that the likes of these users never appear.
+    pub(super) fn for_each_entry(
+        &self,
+        mut visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
+    ) -> Result<(), ClientError> {
+        self.for_each_entry_in_time(|entry, value, _| visit(entry, value))
+    }
+
+    /// Like [`Self::for_each_entry`]. `visit` also gets the last restore point before the entry, unless the entry is part of
+    /// a full backup.
+    pub(super) fn for_each_entry_in_time(
+        &self,
+        mut visit: impl FnMut(Entry<'_>, Value, Option<Timestamp>) -> Result<(), ClientError>,
+    ) -> Result<(), ClientError> {
+        if let Some(later) = &self.later {
+            read(later, |entry, value, saved| match is_erasure(entry, value) {
+                true => visit(entry, value, saved.after),
+                false => Ok(()),
+            })?;
+        }
+        read(&self.state, |entry, value, saved| visit(entry, value, saved.after))
+    }
+
+    /// The time of the state that is selected.
+    pub(super) const fn point(&self) -> Timestamp {
+        self.point
+    }
+
+    /// The last state of the series before this one, if the target still has such a series.
+    pub(super) fn earlier(&self, target: &'a Target) -> Result<Option<Self>, ArchiveError> {
+        let first_point = self.state.points().next().unwrap_or(self.point);
+        let until = first_point - SignedDuration::from_millis(1);
+        match Self::of(target, self.cluster, Some(until), false) {
+            Err(ArchiveError::TooEarly { .. }) => Ok(None),
+            selection => selection.map(Some),
+        }
+    }
+
+    fn entries(&self) -> u64 {
+        self.state.pieces.iter().fold(0, |sum, piece| sum.saturating_add(piece.entries))
+    }
+
+    /// A summary as JSON.
+    pub(super) fn summary(&self) -> serde_json::Value {
+        json!({
+            "series": self.state.name.to_string(), "time": format!("{:.3}", self.point),
+            "pieces": self.state.pieces.len(), "entries": self.entries(),
+        })
+    }
+
+    /// A summary as text.
+    pub(super) fn sentence(&self) -> String {
+        let pieces = counted(self.state.pieces.len() as u64, "piece");
+        let point = self.point;
+        let entries = self.entries();
+        let series = self.state.name;
+        format!(
+            "the state of {point:.3}, from {entries} entries in {pieces} of the series {series}"
+        )
+    }
+}
+
+/// Whether an entry says that a user is erased, or was erased and then reopened.
+///
+/// The clear of a user who was reopened at any earlier time looks the same, and so counts too. Going back in time must
+/// not bring back personal data.
+const fn is_erasure(entry: Entry<'_>, value: Value) -> bool {
+    let is_of_user = matches!(entry, Entry::Floor(Floor::User(_) | Floor::Pseudonym(..)));
+    is_of_user && (is_closed(value.length()) || value.length().is_past_first_generation())
+}
