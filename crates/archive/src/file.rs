@@ -43,8 +43,9 @@ impl PendingFile {
         File::open(&self.partial).map_err(self.failed())
     }
 
-    /// Renames the file to its final name.
+    /// Syncs the file to disk, and gives the file its final name.
     pub fn publish(mut self) -> Result<(), ArchiveError> {
+        self.file.sync_all().map_err(self.failed())?;
         refuse_to_replace(&self.path, self.replaces)?;
         let failed = || ArchiveError::file(format!("write {}", self.path.display()));
         std::fs::rename(&self.partial, &self.path).map_err(failed())?;
@@ -66,18 +67,25 @@ impl Drop for PendingFile {
     }
 }
 
+/// Replaces a file by the bytes that `fill` writes. Unlike a [`PendingFile`], the file gets the usual permissions.
+pub fn replace<E: From<ArchiveError>>(
+    path: &Path,
+    fill: impl FnOnce(&mut PendingFile) -> Result<(), E>,
+) -> Result<(), E> {
+    let partial = partial_name(path);
+    let file = File::create(&partial)
+        .map_err(ArchiveError::file(format!("write {}", partial.display())))?;
+    let mut pending =
+        PendingFile { file, partial, path: path.to_owned(), replaces: true, is_published: false };
+    fill(&mut pending)?;
+    Ok(pending.publish()?)
+}
+
 /// The name under which a file is written until it is complete.
-#[must_use]
-pub fn partial_name(path: &Path) -> PathBuf {
+fn partial_name(path: &Path) -> PathBuf {
     let mut partial = path.as_os_str().to_owned();
     partial.push(".partial");
     partial.into()
-}
-
-/// Gives a complete and synced file its name, durably.
-pub fn publish(partial: &Path, path: &Path) -> io::Result<()> {
-    std::fs::rename(partial, path)?;
-    sync_folder(path)
 }
 
 /// Syncs the folder of a file that was renamed: its new name is durable only after that.

@@ -96,7 +96,6 @@ impl Target {
         create_folder(&folder)?;
         let mut pending = PendingFile::begin(&folder.join(name), true)?;
         pending.write(&bytes)?;
-        pending.written()?;
         pending.publish()
     }
 

@@ -5,6 +5,7 @@ pub(crate) mod file;
 pub(crate) mod checker;
 pub(crate) mod pieces;
 pub(crate) mod pages;
+pub(crate) mod download;
 pub(crate) mod floors;
 pub(crate) mod stored;
 // Grouping more likes than the memory holds.

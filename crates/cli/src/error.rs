@@ -67,14 +67,6 @@ pub enum ClientError {
     /// A node leaves with likes that no peer is known to have. The text is the node's.
     #[error("{0}")]
     OnlyCopy(String),
-    /// A file can't be read or written.
-    #[error("can't {what}: {source}")]
-    File {
-        /// What was tried, and on which file.
-        what: String,
-        /// The system's error.
-        source: io::Error,
-    },
     /// An import or a restore stopped before its end.
     #[error("{cause}; {after}, and it is safe to start again")]
     Interrupted {
@@ -173,7 +165,7 @@ pub enum ClientError {
         #[source]
         error: BackupError,
     },
-    /// A backup can't be stored or read.
+    /// A file, a folder or a bucket can't be used.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
 }
@@ -215,7 +207,7 @@ impl ClientError {
 
     /// Adds to a system error what was tried, as in "read FILE".
     pub fn file(what: impl Into<String>) -> impl FnOnce(io::Error) -> Self {
-        |source| Self::File { what: what.into(), source }
+        |source| ArchiveError::file(what)(source).into()
     }
 
     /// The error for a temporary file that can't be created, written or read.
@@ -223,7 +215,7 @@ impl ClientError {
         let folder = std::env::temp_dir();
         let what =
             format!("use a temporary file in {} (TMPDIR names another folder)", folder.display());
-        Self::File { what, source }
+        Self::file(what)(source)
     }
 }
 

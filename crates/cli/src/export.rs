@@ -4,11 +4,9 @@
 //! version. Importing an export is therefore a merge: it can be repeated, and several exports can be imported in any
 //! order.
 
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, IsTerminal, Read, Write};
-use std::path::Path;
+use std::io::{self, BufRead, BufReader, IsTerminal};
 
-use likewise_archive::file::{partial_name, publish};
+use likewise_archive::file;
 use likewise_args::ExportArgs;
 
 use crate::client::Client;
@@ -33,21 +31,5 @@ pub(crate) fn run(args: &ExportArgs) -> Result<(), ClientError> {
     if is_dash(&args.file) {
         return copy(&client, input, |block| print(block));
     }
-    to_file(&client, input, &args.file)
-}
-
-fn to_file(client: &Client, input: impl Read, path: &Path) -> Result<(), ClientError> {
-    let partial = partial_name(path);
-    let failed = || ClientError::file(format!("write {}", partial.display()));
-    let mut file = File::create(&partial).map_err(failed())?;
-    let copied = copy(client, input, |block| file.write_all(block).map_err(failed()));
-    let whole = copied.and_then(|()| {
-        file.sync_all().map_err(failed())?;
-        publish(&partial, path).map_err(ClientError::file(format!("write {}", path.display())))
-    });
-    if whole.is_err() {
-        // The first error is the one to report.
-        let _ = std::fs::remove_file(&partial);
-    }
-    whole
+    file::replace(&args.file, |pending| copy(&client, input, |block| Ok(pending.write(block)?)))
 }

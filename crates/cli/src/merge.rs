@@ -27,7 +27,6 @@ mod rule;
 mod mover;
 mod lookup;
 mod changes;
-mod download;
 mod scan;
 mod passes;
 

@@ -11,7 +11,6 @@
 
 use std::path::Path;
 
-use likewise_archive::reading::for_each_entry;
 use likewise_archive::s3::RETRY_TIMEOUT;
 use likewise_archive::target::Target;
 use likewise_args::undo::UndoCommand;
@@ -23,11 +22,10 @@ use likewise_state::value::Value;
 
 use crate::bulk::by_like::ByLike;
 use crate::bulk::file::{analyze, unusable};
-use crate::bulk::pages;
+use crate::bulk::{download, pages};
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::output::note;
-use crate::transfer::progress;
 
 mod post_filter;
 mod points;
@@ -79,10 +77,7 @@ pub(crate) fn run(command: &UndoCommand) -> Result<(), ClientError> {
         }
     }
     period.for_each_entry(|moment, entry, value| evidence.add(moment, entry, value))?;
-    let present = progress(None).wrap_read(client.temporary_backup()?);
-    for_each_entry(&format!("from {}", client.url()), present, |entry, value| {
-        evidence.add(period.present(), entry, value)
-    })?;
+    download::for_each_entry(&client, |entry, value| evidence.add(period.present(), entry, value))?;
 
     let mut writer = Writer::new(&client, command, args);
     evidence

@@ -100,7 +100,6 @@ fn salvage(args: &FolderArgs, file: &Path, replaces: bool) -> Result<(), DataErr
     let mut pending = PendingFile::begin(file, replaces)?;
     let (salvage, report) = read(&args.folder)?;
     write_backup(&salvage, |bytes| pending.write(bytes))?;
-    pending.written()?;
     pending.publish()?;
     print_and_go_on(report.text(args.json))?;
     if !args.json {

@@ -1,13 +1,13 @@
 //! Reads the clears and deletions of a cluster from a backup, or by queries.
 
 use likewise_api::query::QueryAnswer;
-use likewise_archive::reading::for_each_entry;
 use likewise_state::digest::DigestKey;
 use likewise_state::length::CausalLength;
 use likewise_state::state::{Keys, State};
 use likewise_state::table_key::TableKey;
 use serde_json::json;
 
+use super::download;
 use crate::client::{Client, NO_USER};
 use crate::error::ClientError;
 
@@ -63,8 +63,7 @@ fn version(client: &Client, post: &str, user: &str) -> Result<CausalLength, Clie
 /// A state that has all floors of the cluster, and no likes.
 pub(crate) fn download(client: &Client) -> Result<State, ClientError> {
     let floors = scratch_state();
-    let name = format!("from {}", client.url());
-    for_each_entry::<ClientError>(&name, client.temporary_backup()?, |entry, value| {
+    download::for_each_entry(client, |entry, value| {
         if entry.like().is_none() {
             floors.merge_entry(entry, value, |_, _, _| {});
         }

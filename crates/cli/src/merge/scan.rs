@@ -13,10 +13,7 @@ use std::hash::{BuildHasher, RandomState};
 use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
-use std::time::Duration;
 
-use likewise_archive::error::ArchiveError;
-use likewise_archive::reading::for_each_entry;
 use likewise_args::merge::Side;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
@@ -26,24 +23,20 @@ use likewise_state::state::State;
 use likewise_state::value::Value;
 
 use crate::bulk::buckets::{BUCKETS, Buckets};
+use crate::bulk::download;
 use crate::bulk::floors::scratch_state;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::merge::changes::Changes;
-use crate::merge::download::Download;
 use crate::merge::mover::{Mover, Progress};
 use crate::merge::plan::{Plan, ids_of, renamed};
 use crate::merge::rule::Held;
-use crate::transfer;
 
 /// The requests in flight. More would take more of a node's cores from its other clients.
 const LANES: usize = 2;
 
 /// About how many entries a step has. With short ids, each lane then sends its copies in one request.
 const STEP_ENTRIES: usize = LANES * 2_500;
-
-/// How long a node may send no byte of its backup. Then the node counts as lost.
-const SILENCE_MAX: Duration = Duration::from_secs(60);
 
 /// The part of a backup that concerns a merge.
 struct Scan<'a> {
@@ -80,7 +73,7 @@ pub(super) fn run(
     progress: &Progress,
 ) -> Result<(), ClientError> {
     let mut scan = Scan::new(plan)?;
-    read_backup(client, &mut scan)?;
+    download::for_each_entry(client, |entry, value| scan.add(entry, value))?;
 
     if !scan.has_votes {
         return move_buckets(client, &scan, 0..BUCKETS, progress);
@@ -92,18 +85,6 @@ pub(super) fn run(
         move_buckets(client, &scan, first..scan.closed, progress)?;
     }
     Ok(())
-}
-
-fn read_backup(client: &Client, scan: &mut Scan<'_>) -> Result<(), ClientError> {
-    let mut download = Download::new(client.temporary_backup()?, SILENCE_MAX);
-    let name = format!("from {}", client.url());
-    let backup = transfer::progress(None).wrap_read(&mut download);
-    match for_each_entry(&name, backup, |entry, value| scan.add(entry, value)) {
-        Err(ClientError::Archive(ArchiveError::File { source, .. })) if download.has_broken_off => {
-            Err(client.disconnected(source))
-        }
-        result => result,
-    }
 }
 
 fn move_buckets(

@@ -4,7 +4,6 @@
 //! changes that the backup has recorded for the period. An unrelated cluster lacks those changes.
 
 use likewise_api::wording::counted;
-use likewise_archive::reading::for_each_entry;
 use likewise_import::like::Line;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
@@ -18,10 +17,10 @@ use super::period::Period;
 use super::post_filter::PostFilter;
 use super::steps::order;
 use crate::bulk::by_like::ByLike;
+use crate::bulk::download;
 use crate::bulk::floors::scratch_state;
 use crate::client::{Client, NO_USER};
 use crate::error::ClientError;
-use crate::transfer::progress;
 
 const REMEDY: &str = "set --backup to the target of this cluster's own follower, and check --url";
 
@@ -73,8 +72,7 @@ fn compare(client: &Client, period: &Period<'_>) -> Result<Tally, ClientError> {
     })?;
 
     let floors = scratch_state();
-    let present = progress(None).wrap_read(client.temporary_backup()?);
-    for_each_entry(&format!("from {}", client.url()), present, |entry, value| {
+    download::for_each_entry(client, |entry, value| {
         if entry.post().is_some_and(|post| !posts.may_have(post.as_str())) {
             return Ok(());
         }

@@ -1,10 +1,10 @@
 //! The file in which `likewise changes` keeps its cursor: one line, replaced atomically.
 
 use std::fs::{File, TryLockError};
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use likewise_archive::file::{partial_name, publish};
+use likewise_archive::file;
 
 use crate::error::ClientError;
 use crate::error::consumer::{ConsumerError, of_saved_cursor};
@@ -52,14 +52,7 @@ impl CursorFile {
 
     /// Replaces the cursor. After a crash, the file has the old one or the new one.
     pub(super) fn save(&self, cursor: &str) -> Result<(), ClientError> {
-        let replace = || {
-            let partial = partial_name(&self.path);
-            let mut file = File::create(&partial)?;
-            file.write_all(format!("{cursor}\n").as_bytes())?;
-            file.sync_all()?;
-            publish(&partial, &self.path)
-        };
-        replace().map_err(ClientError::file(format!("write {}", self.path.display())))
+        Ok(file::replace(&self.path, |pending| pending.write(format!("{cursor}\n").as_bytes()))?)
     }
 
     /// Names this file in the error, if a node has refused the cursor.

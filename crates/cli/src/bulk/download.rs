@@ -1,4 +1,4 @@
-//! Notices that the node which sends a backup has died.
+//! Reads all entries of a cluster from a fresh backup, and notices if the node that sends the backup dies.
 //!
 //! A machine that loses its power closes no connection, so a plain read would wait forever. The HTTP client can only limit
 //! the time for a whole body, and a large backup may take hours. So another thread reads, and this one limits each wait.
@@ -8,23 +8,48 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::thread;
 use std::time::Duration;
 
-use likewise_archive::reading::BLOCK_BYTES;
+use likewise_archive::error::ArchiveError;
+use likewise_archive::reading::{self, BLOCK_BYTES};
+use likewise_state::entry::Entry;
+use likewise_state::value::Value;
+
+use crate::client::Client;
+use crate::error::ClientError;
+use crate::transfer::progress;
+
+/// How long a node may send no byte of its backup. Then the node counts as lost.
+const SILENCE_MAX: Duration = Duration::from_secs(60);
 
 /// The blocks that were read and not yet taken. When there are so many, the reading thread waits.
 const WAITING_BLOCKS_MAX: usize = 4;
 
+/// Passes each entry of the cluster to `visit`. `likewise check` does not count this download as a backup.
+pub(crate) fn for_each_entry(
+    client: &Client,
+    visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
+) -> Result<(), ClientError> {
+    let mut download = Download::new(client.temporary_backup()?, SILENCE_MAX);
+    let name = format!("from {}", client.url());
+    match reading::for_each_entry(&name, progress(None).wrap_read(&mut download), visit) {
+        Err(ClientError::Archive(ArchiveError::File { source, .. })) if download.has_broken_off => {
+            Err(client.disconnected(source))
+        }
+        result => result,
+    }
+}
+
 /// The body of a response. Reading fails if no byte arrives for too long.
-pub(super) struct Download {
+struct Download {
     blocks: Receiver<io::Result<Vec<u8>>>,
     block: Cursor<Vec<u8>>,
     silence_max: Duration,
     /// Whether a read has failed.
-    pub(super) has_broken_off: bool,
+    has_broken_off: bool,
 }
 
 impl Download {
     /// If the node stays silent, the reading thread waits until the process ends.
-    pub(super) fn new(mut body: impl Read + Send + 'static, silence_max: Duration) -> Self {
+    fn new(mut body: impl Read + Send + 'static, silence_max: Duration) -> Self {
         let (sender, blocks) = mpsc::sync_channel(WAITING_BLOCKS_MAX);
         thread::spawn(move || {
             let mut buffer = vec![0; BLOCK_BYTES];
