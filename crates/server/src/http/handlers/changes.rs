@@ -12,6 +12,7 @@ use utoipa::ToSchema;
 use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, query};
 use crate::http::response::error::ApiError;
+use crate::http::response::json_writer::JsonWriter;
 use crate::http::response::written_json;
 
 pub(super) mod pages;
@@ -90,9 +91,9 @@ fn answer(page: &FeedPage, unavailable: Vec<String>, state: &Likes) -> Vec<u8> {
     };
     let frame = serde_json::to_vec(&without_items).expect("response types serialize to JSON");
     let (start, end) = frame.split_at(r#"{"changes":["#.len());
-    let mut json = Vec::with_capacity(frame.len() + page.items_len() * ITEM_BYTES);
-    json.extend_from_slice(start);
+    let mut json = JsonWriter::with_capacity(frame.len() + page.items_len() * ITEM_BYTES);
+    json.0.extend_from_slice(start);
     items::write(&mut json, page.items(), state);
-    json.extend_from_slice(end);
-    json
+    json.0.extend_from_slice(end);
+    json.0
 }

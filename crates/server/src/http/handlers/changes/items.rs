@@ -13,97 +13,77 @@ use likewise_state::removals::{LikeId, Removal};
 use likewise_state::state::State;
 use likewise_state::value::Time;
 
+use crate::http::response::json_writer::JsonWriter;
+
 /// Appends items, with commas between them.
-pub(super) fn write<'a>(to: &mut Vec<u8>, items: impl Iterator<Item = Item<'a>>, state: &State) {
-    let mut writer = Writer { to, source: Last::default(), at: Last::default() };
+pub(super) fn write<'a>(
+    json: &mut JsonWriter,
+    items: impl Iterator<Item = Item<'a>>,
+    state: &State,
+) {
+    let mut writer = Writer { source: Last::default(), at: Last::default() };
     for (index, item) in items.enumerate() {
         if index > 0 {
-            writer.raw(",");
+            json.syntax(",");
         }
-        writer.item(item, state);
+        writer.item(json, item, state);
     }
 }
 
-struct Writer<'a> {
-    to: &'a mut Vec<u8>,
+struct Writer {
     source: Last<Source>,
     at: Last<Time>,
 }
 
-impl Writer<'_> {
-    fn item(&mut self, item: Item<'_>, state: &State) {
+impl Writer {
+    fn item(&mut self, json: &mut JsonWriter, item: Item<'_>, state: &State) {
         match item {
             Item::Like { like, value, is_replay, source } => {
-                self.raw(r#"{"type":"like","id":"#).id(Some(state.like_id(like)));
-                self.post_and_kind(like.post, like.kind);
-                self.raw(r#","user":"#).text(like.user.as_str());
-                self.raw(r#","liked":"#).flag(value.liked());
-                self.raw(r#","version":"#).number(value.length().value());
+                write_id(json.syntax(r#"{"type":"like","id":"#), Some(state.like_id(like)));
+                write_post_and_kind(json, like.post, like.kind);
+                json.syntax(r#","user":"#).text(like.user.as_str());
+                json.syntax(r#","liked":"#).value(&value.liked());
+                json.syntax(r#","version":"#).value(&value.length().value());
                 if let Some(time) = value.at() {
-                    self.raw(r#","at":"#).at(time);
+                    json.syntax(r#","at":"#).0.extend_from_slice(self.at.quoted(time, At));
                 }
-                self.raw(r#","replay":"#).flag(is_replay);
-                self.raw(r#","source":"#).source(source);
+                json.syntax(r#","replay":"#).value(&is_replay);
+                self.source(json.syntax(r#","source":"#), source);
             }
             Item::Removed(Removal { post, kind, id, length }) => {
-                self.raw(r#"{"type":"removed","id":"#).id(id);
-                self.post_and_kind(post, kind);
-                self.raw(r#","version":"#).number(length.value());
+                write_id(json.syntax(r#"{"type":"removed","id":"#), id);
+                write_post_and_kind(json, post, kind);
+                json.syntax(r#","version":"#).value(&length.value());
             }
             Item::Count { post, kind, likes, source } => {
-                self.raw(r#"{"type":"count""#).post_and_kind(post, kind);
-                self.raw(r#","likes":"#).number(likes);
-                self.raw(r#","source":"#).source(source);
+                write_post_and_kind(json.syntax(r#"{"type":"count""#), post, kind);
+                json.syntax(r#","likes":"#).value(&likes);
+                self.source(json.syntax(r#","source":"#), source);
             }
             Item::Sweep(keep) => {
-                self.raw(r#"{"type":"sweep","keep":["#);
-                for (index, &source) in keep.iter().enumerate() {
-                    self.raw(if index > 0 { "," } else { "" }).source(source);
-                }
-                self.raw("]");
+                json.syntax(r#"{"type":"sweep","keep":"#);
+                json.array(keep, |json, &source| self.source(json, source));
             }
         }
-        self.raw("}");
+        json.syntax("}");
     }
 
-    #[inline]
-    fn raw(&mut self, json: &str) -> &mut Self {
-        self.to.extend_from_slice(json.as_bytes());
-        self
+    fn source(&mut self, json: &mut JsonWriter, source: Source) {
+        json.0.extend_from_slice(self.source.quoted(source, |source| source));
     }
+}
 
-    fn post_and_kind(&mut self, post: PostId<'_>, kind: Kind<'_>) {
-        self.raw(r#","post":"#).text(post.as_str());
-        self.raw(r#","kind":"#).text(kind.as_str());
-    }
+fn write_post_and_kind(json: &mut JsonWriter, post: PostId<'_>, kind: Kind<'_>) {
+    json.syntax(r#","post":"#).text(post.as_str());
+    json.syntax(r#","kind":"#).text(kind.as_str());
+}
 
-    fn text(&mut self, text: &str) {
-        serde_json::to_writer(&mut *self.to, text).expect("a vector takes any text");
-    }
-
-    fn flag(&mut self, flag: bool) {
-        self.raw(if flag { "true" } else { "false" });
-    }
-
-    fn number(&mut self, number: u64) {
-        self.raw(itoa::Buffer::new().format(number));
-    }
-
-    fn id(&mut self, id: Option<LikeId>) {
-        if let Some(id) = id {
-            self.raw("\"").to.extend_from_slice(&id.digits());
-            self.raw("\"");
-        } else {
-            self.raw("null");
-        }
-    }
-
-    fn source(&mut self, source: Source) {
-        self.to.extend_from_slice(self.source.quoted(source, |source| source));
-    }
-
-    fn at(&mut self, time: Time) {
-        self.to.extend_from_slice(self.at.quoted(time, At));
+fn write_id(json: &mut JsonWriter, id: Option<LikeId>) {
+    if let Some(id) = id {
+        json.syntax("\"").0.extend_from_slice(&id.digits());
+        json.syntax("\"");
+    } else {
+        json.syntax("null");
     }
 }
 
@@ -156,9 +136,9 @@ mod tests {
             Item::Count { post, kind, likes: 7, source },
             Item::Sweep(&sources),
         ];
-        let mut json = b"[".to_vec();
+        let mut json = JsonWriter(b"[".to_vec());
         write(&mut json, items.into_iter(), &state);
-        let json = String::from_utf8(json).unwrap() + "]";
+        let json = String::from_utf8(json.0).unwrap() + "]";
         let parsed: Vec<Change<'_>> = serde_json::from_str(&json).unwrap();
         assert_eq!((parsed.len(), &serde_json::to_string(&parsed).unwrap()), (7, &json));
         for part in [
