@@ -11,7 +11,7 @@ use axum::http::header::{
     REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS,
 };
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use flate2::Compression;
 use likewise_state::hex;
 use sha2::{Digest, Sha256};
@@ -167,9 +167,7 @@ pub fn answer(name: &str, request: &HeaderMap) -> Option<Response> {
     // A strong tag stands for exact bytes, so each encoding needs its own.
     let tag = format!("\"{}{}\"", asset.hash, if is_compressed { "-gzip" } else { "" });
     let mut response = if has_tag(request, &tag) {
-        let mut response = Response::new(Body::empty());
-        *response.status_mut() = StatusCode::NOT_MODIFIED;
-        response
+        StatusCode::NOT_MODIFIED.into_response()
     } else if is_compressed {
         let bytes = asset.compressed.get_or_init(|| gzip(&asset.text, Compression::default()));
         let mut response = Response::new(Body::from(bytes.as_slice()));

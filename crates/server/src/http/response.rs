@@ -8,7 +8,7 @@ use axum::http::header::{
     VARY,
 };
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use likewise_state::id::{Kind, Kinds};
@@ -51,13 +51,8 @@ fn uncached(media_type: &'static str, body: Body) -> Response {
 
 /// A 200 response with `value` as JSON and `tag` as its ETag, or a 304 if the client already has this version.
 pub(crate) fn tagged_json<T: Serialize>(headers: &HeaderMap, tag: String, value: &T) -> Response {
-    let mut response = if has_tag(headers, &tag) {
-        let mut response = Response::new(Body::empty());
-        *response.status_mut() = StatusCode::NOT_MODIFIED;
-        response
-    } else {
-        json(value)
-    };
+    let mut response =
+        if has_tag(headers, &tag) { StatusCode::NOT_MODIFIED.into_response() } else { json(value) };
     let tag = HeaderValue::try_from(tag).expect("tags are printable ASCII");
     response.headers_mut().insert(ETAG, tag);
     response

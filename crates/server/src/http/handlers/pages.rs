@@ -1,9 +1,8 @@
 //! The web pages in [`crate::http::assets`].
 
-use axum::body::Body;
 use axum::http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, CACHE_CONTROL, LOCATION};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 
 use crate::http::assets::{self, INDEX, elements};
 use crate::http::request::call::Call;
@@ -86,8 +85,7 @@ fn asset(name: &str, uri: &Uri, headers: &HeaderMap) -> Result<Response, ApiErro
 
 /// Redirects to the dashboard. The path is relative, so it works behind a prefix too.
 pub(crate) fn redirect(status: StatusCode) -> Response {
-    let mut response = Response::new(Body::empty());
-    *response.status_mut() = status;
+    let mut response = status.into_response();
     response.headers_mut().insert(LOCATION, HeaderValue::from_static("ui/"));
     response
 }

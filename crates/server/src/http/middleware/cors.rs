@@ -4,7 +4,6 @@
 //! Preflight requests are answered before access control, because they carry no token. Credentials mode is not supported:
 //! clients send tokens in a header.
 
-use axum::body::Body;
 use axum::http::header::{
     ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
     ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_METHOD, ORIGIN,
@@ -12,7 +11,7 @@ use axum::http::header::{
 };
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 
 use crate::http::route::Route;
 
@@ -67,8 +66,7 @@ impl CorsOrigins {
         if !is_preflight {
             return None;
         }
-        let mut response = Response::new(Body::empty());
-        *response.status_mut() = StatusCode::NO_CONTENT;
+        let mut response = StatusCode::NO_CONTENT.into_response();
         // Without these headers, the browser blocks the request.
         if self.allowed(request.headers.get(ORIGIN)).is_some() {
             let headers = response.headers_mut();
