@@ -172,14 +172,8 @@ fn produce(
     to: &Download,
     _permit: OwnedSemaphorePermit,
 ) -> Result<(), Stopped> {
-    let header = Header {
-        cluster: api.cluster.name().to_owned(),
-        node: api.node.name().to_owned(),
-        begun: now_millis(),
-        posts: totals.posts,
-        likes: totals.likes,
-        users: totals.users,
-    };
+    let Totals { posts, likes, users } = totals;
+    let header = Header { posts, likes, users, ..header_without_totals(api) };
     let send = |block: Vec<u8>| {
         let sent = timeout(api.limits.backup_block_time, to.send(block.into()));
         Handle::current().block_on(sent).ok().and_then(Result::ok).ok_or(Stopped::Disconnected)
