@@ -1,6 +1,6 @@
 //! `/v1/posts/{post}/likes/{user}`: adds, removes and reads one like.
 
-use axum::http::{HeaderMap, Uri};
+use axum::http::HeaderMap;
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::problem::ProblemDocument;
@@ -57,10 +57,8 @@ parameters!(ToRead: POST, LIKER, SEEN, KIND.about("The kind of like, `like` by d
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
 )]
-pub(crate) async fn like(mut call: Call<'_>) -> Result<Response, ApiError> {
-    call.check_no_body().await?;
-    let Call { api, requester, visitor, uri, .. } = call;
-    write(api, requester, visitor, uri, Action::Like).await
+pub(crate) async fn like(call: Call<'_>) -> Result<Response, ApiError> {
+    write(call, Action::Like).await
 }
 
 /// Unlikes a post.
@@ -78,19 +76,13 @@ pub(crate) async fn like(mut call: Call<'_>) -> Result<Response, ApiError> {
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
 )]
-pub(crate) async fn unlike(mut call: Call<'_>) -> Result<Response, ApiError> {
-    call.check_no_body().await?;
-    let Call { api, requester, visitor, uri, .. } = call;
-    write(api, requester, visitor, uri, Action::Unlike).await
+pub(crate) async fn unlike(call: Call<'_>) -> Result<Response, ApiError> {
+    write(call, Action::Unlike).await
 }
 
-async fn write(
-    api: &Api,
-    requester: &Requester,
-    visitor: Option<&Visitor>,
-    uri: &Uri,
-    action: Action,
-) -> Result<Response, ApiError> {
+async fn write(mut call: Call<'_>, action: Action) -> Result<Response, ApiError> {
+    call.check_no_body().await?;
+    let Call { api, requester, visitor, uri, .. } = call;
     let parameters = ToWrite::parse(uri)?;
     let like = match action {
         Action::Like => parameters.like()?,
