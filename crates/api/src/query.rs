@@ -20,7 +20,7 @@ pub struct QueryAnswer<'a> {
 }
 
 /// The likes of one post.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = FeedPost)]
 pub struct QueriedPost<'a> {
     /// The post.

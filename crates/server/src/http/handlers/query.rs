@@ -221,15 +221,7 @@ fn too_large() -> ApiError {
 
 fn counted_post<'a>(post: PostId<'a>, likes: u64, length: Option<CausalLength>) -> QueriedPost<'a> {
     let (liked, version) = (length.map(CausalLength::liked), length.map(CausalLength::value));
-    QueriedPost {
-        post: post.as_str(),
-        likes,
-        liked,
-        version,
-        among: None,
-        newest: None,
-        kinds: None,
-    }
+    QueriedPost { post: post.as_str(), likes, liked, version, ..QueriedPost::default() }
 }
 
 fn post_of_kinds<'a>(
