@@ -5,7 +5,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 
-use crate::metrics::Labels;
+use crate::metrics::{Labels, register};
 
 /// The metrics of event streams.
 pub(crate) struct StreamMetrics {
@@ -23,22 +23,17 @@ pub(crate) struct StreamMetrics {
 
 impl StreamMetrics {
     pub(super) fn new(registry: &mut Registry) -> Self {
-        let events = Family::<Labels<1>, Counter>::default();
+        let help = "Open event streams, by what they send: changes or counts";
+        let open: Family<Labels<1>, Gauge> = register(registry, "change_streams", help);
+        let help = "Events sent on event streams, by name";
+        let events: Family<Labels<1>, Counter> = register(registry, "change_stream_events", help);
         let of = |event| events.get_or_create_owned(&[("event", event)]);
-        let open = Family::<Labels<1>, Gauge>::default();
-        let metrics = Self {
+        Self {
             of_changes: open.get_or_create_owned(&[("of", "changes")]),
             of_counts: open.get_or_create_owned(&[("of", "counts")]),
             changes: of("change"),
             counts: of("count"),
             gaps: of("gap"),
-        };
-        registry.register(
-            "change_streams",
-            "Open event streams, by what they send: changes or counts",
-            open,
-        );
-        registry.register("change_stream_events", "Events sent on event streams, by name", events);
-        metrics
+        }
     }
 }
