@@ -20,6 +20,7 @@ use likewise_journal::placement::PLACEMENT_NAME;
 use likewise_journal::recovery::Recovery;
 use likewise_journal::voter_state::VOTER_STATE_NAME;
 use likewise_node::cluster::faults::Faults;
+use likewise_node::cluster::image::search::Newcomer;
 use likewise_node::cluster::joining::{self, Beginning};
 use likewise_node::cluster::secret::Secret;
 use likewise_node::cluster::visitor_settings::VisitorSettings;
@@ -115,14 +116,14 @@ impl Server {
             && !config.data.as_deref().is_some_and(twins::is_marked)
         {
             let me = Peer { http: advertised_http(settings, *advertise, address), ..me.clone() };
-            let newcomer = copying::newcomer(
-                me.clone(),
-                *advertise,
-                &config,
-                settings,
-                &secret,
-                faults.clone(),
-            );
+            let newcomer = Newcomer {
+                me: me.clone(),
+                address: *advertise,
+                own_shard: config.own_shard.clone(),
+                secret: secret.clone(),
+                versions: settings.versions,
+                faults: faults.clone(),
+            };
             if let Some(offer) = newcomer.find_donor(&settings.join, sockets).await {
                 has_met_donor = true;
                 let stand_in = StandIn::start(&config, me, *advertise, data.state.clone());

@@ -1,24 +1,20 @@
 //! The start of an empty node in a cluster: it copies the [image](likewise_node::cluster::image) of a peer, if one offers it.
 
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use likewise_journal::disk::file::FileDisk;
 use likewise_journal::journal::Journal;
 use likewise_journal::recovery::Recovery;
-use likewise_node::cluster::faults::Faults;
 use likewise_node::cluster::image::receiver::{ImageError, ImageProgress, Lease};
-use likewise_node::cluster::image::search::{ImageOffer, Newcomer};
+use likewise_node::cluster::image::search::ImageOffer;
 use likewise_node::cluster::joining;
-use likewise_node::cluster::secret::Secret;
 use likewise_node::memory::{self, MemoryLimit};
 use likewise_node::node::Node;
-use likewise_replica::cluster::member::Peer;
 use likewise_state::state::State;
 
 use super::error::StartError;
-use crate::config::{ClusterConfig, Config};
+use crate::config::Config;
 
 /// The time between two lines of the log about the progress.
 const LOG_INTERVAL: Duration = Duration::from_secs(5);
@@ -30,19 +26,6 @@ pub(super) struct Data {
     pub(super) memory: Option<MemoryLimit>,
     /// Set if the state is the image of a peer.
     pub(super) lease: Option<Lease>,
-}
-
-/// This node, as it asks for an image.
-pub(super) fn newcomer(
-    me: Peer,
-    address: SocketAddr,
-    config: &Config,
-    cluster: &ClusterConfig,
-    secret: &Arc<Secret>,
-    faults: Option<Faults>,
-) -> Newcomer {
-    let (own_shard, secret) = (config.own_shard.clone(), secret.clone());
-    Newcomer { me, address, own_shard, secret, versions: cluster.versions, faults }
 }
 
 impl Data {
