@@ -1,7 +1,5 @@
 //! The ports for clients: HTTP, and optionally Redis and monitoring.
 
-use std::convert::Infallible;
-use std::future::pending;
 use std::io;
 use std::net::SocketAddr;
 use std::os::fd::AsFd;
@@ -80,14 +78,7 @@ impl Ports {
             self.monitoring.map(|listener| monitoring_port::serve(listener, api.clone()));
         tokio::select! {
             ((), ()) = async { tokio::join!(http, redis) } => {}
-            never = if_enabled(monitoring) => match never {},
+            Some(never) = async { Some(monitoring?.await) } => match never {},
         }
-    }
-}
-
-async fn if_enabled(serving: Option<impl Future<Output = Infallible>>) -> Infallible {
-    match serving {
-        Some(serving) => serving.await,
-        None => pending().await,
     }
 }
