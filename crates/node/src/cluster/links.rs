@@ -189,7 +189,7 @@ impl Links {
             if let Some((stream, peer)) = opened {
                 let since = Instant::now();
                 tokio::select! {
-                    ended = self.carry(stream, peer, Direction::Outgoing) => if let Err(error) = ended {
+                    ended = link::carry(&self.shared, &self.commands, stream, peer, Direction::Outgoing) => if let Err(error) = ended {
                         self.link_broken(Direction::Outgoing, goal.identity.address, &error);
                     },
                     () = until(&mut target, |now| now.ends_link_to(&goal)) => {}
@@ -291,7 +291,7 @@ impl Links {
             incoming.insert(peer.node, current);
         }
         tokio::select! {
-            ended = self.carry(stream, peer, Direction::Incoming) => if let Err(error) = ended {
+            ended = link::carry(&self.shared, &self.commands, stream, peer, Direction::Incoming) => if let Err(error) = ended {
                 self.link_broken(Direction::Incoming, from, &error);
             },
             _ = replaced => {}
@@ -309,16 +309,6 @@ impl Links {
         let metrics = &self.shared.metrics;
         let stream = InspectWriter::new(stream, count_in(metrics.link_bytes_sent.clone()));
         Ok(InspectReader::new(stream, count_in(metrics.link_bytes_received.clone())))
-    }
-
-    /// Carries messages over an open link until it ends.
-    async fn carry(
-        &self,
-        stream: LinkStream,
-        peer: Peer,
-        direction: Direction,
-    ) -> Result<(), LinkError> {
-        link::carry(&self.shared, &self.commands, stream, peer, direction).await
     }
 
     /// Checks how a peer introduces itself, and keeps its metadata. Also returns whether the peer wants an image.
