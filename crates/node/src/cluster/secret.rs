@@ -69,12 +69,9 @@ impl Secret {
     }
 
     pub(crate) fn from_keys(cluster_name: &str, file: &KeyFile) -> Self {
-        let mut digests = [0; 16];
-        derive(cluster_name, &file.digests, b"likewise digests", &mut digests);
-        let mut settings = [0; 32];
-        derive(cluster_name, &file.digests, b"likewise settings", &mut settings);
-        let mut anonymous = [0; 32];
-        derive(cluster_name, &file.digests, b"likewise anonymous visitors", &mut anonymous);
+        let digests = derive(cluster_name, &file.digests, b"likewise digests");
+        let settings = derive(cluster_name, &file.digests, b"likewise settings");
+        let anonymous = derive(cluster_name, &file.digests, b"likewise anonymous visitors");
         Self {
             cluster: cluster_tag(cluster_name),
             digests: DigestKey::new(digests),
@@ -160,24 +157,23 @@ impl fmt::Debug for Secret {
 
 impl Keys {
     fn new(cluster_name: &str, key: &[u8]) -> Self {
-        let mut keys = Self { tag: Tag([0; TAG_BYTES]), gossip: [0; 32], streams: [0; 32] };
-        derive(cluster_name, key, b"likewise key tag", &mut keys.tag.0);
-        derive(cluster_name, key, b"likewise gossip", &mut keys.gossip);
-        derive(cluster_name, key, b"likewise streams", &mut keys.streams);
-        keys
+        Self {
+            tag: Tag(derive(cluster_name, key, b"likewise key tag")),
+            gossip: derive(cluster_name, key, b"likewise gossip"),
+            streams: derive(cluster_name, key, b"likewise streams"),
+        }
     }
 }
 
-fn derive(cluster_name: &str, key: &[u8], purpose: &[u8], derived: &mut [u8]) {
+fn derive<const N: usize>(cluster_name: &str, key: &[u8], purpose: &[u8]) -> [u8; N] {
+    let mut derived = [0; N];
     Hkdf::<Sha256>::new(Some(cluster_name.as_bytes()), key)
-        .expand(purpose, derived)
+        .expand(purpose, &mut derived)
         .expect("HKDF-SHA256 derives up to 8,160 bytes");
+    derived
 }
 
 fn cluster_tag(cluster_name: &str) -> Tag {
     let hash = Sha256::new().chain_update(b"likewise cluster\0").chain_update(cluster_name);
-    let hash: [u8; 32] = hash.finalize().into();
-    let mut tag = Tag([0; TAG_BYTES]);
-    tag.0.copy_from_slice(&hash[..TAG_BYTES]);
-    tag
+    Tag(*hash.finalize().first_chunk().expect("it has 32 bytes"))
 }
