@@ -208,7 +208,6 @@ fn value(digits: Option<&str>, rest: Option<&str>) -> Result<Key, String> {
     Ok(key)
 }
 
-#[cfg(unix)]
 fn warn_if_others_may_read(path: &Path, file: &File) {
     use std::os::unix::fs::MetadataExt;
     // No warning without metadata: if there is a problem with the file, reading it reports that next.
@@ -227,13 +226,9 @@ fn warn_if_others_may_read(path: &Path, file: &File) {
 /// Whether the mode of a file gives access to more users than the node needs. If the file belongs to another user,
 /// the node itself needs read access through the group. An example are secrets that Kubernetes mounts, which belong
 /// to root.
-#[cfg(unix)]
 const fn lets_others_in(mode: u32, is_ours: bool) -> bool {
     mode & if is_ours { 0o077 } else { 0o037 } != 0
 }
-
-#[cfg(not(unix))]
-fn warn_if_others_may_read(_: &Path, _: &File) {}
 
 #[cfg(test)]
 mod tests;
