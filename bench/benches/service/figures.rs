@@ -20,7 +20,7 @@ pub(crate) fn quantile(sorted: &[Duration], share: f64) -> Duration {
 
 /// Formats a number with commas between groups of three digits.
 pub(crate) fn grouped(number: impl Into<f64>) -> String {
-    likewise_cli::with_separators(number.into().round_ties_even() as u64)
+    likewise_api::wording::count(number.into().round_ties_even() as u64)
 }
 
 /// Formats a time in milliseconds, with two or three significant digits.

@@ -174,15 +174,7 @@ fn hash(token: &[u8]) -> [u8; 32] {
 
 /// Decodes 64 hexadecimal digits.
 fn of_hex(digits: &str) -> Option<[u8; 32]> {
-    let digit = |digit: u8| char::from(digit).to_digit(16);
-    let mut bytes = [0; 32];
-    if digits.len() != 2 * bytes.len() {
-        return None;
-    }
-    for (byte, pair) in bytes.iter_mut().zip(digits.as_bytes().chunks_exact(2)) {
-        *byte = (digit(pair[0])? << 4 | digit(pair[1])?) as u8;
-    }
-    Some(bytes)
+    hex::decode(digits)?.try_into().ok()
 }
 
 #[cfg(test)]

@@ -27,6 +27,7 @@ pub mod failover;
 mod marks;
 pub mod metrics_text;
 mod redirects;
+pub(crate) mod retries;
 mod retry_after;
 mod token;
 pub(crate) mod trust;

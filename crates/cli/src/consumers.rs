@@ -1,6 +1,5 @@
 //! The commands that read the change feed: `likewise changes` and `likewise mirror`.
 
-mod retries;
 mod feed;
 pub(crate) mod changes;
 pub(crate) mod mirror;

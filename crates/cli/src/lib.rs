@@ -23,5 +23,3 @@ pub mod commands;
 
 #[doc(hidden)]
 pub mod fuzz;
-
-pub use likewise_api::wording::count as with_separators;

@@ -213,22 +213,6 @@ impl Config {
         Ok(config)
     }
 
-    /// The configuration of a node for a test: on a free port, with its data in `data` or in memory.
-    ///
-    /// # Panics
-    /// Never: these settings are valid.
-    #[must_use]
-    pub fn for_tests(data: Option<PathBuf>) -> Self {
-        let settings = Settings {
-            name: Some("test-node".to_owned()),
-            http: Some("127.0.0.1:0".to_owned()),
-            in_memory: Some(data.is_none()),
-            data,
-            ..Settings::default()
-        };
-        Self::new(settings).expect("the settings of tests are valid")
-    }
-
     /// Warnings for the operator about risky settings.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {

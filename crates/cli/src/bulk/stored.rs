@@ -20,17 +20,7 @@ pub(crate) struct Stored {
 impl Stored {
     /// Reads the like that a line is about.
     pub(crate) fn ask(client: &Client, line: &Line<'_>) -> Result<Self, ClientError> {
-        Self::ask_for(client, &line.post, &line.user, line.group())
-    }
-
-    /// Reads a like. `group` is the group of its kind, or the kind itself if that is in no group.
-    pub(crate) fn ask_for(
-        client: &Client,
-        post: &str,
-        user: &str,
-        group: &str,
-    ) -> Result<Self, ClientError> {
-        let [post, user, group] = [post, user, group].map(encoded);
+        let [post, user, group] = [&line.post, &line.user, line.group()].map(encoded);
         let path = format!("/v1/posts/{post}/likes/{user}?kind={group}&consistency=local");
         let mut stored: Self = client.get(&path)?.read()?;
         if stored.liked && stored.choice.is_some() {

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::thread::sleep;
 use std::time::Duration;
 
+use likewise_api::cluster::{ClusterAnswer, VoterAnswer};
 use likewise_api::users::UserAnswer;
 use likewise_api::wording::counted;
 use likewise_api::writes::ClearedUserAnswer;
 use likewise_args::{EraseArgs, NodeArgs};
-use serde::Deserialize;
 
+use crate::client::answer::Answer;
 use crate::client::failover::Backoff;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
@@ -64,7 +65,8 @@ fn wait(client: &Client, node: &NodeArgs, path: &str) -> Result<(), ClientError>
         sleep(backoff.next_wait());
     }
     print_and_go_on("no member has the id any more\n")?;
-    let names: BTreeSet<&str> = erasure.members.values().map(Member::name).collect();
+    let names: BTreeSet<&str> =
+        erasure.members.values().map(|member| member.name.as_str()).collect();
     note(&format!("confirmed by {}", names.into_iter().collect::<Vec<_>>().join(", ")));
     Ok(())
 }
@@ -78,35 +80,17 @@ struct Erasure<'a> {
     members: BTreeMap<String, Member>,
 }
 
-#[derive(Deserialize)]
-struct View {
-    id: String,
-    members: Vec<Member>,
-    voters: Vec<Voter>,
-}
-
-#[derive(Deserialize)]
-struct Voter {
-    name: String,
-}
-
-#[derive(Clone, Deserialize)]
+#[derive(Clone)]
 struct Member {
-    id: String,
-    name: Option<String>,
+    name: String,
     http: Option<String>,
-}
-
-impl Member {
-    fn name(&self) -> &str {
-        self.name.as_deref().unwrap_or(&self.id)
-    }
 }
 
 impl Erasure<'_> {
     /// Asks all members, and describes those that may still have the id.
     fn unconfirmed(&mut self) -> Result<Vec<String>, ClientError> {
-        let listed = self.view(self.client)?;
+        let view = self.view(self.client)?;
+        let listed: ClusterAnswer<'_> = view.read()?;
         // A node that has just started may not know the other members yet.
         self.client.once("/readyz")?;
         let answer = self.client.get(self.path)?;
@@ -119,22 +103,23 @@ impl Erasure<'_> {
         let mut asked = BTreeSet::new();
         let mut left = Vec::new();
         // Each answer can add members.
-        while let Some((_, member)) = self.members.iter().find(|(id, _)| !asked.contains(*id)) {
+        while let Some((id, member)) = self.members.iter().find(|(id, _)| !asked.contains(*id)) {
+            let id = id.clone();
             let member = member.clone();
-            asked.insert(member.id.clone());
-            let mut reason = match self.ask(&member, member.id == listed.id) {
+            asked.insert(id.clone());
+            let mut reason = match self.ask(&id, &member, id == listed.id) {
                 Ok(None) => continue,
                 Ok(Some(reason)) => reason.to_owned(),
                 Err(error) => error.to_string(),
             };
-            if listed.members.iter().all(|listed| listed.id != member.id) {
+            if listed.members.iter().all(|listed| listed.id != id) {
                 reason += "; no longer listed as a member: if its data is destroyed, start this command again";
             }
-            left.push(format!("{} ({reason})", member.name()));
+            left.push(format!("{} ({reason})", member.name));
         }
         // Nodes that have restarted know a voter that is down only from their settings.
-        for Voter { name } in &listed.voters {
-            if self.members.values().all(|member| member.name() != name) {
+        for VoterAnswer { name, .. } in &listed.voters {
+            if self.members.values().all(|member| member.name != *name) {
                 left.push(format!("{name} (a voter that no node can reach)"));
             }
         }
@@ -144,6 +129,7 @@ impl Erasure<'_> {
     /// Why a member may still have the id.
     fn ask(
         &mut self,
+        id: &str,
         member: &Member,
         is_at_url: bool,
     ) -> Result<Option<&'static str>, ClientError> {
@@ -159,7 +145,7 @@ impl Erasure<'_> {
         let answer = client.get(self.path)?;
         let user: UserAnswer<'_> = answer.read()?;
         // The id is compared after the answer, because only the member itself can confirm what its disk has.
-        Ok(if self.view(client)?.id != member.id {
+        Ok(if self.view(client)?.read::<ClusterAnswer<'_>>()?.id != id {
             Some("another node answers at its address")
         } else if !user.erased {
             Some("not told yet")
@@ -171,11 +157,12 @@ impl Erasure<'_> {
     }
 
     /// Reads which members a node knows, and remembers them.
-    fn view(&mut self, client: &Client) -> Result<View, ClientError> {
-        let view: View = client.get("/v1/cluster")?.read()?;
-        for member in &view.members {
+    fn view(&mut self, client: &Client) -> Result<Answer, ClientError> {
+        let view = client.get("/v1/cluster")?;
+        for member in view.read::<ClusterAnswer<'_>>()?.members {
             if member.http.is_some() || !self.members.contains_key(&member.id) {
-                self.members.insert(member.id.clone(), member.clone());
+                let name = member.label().to_owned();
+                self.members.insert(member.id, Member { name, http: member.http });
             }
         }
         Ok(view)

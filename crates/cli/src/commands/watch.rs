@@ -8,12 +8,11 @@ use likewise_api::wording::{counted, sanitized};
 use likewise_args::reads::WatchArgs;
 use serde::Deserialize;
 use serde_json::Value;
-use ureq::BodyReader;
 
-use crate::client::failover::Backoff;
+use crate::client::retries::Retries;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
-use crate::output::{note, print};
+use crate::output::print;
 
 /// The shortest time between two streams.
 const STREAM_INTERVAL: Duration = Duration::from_secs(1);
@@ -31,7 +30,8 @@ pub(super) fn run(args: &WatchArgs) -> Result<(), ClientError> {
         let begun = Instant::now();
         watch.read(stream)?;
         std::thread::sleep(STREAM_INTERVAL.saturating_sub(begun.elapsed()));
-        stream = reconnect(&client, &path, watch.id.as_deref())?;
+        // Only a refusal that retries would not change ends the command.
+        stream = Retries::new(true).ask(|| client.events(&path, watch.id.as_deref()))?;
     }
 }
 
@@ -42,25 +42,6 @@ fn path(args: &WatchArgs) -> String {
         path += "&changes=false";
     }
     path
-}
-
-/// Reconnects to a node, for as long as it takes. Only a refusal that retries would not change is an error.
-fn reconnect(
-    client: &Client,
-    path: &str,
-    id: Option<&str>,
-) -> Result<BodyReader<'static>, ClientError> {
-    let mut backoff = Backoff::default();
-    loop {
-        match client.events(path, id) {
-            Err(error) if error.is_transient() => {
-                let wait = backoff.next_wait();
-                note(&format!("{error}; retrying in {wait:?}"));
-                std::thread::sleep(wait);
-            }
-            result => return result,
-        }
-    }
 }
 
 /// The state of a watch across reconnects.

@@ -7,9 +7,9 @@ use likewise_args::consumers::FeedArgs;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::client::downloads::{Fetched, stale_warning};
+use crate::client::downloads::stale_warning;
+use crate::client::retries::{RETRY_TIME_MAX, Retries};
 use crate::client::{Client, encoded};
-use crate::consumers::retries::{RETRY_TIME_MAX, Retries};
 use crate::error::ClientError;
 use crate::error::consumer::ConsumerError;
 use crate::output::note;
@@ -92,7 +92,7 @@ impl Feed {
             path += &format!("&wait={}s", WAIT.as_secs());
         }
         let begun = Instant::now();
-        let fetched = self.fetch_with_retries(&path)?;
+        let fetched = self.retries.ask(|| self.nodes.fetch(&path, WAIT))?;
         let is_stale = fetched.is_stale();
         let page = FetchedPage { is_stale, ..FetchedPage::parse(fetched.url, fetched.body)? };
         if is_stale && !self.was_stale {
@@ -104,22 +104,6 @@ impl Feed {
             std::thread::sleep(UNAVAILABLE_INTERVAL.saturating_sub(begun.elapsed()));
         }
         Ok(page)
-    }
-
-    fn fetch_with_retries(&mut self, path: &str) -> Result<Fetched, ClientError> {
-        loop {
-            match self.nodes.fetch(path, WAIT) {
-                Ok(fetched) => {
-                    self.retries.succeed();
-                    return Ok(fetched);
-                }
-                Err(error) if error.is_transient() => {
-                    let wait = self.retries.fail(&error.to_string());
-                    std::thread::sleep(wait.ok_or(error)?);
-                }
-                Err(error) => return Err(error),
-            }
-        }
     }
 
     /// Reports changes of the unavailable shards. Fails if the command is meant to end, and no other node has taken over.

@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 use tokio::task::JoinHandle;
 
 use crate::client::failover::Backoff;
+use crate::client::retries::Retries;
 use crate::consumers::feed::{Feed, FetchedPage, Position};
 use crate::consumers::mirror::batch::{Batch, Charset};
 use crate::consumers::mirror::database::Database;
@@ -18,7 +19,6 @@ use crate::consumers::mirror::failure::Nature;
 use crate::consumers::mirror::progress::Progress;
 use crate::consumers::mirror::settings::Settings;
 use crate::consumers::mirror::tables::Tables;
-use crate::consumers::retries::Retries;
 use crate::error::ClientError;
 use crate::error::consumer::{ConsumerError, of_saved_cursor};
 use crate::output::note;

@@ -2,6 +2,7 @@
 
 use likewise_api::time::At;
 use likewise_args::merge::Side;
+use likewise_import::like::Line;
 use likewise_import::pairs::Pair;
 use likewise_state::id::{Kind, Like};
 use likewise_state::length::CausalLength;
@@ -73,7 +74,7 @@ pub(super) fn run(
 }
 
 fn fetch(client: &Client, like: Like<'_>) -> Result<Stored, ClientError> {
-    Stored::ask_for(client, like.post.as_str(), like.user.as_str(), like.kind.or_group().as_str())
+    Stored::ask(client, &Line::of(like, Value::default()))
 }
 
 /// What the node has for `like`. For a vote, that is whichever choice the user has in the group.

@@ -254,7 +254,7 @@ fn a_request_waits_for_a_change_in_any_shard() {
 
 #[test]
 fn consumers_that_have_gone_keep_no_other_one_from_the_feed() {
-    let served = Served::start_on(stoppable_runtime(), likewise::Config::for_tests(None));
+    let served = Served::start_on(stoppable_runtime(), crate::api::client::config_for_tests());
     // A waiting request looks for changes now and then, and counts as a reading one for that moment. After a stall of
     // the machine, all of them would look at once.
     let _clock = served.stop_clock();

@@ -23,7 +23,8 @@ async fn keep_busy() {
 fn a_node_whose_workers_are_behind_says_so_on_its_monitoring_port() {
     let (found, monitoring) = mpsc::channel();
     let served = Served::run(async move |stopped, bound| {
-        let config = Config { monitoring: ANY_PORT.parse().ok(), ..Config::for_tests(None) };
+        let config =
+            Config { monitoring: ANY_PORT.parse().ok(), ..crate::api::client::config_for_tests() };
         let server = Server::bind(config).await.unwrap();
         found.send(server.monitoring_address().unwrap()).unwrap();
         bound.send(server.http_address()).unwrap();

@@ -197,15 +197,8 @@ fn value(digits: Option<&str>, rest: Option<&str>) -> Result<Key, String> {
     if found != 64 {
         return Err(format!("has {found} digits"));
     }
-    let mut key = Key::default();
-    for (byte, pair) in key.iter_mut().zip(digits.as_bytes().chunks_exact(2)) {
-        let digit = |digit: u8| char::from(digit).to_digit(16);
-        let (Some(high), Some(low)) = (digit(pair[0]), digit(pair[1])) else {
-            return Err("has other characters among the digits".to_owned());
-        };
-        *byte = (high << 4 | low) as u8;
-    }
-    Ok(key)
+    let key = hex::decode(digits).and_then(|bytes| bytes.try_into().ok());
+    key.ok_or_else(|| "has other characters among the digits".to_owned())
 }
 
 fn warn_if_others_may_read(path: &Path, file: &File) {

@@ -32,3 +32,11 @@ pub fn encode(bytes: &[u8]) -> String {
     append(bytes, &mut text);
     text
 }
+
+/// The bytes that some digits stand for. `None` if the text has another character, or half a byte.
+#[must_use]
+pub fn decode(text: &str) -> Option<Vec<u8>> {
+    let digit = |byte: u8| char::from(byte).to_digit(16).map(|digit| digit as u8);
+    let pairs = text.as_bytes().chunks(2);
+    pairs.map(|pair| Some(digit(pair[0])? << 4 | digit(*pair.get(1)?)?)).collect()
+}

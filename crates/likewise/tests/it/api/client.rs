@@ -46,7 +46,7 @@ pub(crate) struct Served {
 impl Served {
     /// A complete server that keeps everything in memory.
     pub(crate) fn start() -> Self {
-        Self::start_with(Config::for_tests(None))
+        Self::start_with(config_for_tests())
     }
 
     /// A complete server with these settings.
@@ -398,4 +398,15 @@ pub(crate) fn untimed(mut like: Value) -> Value {
         assert!(at.elapsed().unwrap() < TIMEOUT, "{at:?}");
     }
     like
+}
+
+/// The configuration of a node on a free port, with its likes in memory.
+pub(crate) fn config_for_tests() -> Config {
+    let settings = likewise::config::settings::Settings {
+        name: Some("test-node".to_owned()),
+        http: Some("127.0.0.1:0".to_owned()),
+        in_memory: Some(true),
+        ..Default::default()
+    };
+    Config::new(settings).unwrap()
 }

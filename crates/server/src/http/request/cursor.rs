@@ -40,12 +40,8 @@ pub(crate) fn read<T: TryFrom<u64> + Default, const N: usize>(
     read().ok_or_else(|| CURSOR.invalid(cursor, valid))
 }
 
-fn read_id(hex: &str) -> Option<String> {
-    let digit = |byte: u8| char::from(byte).to_digit(16).map(|digit| digit as u8);
-    let pairs = hex.as_bytes().chunks(2);
-    let bytes = pairs.map(|pair| Some(digit(pair[0])? << 4 | digit(*pair.get(1)?)?));
-    let bytes: Option<Vec<u8>> = bytes.collect();
-    String::from_utf8(bytes?).ok().filter(|id| !id.is_empty())
+fn read_id(digits: &str) -> Option<String> {
+    String::from_utf8(hex::decode(digits)?).ok().filter(|id| !id.is_empty())
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Streams don't bring back the id of an erased user.
 
-use likewise::{Config, Server};
+use likewise::Server;
 use likewise_harness::wait::{check, wait_until};
 use likewise_node::stream_log::Cursor;
 
@@ -10,7 +10,7 @@ use super::*;
 fn an_erased_id_is_never_replayed_and_leaves_the_log_of_a_quiet_node() {
     let (sender, node) = mpsc::channel();
     let served = Served::run(async move |stopped, bound| {
-        let server = Server::bind(Config::for_tests(None)).await.unwrap();
+        let server = Server::bind(crate::api::client::config_for_tests()).await.unwrap();
         sender.send(server.node().clone()).unwrap();
         bound.send(server.http_address()).unwrap();
         server.run(stopped).await.unwrap();
