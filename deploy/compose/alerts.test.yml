@@ -325,10 +325,9 @@ tests:
             exp_annotations:
               summary: stuck has had no restore point for five minutes
               description: &backup-old >-
-                The backup lacks the latest likes. During a first full backup without errors, just wait. Otherwise read
-                the log of `likewise backup --follow`. Follow the manual's steps in their order, because a process
-                that resumes can delete the backups that are older than --keep. See
-                docs/operating/alerts.md#the-backup-has-stopped
+                The backup lacks the latest likes. During a restore, or a first full backup without errors, just wait.
+                For a node with --backup, `likewise check` or `likewise health` names the cause and the remedy.
+                Otherwise read the log of `likewise backup --follow`. See docs/operating/alerts.md#the-backup-has-stopped
           - exp_labels: {severity: critical, target: gone}
             exp_annotations:
               summary: gone has had no restore point for five minutes
@@ -356,6 +355,52 @@ tests:
           - {labels: '{alertname="LikewiseBackupFails", instance="keeps-all"}', value: 1}
           - {labels: '{alertname="LikewiseBackupDown", instance="down"}', value: 1}
 
+  - name: a node with a backup of its own has one alert when it is down, and none for a target that it has left
+    interval: 1m
+    input_series:
+      - {series: 'up{job="likewise", instance="down"}', values: "1x5 0x24"}
+      - {series: 'likewise_ready{job="likewise", instance="down"}', values: "1x5 stale"}
+      - {series: 'likewise_backup_failures_total{job="likewise", instance="down", target="a"}', values: "0x5 stale"}
+      - series: 'likewise_backup_last_success_timestamp_seconds{job="likewise", instance="down", target="a"}'
+        values: "0+60x5 stale"
+      - {series: 'likewise_ready{job="likewise", instance="stuck"}', values: "1x30"}
+      - series: 'likewise_backup_last_success_timestamp_seconds{job="likewise", instance="stuck", target="b"}'
+        values: "0+60x5 300x24"
+      - {series: 'likewise_ready{job="likewise", instance="moved"}', values: "1x30"}
+      - series: 'likewise_backup_last_success_timestamp_seconds{job="likewise", instance="moved", target="old"}'
+        values: "0+60x5 stale"
+      - series: 'likewise_backup_last_success_timestamp_seconds{job="likewise", instance="moved", target="new"}'
+        values: "_x6 360+60x24"
+      # This node runs on, but has lost its setting.
+      - {series: 'up{job="likewise", instance="unset"}', values: "1x30"}
+      - {series: 'likewise_ready{job="likewise", instance="unset"}', values: "1x30"}
+      - series: 'likewise_backup_last_success_timestamp_seconds{job="likewise", instance="unset", target="dropped"}'
+        values: "0+60x5 stale"
+    promql_expr_test:
+      - expr: count by (alertname, instance, target) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="LikewiseNodeDown", instance="down"}', value: 1}
+          - {labels: '{alertname="LikewiseBackupOld", instance="stuck", target="b"}', value: 1}
+          - {labels: '{alertname="LikewiseBackupOld", target="dropped"}', value: 1}
+
+  - name: the finding backup-stopped is an alert only if no other alert reports the old backup
+    interval: 1m
+    input_series:
+      - {series: 'likewise_check_finding{namespace="old", instance="a", finding="backup-stopped"}', values: "1x40"}
+      - {series: 'likewise_check_finding{namespace="old", instance="b", finding="backup-stopped"}', values: "1x40"}
+      - {series: 'likewise_check_finding{namespace="old", instance="b", finding="one-copy"}', values: "1x40"}
+      - {series: 'likewise_backup_last_success_timestamp_seconds{namespace="old", instance="a"}', values: "0x40"}
+      - {series: 'likewise_check_finding{namespace="unseen", instance="c", finding="backup-stopped"}', values: "1x40"}
+      - {series: 'likewise_backup_last_success_timestamp_seconds{namespace="unseen", instance="c"}', values: "0+60x40"}
+    promql_expr_test:
+      - expr: count by (alertname, namespace, finding) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{alertname="LikewiseBackupOld", namespace="old"}', value: 1}
+          - {labels: '{alertname="LikewiseCheckFails", namespace="old", finding="one-copy"}', value: 1}
+          - {labels: '{alertname="LikewiseCheckFails", namespace="unseen", finding="backup-stopped"}', value: 1}
+
   - name: a follower that never starts is reported, and so is a cluster that lacks likes for long
     interval: 1m
     input_series:
@@ -370,10 +415,8 @@ tests:
             exp_annotations:
               summary: the backup at a is not running
               description: >-
-                New likes are not being backed up. The last line of the backup's log has the reason, usually the token
-                or the credentials for the bucket. Follow the manual's steps in their order, because a process
-                that resumes can delete the backups that are older than --keep. See
-                docs/operating/alerts.md#the-backup-has-stopped
+                The separate follower is not backing up new likes. The last line of its log has the reason, usually the
+                token or the credentials for the bucket. See docs/operating/alerts.md#the-backup-has-stopped
       - eval_time: 15m
         alertname: LikewiseClusterLacksLikes
         exp_alerts:
@@ -382,8 +425,8 @@ tests:
               summary: the cluster lacks likes that lost has
               description: >-
                 The cluster has lost likes, or the backup belongs to another cluster. No new backup is made until you
-                resolve that. Keep the backup, and find out whose it is before you restore it. See
-                docs/operating/alerts.md#the-backup-does-not-match-the-cluster
+                resolve that. Keep the backup, and find out whose it is before you restore it. For a node with --backup,
+                `likewise check` names the remedy. See docs/operating/alerts.md#the-backup-does-not-match-the-cluster
 
   - name: a follower that will delete the backups of another cluster is reported
     interval: 1m

@@ -8,7 +8,14 @@ groups:
       - alert: LikewiseCheckFails
         # All nodes of a cluster report the same findings, which makes one alert. In Kubernetes, all releases have the same
         # job, and differ in namespace or service. A rolling update or a rotation of tokens takes less than 30 minutes.
-        expr: max by (job, namespace, service, finding) (likewise_check_finding) == 1
+        # A stopped backup counts only if LikewiseBackupOld does not report it, as for a node that is not scraped.
+        expr: |
+          max by (job, namespace, service, finding) (
+            likewise_check_finding unless (
+              likewise_check_finding{finding="backup-stopped"}
+                and on (job, namespace, service) abs(time() - likewise_backup_last_success_timestamp_seconds) > 300
+            )
+          ) == 1
         for: 30m
         labels: {severity: warning}
         annotations:
@@ -39,8 +46,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has not been ready for five minutes"
           description: >-
-            The node is catching up, can't store likes, has a slow disk, or is stopping. `likewise health` names the
-            cause. Keep the data folder. See docs/operating/health.md#why-a-node-is-not-ready
+            The node is catching up, restores or waits for its backup, can't store likes, has a slow disk, or is
+            stopping. `likewise health` names the cause. Keep the data folder. See
+            docs/operating/health.md#why-a-node-is-not-ready
 
       - alert: LikewiseNodeReadOnly
         expr: likewise_writable == 0
@@ -450,8 +458,9 @@ groups:
   - name: likewise-backup
     rules:
       - alert: LikewiseBackupOld
-        # Each follower that runs is judged alone, because two clusters may have targets of the same name. The last value
-        # of a follower that is gone counts for a day, unless it has a successor.
+        # A node with --backup has the same metrics as a follower. Each one that runs is judged alone, because two
+        # clusters may have targets of the same name. The last value of one that is gone counts for a day, unless it has a
+        # successor, or it is a node that LikewiseNodeDown reports, or a node that now has another target.
         expr: |
           abs(time() - likewise_backup_last_success_timestamp_seconds) > 300
             or (
@@ -459,19 +468,23 @@ groups:
                 last_over_time(likewise_backup_last_success_timestamp_seconds[1d])
               ) > 300
               unless on (job, namespace, target) likewise_backup_last_success_timestamp_seconds
+              unless on (job, namespace, target) (
+                last_over_time(likewise_backup_last_success_timestamp_seconds[1d])
+                  and on (job, instance) last_over_time(likewise_ready[1w])
+                  and on (job, instance) (up == 0 or likewise_backup_last_success_timestamp_seconds)
+              )
             )
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.target }} has had no restore point for five minutes"
           description: >-
-            The backup lacks the latest likes. During a first full backup without errors, just wait. Otherwise read the
-            log of `likewise backup --follow`. Follow the manual's steps in their order, because a process
-            that resumes can delete the backups that are older than --keep. See
-            docs/operating/alerts.md#the-backup-has-stopped
+            The backup lacks the latest likes. During a restore, or a first full backup without errors, just wait.
+            For a node with --backup, `likewise check` or `likewise health` names the cause and the remedy.
+            Otherwise read the log of `likewise backup --follow`. See docs/operating/alerts.md#the-backup-has-stopped
 
       - alert: LikewiseBackupFails
-        # The follower tries to delete old backups every ten minutes. A lack of likes has an alert of its own.
+        # A backup tries to delete old backups every ten minutes. A lack of likes has an alert of its own.
         expr: increase(likewise_backup_failures_total[15m]) > 0 unless likewise_backup_cluster_lacks_likes == 1
         for: 45m
         labels: {severity: warning}
@@ -479,23 +492,23 @@ groups:
           summary: "the backup to {{ $labels.target }} keeps failing"
           description: >-
             Changes may still be saved, while new full backups fail or old ones can't be deleted. Then the target grows,
-            and erased ids stay in it. The log of `likewise backup --follow` has the error. See
+            and erased ids stay in it. The log of the node, or of `likewise backup --follow`, has the error. See
             docs/operating/alerts.md#the-backup-has-stopped
 
       - alert: LikewiseBackupDown
-        # A follower is a target with its metrics in the last week, whatever the name of the job.
+        # A follower is a target with its metrics in the last week, whatever the name of the job. A node with --backup
+        # has those metrics too, and LikewiseNodeDown reports it.
         expr: >-
           up == 0 and on (job, instance)
           (last_over_time(likewise_backup_failures_total[1w]) or up{job="likewise-backup"})
+          unless on (job, instance) last_over_time(likewise_ready[1w])
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "the backup at {{ $labels.instance }} is not running"
           description: >-
-            New likes are not being backed up. The last line of the backup's log has the reason, usually the token or
-            the credentials for the bucket. Follow the manual's steps in their order, because a process
-            that resumes can delete the backups that are older than --keep. See
-            docs/operating/alerts.md#the-backup-has-stopped
+            The separate follower is not backing up new likes. The last line of its log has the reason, usually the
+            token or the credentials for the bucket. See docs/operating/alerts.md#the-backup-has-stopped
 
       - alert: LikewiseBackupOfOtherCluster
         expr: likewise_backup_other_cluster_deletion_timestamp_seconds > 0
@@ -503,7 +516,7 @@ groups:
         annotations:
           summary: "the backups of another cluster in {{ $labels.target }} will be deleted from {{ $value | humanizeTimestamp }} on"
           description: >-
-            Stop `likewise backup --follow` before that time, and give it a target of its own. Let it go on only if you
+            Before that time, give this node or follower a target of its own. Keep the present target only if you
             are sure that you no longer need the backups of the other cluster. See
             docs/operating/alerts.md#the-backup-does-not-match-the-cluster
 
@@ -515,5 +528,5 @@ groups:
           summary: "the cluster lacks likes that {{ $labels.target }} has"
           description: >-
             The cluster has lost likes, or the backup belongs to another cluster. No new backup is made until you
-            resolve that. Keep the backup, and find out whose it is before you restore it. See
-            docs/operating/alerts.md#the-backup-does-not-match-the-cluster
+            resolve that. Keep the backup, and find out whose it is before you restore it. For a node with --backup,
+            `likewise check` names the remedy. See docs/operating/alerts.md#the-backup-does-not-match-the-cluster
