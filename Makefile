@@ -19,6 +19,12 @@ else
 OVERLAY := minikube-production
 endif
 
+# `make compose` keeps the backup of an operator who has set one up.
+COMPOSE_FILES := -f deploy/compose/compose.yaml -f deploy/compose/compose.production.yaml
+ifneq ($(wildcard deploy/compose/s3.env),)
+COMPOSE_FILES += -f deploy/compose/compose.backup.yaml
+endif
+
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
 .PHONY: help run reload down local compose image lab package wheels manifests test verify lint screenshots hooks
@@ -39,7 +45,7 @@ lint: ## Check format and lints
 	.ci/run lint
 
 compose: ## Run three nodes, Prometheus and Grafana by Docker Compose
-	$(DOCKER) compose -f deploy/compose/compose.yaml -f deploy/compose/compose.production.yaml up --build
+	$(DOCKER) compose $(COMPOSE_FILES) up --build
 
 image: ## Build the container image
 	$(DOCKER) build -t $(IMAGE) -f deploy/Dockerfile .

@@ -36,8 +36,9 @@ ENV LIKEWISE_HTTP=0.0.0.0:8080 \
 USER 65532:65532
 EXPOSE 8080/tcp 9293/tcp 9293/udp
 STOPSIGNAL SIGTERM
-# A node is ready after it has read its disk and synced with a peer. Failures during the start period don't count.
-HEALTHCHECK --interval=10s --timeout=5s --start-period=60s --retries=3 CMD ["/likewise", "health"]
+# A node is ready after it has read its disk or restored its backup, and synced with a peer. That can take hours.
+# Failures during the start period don't count, and the period ends as soon as the node is ready.
+HEALTHCHECK --interval=10s --timeout=5s --start-period=24h --retries=3 CMD ["/likewise", "health"]
 ENTRYPOINT ["/likewise"]
 CMD ["serve"]
 

@@ -15,6 +15,7 @@ config = json.load(sys.stdin)["Docker"]["config"]
 assert config["User"] == "65532:65532", config
 assert config["Entrypoint"] == ["/likewise"] and config["Cmd"] == ["serve"], config
 assert config["Healthcheck"]["Test"] == ["CMD", "/likewise", "health"], config
+assert config["Healthcheck"]["StartPeriod"] >= 2 * 3600 * 10**9, "a long restore makes the container unhealthy"
 assert config["Labels"]["org.opencontainers.image.title"] == "likewise", config
 assert "/data" in config["Volumes"], config'
     local size

@@ -106,6 +106,33 @@ run_one_container() {
     docker run --rm "${hardened[@]}" --network none --entrypoint /likewise likewise keygen | grep -q '^key [0-9a-f]\{64\}$' || fail "no key"
 }
 
+run_container_with_backup() {
+    say "one container with a backup, and a new volume at each start"
+    local disk=$work/backup-disk
+    install -d -o 65532 -g 65532 "$disk" "$disk/likes"
+    start_saved() {
+        docker run --detach --name saved --read-only --cap-drop ALL --volume "$disk:/backup" --env LIKEWISE_BACKUP=/backup/likes \
+            --publish 127.0.0.1:8080:8080 --health-interval 200ms likewise >/dev/null
+    }
+    start_saved
+    until_true healthy saved
+    engine_curl -o /dev/null -X PUT http://127.0.0.1:8080/v1/posts/p/likes/ann
+    stop_well saved
+    docker rm --volumes saved >/dev/null
+
+    # Without its target, the empty node stays unready, as in a long restore. Docker keeps the last five checks.
+    mv "$disk/likes" "$disk/away"
+    start_saved
+    until_true has_five_checks saved
+    expect "health of a waiting node" starting "$(docker inspect --format '{{.State.Health.Status}}' saved)"
+    mv "$disk/away" "$disk/likes"
+    until_true healthy saved
+    expect "on a new volume" '{"post":"p","likes":1}' "$(engine_curl http://127.0.0.1:8080/v1/posts/p)"
+    docker rm --force --volumes saved >/dev/null
+}
+
+has_five_checks() { [ "$(docker inspect --format '{{len .State.Health.Log}}' "$1")" = 5 ]; }
+
 # SIGTERM to the first process of a container: it exits with 0, and soon, because it has no open requests.
 stop_well() {
     local begun=$SECONDS took
@@ -145,7 +172,21 @@ run_compose() {
     run_block_of_manual "$copy" "likewise token admin"
     compose_up
     expect "a client without a token" 401 "$(engine_curl -o /dev/null -w '%{http_code}' http://127.0.0.1:8082/v1/posts/hello 2>/dev/null)"
-    run_block_of_manual "$copy" "likewise check"
+    # The daemon reaches no S3, so the backup goes to a folder, as the comment in the file describes.
+    local disk=$work/compose-disk
+    install -d -o 65532 -g 65532 "$disk" "$disk"/likes-{1,2,3}
+    sed -i "s|# volumes: .\"/mnt/backup/likes|volumes: [\"$disk|" "$copy/deploy/compose/compose.backup.yaml"
+    echo BACKUP_PREFIX=/backup >>"$copy/deploy/compose/.env"
+    touch "$copy/deploy/compose/s3.env"
+    files+=(--file deploy/compose/compose.backup.yaml)
+    compose_up
+    until_true run_block_of_manual "$copy" "likewise check"
+
+    say "the likes come back after all volumes were deleted"
+    compose down --volumes 2>/dev/null
+    compose_up
+    expect "on new volumes" '{"post":"hello","likes":1}' \
+        "$(engine_curl -H "Authorization: Bearer $(<"$copy/web.token")" http://127.0.0.1:8082/v1/posts/hello)"
     compose down --volumes 2>/dev/null
 }
 
