@@ -151,7 +151,7 @@ podDisruptionBudget:
 # How long a stopping pod keeps serving, because Services still send it requests for a moment. 0 disables it.
 preStopSleepSeconds: 5
 # Must be longer than preStopSleepSeconds plus `drain-delay`, 10 s for open requests, 5 s to replicate the last
-# changes, and the last sync.
+# changes, the last sync, and with `backup.byNodes` up to 30 s for the backup.
 terminationGracePeriodSeconds: 60
 # How long a node must be ready before an update replaces the next one. Voters become active up to five seconds later.
 minReadySeconds: 10
@@ -183,31 +183,38 @@ serviceAccount:
   name: ""
   annotations: {}
 
-# A continuous backup: one more pod, which runs `likewise backup --follow`.
+# A continuous backup.
 backup:
   # Turns it on: s3://bucket/prefix, or with `claim` a folder in /backup.
   target: ""
-  # An existing PersistentVolumeClaim, which is mounted at /backup.
+  #   true    each node writes to <target>/<pod>, and restores from there by itself. This can't be combined with `shards`,
+  #           and needs an image of release 0.8.0 or later
+  #   false   one more pod runs `likewise backup --follow`. The nodes get no credentials, and you restore by hand
+  byNodes: false
+  # An existing PersistentVolumeClaim, whose root is /backup. With `byNodes`, all pods mount it, so use ReadWriteMany.
   claim: ""
-  # How often changes are saved, how often a full backup begins, and how far back a restore can go.
-  interval: 5s
-  fullEvery: 1d
+  # How far back a restore can go.
   keep: 7d
-  # How long to wait for a node that is down, before its shard is copied again from another one.
-  patience: 5s
   # A Secret whose keys become variables: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
   secret: ""
   # Other variables, such as AWS_REGION and AWS_ENDPOINT_URL.
   env: {}
   # A Secret with a `ca.crt`, if a private CA has signed the certificate of the S3 server.
   caSecret: ""
-  # For a role instead of `secret`, such as `eks.amazonaws.com/role-arn`.
+  # Additional egress rules. DNS, the nodes, and the port of AWS_ENDPOINT_URL in `env` or else 443 are already allowed.
+  extraEgress: []
+
+  # The remaining values are only for the separate pod.
+  # How often changes are saved, and how often a full backup begins.
+  interval: 5s
+  fullEvery: 1d
+  # How long to wait for a node that is down, before its shard is copied again from another one.
+  patience: 5s
+  # For a role instead of `secret`, such as `eks.amazonaws.com/role-arn`. With `byNodes`, use `serviceAccount.annotations`.
   serviceAccountAnnotations: {}
   # A Secret with a client token that has the permission `admin`; needed if the nodes check tokens.
   tokenSecret: ""
   tokenKey: token
-  # Additional egress rules. DNS, the nodes, and the port of AWS_ENDPOINT_URL in `env` or else 443 are already allowed.
-  extraEgress: []
   podAnnotations: {}
   resources:
     requests: {cpu: 20m, memory: 64Mi}

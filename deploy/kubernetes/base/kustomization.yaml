@@ -14,6 +14,9 @@ resources:
   - poddisruptionbudget.yaml
   - networkpolicy.yaml
 
+# With this line, each node keeps a backup in S3. First set your bucket in ../backup-settings/settings.env.
+# components: [../backup-settings]
+
 # Its name ends in a hash of its content, so that changed settings restart the nodes, one at a time.
 configMapGenerator:
   - name: likewise

@@ -38,7 +38,7 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       # The preStop hook takes 5 s, open requests up to 10 s, replicating the last changes up to 5 s. The rest is for
-      # the last sync of a slow disk.
+      # the last sync of a slow disk, and for storing the last changes in a backup.
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true

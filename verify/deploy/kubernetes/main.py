@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import documents
+from backups import restored_helm, restored_kustomize
 from failures import lost_memory, lost_volume, memory
 from growth import grow, grow_offline, grow_shards
 from namespace import Namespace
@@ -28,7 +29,7 @@ Scenario = Callable[[Namespace], None]
 # Scenarios mostly wait, so those of a round run side by side, the longest first. The last round takes DNS down.
 ROUNDS: list[list[Scenario]] = [
     [grow, released, grow_shards, kustomize, copies, voters, helm, protections, shards, memory, grow_offline, offline],
-    [checked_kustomize, checked_helm, adopt_helm, adopt_kustomize, rescue],
+    [restored_kustomize, restored_helm, checked_kustomize, checked_helm, adopt_helm, adopt_kustomize, rescue],
     [lost_volume, lost_memory],
 ]
 # The CPU requests of their pods must fit on two cores.

@@ -48,7 +48,7 @@ def checked_helm(namespace: Namespace) -> None:
     namespace.run(block("/likewise\nhelm test"))
     namespace.rolled_out()
     turn_on_tokens(namespace, block("auth.tokensSecret"))
-    # This cluster has no S3, so the backup goes to a volume.
+    # A separate pod makes this backup. This cluster has no S3, so the backup goes to a volume.
     (namespace.folder / "claim.yaml").write_text(BACKUP_CLAIM)
     (namespace.folder / "backup.yaml").write_text("backup: {target: /backup/likes, claim: backups}")
     namespace.run("kubectl apply -f claim.yaml")

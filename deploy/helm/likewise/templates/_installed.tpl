@@ -12,12 +12,13 @@
 {{- or $record (lookup "v1" "ConfigMap" .Release.Namespace $fullname) | dig "data" dict | toYaml }}
 {{- end }}
 
-{{/* The variables and the shards to record for the next upgrade. Overrides count only where their loss is refused. */}}
+{{/* The variables, the nodes' backup and the shards to record for the next upgrade. Overrides count only where their loss is refused. */}}
 {{- define "likewise.record" -}}
 {{- $overrides := include "likewise.overrides" . | fromYaml }}
 {{- $guarded := pick $overrides "LIKEWISE_TOKENS_FILE" "LIKEWISE_JWKS_FILE" "LIKEWISE_JWKS_URL" "LIKEWISE_PUBLIC" "LIKEWISE_TLS_KEY_FILE" "LIKEWISE_MIN_COPIES" "LIKEWISE_ZONE" }}
 {{- $record := merge (include "likewise.settings" . | fromYaml) $guarded }}
 {{- with .Values.zoneFrom }}{{ $_ := set $record "LIKEWISE_ZONE" . }}{{ end }}
+{{- if include "likewise.nodesBackUp" . }}{{ $_ := set $record "backup" .Values.backup.target }}{{ end }}
 {{- if .Values.shards }}{{ $_ := set $record "shards" (include "likewise.shards" .) }}{{ end }}
 {{- toYaml $record }}
 {{- end }}

@@ -1,11 +1,8 @@
 {{- with .Values.backup }}
-{{- if .target }}
+{{- if include "likewise.podBacksUp" $ }}
 {{- $name := printf "%s-backup" (include "likewise.fullname" $) }}
 {{- $selector := include "likewise.backupSelector" $ }}
 {{- $labels := include "likewise.labels" $ | replace (include "likewise.selector" $) $selector }}
-{{- if eq (hasPrefix "s3://" .target) (not (empty .claim)) }}
-{{- fail "backup.target: use s3://bucket/prefix without backup.claim, or a folder in /backup with it" }}
-{{- end }}
 {{- $settings := $.Values.settings }}
 {{- if and (not .tokenSecret) (or $.Values.auth.tokensSecret $.Values.auth.jwksSecret (get $settings "jwks-url") (get $settings "public") (get $settings "anonymous")) }}
 {{- fail "backup.tokenSecret: the nodes check tokens; name a Secret with a token from `likewise token admin`" }}
@@ -93,7 +90,7 @@ spec:
             - secretRef:
                 name: {{ . }}
           {{- end }}
-          {{- with merge (dict) .env (ternary (dict "AWS_CA_BUNDLE" "/etc/likewise/s3/ca.crt") (dict) (not (empty .caSecret))) }}
+          {{- with include "likewise.s3Variables" $ | fromYaml }}
           env:
             {{- range $name, $value := . }}
             - name: {{ $name }}
@@ -201,10 +198,8 @@ spec:
       ports:
         - port: 8080
     {{- if not .claim }}
-    {{- $url := get .env "AWS_ENDPOINT_URL_S3" | default (get .env "AWS_ENDPOINT_URL") | default "https://s3" | urlParse }}
-    {{- $port := regexFind "[0-9]+$" (regexFind ":[0-9]+$" $url.host) }}
     - ports:
-        - port: {{ $port | default (ternary "443" "80" (eq $url.scheme "https")) }}
+        - port: {{ include "likewise.s3Port" $ }}
     {{- end }}
     {{- with .extraEgress }}
     {{- toYaml . | nindent 4 }}

@@ -1,4 +1,5 @@
 {{- include "likewise.judgeProtections" . }}
+{{- include "likewise.judgeBackup" . }}
 {{- include "likewise.judgeShards" . }}
 {{- include "likewise.judgeVoters" . }}
 {{- include "likewise.judgeSettings" . }}

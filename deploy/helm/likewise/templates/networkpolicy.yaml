@@ -22,7 +22,7 @@ spec:
         {{- toYaml . | nindent 8 }}
         - podSelector:
             matchLabels: {{- include "likewise.testLabels" $ | nindent 14 }}
-        {{- if ($.Values.backup).target }}
+        {{- if include "likewise.podBacksUp" $ }}
         - podSelector:
             matchLabels: {{- include "likewise.backupSelector" $ | nindent 14 }}
         {{- end }}
@@ -52,6 +52,15 @@ spec:
     {{- $port := regexFind "[0-9]+$" (regexFind ":[0-9]+$" $url.host) }}
     - ports:
         - port: {{ $port | default (ternary "443" "80" (eq $url.scheme "https")) }}
+    {{- end }}
+    {{- end }}
+    {{- if include "likewise.nodesBackUp" . }}
+    {{- if not .Values.backup.claim }}
+    - ports:
+        - port: {{ include "likewise.s3Port" . }}
+    {{- end }}
+    {{- with .Values.backup.extraEgress }}
+    {{- toYaml . | nindent 4 }}
     {{- end }}
     {{- end }}
     {{- with .Values.networkPolicy.extraEgress }}

@@ -4,6 +4,11 @@
 {{- $overrides := include "likewise.overrides" . | fromYaml }}
 {{- $settings := include "likewise.settings" . | fromYaml }}
 {{- $zone := include "likewise.zone" . | fromYaml }}
+{{- $backup := ternary .Values.backup (dict) (not (empty (include "likewise.nodesBackUp" .))) }}
+{{- $envFrom := .Values.extraEnvFrom | default list }}
+{{- with $backup.secret }}
+{{- $envFrom = prepend $envFrom (dict "secretRef" (dict "name" .)) }}
+{{- end }}
 {{- range include "likewise.sets" . | fromYamlArray }}
 {{- with merge . $ }}
 {{- $selector := include "likewise.selector" . }}
@@ -117,7 +122,7 @@ spec:
             - name: monitoring
               containerPort: {{ . }}
             {{- end }}
-          {{- with .Values.extraEnvFrom }}
+          {{- with $envFrom }}
           envFrom: {{- toYaml . | nindent 12 }}
           {{- end }}
           # The settings are part of the pod, so an upgrade changes nothing for the pods that it has not replaced yet.
@@ -148,6 +153,12 @@ spec:
             - name: LIKEWISE_SHARD
               value: {{ .Shard | quote }}
             {{- end }}
+            {{- range $name, $value := include "likewise.backupVariables" . | fromYaml }}
+            {{- if not (hasKey $overrides $name) }}
+            - name: {{ $name }}
+              value: {{ $value | quote }}
+            {{- end }}
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -177,6 +188,16 @@ spec:
               mountPath: /etc/likewise/{{ .name }}
               readOnly: true
             {{- end }}
+            {{- if $backup.caSecret }}
+            - name: s3
+              mountPath: /etc/likewise/s3
+              readOnly: true
+            {{- end }}
+            {{- if $backup.claim }}
+            - name: backup
+              mountPath: {{ $backup.target | trimSuffix "/" | quote }}
+              subPathExpr: {{ printf "%s/$(LIKEWISE_NAME)" (trimSuffix "/" $backup.target) | trimPrefix "/backup/" | quote }}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -190,6 +211,14 @@ spec:
             secretName: {{ .secret }}
             # 0400 in decimal, because YAML parsers differ on octal numbers. fsGroup also gives the group read access.
             defaultMode: 256
+        {{- end }}
+        {{- with $backup.caSecret }}
+        - name: s3
+          secret: {secretName: {{ . }}, defaultMode: 256, items: [{key: ca.crt, path: ca.crt}]}
+        {{- end }}
+        {{- with $backup.claim }}
+        - name: backup
+          persistentVolumeClaim: {claimName: {{ . }}}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}

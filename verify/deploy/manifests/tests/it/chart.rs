@@ -9,9 +9,11 @@ use serde_json::Value;
 use super::rendering::{documents, name, read, rendering, root};
 
 /// Settings that the chart derives from other values, or that differ between nodes.
-const EXCLUDED_SETTINGS: [&str; 26] = [
+const EXCLUDED_SETTINGS: [&str; 29] = [
     "advertise",
     "advertise-http",
+    "backup",
+    "backup-keep",
     "cluster",
     "cluster-key-file",
     "cluster-name",
@@ -29,6 +31,7 @@ const EXCLUDED_SETTINGS: [&str; 26] = [
     "redis",
     "shard",
     "shards",
+    "test-backup-tick",
     "test-join-timeout",
     "tls-certificate-file",
     "tls-key-file",

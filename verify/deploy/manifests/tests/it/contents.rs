@@ -34,6 +34,9 @@ fn the_plain_renderings_have_the_expected_objects() {
     assert_eq!(contents("kustomize-memory"), base);
     assert_eq!(contents("kustomize-zones"), base);
     assert_eq!(contents("kustomize-production"), base);
+    let mut with_backup = base.to_vec();
+    with_backup.insert(1, "ConfigMap likewise-backup");
+    assert_eq!(contents("kustomize-backup"), with_backup);
     let mut minikube = base.to_vec();
     minikube.insert(4, "Service distributed-likes-service-cluster");
     assert_eq!(contents("kustomize-minikube"), minikube);
@@ -47,6 +50,7 @@ fn the_plain_renderings_have_the_expected_objects() {
     assert_eq!(contents("helm-default"), chart);
     assert_eq!(contents("helm-memory"), chart);
     assert_eq!(contents("helm-zones"), chart);
+    assert_eq!(contents("helm-backup"), chart);
     assert_eq!(contents("helm-production"), chart);
     let added = ["Pod likewise-b-test", "PodDisruptionBudget likewise-b", "StatefulSet likewise-b"];
     let mut grown = [&chart[..], &added[..]].concat();
@@ -95,5 +99,5 @@ fn the_larger_renderings_have_the_expected_objects() {
             "StatefulSet likewise-c",
         ]
     );
-    assert_eq!(rendering_names().len(), 14, "a rendering is missing in these tests");
+    assert_eq!(rendering_names().len(), 16, "a rendering is missing in these tests");
 }

@@ -14,5 +14,6 @@ mod settings;
 mod shards;
 mod helm_test;
 mod backup;
+mod node_backup;
 mod chart;
 mod image;

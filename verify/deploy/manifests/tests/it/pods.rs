@@ -7,6 +7,7 @@ use likewise_server::http::openapi_json;
 use likewise_server::limits::ServeLimits;
 use serde_json::{Value, json};
 
+use super::node_backup::time_for_last_piece;
 use super::rendering::{Rendering, list, name, renderings, text};
 use super::settings::variables;
 
@@ -41,6 +42,9 @@ fn references_of_pods_exist() {
         let (mut secrets, maps, accounts) =
             (names("Secret"), names("ConfigMap"), names("ServiceAccount"));
         secrets.extend(given);
+        if rendering.name.ends_with("-backup") {
+            secrets.extend(["likes-s3", "likes-s3-ca"]);
+        }
         if rendering.name.starts_with("helm-") {
             secrets.push("likewise-cluster");
         }
@@ -57,6 +61,10 @@ fn references_of_pods_exist() {
             }
             for container in containers(pod) {
                 for from in list(&container["envFrom"]) {
+                    if let Some(secret) = from["secretRef"]["name"].as_str() {
+                        assert!(secrets.contains(&secret), "{from}");
+                        continue;
+                    }
                     let map = &from["configMapRef"];
                     assert!(
                         map["optional"] == true || maps.contains(&text(&map["name"])),
@@ -142,7 +150,8 @@ fn the_grace_period_covers_a_shutdown() {
         let delay = variables(&rendering).get("LIKEWISE_DRAIN_DELAY").cloned();
         let delay = delay.map(|delay| humantime::parse_duration(&delay).unwrap());
         let drained = ServeLimits::default().drain_time;
-        let longest = sleep + delay.unwrap_or_default() + drained + FLUSH_TIME + LAST_SYNC;
+        let stored = FLUSH_TIME + LAST_SYNC + time_for_last_piece(&rendering);
+        let longest = sleep + delay.unwrap_or_default() + drained + stored;
         let grace = seconds(&rendering.pod()["terminationGracePeriodSeconds"]);
         assert!(
             grace >= longest,
@@ -195,7 +204,7 @@ fn rendered_secrets_contain_no_key() {
     let comment = "IyBOb3QgYSBrZXk6IG1ha2Ugb25lIHdpdGggYGxpa2V3aXNlIGtleWdlbmAuCg==";
     let renderings = renderings();
     let secrets: Vec<&Value> = renderings.iter().flat_map(|chart| chart.all("Secret")).collect();
-    assert_eq!(secrets.len(), 6);
+    assert_eq!(secrets.len(), 7);
     for secret in secrets {
         assert_eq!(secret["data"], json!({ "cluster.key": comment }));
         assert!(secret["stringData"].is_null());

@@ -149,15 +149,17 @@ fn network_policies_allow_only_nodes_at_the_cluster_port() {
             let to: Vec<&Value> = list(&egress[1]["to"]).collect();
             assert!(to.len() == 1 && matches(&to[0]["podSelector"], labels));
             let more: Vec<Vec<String>> = egress[2..].iter().map(|rule| ports(rule)).collect();
-            // The trace collector, and the additional rules in the values.
+            // The trace collector, the S3 server, and the additional rules in the values.
             let expected: &[[&str; 1]] = match rendering.name.as_str() {
                 "helm-everything" => &[["4318/TCP"], ["443/TCP"]],
+                "helm-backup" => &[["9000/TCP"], ["80/TCP"]],
+                "kustomize-backup" => &[["443/TCP"]],
                 _ => &[],
             };
             assert_eq!(more, expected, "{}", rendering.name);
         }
     }
-    assert_eq!(policies, 16);
+    assert_eq!(policies, 18);
 }
 
 #[test]

@@ -20,11 +20,16 @@ pub(crate) fn variables(rendering: &Rendering) -> BTreeMap<String, String> {
 }
 
 /// The environment variables of the pod with this number and address.
-fn variables_of(rendering: &Rendering, number: u64, address: &str) -> BTreeMap<String, String> {
+pub(crate) fn variables_of(
+    rendering: &Rendering,
+    number: u64,
+    address: &str,
+) -> BTreeMap<String, String> {
     let maps = rendering.all("ConfigMap");
     let mut variables = BTreeMap::new();
     for from in list(&rendering.node()["envFrom"]) {
-        let wanted = text(&from["configMapRef"]["name"]);
+        // The operator creates the Secrets, so their variables are unknown here.
+        let Some(wanted) = from["configMapRef"]["name"].as_str() else { continue };
         let data = maps.iter().find(|map| name(map) == wanted).map(|map| &map["data"]);
         let data = data.and_then(Value::as_object).into_iter().flatten();
         variables.extend(data.map(|(name, value)| (name.clone(), text(value).to_owned())));
