@@ -1,7 +1,7 @@
 //! Tells the operator that likes of anonymous visitors need a secret, which no backup contains.
 
 use likewise_access::anonymous::USER_PREFIX;
-use likewise_backup::reader::Content;
+use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use memchr::memmem;
 
@@ -21,12 +21,10 @@ impl Anonymous {
         self.0 |= entry.like().is_some_and(|like| like.user.as_str().starts_with(USER_PREFIX));
     }
 
-    /// Looks at the entries of a part of a backup.
-    pub fn look_into(&mut self, content: &Content) {
+    /// Looks at the entries of a block.
+    pub fn look_into(&mut self, block: &Delta) {
         // Searching the bytes is much faster than decoding the entries.
-        if let (false, Content::Block(block)) = (self.0, content)
-            && memmem::find(block.as_bytes(), USER_PREFIX.as_bytes()).is_some()
-        {
+        if !self.0 && memmem::find(block.as_bytes(), USER_PREFIX.as_bytes()).is_some() {
             block.entries().for_each(|(entry, _)| self.look_at(entry));
         }
     }

@@ -26,13 +26,15 @@ pub const AGE_EXPECTED_MAX: SignedDuration = SignedDuration::from_mins(2);
 /// The series of a target, as they were listed at one time.
 pub struct Catalog<'a> {
     target: &'a Target,
-    pub(crate) clusters: Vec<Cluster<'a>>,
+    /// The clusters, in the order of their first series.
+    pub clusters: Vec<Cluster<'a>>,
 }
 
 /// The series of one cluster. Those that record no origin have the id 0 and the era 0.
 #[derive(Default)]
 pub struct Cluster<'a> {
-    pub(crate) id: u64,
+    /// The id that the first series records.
+    pub id: u64,
     pub(crate) since: Timestamp,
     /// The [start](Origin::since) that the cluster's last era records. That time is after the ends of the clusters that
     /// this cluster supersedes.
@@ -85,7 +87,10 @@ impl<'a> Catalog<'a> {
 
     /// The cluster that these nodes are, if it has series.
     pub(crate) fn own(&self, members: &Members) -> Option<&Cluster<'a>> {
-        self.clusters.iter().find(|cluster| cluster.has_any(&members.ids))
+        self.clusters.iter().find(|cluster| match members.cluster {
+            Some(id) => cluster.id == id,
+            None => cluster.has_any(&members.ids),
+        })
     }
 
     /// The latest series that these nodes have probably written. A copy of a cluster may have the same node names, so
@@ -105,7 +110,8 @@ impl<'a> Catalog<'a> {
         let next_era = |(era, end): (u64, Timestamp)| era.saturating_add(is_future(end).into());
         let Some(own) = self.own(members) else {
             // Two followers that begin at once choose the same id.
-            let cluster = members.ids.iter().copied().min().unwrap_or_default();
+            let cluster = members.cluster.or_else(|| members.ids.iter().copied().min());
+            let cluster = cluster.unwrap_or_default();
             let ends = self.clusters.iter().map(Cluster::end);
             let era = ends.clone().map(next_era).max().unwrap_or_default();
             let future = ends.map(|(_, end)| end).filter(|&end| is_future(end)).max();
@@ -118,6 +124,17 @@ impl<'a> Catalog<'a> {
             origin.since = now.min(own.since.as_millisecond().cast_unsigned());
         }
         origin
+    }
+
+    /// When a series was replaced: at its own end, or when the full backup of its successor was complete, whichever is
+    /// later. Until then, the series is the only source of the states since its last piece. `None` without a successor.
+    pub(crate) fn replaced_at(&self, of: &Cluster<'_>, series: &Series<'_>) -> Option<Timestamp> {
+        // An unfinished series has no state to keep.
+        let Some(complete) = series.points().next() else { return Some(series.end()) };
+        let clusters = self.clusters.iter().filter(|other| !of.is_rival(other));
+        let all = clusters.flat_map(|cluster| &cluster.series);
+        let completions = all.filter_map(|(_, other)| other.points().next());
+        Some(completions.filter(|&other| other > complete).min()?.max(series.end()))
     }
 
     /// The series with the latest restore point, among those of all clusters but the rivals of `of`.

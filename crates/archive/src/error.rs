@@ -51,6 +51,14 @@ pub enum ArchiveError {
         /// The library's error.
         source: Box<object_store::Error>,
     },
+    /// The folder of a target does not exist.
+    #[error(
+        "the folder {target} does not exist; mount its disk, or create the folder for a first backup"
+    )]
+    NoFolder {
+        /// The target.
+        target: String,
+    },
     /// No full backup in the target was finished.
     #[error(
         "{target} has no complete backup; check that this is the address that the follower has, not a series in it, and that it has finished its first one"
@@ -104,16 +112,16 @@ pub enum ArchiveError {
     },
     /// The cluster has lost likes, or is not the one that the target belongs to.
     #[error(
-        "the cluster lacks {lacking} of {compared} likes that were sampled from {series}, so no new full backup replaces \
+        "the cluster lacks {lacking} of {compared} likes that were compared with {series}, so no new full backup replaces \
          that one; restore it into the cluster, or follow into another target"
     )]
     Lacking {
         /// The address of the series.
         series: String,
-        /// How many of the sampled likes the cluster lacks.
-        lacking: usize,
-        /// The size of the sample.
-        compared: usize,
+        /// How many of the compared likes, unlikes and deletions the cluster lacks.
+        lacking: u64,
+        /// How many were compared. A comparison ends soon after the first difference.
+        compared: u64,
     },
 }
 

@@ -5,7 +5,8 @@
 //! is in the target, and the process may be killed at any time.
 
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, SyncSender};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, Sender};
 use std::time::{Duration, Instant};
 
 use crate::catalog::Catalog;
@@ -16,7 +17,6 @@ pub mod metrics;
 pub mod follower;
 mod appender;
 mod others;
-mod sample;
 mod full;
 
 use appender::{Appender, CurrentSeries};
@@ -26,19 +26,27 @@ use full::FullBackups;
 /// Why a follower ends. Its caller sends `Ok` to stop it.
 pub type End = Result<(), ArchiveError>;
 
+/// How often a follower that [finishes](follower::Settings::finishes) looks for its first full backup.
+const FINISH_INTERVAL: Duration = Duration::from_millis(10);
+
 /// Runs until the caller sends to `end`. The follower outlasts failures of the nodes and of the target. Each of its two
-/// threads has a source of its own.
+/// threads has a source of its own. With a `cursor`, the latest series continues there, and not at its own cursor.
 ///
 /// # Errors
 /// If a source refuses the requests for good.
 pub fn run(
     follower: &Arc<Follower>,
     catalog: Catalog<'_>,
+    cursor: Option<String>,
     [nodes, nodes_for_full]: [Box<dyn Source>; 2],
-    (end, ended): (SyncSender<End>, Receiver<End>),
+    (end, ended): (Sender<End>, &Receiver<End>),
 ) -> End {
-    let Some(members) = wait_for_members(follower, &*nodes, &ended)? else { return Ok(()) };
-    let current = Arc::new(CurrentSeries::new(resume(follower, &catalog, &members)?));
+    let Some(members) = wait_for_members(follower, &*nodes, ended)? else { return Ok(()) };
+    let mut appender = resume(follower, &catalog, &members)?;
+    if let Some((appender, cursor)) = appender.as_mut().zip(cursor) {
+        appender.cursor = cursor;
+    }
+    let current = Arc::new(CurrentSeries::new(appender));
     let full = FullBackups::new(
         Arc::clone(follower),
         Arc::clone(&current),
@@ -47,8 +55,17 @@ pub fn run(
         &members,
     )?;
     drop(catalog);
-    std::thread::spawn(move || end.send(Err(full.run())).is_ok());
-    follow(follower, &current, &*nodes, &ended)
+    let has_ended = Arc::new(AtomicBool::new(false));
+    let for_full = Arc::clone(&has_ended);
+    std::thread::spawn(move || {
+        if let Err(error) = full.run(&for_full) {
+            // The other thread may have ended already.
+            let _ = end.send(Err(error));
+        }
+    });
+    let result = follow(follower, &current, &*nodes, ended);
+    has_ended.store(true, Ordering::Relaxed);
+    result
 }
 
 /// `None` if the follower is stopped before a node answers.
@@ -96,11 +113,26 @@ fn follow(
         let wait = failures.judge(follower, "saving changes", appended)?;
         if let Ok(result) = ended.recv_timeout(wait.saturating_sub(started.elapsed())) {
             result?;
-            // The changes since the last piece. Nodes that stop at the same time are no reason to fail.
-            if let Err(error) = append(follower, current, nodes) {
-                follower.target.log(format!("the last changes are not saved: {error}"));
+            // Nodes that stop at the same time are no reason to fail.
+            if let Err(error) = append_last(follower, current, nodes) {
+                follower.target.log(format!("warning: the last changes are not saved: {error}"));
             }
             return Ok(());
+        }
+    }
+}
+
+/// Stores the changes since the last piece.
+fn append_last(follower: &Follower, current: &CurrentSeries, nodes: &dyn Source) -> End {
+    loop {
+        let had_series = current.lock().is_some();
+        let has_more = append(follower, current, nodes)?.is_zero();
+        let has_series = had_series && current.lock().is_some();
+        if !follower.settings.finishes || (has_series && !has_more) {
+            return Ok(());
+        }
+        if !has_more {
+            std::thread::sleep(FINISH_INTERVAL);
         }
     }
 }

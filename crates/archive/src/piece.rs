@@ -74,7 +74,7 @@ pub(crate) fn millisecond(since_1970: i64) -> Timestamp {
 }
 
 /// A time for a name: in milliseconds, and without colons.
-pub(crate) fn compact(time: Timestamp) -> impl fmt::Display {
+pub fn compact(time: Timestamp) -> impl fmt::Display {
     time.strftime("%Y%m%dT%H%M%S%.3fZ")
 }
 

@@ -1,9 +1,15 @@
 //! Where a follower gets the likes: from the HTTP API of a cluster, or from anything else with a change feed.
 
 use jiff::Timestamp;
-use likewise_state::id::Like;
+use likewise_backup::format::Header;
+use likewise_state::delta::Delta;
 
 use crate::error::ArchiveError;
+use crate::piece::Piece;
+use crate::series::Series;
+
+/// The cursor that begins with a replay of everything.
+pub const START: &str = "start";
 
 /// The nodes that one thread of a follower reads from. Errors are of the kind [`ArchiveError::Source`].
 pub trait Source: Send {
@@ -16,8 +22,15 @@ pub trait Source: Send {
     /// Tells the nodes that a restore point is stored. The next page reports a failure of the nodes.
     fn confirm(&self);
 
-    /// The version that the cluster has of each like, or `None` if the cluster can't tell.
-    fn versions(&self, likes: &[Like<'_>]) -> Result<Vec<Option<u64>>, ArchiveError>;
+    /// Fails with [`ArchiveError::Lacking`] if the cluster lacks something of a series. Unless the comparison
+    /// `is_thorough`, a sample is enough.
+    fn compare(&self, series: &Series<'_>, is_thorough: bool) -> Result<(), ArchiveError>;
+
+    /// Is called before the follower writes a piece, or without a piece before it deletes a series. After an error, the
+    /// follower leaves the target as it is.
+    fn permit(&self, _piece: Option<&Piece>) -> Result<(), ArchiveError> {
+        Ok(())
+    }
 }
 
 /// The members as one node knows them, also those that are down. A copy of a cluster may have its name, its key and its
@@ -31,14 +44,18 @@ pub struct Members {
     pub ids: Vec<u64>,
     /// The names of the members.
     pub names: Vec<String>,
+    /// The id of the cluster in the target, if the caller has decided which series are its own.
+    pub cluster: Option<u64>,
 }
 
-/// A page of the change feed, in the format of a backup.
+/// A page of the change feed.
 pub struct Page {
     /// The URL of the node that has answered.
     pub url: String,
-    /// The backup.
-    pub bytes: Vec<u8>,
+    /// Which node has answered, and when.
+    pub header: Header,
+    /// The entries.
+    pub blocks: Vec<Delta>,
     /// Where the feed stands after the page.
     pub end: PageEnd,
 }

@@ -17,6 +17,8 @@ const MODE: u32 = 0o700;
 /// A folder, or a prefix in S3.
 pub struct Target {
     place: Place,
+    /// Whether a write creates the folder of the target if that is missing.
+    is_created: bool,
     log: Log,
 }
 
@@ -32,13 +34,13 @@ impl Target {
             Some(s3) => Place::S3(Box::new(s3)),
             None => Place::Folder(path.to_owned()),
         };
-        Ok(Self { place, log })
+        Ok(Self { place, is_created: false, log })
     }
 
     /// The target at an address that is already open.
     #[must_use]
     pub fn in_s3(s3: S3, log: Log) -> Self {
-        Self { place: Place::S3(Box::new(s3)), log }
+        Self { place: Place::S3(Box::new(s3)), is_created: false, log }
     }
 
     /// Whether the target is a folder that does not exist.
@@ -47,10 +49,11 @@ impl Target {
         matches!(&self.place, Place::Folder(root) if !root.is_dir())
     }
 
-    /// Creates the folder of the target, unless it exists or the target is in S3.
-    pub fn create(&self) -> Result<(), ArchiveError> {
+    /// Creates the folder of the target, now and whenever a write finds it missing. A bucket is never created.
+    pub fn create(&mut self) -> Result<(), ArchiveError> {
+        self.is_created = true;
         match &self.place {
-            Place::Folder(root) => create_folder(root),
+            Place::Folder(root) => create_folder(root, true),
             Place::S3(_) => Ok(()),
         }
     }
@@ -74,26 +77,27 @@ impl Target {
     }
 
     /// The content of a file, if it exists.
-    pub(crate) fn read(&self, folder: &str, name: &str) -> Result<Option<Vec<u8>>, ArchiveError> {
+    pub fn read(&self, folder: &str, name: &str) -> Result<Option<Vec<u8>>, ArchiveError> {
         match &self.place {
-            Place::Folder(root) => optional(std::fs::read(root.join(folder).join(name)))
-                .map_err(ArchiveError::file(format!("read {self}/{folder}/{name}"))),
+            Place::Folder(root) => {
+                let path = root.join(folder).join(name);
+                optional(std::fs::read(&path))
+                    .map_err(ArchiveError::file(format!("read {}", path.display())))
+            }
             Place::S3(s3) => s3.read(&format!("{folder}/{name}")),
         }
     }
 
     /// Writes a file, and returns when it is durable.
-    pub(crate) fn write(
-        &self,
-        folder: &str,
-        name: &str,
-        bytes: Vec<u8>,
-    ) -> Result<(), ArchiveError> {
+    pub fn write(&self, folder: &str, name: &str, bytes: Vec<u8>) -> Result<(), ArchiveError> {
         let folder = match &self.place {
             Place::Folder(root) => root.join(folder),
             Place::S3(s3) => return s3.write(&format!("{folder}/{name}"), bytes),
         };
-        create_folder(&folder)?;
+        if !self.is_created && self.lacks_folder() {
+            return Err(ArchiveError::NoFolder { target: self.to_string() });
+        }
+        create_folder(&folder, self.is_created)?;
         let mut pending = PendingFile::begin(&folder.join(name), true)?;
         pending.write(&bytes)?;
         pending.publish()
@@ -125,11 +129,14 @@ impl fmt::Display for Target {
     }
 }
 
-/// Creates a folder and its parents durably.
-fn create_folder(path: &Path) -> Result<(), ArchiveError> {
+/// Creates a folder durably, and `with_parents` also its parents.
+fn create_folder(path: &Path, with_parents: bool) -> Result<(), ArchiveError> {
     let is_missing = |folder: &&Path| !folder.as_os_str().is_empty() && !folder.is_dir();
     let missing: Vec<&Path> = path.ancestors().take_while(is_missing).collect();
-    let created = DirBuilder::new().recursive(true).mode(MODE).create(path);
+    if missing.is_empty() {
+        return Ok(());
+    }
+    let created = DirBuilder::new().recursive(with_parents).mode(MODE).create(path);
     let synced = created.and_then(|()| missing.into_iter().try_for_each(sync_folder));
     synced.map_err(ArchiveError::file(format!("create the folder {}", path.display())))
 }

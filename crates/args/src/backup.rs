@@ -13,7 +13,7 @@ use crate::NodeArgs;
 pub struct BackupArgs {
     /// The file, s3://bucket/key, or `-` for standard output; with --follow, a folder or s3://bucket/prefix
     pub file: PathBuf,
-    /// Overwrite an existing file
+    /// Overwrite an existing file. If the cluster lacks likes of that file, the file is kept under another name
     #[arg(long)]
     pub force: bool,
     /// Print a summary of the backup as JSON

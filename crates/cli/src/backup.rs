@@ -9,6 +9,7 @@ use likewise_archive::s3::{RETRY_TIMEOUT, S3};
 use likewise_args::backup::BackupArgs;
 use likewise_backup::error::BackupError;
 
+use crate::backup::previous::Precious;
 use crate::backup::spool::Spool;
 use crate::bulk::checker::{Checker, Summary, check, remind};
 use crate::client::Client;
@@ -17,6 +18,8 @@ use crate::output::{note, print};
 use crate::transfer::{copy, is_dash};
 
 mod spool;
+mod comparison;
+mod previous;
 mod source;
 mod metrics_port;
 mod follow;
@@ -37,7 +40,7 @@ pub(crate) fn run(args: &BackupArgs) -> Result<(), ClientError> {
         return Ok(());
     }
     let summary = match S3::of(&args.file, RETRY_TIMEOUT, note)? {
-        Some(s3) => to_s3(&client, &s3, args.force)?,
+        Some(s3) => to_s3(&client, &s3, args)?,
         None => to_file(&client, args)?,
     };
     confirm(&client);
@@ -61,29 +64,37 @@ fn confirm(client: &Client) {
 fn to_file(client: &Client, args: &BackupArgs) -> Result<Summary, ClientError> {
     // Fail early, before the download.
     let mut pending = PendingFile::begin(&args.file, args.force)?;
+    let precious = Precious::file(client, args);
     copy(client, client.temporary_backup()?, |bytes| Ok(pending.write(bytes)?))?;
     // The check reads the file again, so it covers the bytes that were really written.
     let summary = match check(&args.file.display().to_string(), pending.written()?) {
         Err(ArchiveError::Damaged { error, .. }) => return Err(incomplete(client, error)),
         checked => checked?,
     };
+    if let Some(precious) = precious {
+        precious.keep_file(&args.file)?;
+    }
     pending.publish()?;
     Ok(summary)
 }
 
 /// The object appears only if the backup is complete.
-fn to_s3(client: &Client, s3: &S3, replaces: bool) -> Result<Summary, ClientError> {
+fn to_s3(client: &Client, s3: &S3, args: &BackupArgs) -> Result<Summary, ClientError> {
     let address = &s3.address;
     if s3.is_bucket() {
         let problem =
             format!("{address} names no object; use {address}/likes.backup, or add --follow");
         return Err(ClientError::Usage(problem));
     }
-    if !replaces && s3.size()?.is_some() {
+    if !args.force && s3.size()?.is_some() {
         return Err(ArchiveError::Exists { file: address.into() }.into());
     }
+    let precious = if args.force { Precious::object(client, args, s3) } else { None };
     let mut upload = Upload::begin(s3);
     let summary = download(client, |bytes| Ok(upload.write(bytes)?))?;
+    if let Some(precious) = precious {
+        precious.keep_object(s3)?;
+    }
     upload.publish()?;
     Ok(summary)
 }

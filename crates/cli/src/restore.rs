@@ -52,7 +52,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), ClientError> {
     let client = client.as_ref();
     match S3::of(&args.file, RETRY_TIMEOUT, note)? {
         Some(s3) => match s3.size_unless_prefix()? {
-            Some(size) => from_file(args, client, Download::begin(s3, size), Some(size)),
+            Some(size) => from_file(args, client, Download::begin(&s3, size), Some(size)),
             None => from_target(args, client, &Target::in_s3(s3, note)),
         },
         None if args.file.is_dir() => {

@@ -13,6 +13,7 @@
 //! | `removals` | which likes they have removed, for the change feed |
 //! | [`dropping`] | slots that have moved to another shard |
 //! | [`entries`], [`entry_ref`] | reading entries, and references to them |
+//! | `lacking` | whether the state has all that a backup has |
 //! | `older` | the deletions of earlier releases |
 
 use std::sync::atomic::{AtomicBool, AtomicU64};
@@ -49,6 +50,7 @@ mod removals;
 pub mod dropping;
 pub mod entries;
 pub mod entry_ref;
+mod lacking;
 mod older;
 
 /// The random numbers of a state.
@@ -160,6 +162,20 @@ impl State {
             snapshot: AtomicU64::new(0),
             image: Mutex::default(),
         }
+    }
+
+    /// Another state with the same keys, and without likes.
+    #[must_use]
+    pub fn empty_like(&self) -> Self {
+        Self::new(self.keys)
+    }
+
+    /// Ends the filling of a state that no file and no consumer has seen yet. This removes the ids of erased users, so
+    /// that the first snapshot has none.
+    pub fn settle_before_first_use(&self) {
+        self.settle();
+        drop(self.take_removals());
+        self.user_floors.write().clean.set_all_clean();
     }
 
     /// Limits the memory of sorted lists, of ladders and of the totals of scopes. Beyond the limit, those that were not read

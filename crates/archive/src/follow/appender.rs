@@ -5,7 +5,6 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use likewise_backup::origin::Origin;
-use likewise_backup::reader::{Content, Reader};
 use likewise_backup::writer::Writer;
 use parking_lot::Mutex;
 
@@ -13,9 +12,8 @@ use super::follower::Follower;
 use crate::anonymous::{Anonymous, REMINDER};
 use crate::error::{ArchiveError, SourceFailure};
 use crate::piece::{Piece, id_of, is_future, millisecond};
-use crate::reading::for_each_part;
 use crate::series::{Ending, Series, SeriesName};
-use crate::source::{Members, Page, PageEnd, Source};
+use crate::source::{Members, Page, PageEnd, START, Source};
 
 /// A piece ends with the page that makes the piece this large. The whole piece is held in memory.
 const PIECE_BYTES: usize = 4 << 20;
@@ -25,9 +23,6 @@ const IDLE_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The longest wait while a shard is unavailable, so that its replay begins as soon as `--patience` ends.
 const UNAVAILABLE_INTERVAL: Duration = Duration::from_secs(1);
-
-/// The cursor that begins with a replay of everything.
-const START: &str = "start";
 
 /// The series that gets the changes. There is none before the first full backup, or if the series can't be continued.
 pub(super) type CurrentSeries = Mutex<Option<Appender>>;
@@ -41,7 +36,7 @@ pub(super) struct Appender {
     pub(super) is_foreign: bool,
     last: Option<Piece>,
     /// The cursor of the last piece, or one that only empty pages lead to from there.
-    cursor: String,
+    pub(super) cursor: String,
     /// When this process wrote the last piece.
     written: Option<Instant>,
     /// The shards that the last page waited for.
@@ -62,7 +57,7 @@ pub(super) struct Draft {
     /// When the last page of the piece had arrived.
     time: Timestamp,
     /// Where the feed stands after the last page.
-    end: PageEnd,
+    pub(super) end: PageEnd,
 }
 
 impl Appender {
@@ -127,7 +122,7 @@ impl Appender {
                 Ok(page)
             });
             match page {
-                Ok(page) => draft.add(&mut writer, &page)?,
+                Ok(page) => draft.add(&mut writer, page),
                 // The pages so far may be the last that the cluster gives. The next fetch reports the error.
                 Err(_) if writer.is_some() => break,
                 Err(error @ ArchiveError::Source(_, SourceFailure::Invalid))
@@ -220,6 +215,7 @@ impl Appender {
         follower: &Follower,
         nodes: &dyn Source,
     ) -> Result<(), ArchiveError> {
+        nodes.permit(Some(piece))?;
         let written = follower.target.write(&self.series.to_string(), &piece.to_string(), bytes);
         if written.is_err() {
             self.is_storing = false;
@@ -238,26 +234,19 @@ impl Draft {
         self.end.has_caught_up()
     }
 
-    /// Checks a page, and adds its entries. The piece gets the header of its first page.
-    fn add(&mut self, writer: &mut Option<Writer>, page: &Page) -> Result<(), ArchiveError> {
-        self.end = page.end.clone();
+    /// Adds the entries of a page. The piece gets the header of its first page.
+    fn add(&mut self, writer: &mut Option<Writer>, page: Page) {
+        self.end = page.end;
         self.time = Timestamp::now();
-        for_each_part(Reader::default(), &format!("from {}", page.url), &page.bytes[..], |part| {
-            self.anonymous.look_into(&part.content);
-            match (part.content, writer.as_mut()) {
-                (Content::Header(header), None) => {
-                    let (begun, bytes) = Writer::begin(&header);
-                    (*writer, self.bytes) = (Some(begun), bytes);
-                }
-                (Content::Block(block), Some(writer)) => {
-                    self.entries += block.len() as u64;
-                    let blocks =
-                        block.entries().filter_map(|(entry, value)| writer.push(entry, value));
-                    self.bytes.extend(blocks.flatten());
-                }
-                _ => {}
-            }
-            Ok(())
-        })
+        let writer = writer.get_or_insert_with(|| {
+            let (begun, bytes) = Writer::begin(&page.header);
+            self.bytes = bytes;
+            begun
+        });
+        for block in &page.blocks {
+            self.anonymous.look_into(block);
+            self.entries += block.len() as u64;
+            writer.push_all(block).for_each(|bytes| self.bytes.extend(bytes));
+        }
     }
 }

@@ -23,11 +23,14 @@ pub struct Settings {
     pub full_every: Duration,
     /// How far back a restore can go.
     pub keep: Duration,
+    /// Whether a follower that is stopped first finishes a replay or its first full backup. The caller limits that time.
+    pub finishes: bool,
 }
 
 /// The writer of a target.
 pub struct Follower {
-    pub(super) target: Target,
+    /// Where the follower writes.
+    pub target: Target,
     pub(super) settings: Settings,
     /// What the follower has achieved.
     pub metrics: Metrics,
@@ -56,11 +59,12 @@ impl Failures {
     pub(super) fn judge(
         &mut self,
         Follower { target, metrics, .. }: &Follower,
-        task: &str,
+        task: &'static str,
         attempt: Result<Duration, ArchiveError>,
     ) -> Result<Duration, ArchiveError> {
         let error = match attempt {
             Ok(wait) => {
+                metrics.succeed(task);
                 if std::mem::take(self).logged.is_some() {
                     target.log(format!("{task} works again"));
                 }
@@ -72,7 +76,7 @@ impl Failures {
         {
             return Err(error);
         }
-        metrics.count_failure();
+        metrics.fail(task, error.to_string());
         if self.logged.is_none_or(|logged| logged.elapsed() >= LOG_INTERVAL) {
             target.log(format!("{task} failed, and is retried: {error}"));
             self.logged = Some(Instant::now());

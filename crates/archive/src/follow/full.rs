@@ -1,13 +1,14 @@
 //! Makes full backups, each of which begins a series, and deletes the series that have expired.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use jiff::{SignedDuration, Timestamp};
 
 use super::appender::{Appender, CurrentSeries};
 use super::follower::{Failures, Follower};
-use super::{others, sample};
+use super::others;
 use crate::catalog::{Catalog, Cluster};
 use crate::error::ArchiveError;
 use crate::piece::is_future;
@@ -37,8 +38,11 @@ pub(super) struct FullBackups {
     is_broken: bool,
     /// The series whose full backup is being written.
     next: Option<Appender>,
-    /// The series whose likes the cluster must have, or else `next` is not completed. See [`sample`].
+    /// The series whose likes the cluster must have, or else `next` is not completed. A cluster that has lost all its
+    /// disks gives an empty replay without any error.
     reference: Option<SeriesName>,
+    /// Whether the cluster has had all of `reference`, and has neither failed nor begun a replay since.
+    is_compared: bool,
 }
 
 impl FullBackups {
@@ -68,38 +72,35 @@ impl FullBackups {
             is_broken: false,
             next,
             reference: reference(catalog, members),
+            is_compared: false,
         })
     }
 
-    /// Runs until an error that would not go away.
-    pub(super) fn run(mut self) -> ArchiveError {
+    /// Runs until the follower `has_ended`, or until an error that would not go away.
+    pub(super) fn run(mut self, has_ended: &AtomicBool) -> Result<(), ArchiveError> {
         let follower = Arc::clone(&self.follower);
         let (mut of_backups, mut of_expiry) = (Failures::default(), Failures::default());
         let expiry_interval = EXPIRY_INTERVAL.min(follower.settings.keep);
         let mut expired: Option<Instant> = None;
-        loop {
+        while !has_ended.load(Ordering::Relaxed) {
             if expired.is_none_or(|expired| expired.elapsed() >= expiry_interval) {
                 let attempt = self.expire().map(|()| Duration::ZERO);
-                if let Err(error) = of_expiry.judge(&follower, "deleting old backups", attempt) {
-                    return error;
-                }
+                of_expiry.judge(&follower, "deleting old backups", attempt)?;
                 expired = Some(Instant::now());
             }
             let attempt = self.step();
             let is_lacking = matches!(attempt, Err(ArchiveError::Lacking { .. }));
-            match of_backups.judge(&follower, "the full backup", attempt) {
-                Ok(_) if is_lacking => {
-                    std::thread::sleep(LACKING_INTERVAL.min(follower.settings.full_every));
-                }
-                Ok(wait) => std::thread::sleep(wait),
-                Err(error) => return error,
-            }
+            let wait = of_backups.judge(&follower, "the full backup", attempt)?;
+            let lacking_interval = LACKING_INTERVAL.min(follower.settings.full_every);
+            std::thread::sleep(if is_lacking { lacking_interval } else { wait });
         }
+        Ok(())
     }
 
     /// Writes a piece of the next full backup if one is due, and returns how long to wait.
     fn step(&mut self) -> Result<Duration, ArchiveError> {
         let follower = &self.follower;
+        let was_compared = std::mem::take(&mut self.is_compared);
         if self.next.is_none() && !self.is_due() {
             return Ok(POLL_INTERVAL.min(follower.settings.interval));
         }
@@ -109,7 +110,7 @@ impl FullBackups {
                 let members = self.nodes.members()?;
                 let catalog = Catalog::read(&follower.target)?;
                 self.reference = reference(&catalog, &members);
-                sample::compare(follower, &*self.nodes, self.reference)?;
+                compare(follower, &*self.nodes, self.reference, false)?;
                 let next = self.next.insert(Appender::begin(catalog.next_origin(&members)));
                 follower
                     .target
@@ -126,10 +127,15 @@ impl FullBackups {
             }
         };
         if !draft.is_point() {
+            self.is_compared = was_compared && !draft.end.is_replaying;
             return next.store(draft, follower, &*self.nodes);
         }
-        // Again, because the cluster may have been replaced during the replay.
-        sample::compare(follower, &*self.nodes, self.reference)?;
+        if !was_compared && self.reference.is_some() {
+            compare(follower, &*self.nodes, self.reference, true)?;
+            // A restore may have ended during the comparison, so the next step reads the last pages again.
+            self.is_compared = true;
+            return Ok(Duration::ZERO);
+        }
         next.store(draft, follower, &*self.nodes)?;
         let series = next.series;
         // The new series has caught up with the feed, so the old series can end here without a gap.
@@ -148,7 +154,7 @@ impl FullBackups {
             || self.current.lock().as_ref().is_none_or(must_end)
     }
 
-    /// Deletes the series that ended more than `--keep` ago, but only if a later one is complete and has all its pieces.
+    /// Deletes the series that were replaced more than `--keep` ago, but only if a later one is complete and has all its pieces.
     fn expire(&mut self) -> Result<(), ArchiveError> {
         let target = &self.follower.target;
         if self.follower.metrics.will_delete_other_cluster() {
@@ -189,6 +195,7 @@ impl FullBackups {
         let limit = limit.min(limit_of_node.unwrap_or(Timestamp::MAX));
         let catalog = Catalog::read(target)?;
         for series in expired(&catalog, complete, limit).filter(|old| is_spare(old.name)) {
+            self.nodes.permit(None)?;
             series.delete()?;
             // Some servers list a prefix for a while after its last object is gone.
             if !series.pieces.is_empty() {
@@ -199,7 +206,7 @@ impl FullBackups {
     }
 }
 
-/// The series that ended before `limit`, apart from those of rivals of the cluster that `complete` is from. A series that
+/// The series that were [replaced](Catalog::replaced_at) before `limit`, apart from those of rivals of the cluster that `complete` is from. A series that
 /// claims to end in the future has ended when a later era began, or a cluster that supersedes its own.
 fn expired<'a>(
     catalog: &'a Catalog<'a>,
@@ -220,11 +227,32 @@ fn expired<'a>(
         let begun = cluster.series.iter().filter(|(_, series)| series.name.begun < limit);
         let era_at_limit = begun.map(|&(era, _)| era).max().unwrap_or_default();
         let ended = cluster.series.iter().filter(move |(era, series)| {
-            let is_old = series.end() < limit || (is_future(series.end()) && *era < era_at_limit);
+            let is_replaced = catalog.replaced_at(cluster, series).is_some_and(|at| at < limit);
+            // The times of two eras can't be compared, so there the beginning of the later era counts.
+            let is_of_past_era =
+                *era < era_at_limit && (series.end() < limit || is_future(series.end()));
+            let is_old = is_replaced || is_of_past_era;
             is_superseded || (has_ended && is_old)
         });
         ended.map(|(_, series)| series)
     })
+}
+
+/// Fails if the cluster lacks something of the series `reference`.
+fn compare(
+    follower: &Follower,
+    nodes: &dyn Source,
+    reference: Option<SeriesName>,
+    is_thorough: bool,
+) -> Result<(), ArchiveError> {
+    let Some(reference) = reference else { return Ok(()) };
+    let result = nodes.compare(&Series::list(&follower.target, reference)?, is_thorough);
+    match result {
+        Err(ArchiveError::Lacking { .. }) => follower.metrics.set_lacking(true),
+        Ok(()) if is_thorough => follower.metrics.set_lacking(false),
+        _ => {}
+    }
+    result
 }
 
 /// The latest series of the cluster, or else that of the cluster that it replaces.

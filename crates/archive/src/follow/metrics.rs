@@ -1,5 +1,8 @@
 //! The metrics of a follower.
 
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
 use jiff::Timestamp;
 use parking_lot::Mutex;
 
@@ -9,14 +12,18 @@ use crate::series::Series;
 /// What a follower has achieved.
 pub struct Metrics {
     /// The value of the label `target`, escaped.
-    target: String,
+    pub target: String,
     values: Mutex<Values>,
+    /// For each task that is failing, since when, and its last error.
+    failing: Mutex<BTreeMap<&'static str, (Instant, String)>>,
 }
 
 /// A time is that of 1970 until there is another one.
 #[derive(Clone, Copy, Default)]
 struct Values {
     point: Timestamp,
+    /// Like `point`, but a restore point from a node that is not current counts too.
+    stored: Timestamp,
     full: Timestamp,
     is_lacking: bool,
     deletion_of_other_cluster: Option<Timestamp>,
@@ -27,7 +34,7 @@ struct Values {
 impl Metrics {
     pub(super) fn new(target: &str) -> Self {
         let target = target.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
-        Self { target, values: Mutex::default() }
+        Self { target, values: Mutex::default(), failing: Mutex::default() }
     }
 
     /// Takes the times from the target, so that a restart does not hide an old backup.
@@ -36,12 +43,16 @@ impl Metrics {
         let points = || latest.into_iter().flat_map(Series::points).filter(|&at| !is_future(at));
         values.full = points().next().unwrap_or_default();
         values.point = points().next_back().unwrap_or_default();
+        values.stored = values.point;
     }
 
     /// A piece is stored. If it `is_stale`, it can be restored, but it is no success: recent likes may be missing.
     pub(super) fn count_piece(&self, piece: &Piece, bytes: usize, is_stale: bool) {
         let mut values = self.values.lock();
         values.bytes += bytes as u64;
+        if piece.is_point {
+            values.stored = Timestamp::now();
+        }
         if piece.is_point && !is_stale {
             // A time of the future would hide later failures.
             let time = values.point.max(piece.time);
@@ -53,7 +64,8 @@ impl Metrics {
         self.values.lock().full = now;
     }
 
-    pub(super) fn set_lacking(&self, is_lacking: bool) {
+    /// Notes whether the cluster lacks likes of the backup.
+    pub fn set_lacking(&self, is_lacking: bool) {
         self.values.lock().is_lacking = is_lacking;
     }
 
@@ -65,16 +77,36 @@ impl Metrics {
         self.values.lock().deletion_of_other_cluster.is_some()
     }
 
-    pub(super) fn count_failure(&self) {
+    /// Counts a failed attempt at a task.
+    pub fn fail(&self, task: &'static str, error: String) {
         self.values.lock().failures += 1;
+        self.failing.lock().entry(task).or_insert_with(|| (Instant::now(), String::new())).1 =
+            error;
     }
 
-    /// The metrics in the text format of Prometheus.
-    pub fn text(&self) -> String {
-        let Values { point, full, is_lacking, deletion_of_other_cluster, failures, bytes } =
+    /// Notes that a task works.
+    pub fn succeed(&self, task: &'static str) {
+        self.failing.lock().remove(task);
+    }
+
+    /// A task that has been failing for at least this long, and its last error.
+    pub fn failing_for(&self, time: Duration) -> Option<(&'static str, String)> {
+        let failing = self.failing.lock();
+        let (task, (_, error)) = failing.iter().find(|(_, (since, _))| since.elapsed() >= time)?;
+        Some((task, error.clone()))
+    }
+
+    /// When the latest restore point was stored, if there is one.
+    pub fn stored(&self) -> Option<Timestamp> {
+        Some(self.values.lock().stored).filter(|&time| time != Timestamp::UNIX_EPOCH)
+    }
+
+    /// The name of each metric without the prefix `likewise_backup_`, its value, and its help.
+    pub fn all(&self) -> [(&'static str, f64, &'static str); 6] {
+        let Values { point, full, is_lacking, deletion_of_other_cluster, failures, bytes, .. } =
             *self.values.lock();
         let seconds = |time: Timestamp| time.as_duration().as_secs_f64();
-        let metrics = [
+        [
             (
                 "last_success_timestamp_seconds",
                 seconds(point),
@@ -97,8 +129,12 @@ impl Metrics {
             ),
             ("failures_total", failures as f64, "Attempts that failed and are retried"),
             ("written_bytes_total", bytes as f64, "Bytes of the pieces written"),
-        ];
-        let lines = metrics.map(|(name, value, help)| {
+        ]
+    }
+
+    /// The metrics in the text format of Prometheus.
+    pub fn text(&self) -> String {
+        let lines = self.all().map(|(name, value, help)| {
             let kind = if name.ends_with("_total") { "counter" } else { "gauge" };
             let (name, target) = (format!("likewise_backup_{name}"), &self.target);
             format!("# HELP {name} {help}.\n# TYPE {name} {kind}\n{name}{{target=\"{target}\"}} {value}\n")

@@ -16,7 +16,7 @@ use crate::source::Members;
 pub(super) fn report(follower: &Follower, catalog: &Catalog<'_>, members: &Members) {
     let (target, own) = (&follower.target, catalog.own(members));
     for other in others(catalog, own) {
-        let from = first_deletion(other, follower.settings.keep);
+        let from = first_deletion(catalog, other, follower.settings.keep);
         target.log(if other.is_of_older_release() {
             format!(
                 "{target} has series that release 0.3.0 has written; they expire as usual, from {from:.0} on"
@@ -44,7 +44,7 @@ pub(super) fn measure(follower: &Follower, catalog: &Catalog<'_>, members: &Memb
         !other.is_of_older_release() && own.is_none_or(|own| !own.is_rival(other))
     };
     let at_risk = others(catalog, own).filter(is_at_risk);
-    let first = at_risk.map(|other| first_deletion(other, follower.settings.keep)).min();
+    let first = at_risk.map(|other| first_deletion(catalog, other, follower.settings.keep)).min();
     follower.metrics.set_deletion_of_other_cluster(first);
 }
 
@@ -59,9 +59,11 @@ fn others<'a>(
 }
 
 /// The earliest time at which a series of the cluster expires.
-fn first_deletion(cluster: &Cluster<'_>, keep: Duration) -> Timestamp {
+fn first_deletion(catalog: &Catalog<'_>, cluster: &Cluster<'_>, keep: Duration) -> Timestamp {
     let now = Timestamp::now();
-    // A series that claims to end in the future counts as ended now.
-    let first_end = cluster.series.iter().map(|(_, series)| series.end()).fold(now, Ord::min);
+    // A series that has no successor yet, or claims to end in the future, counts as replaced now.
+    let replaced =
+        cluster.series.iter().filter_map(|(_, series)| catalog.replaced_at(cluster, series));
+    let first_end = replaced.fold(now, Ord::min);
     first_end.checked_add(keep).unwrap_or(Timestamp::MAX).max(now)
 }

@@ -19,8 +19,8 @@ pub struct Upload<'a> {
 }
 
 /// An object that is being read.
-pub struct Download {
-    s3: S3,
+pub struct Download<'a> {
+    s3: &'a S3,
     size: u64,
     position: u64,
 }
@@ -77,20 +77,20 @@ impl Drop for Upload<'_> {
     }
 }
 
-impl Download {
+impl<'a> Download<'a> {
     /// A reader of the object, which has `size` bytes.
-    pub fn begin(s3: S3, size: u64) -> BufReader<Self> {
+    pub fn begin(s3: &'a S3, size: u64) -> BufReader<Self> {
         BufReader::with_capacity(PART_BYTES, Self { s3, size, position: 0 })
     }
 }
 
-impl Read for Download {
+impl Read for Download<'_> {
     fn read(&mut self, mut buffer: &mut [u8]) -> io::Result<usize> {
         let range = self.position..self.size.min(self.position + buffer.len() as u64);
         if range.is_empty() {
             return Ok(0);
         }
-        let S3 { runtime, store, key, .. } = &self.s3;
+        let S3 { runtime, store, key, .. } = self.s3;
         let bytes = runtime.block_on(store.get_range(key, range)).map_err(io::Error::other)?;
         let read = io::Write::write(&mut buffer, &bytes)?;
         self.position += read as u64;
@@ -98,7 +98,7 @@ impl Read for Download {
     }
 }
 
-impl Seek for Download {
+impl Seek for Download<'_> {
     fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
         let position = match to {
             SeekFrom::Start(position) => Some(position),

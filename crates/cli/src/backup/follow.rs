@@ -31,10 +31,11 @@ pub(super) fn run(args: &BackupArgs) -> Result<(), ClientError> {
         return Err(ClientError::Usage(problem.to_owned()));
     }
     let sources = [HttpSource::boxed(args)?, HttpSource::boxed(args)?];
-    let target = Target::at(&args.file, RETRY_TIMEOUT, log)?;
+    let mut target = Target::at(&args.file, RETRY_TIMEOUT, log)?;
     target.create()?;
     let FollowArgs { interval, full_every, keep, metrics, .. } = args.settings;
-    let follower = Arc::new(Follower::new(target, Settings { interval, full_every, keep }));
+    let follower =
+        Arc::new(Follower::new(target, Settings { interval, full_every, keep, finishes: false }));
     // A failure ends the process here, so the requests are repeated as long as those of any command.
     let at_start = Target::at(&args.file, s3::RETRY_TIMEOUT, log)?;
     let catalog = Catalog::read(&at_start)?;
@@ -47,11 +48,11 @@ pub(super) fn run(args: &BackupArgs) -> Result<(), ClientError> {
     if let Some(address) = metrics {
         metrics_port::serve(&follower, address)?;
     }
-    let (end, ended) = mpsc::sync_channel(2);
+    let (end, ended) = mpsc::channel();
     let stop = end.clone();
     runtime.spawn(async move {
         signal.await;
         stop.send(Ok(())).is_ok()
     });
-    Ok(follow::run(&follower, catalog, sources, (end, ended))?)
+    Ok(follow::run(&follower, catalog, None, sources, (end, &ended))?)
 }

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use likewise_api::query::QueryAnswer;
 use likewise_archive::error::{ArchiveError, SourceFailure};
+use likewise_archive::parallel;
+use likewise_archive::series::Series;
 use likewise_archive::source::{Members, Page, Source};
 use likewise_args::NodeArgs;
 use likewise_args::backup::BackupArgs;
-use likewise_state::id::Like;
-use serde_json::json;
 use ureq::http::StatusCode;
 
+use super::comparison::{Comparison, SAMPLED_BLOCKS_MAX, spread};
 use crate::bulk::pages;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
@@ -52,24 +52,32 @@ impl Source for HttpSource {
         let _ = self.client.confirm_backup();
     }
 
-    fn versions(&self, likes: &[Like<'_>]) -> Result<Vec<Option<u64>>, ArchiveError> {
-        // A node that is not ready would answer without its likes.
-        let url = self.client.fetch("/readyz/reads", Duration::ZERO).map_err(failed)?.url;
-        let ready = Client::of(&NodeArgs { url, ..self.node.clone() }).map_err(failed)?;
-        likes.iter().map(|&like| version(&ready, like).map_err(failed)).collect()
+    fn compare(&self, series: &Series<'_>, is_thorough: bool) -> Result<(), ArchiveError> {
+        let mut comparison =
+            Comparison::begin(&self.client, &self.node, is_thorough).map_err(failed)?;
+        // The latest changes are the likeliest to be lost.
+        let mut pieces =
+            Vec::from_iter(series.pieces.iter().rev().filter(|piece| piece.entries > 0));
+        if !comparison.is_exact {
+            pieces = spread(pieces, SAMPLED_BLOCKS_MAX);
+        }
+        for bytes in parallel::map(&pieces, &|piece| series.read(piece)) {
+            match bytes {
+                // A damaged series needs its successor all the more.
+                Err(ArchiveError::Broken { .. }) => {}
+                bytes => comparison.add(&series.to_string(), &bytes?[..]).map_err(failed)?,
+            }
+            if comparison.lacking > 0 {
+                break;
+            }
+        }
+        match comparison.finish().map_err(failed)? {
+            (0, _) => Ok(()),
+            (lacking, compared) => {
+                Err(ArchiveError::Lacking { series: series.to_string(), lacking, compared })
+            }
+        }
     }
-}
-
-/// The version of a like in the cluster. `None` if the node answers for another spelling of the kind, which `--kinds` lists.
-fn version(client: &Client, like: Like<'_>) -> Result<Option<u64>, ClientError> {
-    let Like { post, kind, user } = like;
-    // The user may be erased, so the id must not be in a path, which access logs have.
-    let query = json!({ "posts": [post.as_str()], "kind": kind.as_str(), "user": user.as_str() });
-    let path = "/v1/query?consistency=local";
-    let answer = client.post(path, "application/json", query.to_string().as_bytes())?;
-    let QueryAnswer { kind: answered, posts } = answer.read()?;
-    let version = posts.first().and_then(|post| post.version).unwrap_or_default();
-    Ok(answered.is_none_or(|answered| answered == kind.as_str()).then_some(version))
 }
 
 fn failed(error: ClientError) -> ArchiveError {

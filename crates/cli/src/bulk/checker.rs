@@ -31,9 +31,10 @@ impl Checker {
     pub(crate) fn push(&mut self, bytes: &[u8]) -> Result<(), BackupError> {
         self.reader.push(bytes);
         while let Some(part) = self.reader.next_part()? {
-            self.anonymous.look_into(&part.content);
-            if let Content::Header(header) = part.content {
-                self.header = header;
+            match part.content {
+                Content::Header(header) => self.header = header,
+                Content::Block(block) => self.anonymous.look_into(&block),
+                Content::Footer(_) => {}
             }
         }
         Ok(())

@@ -6,7 +6,10 @@ use jiff::fmt::rfc2822;
 use likewise_api::cluster::ClusterAnswer;
 use likewise_api::headers::{MORE, NEXT, REPLAYING, UNAVAILABLE};
 use likewise_api::wording::sanitized;
+use likewise_archive::reading::for_each_part;
 use likewise_archive::source::{Members, Page, PageEnd};
+use likewise_backup::format::Header;
+use likewise_backup::reader::{Content, Reader};
 
 use crate::client::downloads::{Fetched, stale_warning};
 use crate::client::{Client, header_text};
@@ -32,7 +35,17 @@ pub(crate) fn parse(fetched: Fetched) -> Result<Page, ClientError> {
         unavailable: sanitized(header(UNAVAILABLE).unwrap_or_default()),
         stale: fetched.is_stale().then(|| stale_warning(&fetched.url)),
     };
-    Ok(Page { url: fetched.url, bytes: fetched.body, end })
+    let mut page = Page { url: fetched.url, header: Header::default(), blocks: Vec::new(), end };
+    let name = format!("from {}", page.url);
+    for_each_part::<ClientError>(Reader::default(), &name, &fetched.body[..], |part| {
+        match part.content {
+            Content::Header(header) => page.header = header,
+            Content::Block(block) => page.blocks.push(block),
+            Content::Footer(_) => {}
+        }
+        Ok(())
+    })?;
+    Ok(page)
 }
 
 pub(crate) fn members(nodes: &Client) -> Result<Members, ClientError> {
@@ -47,5 +60,11 @@ pub(crate) fn members(nodes: &Client) -> Result<Members, ClientError> {
     }
     let names = members.into_iter().filter_map(|member| member.name).collect();
     let date = header_text(&fetched.headers, "date").and_then(|date| rfc2822::parse(date).ok());
-    Ok(Members { url: fetched.url, clock: date.map(|date| date.timestamp()), ids, names })
+    Ok(Members {
+        url: fetched.url,
+        clock: date.map(|date| date.timestamp()),
+        ids,
+        names,
+        cluster: None,
+    })
 }

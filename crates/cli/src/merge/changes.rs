@@ -1,7 +1,7 @@
 //! Reads what has changed in the cluster since a merge began.
 
-use likewise_archive::reading::for_each_entry;
 use likewise_archive::source::Page;
+use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::value::Value;
 
@@ -29,11 +29,13 @@ impl<'a> Changes<'a> {
         mut visit: impl FnMut(Entry<'_>, Value) -> Result<(), ClientError>,
     ) -> Result<(), ClientError> {
         loop {
-            let Page { url, bytes, end } = pages::parse(self.client.temporary_page(&self.cursor)?)?;
+            let Page { blocks, end, .. } = pages::parse(self.client.temporary_page(&self.cursor)?)?;
             if !end.unavailable.is_empty() {
                 return Err(ConsumerError::Unavailable { shards: end.unavailable }.into());
             }
-            for_each_entry(&format!("from {url}"), bytes.as_slice(), &mut visit)?;
+            for (entry, value) in blocks.iter().flat_map(Delta::entries) {
+                visit(entry, value)?;
+            }
             self.cursor.clone_from(&end.cursor);
             if end.has_caught_up() {
                 return Ok(());

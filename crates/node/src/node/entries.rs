@@ -2,7 +2,7 @@
 
 use likewise_replica::request::error::RequestError;
 use likewise_replica::shards::forwarding::Question;
-use likewise_replica::shards::query::entries::{Entries, WantedEntries};
+use likewise_replica::shards::query::entries::{Entries, Lacking, WantedEntries};
 use likewise_state::delta::Delta;
 use likewise_state::slot::Slots;
 use likewise_state::state::entries::Position;
@@ -24,6 +24,27 @@ impl Node {
     pub fn entries(&self, wanted: WantedEntries) -> EntryPages {
         let page = Entries { wanted, position: Position::default(), instance: 0 };
         EntryPages { node: self.clone(), left: Slots::ALL, asked: Slots::NONE, page }
+    }
+
+    /// How many of these entries the cluster lacks. One node of each shard is asked.
+    ///
+    /// # Errors
+    /// If a shard does not answer, or its slots are moving.
+    pub async fn lacking(&self, entries: &Delta) -> Result<u64, RequestError> {
+        let mut lacking = 0;
+        for (shard, slots) in self.layout().shards.iter() {
+            let mut part = Delta::default();
+            for (entry, value) in entries.entries() {
+                if slots.contains(self.state().slot_of(entry)) {
+                    part.push(entry, value);
+                }
+            }
+            if !part.is_empty() {
+                let answer = self.read_at(slots, &Lacking(part.as_bytes())).await?;
+                lacking += answer.ok_or_else(|| RequestError::Unanswerable(shard.to_string()))?;
+            }
+        }
+        Ok(lacking)
     }
 }
 

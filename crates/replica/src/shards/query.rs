@@ -124,6 +124,7 @@ table! {
     42 => kinds::Reactions<'_>,
     45 => all::StepsOfScope<'_>,
     46 => bundle::Bundle<'_>,
+    47 => entries::Lacking<'_>,
 }
 
 type Answered = Result<Option<Vec<u8>>, QueryError>;

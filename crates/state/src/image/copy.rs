@@ -28,10 +28,7 @@ pub fn load<E: From<DecodeError>>(
     loaded.link(0, 1)?;
     loaded.finish();
     // The image has the id of a user who was erased while the donor wrote it. The floors of users come last, so the image
-    // has that floor too. This removes the id before anything is written to the disk.
-    state.settle();
-    // No file and no consumer of this node has ever had what was just removed.
-    drop(state.take_removals());
-    state.user_floors.write().clean.set_all_clean();
+    // has that floor too.
+    state.settle_before_first_use();
     Ok(state)
 }

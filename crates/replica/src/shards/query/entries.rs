@@ -149,6 +149,23 @@ impl GlobalQuery for CountAll {
     }
 }
 
+/// How many entries of an encoded [`Delta`] a node lacks. `None` if the bytes are no delta.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Lacking<'a>(pub &'a [u8]);
+
+impl Query for Lacking<'_> {
+    type Answer = Option<u64>;
+
+    fn work(&self, _: &State) -> u64 {
+        // An entry takes a few bytes, and as long to look up as a few likes take to read.
+        self.0.len() as u64
+    }
+
+    fn answer(&self, state: &State) -> Option<u64> {
+        Some(state.lacking(&Delta::decode(self.0.to_vec()).ok()?))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use likewise_state::floor::Floor;

@@ -27,13 +27,22 @@ use tokio::task::spawn_blocking;
 
 use crate::api::Api;
 use crate::http::chunks::{ChunkSize, Chunks};
+use crate::http::handlers::backup::check_complete;
 use crate::http::request::body::BulkBody;
 use crate::http::request::call::Call;
-use crate::http::request::parameters::Parameters;
+use crate::http::request::parameter::{Form, Parameter, parameters, query};
 use crate::http::response::error::ApiError;
 use crate::http::response::json;
 use crate::http::writes::PendingOutcome;
 use crate::presence::Presence;
+
+const DRY_RUN: Parameter = query(
+    "dry_run",
+    Form::Boolean,
+    "`true` to merge nothing. `changed` then counts the entries whose version the cluster lacks",
+);
+
+parameters!(ToWrite: DRY_RUN);
 
 /// Merges a backup, or some of its blocks.
 ///
@@ -47,14 +56,18 @@ use crate::presence::Presence;
 /// check the whole backup first, as `likewise restore` does.
 #[utoipa::path(
     post, path = "/v1/restore", operation_id = "restoreBackup", tag = "operation",
+    params(ToWrite),
     request_body(content = [u8], content_type = "application/vnd.likewise.backup",
         description = "The header of a backup, then its blocks; at most 1 GiB. Send at least 1 KiB every 30 seconds"),
     responses((status = 200, description = "The entries are merged and durable", body = RestoredAnswer)),
 )]
 pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, uri, body, .. } = call;
-    Parameters::parse(uri, &[])?;
+    let is_dry_run = ToWrite::parse(uri)?.is_set(&DRY_RUN)?;
     let _permit = api.bulk_permit(body)?;
+    if is_dry_run {
+        return Ok(json(&compare(api, body).await?));
+    }
     let mut restore = Restore {
         api,
         in_flight: Chunks::new(api, body),
@@ -67,6 +80,45 @@ pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
     match read.and(persisted) {
         Ok(()) => Ok(json(&restore.answer)),
         Err(error) => Err(error.after_accepting("entries", restore.answer.entries)),
+    }
+}
+
+/// Counts the entries of a body that the cluster lacks.
+async fn compare(api: &Api, body: &mut Body) -> Result<RestoredAnswer, ApiError> {
+    check_complete(api)?;
+    let mut blocks = Blocks::of(api, body);
+    let mut answer = RestoredAnswer::default();
+    while let Some(block) = blocks.next().await? {
+        answer.entries += block.len() as u64;
+        answer.changed += api.node.lacking(&block).await?;
+    }
+    Ok(answer)
+}
+
+/// The blocks of a body, as they arrive.
+struct Blocks<'a> {
+    body: BulkBody<'a>,
+    reader: Reader,
+}
+
+impl<'a> Blocks<'a> {
+    fn of(api: &Api, body: &'a mut Body) -> Self {
+        Self { body: BulkBody::new(body, api.limits.bulk_pace_time), reader: Reader::default() }
+    }
+
+    async fn next(&mut self) -> Result<Option<Delta>, ApiError> {
+        loop {
+            while let Some(part) = self.reader.next_part().map_err(ApiError::Backup)? {
+                if let Content::Block(block) = part.content {
+                    return Ok(Some(block));
+                }
+            }
+            let Some(data) = self.body.next().await? else {
+                self.reader.pause().map_err(ApiError::Backup)?;
+                return Ok(None);
+            };
+            self.reader.push(&data);
+        }
     }
 }
 
@@ -134,17 +186,11 @@ impl Entries {
 impl Restore<'_> {
     /// Reads the whole body and sends each block to the node as soon as it is complete.
     async fn read(&mut self, body: &mut Body) -> Result<(), ApiError> {
-        let mut body = BulkBody::new(body, self.api.limits.bulk_pace_time);
-        let mut reader = Reader::default();
-        while let Some(data) = body.next().await? {
-            reader.push(&data);
-            while let Some(part) = reader.next_part().map_err(ApiError::Backup)? {
-                if let Content::Block(block) = part.content {
-                    self.send_in_chunks(block).await?;
-                }
-            }
+        let mut blocks = Blocks::of(self.api, body);
+        while let Some(block) = blocks.next().await? {
+            self.send_in_chunks(block).await?;
         }
-        reader.pause().map_err(ApiError::Backup)
+        Ok(())
     }
 
     /// Sends a block as it is, or as several smaller blocks if a chunk must be small at present.

@@ -1,0 +1,174 @@
+//! Finds out whether a cluster has all that an earlier backup has, before a new backup replaces that one.
+//!
+//! A dry run of a restore compares every entry. Nodes before release 0.8.0 have no dry run, and get a sample of the likes.
+
+use std::io::Read;
+use std::time::Duration;
+
+use likewise_api::cluster::ClusterAnswer;
+use likewise_api::query::QueryAnswer;
+use likewise_api::writes::RestoredAnswer;
+use likewise_archive::error::ArchiveError;
+use likewise_archive::reading::for_each_part;
+use likewise_args::NodeArgs;
+use likewise_backup::format::{Header, MEDIA_TYPE};
+use likewise_backup::reader::{Content, Reader};
+use likewise_backup::writer::Writer;
+use likewise_import::batch::REQUEST_BYTES_MAX;
+use likewise_state::delta::Delta;
+use likewise_state::id::Like;
+use serde_json::json;
+
+use crate::client::Client;
+use crate::error::ClientError;
+
+const DRY_RUN: &str = "/v1/restore?dry_run=true";
+
+/// How many blocks a sample is taken from, spread evenly over the backup.
+pub(super) const SAMPLED_BLOCKS_MAX: usize = 16;
+
+/// How many likes of each such block are compared, spread evenly over the block.
+const LIKES_PER_BLOCK_MAX: usize = 8;
+
+/// The beginnings of the names of the releases that have no dry run.
+const OLDER_RELEASES: [&str; 7] = ["0.1.", "0.2.", "0.3.", "0.4.", "0.5.", "0.6.", "0.7."];
+
+pub(super) struct Comparison<'a> {
+    client: &'a Client,
+    node: &'a NodeArgs,
+    /// Whether every entry is compared.
+    pub(super) is_exact: bool,
+    /// The blocks for the next dry run.
+    waiting: Vec<u8>,
+    /// Some likes of each block so far, unless the comparison is exact.
+    samples: Vec<Delta>,
+    /// The entries that the cluster is known to lack. After the first ones, nothing more is compared.
+    pub(super) lacking: u64,
+    compared: u64,
+}
+
+impl<'a> Comparison<'a> {
+    /// Begins a comparison, which is exact if the caller `wants_exact` and the cluster can do that.
+    pub(super) fn begin(
+        client: &'a Client,
+        node: &'a NodeArgs,
+        wants_exact: bool,
+    ) -> Result<Self, ClientError> {
+        let is_exact = wants_exact && has_dry_run(client)?;
+        Ok(Self {
+            client,
+            node,
+            is_exact,
+            waiting: Vec::new(),
+            samples: Vec::new(),
+            lacking: 0,
+            compared: 0,
+        })
+    }
+
+    /// Adds a backup. Of a damaged one, the blocks before the damage count.
+    pub(super) fn add(&mut self, name: &str, backup: impl Read) -> Result<(), ClientError> {
+        let reader = if self.is_exact { Reader::without_entries() } else { Reader::default() };
+        let read = for_each_part(reader, name, backup, |part| {
+            let Content::Block(block) = part.content else { return Ok(()) };
+            if self.is_exact {
+                return self.add_to_dry_run(&part.bytes);
+            }
+            let mut sample = Delta::default();
+            for (like, value) in spread(block.likes().collect(), LIKES_PER_BLOCK_MAX) {
+                sample.push(like, value);
+            }
+            self.samples.push(sample);
+            Ok(())
+        });
+        match read {
+            Err(ClientError::Archive(ArchiveError::Damaged { .. })) => Ok(()),
+            read => read,
+        }
+    }
+
+    /// Returns how many entries the cluster lacks, and how many were compared.
+    pub(super) fn finish(mut self) -> Result<(u64, u64), ClientError> {
+        if self.is_exact {
+            self.send_dry_run()?;
+        } else {
+            self.compare_samples()?;
+        }
+        Ok((self.lacking, self.compared))
+    }
+
+    fn add_to_dry_run(&mut self, block: &[u8]) -> Result<(), ClientError> {
+        if self.waiting.len() + block.len() > REQUEST_BYTES_MAX {
+            self.send_dry_run()?;
+        }
+        if self.waiting.is_empty() {
+            self.waiting = Writer::begin(&Header::default()).1;
+        }
+        self.waiting.extend_from_slice(block);
+        Ok(())
+    }
+
+    fn send_dry_run(&mut self) -> Result<(), ClientError> {
+        let body = std::mem::take(&mut self.waiting);
+        if body.is_empty() || self.lacking > 0 {
+            return Ok(());
+        }
+        let answer = self.client.post(DRY_RUN, MEDIA_TYPE, &body)?;
+        let RestoredAnswer { entries, changed, .. } = answer.read()?;
+        self.compared = self.compared.saturating_add(entries);
+        self.lacking = changed;
+        Ok(())
+    }
+
+    fn compare_samples(&mut self) -> Result<(), ClientError> {
+        // A node that is not ready would answer without its likes.
+        let url = self.client.fetch("/readyz/reads", Duration::ZERO)?.url;
+        let ready = Client::of(&NodeArgs { url, ..self.node.clone() })?;
+        let samples = spread(std::mem::take(&mut self.samples), SAMPLED_BLOCKS_MAX);
+        for (like, saved) in samples.iter().flat_map(Delta::likes) {
+            if let Some(version) = version(&ready, like)? {
+                self.compared += 1;
+                self.lacking += u64::from(version < saved.length().value());
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Whether all nodes know the dry run, and no proxy keeps the request from them.
+fn has_dry_run(client: &Client) -> Result<bool, ClientError> {
+    let answer = client.get("/v1/cluster")?;
+    let ClusterAnswer { members, .. } = answer.read()?;
+    let is_older = |release: &String| OLDER_RELEASES.iter().any(|older| release.starts_with(older));
+    if members
+        .iter()
+        .filter(|member| member.linked)
+        .flat_map(|member| &member.version)
+        .any(is_older)
+    {
+        return Ok(false);
+    }
+    // This body has no entries, so a node that ignored the parameter would restore nothing.
+    match client.post(DRY_RUN, MEDIA_TYPE, &Writer::begin(&Header::default()).1) {
+        Err(error @ ClientError::Refused { .. }) if !error.is_transient() => Ok(false),
+        answer => answer.map(|_| true),
+    }
+}
+
+/// At most so many of the items, spread evenly over all.
+pub(super) fn spread<T>(items: Vec<T>, max: usize) -> Vec<T> {
+    let step = items.len().div_ceil(max).max(1);
+    items.into_iter().step_by(step).collect()
+}
+
+/// The version of a like in the cluster. `None` if the node answers for another spelling of the kind, which `--kinds` lists.
+fn version(client: &Client, like: Like<'_>) -> Result<Option<u64>, ClientError> {
+    let Like { post, kind, user } = like;
+    // The user may be erased, so the id must not be in a path, which access logs have.
+    let query = json!({ "posts": [post.as_str()], "kind": kind.as_str(), "user": user.as_str() });
+    let path = "/v1/query?consistency=local";
+    let answer = client.post(path, "application/json", query.to_string().as_bytes())?;
+    let QueryAnswer { kind: answered, posts } = answer.read()?;
+    let version = posts.first().and_then(|post| post.version).unwrap_or_default();
+    Ok(answered.is_none_or(|answered| answered == kind.as_str()).then_some(version))
+}
