@@ -65,6 +65,7 @@ pub fn run(
     });
     let result = follow(follower, &current, &*nodes, ended);
     has_ended.store(true, Ordering::Relaxed);
+    follower.metrics.forget_failures();
     result
 }
 

@@ -6,7 +6,8 @@ use std::time::Duration;
 use object_store::aws::AmazonS3;
 use object_store::path::Path as Key;
 use object_store::{BackoffConfig, ObjectStore, ObjectStoreExt, RetryConfig};
-use tokio::runtime::{Builder, Runtime};
+use tokio::runtime::{Builder, Handle};
+use tokio::sync::oneshot;
 
 use crate::error::{ArchiveError, Log};
 use crate::parallel;
@@ -27,7 +28,9 @@ pub struct S3 {
     pub address: String,
     key: Key,
     store: AmazonS3,
-    runtime: Runtime,
+    runtime: Handle,
+    /// Keeps the thread of the runtime alive. Unlike a runtime, the sender may be dropped within a task of a node.
+    _alive: oneshot::Sender<()>,
 }
 
 impl S3 {
@@ -50,10 +53,14 @@ impl S3 {
         let builder = builder.with_bucket_name(bucket).with_retry(retry);
         let store = builder.with_http_connector(transport::Transport::new(variables, log)?).build();
         let store = store.map_err(failed(format!("use {address}")))?;
-        // Requests block the threads of their callers. The worker only runs the timers between retries.
-        let runtime = Builder::new_multi_thread().worker_threads(1).enable_time().build();
+        // Requests block the threads of their callers. The thread of the runtime only runs the timers between retries.
+        let runtime = Builder::new_current_thread().enable_time().build();
         let runtime = runtime.map_err(ArchiveError::file("start a thread"))?;
-        Ok(Some(Self { address, key, store, runtime }))
+        let handle = runtime.handle().clone();
+        let (alive, dropped) = oneshot::channel();
+        let thread = std::thread::Builder::new().spawn(move || runtime.block_on(dropped).is_ok());
+        thread.map_err(ArchiveError::file("start a thread"))?;
+        Ok(Some(Self { address, key, store, runtime: handle, _alive: alive }))
     }
 
     /// Whether the address has no key, and so can't be an object.

@@ -1,5 +1,6 @@
 //! A page of the feed, and its items.
 
+use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
 use likewise_state::floor::Floor;
 use likewise_state::id::{Kind, Like, PostId};
@@ -75,6 +76,13 @@ impl FeedPage {
     pub fn entries(&self) -> impl Iterator<Item = (Entry<'_>, Value)> {
         let changes = self.answers.iter().map(|answer| &answer.changes);
         changes.flat_map(|shard| shard.logged.entries().chain(shard.replayed.entries()))
+    }
+
+    /// Like [`Self::entries`], without decoding them.
+    #[must_use]
+    pub fn into_entries(self) -> Vec<Delta> {
+        let changes = self.answers.into_iter().map(|answer| answer.changes);
+        changes.flat_map(|shard| [shard.logged, shard.replayed]).collect()
     }
 
     /// Whether a replay has begun whose sweep is still to come.

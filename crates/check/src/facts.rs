@@ -63,6 +63,30 @@ pub struct Setup {
     pub has_unloaded_file: bool,
     /// The settings that must be the same on all nodes.
     pub digests: Digests,
+    /// The backup of a node with the setting `backup`.
+    pub own_backup: Option<OwnBackup>,
+}
+
+/// The backup that a node keeps of itself.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct OwnBackup {
+    /// The folder, or the address in S3.
+    pub target: String,
+    /// When the last restore point was stored, in seconds since 1970 by the clock of the node.
+    pub stored: Option<i64>,
+    /// Why the node can't write its backup.
+    pub trouble: Option<BackupTrouble>,
+}
+
+/// A cause and its remedy. Both texts begin with a small letter, and have no full stop.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct BackupTrouble {
+    /// The cause.
+    pub problem: String,
+    /// What to do.
+    pub remedy: String,
 }
 
 /// A digest for each setting that concerns a node. The digest of a secret is keyed, and does not reveal the secret.

@@ -47,7 +47,7 @@ impl Finding {
         use Name::*;
         match self.name {
             JoinUnanswered | ClocksDiffer | CopiesDiffer | TooManyNodes | FolderNotLasting => true,
-            FilesMissing | OneZone | ZoneMissing => true,
+            FilesMissing | OneZone | ZoneMissing | BackupStopped => true,
             FileNotLoaded => false,
             name => name.question() == Question::Access,
         }

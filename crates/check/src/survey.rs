@@ -21,6 +21,8 @@ pub struct Survey {
     pub failed_contact: Option<(SocketAddr, String)>,
     /// The names in `--voters`.
     pub voters: Vec<String>,
+    /// The clock of the node that makes the survey, in seconds since 1970.
+    pub now: i64,
 }
 
 /// One node.

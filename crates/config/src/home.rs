@@ -10,7 +10,7 @@ pub(super) fn expanded(settings: &Settings) -> Result<Settings, ConfigError> {
     let mut table = settings.table();
     for (setting, value) in &mut table {
         let toml::Value::String(path) = value else { continue };
-        let is_path = setting == "data" || setting.ends_with("-file");
+        let is_path = setting == "data" || setting == "backup" || setting.ends_with("-file");
         // Earlier releases created a folder named `~`, and the likes in it must stay in use.
         if !is_path || !path.starts_with('~') || Path::new(path).exists() {
             continue;

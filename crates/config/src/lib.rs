@@ -34,6 +34,7 @@ mod home;
 mod size;
 mod access;
 mod visitors;
+mod backup;
 mod budgets;
 mod connections;
 pub mod middleware;
@@ -71,6 +72,8 @@ pub struct Config {
     pub monitoring: Option<SocketAddr>,
     /// The data folder, or `None` to keep all data in memory.
     pub data: Option<PathBuf>,
+    /// The backup that the node keeps of itself.
+    pub backup: Option<likewise_keeper::settings::Settings>,
     /// When likes are synced to disk.
     pub durability: Durability,
     /// The time until no file has the id of an erased user any more.
@@ -160,6 +163,7 @@ impl Config {
         let cluster = cluster::cluster(&settings)?;
         let voters = votes::voters(&settings)?;
         let own_shard = shards::own_shard(&settings, voters.as_ref())?;
+        let backup = backup::backup(&settings, &own_shard)?;
         let middleware = middleware::middleware(&settings)?;
         let memory_max = budgets::memory_max(&settings)?;
         let buffer_bytes_max = budgets::buffer_bytes_max(&settings, memory_max)?;
@@ -190,6 +194,7 @@ impl Config {
             redis: optional_address("redis", settings.redis.as_deref())?,
             monitoring: optional_address("monitoring", settings.monitoring.as_deref())?,
             data: (!in_memory).then_some(data),
+            backup,
             durability,
             erase_within,
             keep_changes: keep_changes(settings.keep_changes.as_deref(), erase_within)?,
@@ -216,7 +221,8 @@ impl Config {
     /// Warnings for the operator about risky settings.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
-        visitors::shared_prefix(&self.access, self.middleware.cors.as_ref()).into_iter().collect()
+        let shared_prefix = visitors::shared_prefix(&self.access, self.middleware.cors.as_ref());
+        shared_prefix.into_iter().chain(backup::same_disk(self)).collect()
     }
 
     /// Redis clients always get local consistency, so the port would break the promise of a stricter default.

@@ -53,6 +53,16 @@ pub struct Settings {
     )]
     pub in_memory: Option<bool>,
 
+    /// Keep a backup in this folder or at s3://bucket/prefix, and restore from it whenever the node starts with less than
+    /// the backup has. The folder or the bucket must exist, and each node needs a target of its own. The variables
+    /// AWS_ENDPOINT_URL, AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY give access to S3
+    #[arg(long, env = "LIKEWISE_BACKUP", value_name = "TARGET")]
+    pub backup: Option<String>,
+
+    /// How far back a restore from --backup can go; the node deletes older backups
+    #[arg(long, env = "LIKEWISE_BACKUP_KEEP", value_name = "TIME")]
+    pub backup_keep: Option<String>,
+
     /// When the node syncs writes to disk: `always` syncs before each response, `interval` syncs every 100 ms, and
     /// `never` leaves it to the operating system. With the last two, a power failure can lose the latest likes
     #[arg(long, env = "LIKEWISE_DURABILITY", value_name = "WHEN")]
@@ -362,6 +372,7 @@ impl Settings {
             data: Some(PathBuf::from("./likewise-data")),
             in_memory: Some(false),
             durability: Some("always".to_owned()),
+            backup_keep: Some("7d".to_owned()),
             erase_within: Some("24h".to_owned()),
             cluster_name: Some("likewise".to_owned()),
             expect_nodes: Some(1),

@@ -212,7 +212,7 @@ pub enum Corruption {
 impl JournalError {
     /// The error of a failed operation. A full disk and too many open files have errors of their own, because the
     /// operation can be retried.
-    pub(crate) fn failed(action: &'static str, file: &str, error: io::Error) -> Self {
+    pub fn failed(action: &'static str, file: &str, error: io::Error) -> Self {
         let file = file.to_owned();
         let source = Arc::new(error);
         if is_no_space(&source) {

@@ -127,6 +127,9 @@ pub struct ServeArgs {
     /// Look for a member to catch up with only for so long; for tests, whose new clusters would wait ten seconds
     #[arg(long, hide = true, env = "LIKEWISE_TEST_JOIN_TIMEOUT", value_parser = humantime::parse_duration)]
     pub test_join_timeout: Option<Duration>,
+    /// Store a piece of the backup this often; for tests, which would wait twenty seconds for the lock of a killed node
+    #[arg(long, hide = true, env = "LIKEWISE_TEST_BACKUP_TICK", value_parser = humantime::parse_duration)]
+    pub test_backup_tick: Option<Duration>,
     /// The settings of the node.
     #[command(flatten)]
     pub settings: Settings,

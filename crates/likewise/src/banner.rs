@@ -38,6 +38,8 @@ pub struct Banner<'a> {
     pub data: Option<&'a Path>,
     /// What was recovered from there.
     pub recovery: Option<&'a Recovery>,
+    /// The target of the node's own backup.
+    pub backup: Option<&'a Path>,
     /// The current number of likes, posts and users.
     pub totals: Totals,
     /// Warnings about the settings and the host.
@@ -99,6 +101,9 @@ impl fmt::Display for Banner<'_> {
             (Some(folder), None) => writeln!(f, "  data     {}", folder.display())?,
             (None, _) => writeln!(f, "  data     in memory: lost when the node stops")?,
         }
+        if let Some(target) = self.backup {
+            writeln!(f, "  backup   {}", target.display())?;
+        }
         self.public(f)?;
         for warning in self.warnings {
             writeln!(f, "  WARNING  {warning}")?;
@@ -129,6 +134,7 @@ impl<'a> Banner<'a> {
             copies: &config.copies,
             data: config.data.as_deref(),
             recovery: server.recovery(),
+            backup: config.backup.as_ref().map(|backup| backup.target.as_path()),
             totals: server.node().state().totals(),
             warnings,
             took,
@@ -225,6 +231,7 @@ mod tests {
     #[test]
     fn warnings_come_before_the_example() {
         let mut banner = Banner {
+            backup: None,
             name: "n",
             address: "0.0.0.0:80".parse().unwrap(),
             redis: None,

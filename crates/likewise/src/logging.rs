@@ -14,8 +14,13 @@ mod queue;
 pub use queue::LogQueue;
 
 /// The crates whose modules a filter names as `likewise::MODULE`.
-const CRATES: [&str; 4] =
-    ["likewise_node::", "likewise_access::", "likewise_server::", "likewise_cli::"];
+const CRATES: [&str; 5] = [
+    "likewise_node::",
+    "likewise_keeper::",
+    "likewise_access::",
+    "likewise_server::",
+    "likewise_cli::",
+];
 
 /// How long the message of a panic may take. If the reader of the log has stalled, the process must still end.
 const PANIC_TIMEOUT: Duration = Duration::from_secs(10);

@@ -73,11 +73,14 @@ async fn run(
     if let (Some(cluster), Some(timeout)) = (&mut config.cluster, args.test_join_timeout) {
         cluster.join_timeout = timeout;
     }
+    if let (Some(backup), Some(tick)) = (&mut config.backup, args.test_backup_tick) {
+        backup.tick = tick;
+    }
     tracing::debug!(?config, file = ?args.config, "effective settings");
     open_files::raise_limit(config.connections_max);
     let (reading, faults) = standard_input(args);
     let mut shutdown = Box::pin(signals::shutdown_or_end_of_input(reading)?);
-    // A new node may copy an image for minutes. It has acknowledged nothing by then, so it can stop at any moment.
+    // A new node may copy an image or its backup for minutes. It has acknowledged nothing by then, so it can stop at any moment.
     let mut server = tokio::select! {
         biased;
         server = Server::bind_with(config.clone(), faults) => match server {

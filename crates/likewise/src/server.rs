@@ -6,19 +6,21 @@
 //! 1. Report "not ready", and wait until load balancers have noticed.
 //! 2. Stop accepting connections, and finish open requests.
 //! 3. Wait until the peers have acknowledged all changes, and leave the cluster.
-//! 4. Sync the journal.
+//! 4. Store the last changes in the backup, if the node keeps one.
+//! 5. Sync the journal.
 
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_access::reload::Reloader;
+use likewise_access::reload::{Reloaded, Reloader};
 use likewise_access::{Access, AccessSettings};
 use likewise_journal::disk::file::FileDisk;
 use likewise_journal::placement::PLACEMENT_NAME;
 use likewise_journal::recovery::Recovery;
 use likewise_journal::voter_state::VOTER_STATE_NAME;
+use likewise_keeper::keeper::{Keeper, Opened};
 use likewise_node::cluster::faults::Faults;
 use likewise_node::cluster::image::search::Newcomer;
 use likewise_node::cluster::joining::{self, Beginning};
@@ -56,6 +58,7 @@ mod early_timer;
 mod exposure;
 mod ports;
 mod recovering;
+mod restoring;
 mod stand_in;
 mod surroundings;
 pub mod shard_file;
@@ -70,6 +73,7 @@ pub struct Server {
     api: ApiConfig,
     reloader: Reloader,
     checker: Checker,
+    keeper: Option<Keeper>,
 }
 
 impl Server {
@@ -94,6 +98,8 @@ impl Server {
         let address = ports.http_address;
         let mut access = Access::load(&config.access, &mut reloader).map_err(StartError::Access)?;
         let secret = Arc::new(secret(&config)?);
+        let backup =
+            config.backup.as_ref().map(Opened::new).transpose().map_err(StartError::Backup)?;
         let bound = match &config.cluster {
             Some(cluster) => Some(bind_cluster(cluster).await?),
             None => None,
@@ -103,17 +109,22 @@ impl Server {
         let me = me(&config, recovery.as_ref(), &data.state, address)?;
         let role = role(&config, recovery.as_ref(), &me, &data.state)?;
         let visitor_settings = visitor_settings(&config.access, &access);
-        let consistency = config.consistency;
-        let limits = config.serve_limits(crate::open_files::connections());
-        let kinds = config.kinds.clone();
-        let stale_files = reloader.stale();
-        let api = ApiConfig { consistency, limits, access, kinds, tls, stale_files };
+        let api = api_config(&config, access, tls, &reloader, backup.as_ref());
+        let advertise = bound.as_ref().map(|&(_, _, advertise)| advertise);
+        // A folder that was found to be a copy of another node's folder must neither get nor give any likes.
+        let is_twin = config.data.as_deref().is_some_and(twins::is_marked);
+        let mut keeper = None;
+        if let Some(backup) = backup.filter(|_| !is_twin) {
+            let restored =
+                restoring::restore(backup, data, (&me, advertise), (&ports, &api), &config).await?;
+            (keeper, data) = (Some(restored.0), restored.1);
+        }
         // A node that has never had data copies the image of a peer, which is faster than repair. The image replaces the
         // whole state, so the copy must end before the node starts and accepts any change.
         let mut has_met_donor = false;
         if let Some((settings, sockets, advertise)) = &bound
             && data.is_unused(recovery.as_ref())
-            && !config.data.as_deref().is_some_and(twins::is_marked)
+            && !is_twin
         {
             let me = Peer { http: advertised_http(settings, *advertise, address), ..me.clone() };
             let newcomer = Newcomer {
@@ -126,7 +137,7 @@ impl Server {
             };
             if let Some(offer) = newcomer.find_donor(&settings.join, sockets).await {
                 has_met_donor = true;
-                let stand_in = StandIn::start(&config, me, *advertise, data.state.clone());
+                let stand_in = StandIn::start(&config, me, Some(*advertise), data.state.clone());
                 let copy = data.copy(offer, &config, stand_in.node().clone());
                 data = stand_in.serve_during(copy, &ports, api.clone(), &config).await?;
             }
@@ -134,29 +145,18 @@ impl Server {
         let beginning = beginning(&config, &me, has_met_donor)?;
         let start = beginning.as_ref().map_or(Start::ALONE, |beginning| beginning.start);
         let (node, thread) = start_node(&config, &me, start, data, role)?;
-        let name = config.cluster_name.clone();
-        let cluster = match bound.zip(beginning) {
-            Some(((settings, sockets, advertise), beginning)) => {
-                let options = StartOptions {
-                    cluster: name,
-                    me: Peer { http: advertised_http(settings, advertise, address), ..me },
-                    advertise,
-                    beginning,
-                    join_timeout: settings.join_timeout,
-                    data: config.data.as_deref(),
-                    secret: secret.clone(),
-                    versions: settings.versions,
-                    voters: config.voters.clone(),
-                    visitor_settings,
-                    faults,
-                    seed: u64::from_le_bytes(*random()?.first_chunk().expect("it has 16 bytes")),
-                };
-                Cluster::start(options, sockets, node).await
-            }
-            None => Cluster::standalone(name, me, node),
-        };
-        let checker = Checker::start(config.clone(), api.clone(), secret, cluster.clone());
-        Ok(Self { config, ports, recovery, cluster, thread, api, reloader, checker })
+        if let Some(keeper) = &mut keeper {
+            keeper.mark_beginning(&node).await;
+        }
+        let introduction = Introduction { me, secret: secret.clone(), visitor_settings, faults };
+        let cluster =
+            start_cluster(&config, bound.zip(beginning), introduction, address, node).await?;
+        if let Some(keeper) = &mut keeper {
+            keeper.follow(cluster.clone());
+        }
+        let report = keeper.as_ref().map(Keeper::report);
+        let checker = Checker::start(config.clone(), api.clone(), secret, cluster.clone(), report);
+        Ok(Self { config, ports, recovery, cluster, thread, api, reloader, checker, keeper })
     }
 
     /// The warnings of the check so far, for the banner. The log does not repeat them.
@@ -212,7 +212,7 @@ impl Server {
     /// # Errors
     /// If the journal can't write everything at the end.
     pub async fn run(self, shutdown: impl Future<Output = ()> + Send) -> Result<(), StartError> {
-        let Self { config, ports, cluster, thread, api, reloader, checker, .. } = self;
+        let Self { config, ports, cluster, thread, api, reloader, checker, keeper, .. } = self;
         let checking = tokio::spawn(checker.run());
         let reloading = tokio::spawn(reloader.run());
         let ticking = tokio::spawn(early_timer::tick());
@@ -231,6 +231,9 @@ impl Server {
         ports.serve(Api::new(cluster.clone(), api), &config.middleware, shutdown).await;
         // The ports have stopped, so no client adds a change while the node waits for its peers.
         cluster.leave().await;
+        if let Some(keeper) = keeper {
+            keeper.stop().await;
+        }
         checking.abort();
         reloading.abort();
         ticking.abort();
@@ -243,6 +246,61 @@ impl Server {
         stopped
             .unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
             .map_err(StartError::Journal)
+    }
+}
+
+/// What a node tells its peers, and how it talks to them.
+struct Introduction {
+    me: Peer,
+    secret: Arc<Secret>,
+    visitor_settings: VisitorSettings,
+    faults: Option<Faults>,
+}
+
+/// Joins the cluster, if the node has a cluster port. `http` is the address of its clients' port.
+async fn start_cluster(
+    config: &Config,
+    bound: Option<((&ClusterConfig, Sockets, SocketAddr), Beginning)>,
+    Introduction { me, secret, visitor_settings, faults }: Introduction,
+    http: SocketAddr,
+    node: Node,
+) -> Result<Cluster, StartError> {
+    let name = config.cluster_name.clone();
+    let Some(((settings, sockets, advertise), beginning)) = bound else {
+        return Ok(Cluster::standalone(name, me, node));
+    };
+    let options = StartOptions {
+        cluster: name,
+        me: Peer { http: advertised_http(settings, advertise, http), ..me },
+        advertise,
+        beginning,
+        join_timeout: settings.join_timeout,
+        data: config.data.as_deref(),
+        secret,
+        versions: settings.versions,
+        voters: config.voters.clone(),
+        visitor_settings,
+        faults,
+        seed: u64::from_le_bytes(*random()?.first_chunk().expect("it has 16 bytes")),
+    };
+    Ok(Cluster::start(options, sockets, node).await)
+}
+
+fn api_config(
+    config: &Config,
+    access: Access,
+    tls: Option<Reloaded<tls::Identity>>,
+    reloader: &Reloader,
+    backup: Option<&Opened>,
+) -> ApiConfig {
+    ApiConfig {
+        consistency: config.consistency,
+        limits: config.serve_limits(crate::open_files::connections()),
+        access,
+        kinds: config.kinds.clone(),
+        tls,
+        stale_files: reloader.stale(),
+        backup: backup.map(restoring::metrics),
     }
 }
 

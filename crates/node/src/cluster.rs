@@ -276,8 +276,8 @@ impl Cluster {
 
     /// The cluster of a [stand-in](Node::stand_in), which knows no other member. `address` is where peers will reach the node.
     #[must_use]
-    pub fn of_stand_in(cluster: String, me: Peer, address: SocketAddr, node: Node) -> Self {
-        Self(Arc::new(Shared::new(cluster, me, Some(address), node, None, None)))
+    pub fn of_stand_in(cluster: String, me: Peer, address: Option<SocketAddr>, node: Node) -> Self {
+        Self(Arc::new(Shared::new(cluster, me, address, node, None, None)))
     }
 
     /// Starts gossip and links: the node joins through its seeds, and peers can reach it. A node that has a

@@ -131,6 +131,12 @@ impl MemoryUsage {
         self.threshold(Memory::Full)
     }
 
+    /// Whether the node has room for likes that another node or a backup already has.
+    #[must_use]
+    pub fn takes_copies(self) -> bool {
+        self.used < self.threshold(Memory::Critical)
+    }
+
     /// The level of a node that was at the level `before`.
     pub(crate) fn level(self, before: Memory) -> Memory {
         let is_reached = |&level: &Memory| {

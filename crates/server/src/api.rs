@@ -19,6 +19,7 @@ use crate::bulk_limits::BulkLimits;
 use crate::consistency::Consistency;
 use crate::limits::{BACKUPS_MAX, CONSUMERS_MAX, EXPORTS_MAX, ServeLimits, WAITING_CONSUMERS_MAX};
 use crate::metrics::Metrics;
+use crate::metrics::backup::BackupMetrics;
 use crate::overload::Overload;
 use crate::presence::Writer;
 use crate::tls::Identity;
@@ -38,6 +39,8 @@ pub struct ApiConfig {
     pub tls: Option<Reloaded<Identity>>,
     /// How many files could not be reloaded after their last change.
     pub stale_files: Gauge,
+    /// The metrics of the node's own backup, if it keeps one.
+    pub backup: Option<BackupMetrics>,
 }
 
 /// The state that all connections share. Cheap to clone.
@@ -92,9 +95,9 @@ impl Api {
         config: ApiConfig,
         commands: &[&'static str],
     ) -> Self {
-        let ApiConfig { consistency, limits, access, kinds, tls, stale_files } = config;
+        let ApiConfig { consistency, limits, access, kinds, tls, stale_files, backup } = config;
         let node = cluster.node().clone();
-        let metrics = Metrics::new(cluster.clone(), stale_files, commands);
+        let metrics = Metrics::new(cluster.clone(), stale_files, backup, commands);
         let cores = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
         Self(Arc::new(Shared {
             node_header: node_header(node.name()),

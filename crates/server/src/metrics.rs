@@ -19,6 +19,7 @@ use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Metric, Registry, Unit};
 
+use crate::metrics::backup::BackupMetrics;
 use crate::metrics::budgets::BudgetMetrics;
 use crate::metrics::collector::NodeCollector;
 use crate::metrics::process::ProcessCollector;
@@ -30,6 +31,7 @@ mod collector;
 mod cluster;
 mod quorum;
 mod shards;
+pub mod backup;
 mod process;
 pub(crate) mod redis;
 pub(crate) mod streams;
@@ -134,7 +136,12 @@ fn register_durations(registry: &mut Registry) -> Durations {
 
 impl Metrics {
     /// Creates the metrics of a node of `cluster`. `stale` is the number of files that could not be reloaded.
-    pub(crate) fn new(cluster: Cluster, stale: Gauge, redis_commands: &[&'static str]) -> Self {
+    pub(crate) fn new(
+        cluster: Cluster,
+        stale: Gauge,
+        backup: Option<BackupMetrics>,
+        redis_commands: &[&'static str],
+    ) -> Self {
         let mut all = Registry::with_prefix("likewise");
         let registry = &mut all;
         let streams = StreamMetrics::new(registry);
@@ -182,6 +189,9 @@ impl Metrics {
         let help = "Certificate, key and token files that the node could not reload. The node still uses their previous contents";
         registry.register("files_stale", help, stale);
         registry.register_collector(Box::new(NodeCollector(cluster)));
+        if let Some(backup) = backup {
+            registry.register_collector(Box::new(backup));
+        }
         let mut process_registry = Registry::default();
         process_registry.register_collector(Box::new(ProcessCollector));
         Self {

@@ -113,6 +113,7 @@ names! {
     }
     Backup {
         NoBackup "no-backup",
+        BackupStopped "backup-stopped",
     }
     Room {
         MemoryLow "memory-low",

@@ -89,6 +89,10 @@ impl Metrics {
         self.failing.lock().remove(task);
     }
 
+    pub(super) fn forget_failures(&self) {
+        self.failing.lock().clear();
+    }
+
     /// A task that has been failing for at least this long, and its last error.
     pub fn failing_for(&self, time: Duration) -> Option<(&'static str, String)> {
         let failing = self.failing.lock();

@@ -1,13 +1,68 @@
 //! Is there a backup? Any node serves the likes of all shards, so one node that has served a backup is enough.
+//! A node that keeps its own backup knows more: when the last restore point was stored.
+
+use std::time::Duration;
 
 use likewise_api::check::names::{Name, Question};
+use likewise_api::wording::counted;
 
 use super::Texts;
-use crate::facts::BACKUP_AGE_MAX;
+use crate::facts::{BACKUP_AGE_MAX, OwnBackup};
 use crate::report::Report;
-use crate::survey::Survey;
+use crate::survey::{Member, Survey};
+
+/// The oldest that the last restore point of a node's own backup may be. An idle node stores one each minute.
+const POINT_AGE_MAX: Duration = Duration::from_mins(5);
 
 pub(crate) fn judge(survey: &Survey, report: &mut Report) {
+    let mut ages = Vec::new();
+    let mut has_own = false;
+    for (member, facts) in survey.facts() {
+        let Some(own) = &facts.setup.own_backup else { continue };
+        let clock = survey.now + member.clock_lead.unwrap_or_default();
+        let age = own.stored.map(|stored| clock.saturating_sub(stored).max(0).cast_unsigned());
+        judge_own(member, own, age, report);
+        ages.extend(age);
+        has_own = true;
+    }
+    if let Some(&oldest) = ages.iter().max() {
+        let age = counted(oldest, "second");
+        let answer = match ages.len() {
+            1 => format!("The last restore point was stored {age} ago."),
+            nodes => format!("{nodes} nodes stored a restore point within {age}."),
+        };
+        report.answer(Question::Backup, answer);
+    } else if has_own {
+        report.answers.insert(Question::Backup, None);
+        let text = "The age of the backup. No restore point is known yet.";
+        report.unknown.push((Question::Backup, text.to_owned()));
+    } else {
+        judge_served(survey, report);
+    }
+}
+
+/// `age` is that of the last restore point, in seconds.
+fn judge_own(member: &Member, own: &OwnBackup, age: Option<u64>, report: &mut Report) {
+    // After a long stop, the node first needs the time to store a new point.
+    let has_had_time = member.uptime > Some(POINT_AGE_MAX);
+    let (cause, remedy) = match &own.trouble {
+        Some(trouble) => (trouble.problem.clone(), trouble.remedy.as_str()),
+        None if has_had_time && age.is_none_or(|age| age > POINT_AGE_MAX.as_secs()) => (
+            format!("no restore point was stored for {} minutes", POINT_AGE_MAX.as_secs() / 60),
+            "check that the target answers; a large first backup only needs more time",
+        ),
+        None => return,
+    };
+    let mut letters = remedy.chars();
+    let first = letters.next().unwrap_or_default().to_ascii_uppercase();
+    report.find(Name::BackupStopped, &[member], |node| Texts {
+        problem: format!("The backup of {node} in {} is not being written: {cause}.", own.target),
+        harm: "The backup lacks the latest likes, so the loss of all disks would lose those likes.",
+        remedy: format!("{first}{}.", letters.as_str()),
+    });
+}
+
+fn judge_served(survey: &Survey, report: &mut Report) {
     let hours = BACKUP_AGE_MAX.as_secs() / 3_600;
     if survey.facts().any(|(_, facts)| facts.has_served_backup) {
         report.answer(Question::Backup, format!("One was served within {hours} hours."));
@@ -29,6 +84,10 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     report.find(Name::NoBackup, &survey.running().collect::<Vec<_>>(), |nodes| Texts {
         problem: format!("No backup was taken from {nodes} within {hours} hours{restart}."),
         harm: "Without a backup, you can't get likes back after a wrong deletion or the loss of all disks.",
-        remedy: "Keep `likewise backup --follow TARGET` running, or run `likewise backup FILE` every day.".to_owned(),
+        remedy: if survey.open_shards.is_empty() {
+            "Restart each node with --backup and a target of its own, or keep `likewise backup --follow TARGET` running."
+        } else {
+            "Keep `likewise backup --follow TARGET` running, or run `likewise backup FILE` every day."
+        }.to_owned(),
     });
 }

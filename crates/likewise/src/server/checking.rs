@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime};
 use likewise_api::check::names::Name;
 use likewise_check::facts::{Digests, Setup, Shared};
 use likewise_check::report::Finding;
+use likewise_keeper::keeper::Report;
 use likewise_node::cluster::Cluster;
 use likewise_node::cluster::secret::Secret;
 use likewise_server::api::ApiConfig;
@@ -30,6 +31,7 @@ pub(super) struct Checker {
     api: ApiConfig,
     secret: Arc<Secret>,
     cluster: Cluster,
+    backup: Option<Report>,
     short_lived_folder: Option<String>,
     surroundings: Surroundings,
     /// The current findings that the operator has been warned of, each with its nodes.
@@ -43,6 +45,7 @@ impl Checker {
         api: ApiConfig,
         secret: Arc<Secret>,
         cluster: Cluster,
+        backup: Option<Report>,
     ) -> Self {
         let short_lived_folder = config.data.as_deref().and_then(hosting::short_lived_folder);
         let surroundings = Surroundings::default().measure_again(&config, cluster.node());
@@ -51,6 +54,7 @@ impl Checker {
             api,
             secret,
             cluster,
+            backup,
             short_lived_folder,
             surroundings,
             warned: BTreeSet::new(),
@@ -117,6 +121,7 @@ impl Checker {
             certificate_days: certificate_end.map(days_until),
             has_unloaded_file: self.api.stale_files.get() > 0,
             digests: self.digests(),
+            own_backup: self.backup.as_ref().map(Report::facts),
         });
     }
 

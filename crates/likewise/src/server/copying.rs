@@ -11,6 +11,7 @@ use likewise_node::cluster::image::search::ImageOffer;
 use likewise_node::cluster::joining;
 use likewise_node::memory::{self, MemoryLimit};
 use likewise_node::node::Node;
+use likewise_state::digest::Digest;
 use likewise_state::state::State;
 
 use super::error::StartError;
@@ -31,7 +32,9 @@ pub(super) struct Data {
 impl Data {
     /// Whether the node has never held a like or a slot.
     pub(super) fn is_unused(&self, recovery: Option<&Recovery>) -> bool {
-        self.journal.as_ref().is_none_or(Journal::is_unused)
+        // A node without a journal may have restored its backup.
+        self.state.root_digest() == Digest::default()
+            && self.journal.as_ref().is_none_or(Journal::is_unused)
             && recovery.is_none_or(|recovery| recovery.placement.is_none())
     }
 
@@ -67,7 +70,7 @@ impl Data {
                 tracing::info!("{doing}");
                 last_logged = Some(Instant::now());
             }
-            stand_in.stand_in(doing, percent);
+            stand_in.stand_in(format!("catching up with the cluster: {doing}"), percent);
         };
         let received = offer.receive(&self.state, self.memory.as_ref(), |stage| match stage {
             ImageProgress::Copying(percent) => {

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use likewise_access::file_error::AccessFileError;
+use likewise_archive::error::ArchiveError;
 use likewise_journal::error::JournalError;
 use likewise_node::cluster::key_file::KeyFileError;
 use likewise_node::traces::ExportError;
@@ -19,13 +20,16 @@ use crate::server::shard_file::ShardFileError;
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// An operator has asked the node to leave before it had started. This is no failure.
-    #[error("an operator asked this node to leave while it copied the likes of a peer")]
+    #[error("an operator asked this node to leave before it had its likes")]
     Left,
     /// The data folder of a new node can't be marked as such.
     #[error(
         "can't create the file `joining` in the data folder: {0}; check its permissions and free space"
     )]
     Joining(#[source] std::io::Error),
+    /// The address of the backup, or a variable for S3, is invalid.
+    #[error("can't use --backup: {0}")]
+    Backup(#[source] ArchiveError),
     /// An address can't be bound.
     #[error("can't listen on {address}: {source}; {}", bind_remedy(setting, source))]
     Bind {

@@ -1,6 +1,7 @@
-//! Serves all ports while a new node copies an [image](super::copying), which can take minutes.
+//! Serves all ports while a new node copies an [image](super::copying) or [restores its backup](super::restoring), which can
+//! take minutes.
 //!
-//! The image replaces the whole state, so the real node can't start before the copy ends. Meanwhile the usual server runs on
+//! Both replace the whole state, so the real node can't start before they end. Meanwhile the usual server runs on
 //! a *stand-in*: an empty node without a journal or links, which is joining. So probes, metrics, the dashboard and the Redis
 //! port answer as at any joining node, and no like is read or written.
 
@@ -34,14 +35,19 @@ pub(super) struct StandIn {
 
 impl StandIn {
     /// Starts the stand-in of the node `me`, which peers will reach at `address`.
-    pub(super) fn start(config: &Config, me: Peer, address: SocketAddr, empty: Arc<State>) -> Self {
+    pub(super) fn start(
+        config: &Config,
+        me: Peer,
+        address: Option<SocketAddr>,
+        empty: Arc<State>,
+    ) -> Self {
         let role = Role::Shard(config.own_shard.clone(), None);
         // The stand-in expects a peer and gets no link, so it stays joining.
         let (node, thread) = Node::start_as::<FileDisk>(&me, Start::joining(2), empty, None, role);
         if let Some(limit) = MemoryLimit::new(config.memory_max) {
             node.limit_memory(limit);
         }
-        node.stand_in("waiting for the likes of a peer".to_owned(), 0);
+        node.stand_in("starting".to_owned(), 0);
         Self {
             cluster: Cluster::of_stand_in(config.cluster_name.clone(), me, address, node),
             thread,

@@ -9,12 +9,13 @@ use std::time::{Duration, Instant};
 use likewise_check::facts::{BACKUP_AGE_MAX, Facts, Setup};
 use likewise_replica::cluster::health::Health;
 use likewise_replica::cluster::member::NodeId;
+use likewise_replica::membership::MemberState;
 use likewise_replica::request::memory::Memory;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use super::{Cluster, Shared};
+use super::{Cluster, MemberView, Shared, verdict};
 use crate::node::clock::since_1970;
 
 /// How often a node tells its time. The periods are those of the wall clock, so a large jump of that clock begins a new one.
@@ -108,13 +109,19 @@ impl Shared {
             Memory::Available => (usage.used * 100 / usage.capacity().max(1)).min(100),
             _ => 100,
         });
+        // Release 0.7.0 knows of no backup but a served one.
+        let has_own_backup = setup
+            .own_backup
+            .as_ref()
+            .is_some_and(|own| own.stored.is_some() && own.trouble.is_none());
         Some(Facts {
             setup,
             not_current,
             not_writable: node.disk_problem(),
             zones: node.copy_status().reachable,
             is_moving: node.move_status().is_some_and(|status| status.is_moving()),
-            has_served_backup: backup_served.is_some_and(|at| at.elapsed() < BACKUP_AGE_MAX),
+            has_served_backup: has_own_backup
+                || backup_served.is_some_and(|at| at.elapsed() < BACKUP_AGE_MAX),
             memory_percent,
             snapshot_mib: node.metrics().journal.map_or(0, |journal| journal.snapshot_bytes >> 20),
         })
@@ -136,6 +143,20 @@ impl Cluster {
     pub fn publish_facts(&self, setup: Setup) {
         *self.0.facts.setup.lock() = Some(setup);
         self.0.publish_facts();
+    }
+
+    /// The name of a member that keeps its own backup, if there is one. Such a backup would lack the posts of other shards.
+    pub(super) fn member_with_own_backup(&self) -> Option<String> {
+        let has_own = |member: &MemberView| {
+            let facts = if member.is_self {
+                self.0.own_facts()
+            } else {
+                self.0.facts.of_peer(member.node).map(|(facts, _)| facts)
+            };
+            member.state != MemberState::Left
+                && facts.is_some_and(|facts| facts.setup.own_backup.is_some())
+        };
+        self.members().iter().find(|member| has_own(member)).map(verdict::name)
     }
 
     /// Notes that this node has served a whole backup, or the page with which a continuous backup has caught up.

@@ -64,6 +64,11 @@ pub enum ChangeError {
     #[error("{0} has voters; restart it without --voters, and repeat this")]
     CannotMove(String),
     #[error(
+        "{0} keeps its own backup, which would lack the posts of other shards; restart each node without --backup, run \
+         `likewise backup --follow`, and repeat this"
+    )]
+    OwnBackup(String),
+    #[error(
         "{0:?} can't be the name of a new shard; use 1 to {NAME_BYTES_MAX} of a-z, 0-9, _ and -"
     )]
     Name(String),
@@ -203,6 +208,9 @@ impl Cluster {
         let peers = self.peers_in(&before).await;
         if let Some(peer) = peers.iter().find(|peer| !peer.can_move) {
             return Err(ChangeError::CannotMove(peer.name.clone()));
+        }
+        if let Some(name) = self.member_with_own_backup() {
+            return Err(ChangeError::OwnBackup(name));
         }
         for node in &mut before.nodes {
             let peer = peers.iter().chain([&self.0.me]).find(|peer| peer.node == node.id);

@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 
 use super::verdict::{self, SyncState};
 use super::{Cluster, MemberView};
+use crate::node::clock::since_1970;
 
 /// For this long, a failed contact may explain why a node is missing. A node that is alone tries again sooner.
 const FAILURE_AGE_MAX: Duration = Duration::from_secs(60);
@@ -53,6 +54,7 @@ impl Cluster {
             open_shards: open_shards.map(|shard| shard.name).collect(),
             silent_seeds,
             failed_contact: contacts.recent_failure(),
+            now: since_1970().as_secs().cast_signed(),
             voters: voters.map(|(name, _)| name).collect(),
         })
     }

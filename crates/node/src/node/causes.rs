@@ -24,12 +24,14 @@ impl Node {
             let cause = stall.as_deref().unwrap_or(general_cause);
             return Some(format!("{} is {}: {cause}", self.name(), report.health.name()));
         };
-        let image = self.0.readiness.copying.lock().as_ref().map(|(doing, _)| doing.clone());
+        if let Some((doing, _)) = &*self.0.readiness.copying.lock() {
+            return Some(doing.clone());
+        }
         // A node without a link has nothing to store yet.
         let stall = stall.filter(|_| !self.0.cluster.lock().peers.is_empty());
         // Beside a cause that needs the operator, a percentage would suggest that waiting helps.
         let progress = report.catch_up.filter(|_| matches!(wait, Wait::AnyPeer | Wait::Likes(_)));
-        let cause = stall.or(image).unwrap_or_else(|| match progress {
+        let cause = stall.unwrap_or_else(|| match progress {
             Some(progress) => format!("{} ({progress})", self.describe_wait(wait)),
             None => self.describe_wait(wait),
         });

@@ -307,8 +307,8 @@ impl Node {
         Some((*self.0.memory.lock(), usage))
     }
 
-    /// Makes this the stand-in of a node that is copying an [image](crate::cluster::image), and can't start before that
-    /// is over. A stand-in is joining, has no links, and shows operators what its process is `doing`.
+    /// Makes this the stand-in of a node that is copying an [image](crate::cluster::image) or its backup, and can't start
+    /// before that is over. A stand-in is joining, has no links, and shows operators what its process is `doing`.
     pub fn stand_in(&self, doing: String, percent: u8) {
         let progress = CatchUp { is_copying: true, percent: percent.min(99) };
         *self.0.readiness.copying.lock() = Some((doing, progress));

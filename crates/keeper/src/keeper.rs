@@ -1,0 +1,269 @@
+//! The node's side of its backup: it waits at the start, reports, and waits at the stop.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc;
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+
+use likewise_archive::error::ArchiveError;
+use likewise_archive::follow::follower::{self, Follower};
+use likewise_archive::target::Target;
+use likewise_changes::log::Log;
+use likewise_check::facts::{BackupTrouble, OwnBackup};
+use likewise_node::cluster::Cluster;
+use likewise_node::node::Node;
+use parking_lot::{Mutex, RwLock};
+use tokio::runtime::Handle;
+use tokio::time::timeout_at;
+
+use crate::note::Note;
+use crate::owner::{Owner, Shared, TASK};
+use crate::settings::{Settings, random_id};
+use crate::start::{Progress, Running, Start};
+use crate::store::Store;
+use crate::trouble::{MEND_OR_REPLACE, Trouble};
+
+/// The time between two lines of the log about a start that waits, and about one that gets on.
+const TROUBLE_LOG_INTERVAL: Duration = Duration::from_secs(60);
+const PROGRESS_LOG_INTERVAL: Duration = Duration::from_secs(5);
+
+/// How often a node that stops looks whether the thread has ended.
+const STOP_POLL_INTERVAL: Duration = Duration::from_millis(2);
+
+/// How long a node that does not start lets the thread release its lock, or end a read of the node.
+const ABANDON_TIME: Duration = Duration::from_secs(1);
+
+/// The backup of one node. Dropping it ends the backup without waiting for the last changes.
+pub struct Keeper {
+    report: Report,
+    thread: JoinHandle<()>,
+    first_cursor: Option<String>,
+}
+
+/// Tells how the backup is doing. Cheap to clone.
+#[derive(Clone)]
+pub struct Report(Arc<Shared>);
+
+/// A target whose address is valid.
+pub struct Opened {
+    settings: Settings,
+    follower: Arc<Follower>,
+}
+
+impl Opened {
+    /// Checks the address and the variables for S3. This sends no request.
+    ///
+    /// # Errors
+    /// If one of them is invalid.
+    pub fn new(settings: &Settings) -> Result<Self, ArchiveError> {
+        // The keeper repeats a failed step by itself, and must be able to say why it does so.
+        let target = Target::at(&settings.target, settings.poll(), log)?;
+        let of_follower = follower::Settings {
+            interval: settings.tick,
+            full_every: settings.full_every(),
+            keep: settings.keep,
+            finishes: true,
+        };
+        Ok(Self {
+            settings: settings.clone(),
+            follower: Arc::new(Follower::new(target, of_follower)),
+        })
+    }
+
+    /// The writer of the target, for its metrics.
+    #[must_use]
+    pub fn follower(&self) -> Arc<Follower> {
+        Arc::clone(&self.follower)
+    }
+}
+
+impl Keeper {
+    /// Begins to look at the target, for the node with this id and name. [`Self::store`] gives the store back.
+    ///
+    /// # Panics
+    /// Outside of a runtime, or if the system can't start a thread.
+    #[must_use]
+    pub fn start(Opened { settings, follower }: Opened, id: u64, name: &str, store: Store) -> Self {
+        let note = Note::read(store.folder.as_deref());
+        let journal =
+            store.journal.as_ref().map(|journal| Box::new(journal.tail()) as Box<dyn Log>);
+        let has_likes = store.has_likes();
+        let doing = format!("waiting for the backup: {} has not answered yet", follower.target);
+        let (start, runs) = Start::new(store, doing, settings.patience());
+        let (end, ended) = mpsc::channel();
+        let shared = Arc::new(Shared {
+            settings,
+            follower,
+            start,
+            runtime: Arc::new(RwLock::new(Some(Handle::current()))),
+            has_likes,
+            trouble: Mutex::new(None),
+            lock_due: Mutex::new(None),
+            is_stopping: AtomicBool::new(false),
+            end,
+        });
+        let owner = Owner {
+            shared: Arc::clone(&shared),
+            ended,
+            runs,
+            running: None,
+            note,
+            id,
+            name: name.to_owned(),
+            process: random_id(),
+            journal,
+            owned: None,
+        };
+        let thread =
+            std::thread::Builder::new().name("backup".to_owned()).spawn(move || owner.run());
+        Self {
+            report: Report(shared),
+            thread: thread.expect("the system starts a thread"),
+            first_cursor: None,
+        }
+    }
+
+    /// Returns when the node may serve. Meanwhile `tell` gets what the node does, and a percentage. The call can be
+    /// cancelled and repeated.
+    pub async fn wait(&self, mut tell: impl FnMut(String, u8)) {
+        let Shared { start, follower, has_likes, .. } = &*self.report.0;
+        let mut receiver = start.progress.subscribe();
+        let mut logged = (false, Instant::now());
+        loop {
+            let Progress { doing, percent, is_trouble, deadline, may_serve, .. } =
+                receiver.borrow_and_update().clone();
+            if may_serve {
+                return;
+            }
+            if *has_likes && Instant::now() >= deadline {
+                tracing::warn!(
+                    "serving the likes of the data folder without the backup, after {doing}"
+                );
+                if !is_trouble {
+                    follower.metrics.fail(TASK, Trouble::Late.to_string());
+                }
+                return;
+            }
+            let (was_trouble, logged_at) = logged;
+            if is_trouble && (!was_trouble || logged_at.elapsed() >= TROUBLE_LOG_INTERVAL) {
+                tracing::warn!("{doing}");
+                logged = (true, Instant::now());
+            } else if !is_trouble && logged_at.elapsed() >= PROGRESS_LOG_INTERVAL {
+                tracing::info!("{doing}");
+                logged = (false, Instant::now());
+            }
+            tell(doing, percent);
+            let next_line = Instant::now() + PROGRESS_LOG_INTERVAL;
+            let wake = if *has_likes { deadline.min(next_line) } else { next_line };
+            let _ = timeout_at(wake.into(), receiver.changed()).await;
+        }
+    }
+
+    /// The store, with the likes of the backup. Call this after [`Self::wait`].
+    #[must_use]
+    pub fn store(&self) -> Store {
+        self.report.0.start.take_store()
+    }
+
+    /// Notes where the changes of the node begin. Call this before the node has a link or a client.
+    pub async fn mark_beginning(&mut self, node: &Node) {
+        if self.report.0.start.progress.borrow().equals_backup {
+            // Without this cursor, the node replays its likes.
+            let page = node.read_own_page("now").await.ok();
+            self.first_cursor = page.map(|page| page.cursor.seal(node.state()));
+        }
+    }
+
+    /// Lets the backup follow the node.
+    pub fn follow(&mut self, cluster: Cluster) {
+        self.report.0.start.end(Some(Running { cluster, first_cursor: self.first_cursor.take() }));
+    }
+
+    /// A handle for the check.
+    #[must_use]
+    pub fn report(&self) -> Report {
+        self.report.clone()
+    }
+
+    /// Stores the last changes and releases the lock, within a time limit. The node must still run, and have no clients.
+    pub async fn stop(self) {
+        let Shared { settings, lock_due, .. } = &*self.report.0;
+        let began = Instant::now();
+        self.signal_stop();
+        while !self.thread.is_finished() {
+            // Right after a crash, the node must first see that the lock stays unchanged.
+            let lock_due =
+                lock_due.lock().map_or(began, |due| due.clamp(began, began + settings.tick * 4));
+            if Instant::now() >= lock_due + settings.patience() {
+                break;
+            }
+            tokio::time::sleep(STOP_POLL_INTERVAL).await;
+        }
+        let is_failing = self
+            .report
+            .0
+            .follower
+            .metrics
+            .failing_for(Duration::ZERO)
+            .is_some_and(|(task, _)| task == TASK);
+        if is_failing || !self.thread.is_finished() {
+            tracing::warn!(
+                "the backup may lack the last changes; keep the data folder of this node"
+            );
+        }
+    }
+
+    fn signal_stop(&self) {
+        let shared = &self.report.0;
+        shared.is_stopping.store(true, Ordering::Relaxed);
+        shared.start.end(None);
+        // The thread of an outsider has ended already.
+        let _ = shared.end.send(Ok(()));
+    }
+}
+
+impl Drop for Keeper {
+    fn drop(&mut self) {
+        let shared = &self.report.0;
+        if !shared.is_stopping.load(Ordering::Relaxed) {
+            self.signal_stop();
+            let began = Instant::now();
+            while !self.thread.is_finished() && began.elapsed() < ABANDON_TIME {
+                std::thread::sleep(STOP_POLL_INTERVAL);
+            }
+        }
+        if let Some(mut runtime) = shared.runtime.try_write_for(ABANDON_TIME) {
+            *runtime = None;
+        }
+    }
+}
+
+impl Report {
+    /// What the check knows about the backup.
+    #[must_use]
+    pub fn facts(&self) -> OwnBackup {
+        let Shared { settings, follower, trouble, .. } = &*self.0;
+        let failure = || {
+            // A single failure is no finding.
+            let (task, error) = follower.metrics.failing_for(settings.patience())?;
+            Some(BackupTrouble {
+                problem: format!("{task} fails: {error}"),
+                remedy: MEND_OR_REPLACE.to_owned(),
+            })
+        };
+        OwnBackup {
+            target: follower.target.to_string(),
+            stored: follower.metrics.stored().map(|time| time.as_second()),
+            trouble: trouble.lock().clone().or_else(failure),
+        }
+    }
+}
+
+/// Passes a line of the follower to the log of the node.
+fn log(line: &str) {
+    match line.strip_prefix("warning: ") {
+        Some(warning) => tracing::warn!("backup: {warning}"),
+        None => tracing::info!("backup: {line}"),
+    }
+}

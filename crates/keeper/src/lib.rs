@@ -1,0 +1,30 @@
+//! The backup that a node keeps of itself, with `likewise serve --backup`.
+//!
+//! A node can't know that it has lost data. It would serve, and count versions from too low a number, and no later restore
+//! could order those clicks. So the node asks its target before it serves. One thread does all that touches the target,
+//! because a target can hang:
+//!
+//! ```text
+//! read `writer` ──> wait until no other node writes ──> whose history? ──> merge ──> take the lock ──> follow
+//!      │                         │                            │                           │
+//!      │ the proof passes        │ another node runs          │ that of another site      │
+//!      v                         v                            v                           v
+//!    serve           wait if empty, else outsider          outsider                     serve
+//! ```
+//!
+//! A *history* is the series of one cluster in a target. A replacement continues the history of the node that it replaces.
+//! An *outsider* serves, but neither merges nor writes that history. Each refusal ends with a new target.
+//!
+//! A module imports only from the modules above it in this list. The crate is a part of the `likewise` binary, and its
+//! Rust names can change with every release.
+
+pub mod settings;
+mod trouble;
+mod note;
+mod lock;
+mod reading;
+pub mod store;
+mod start;
+mod source;
+mod owner;
+pub mod keeper;

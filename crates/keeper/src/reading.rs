@@ -1,0 +1,142 @@
+//! Finds the history in a target, and reads its entries.
+
+use std::sync::mpsc;
+use std::thread;
+
+use jiff::Timestamp;
+use likewise_archive::catalog::{Catalog, Cluster};
+use likewise_archive::error::ArchiveError;
+use likewise_archive::parallel;
+use likewise_archive::piece::Piece;
+use likewise_archive::reading::for_each_part;
+use likewise_archive::series::Series;
+use likewise_backup::reader::{Content, Reader};
+use likewise_state::delta::Delta;
+
+use crate::trouble::Trouble;
+
+/// Pieces are fetched together until they have this many entries. So the fetched pieces take a few megabytes.
+const FETCHED_ENTRIES_MAX: u64 = 50_000;
+
+/// The decoded blocks that wait for the merge, each of at most 256 KiB.
+const WAITING_BLOCKS_MAX: usize = 8;
+
+/// The latest history of a target.
+pub(crate) struct History<'a> {
+    pub(crate) cluster: &'a Cluster<'a>,
+    /// The latest complete series, if there is one, and then those whose full backup has begun later and has not ended.
+    series: Vec<&'a Series<'a>>,
+}
+
+impl<'a> History<'a> {
+    /// `None` if the target has no piece. Of histories that were written at the same time, the `locked` one is taken.
+    pub(crate) fn latest(
+        catalog: &'a Catalog<'a>,
+        locked: Option<u64>,
+    ) -> Result<Option<Self>, ArchiveError> {
+        let chosen = match catalog.choose(None, Timestamp::MAX) {
+            Err(ArchiveError::WhichCluster { .. }) if locked.is_some() => {
+                catalog.choose(locked, Timestamp::MAX)
+            }
+            chosen => chosen,
+        };
+        let (cluster, complete) = match chosen {
+            Ok((cluster, series)) => (cluster, Some(series)),
+            Err(ArchiveError::Empty { .. }) => {
+                let has_pieces = |cluster: &&Cluster<'_>| {
+                    cluster.series.iter().any(|(_, series)| !series.pieces.is_empty())
+                };
+                let Some(cluster) = catalog.clusters.iter().rfind(has_pieces) else {
+                    return Ok(None);
+                };
+                (cluster, None)
+            }
+            Err(error) => return Err(error),
+        };
+        let mut series = Vec::from_iter(complete);
+        for (_, other) in &cluster.series {
+            let is_later = complete.is_none_or(|complete| other.name > complete.name);
+            if is_later && !other.pieces.is_empty() && other.points().next().is_none() {
+                series.push(other);
+            }
+        }
+        Ok(Some(Self { cluster, series }))
+    }
+
+    /// The complete series, if there is one.
+    pub(crate) fn complete(&self) -> Option<&Series<'a>> {
+        self.series.first().copied().filter(|series| series.points().next().is_some())
+    }
+
+    /// Whether the complete series alone has all entries.
+    pub(crate) fn is_one_series(&self) -> bool {
+        self.series.len() == 1 && self.complete().is_some()
+    }
+
+    /// The time of the last piece.
+    pub(crate) fn end(&self) -> Timestamp {
+        self.series.iter().map(|series| series.end()).max().unwrap_or_default()
+    }
+
+    /// Passes each block to `visit`, with the percentage of the entries that are done. Another thread fetches and decodes.
+    pub(crate) fn for_each_block(
+        &self,
+        order: Order,
+        mut visit: impl FnMut(&Delta, u8) -> Result<(), Trouble>,
+    ) -> Result<(), Trouble> {
+        self.series.iter().try_for_each(|series| series.check(Timestamp::MAX))?;
+        let pieces = self.series.iter().flat_map(|series| &series.pieces);
+        let entries = pieces.fold(1_u64, |sum, piece| sum.saturating_add(piece.entries));
+        let (sender, blocks) = mpsc::sync_channel(WAITING_BLOCKS_MAX);
+        thread::scope(|scope| {
+            let fetching = scope.spawn(move || {
+                // Sending fails once `visit` has failed, and that error is the one to report.
+                let send = |block| sender.send(block).map_err(|_| Trouble::Late);
+                self.series.iter().try_for_each(|series| fetch(series, order, &send))
+            });
+            let mut done = 0;
+            for block in blocks {
+                done += block.len() as u64;
+                visit(&block, (done * 100 / entries).min(99) as u8)?;
+            }
+            fetching.join().expect("a panic aborts the process")
+        })
+    }
+}
+
+/// The order in which the pieces of a series are read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Order {
+    OldestFirst,
+    /// This finds a loss soonest.
+    NewestFirst,
+}
+
+fn fetch(
+    series: &Series<'_>,
+    order: Order,
+    send: &impl Fn(Delta) -> Result<(), Trouble>,
+) -> Result<(), Trouble> {
+    // The name of an empty piece says all that a restore needs.
+    let mut pieces = Vec::from_iter(series.pieces.iter().filter(|piece| piece.entries > 0));
+    if order == Order::NewestFirst {
+        pieces.reverse();
+    }
+    let mut entries = 0_u64;
+    let is_same_group = |piece: &&Piece, next: &&Piece| {
+        entries = entries.saturating_add(piece.entries);
+        let has_room = entries.saturating_add(next.entries) <= FETCHED_ENTRIES_MAX;
+        entries = if has_room { entries } else { 0 };
+        has_room
+    };
+    for group in pieces.chunk_by(is_same_group) {
+        for (piece, bytes) in group.iter().zip(parallel::map(group, &|piece| series.read(piece))) {
+            let name = format!("{series}/{piece}");
+            for_each_part(Reader::default(), &name, &bytes?[..], |part| match part.content {
+                Content::Block(block) => send(block),
+                Content::Header(_) | Content::Footer(_) => Ok(()),
+            })?;
+        }
+    }
+    Ok(())
+}

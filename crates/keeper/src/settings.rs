@@ -1,0 +1,60 @@
+//! The settings of a node's own backup, and all its times.
+
+use std::hash::{BuildHasher, RandomState};
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// The time between two pieces, and between two signs of life in the target.
+pub const TICK: Duration = Duration::from_secs(5);
+
+/// Where a node keeps its backup, and for how long.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Settings {
+    /// A folder, or an address in S3.
+    pub target: PathBuf,
+    /// How far back a restore can go.
+    pub keep: Duration,
+    /// This is [`TICK`]. There is no setting for it: only tests shorten it.
+    pub tick: Duration,
+}
+
+/// How often a lock must be found unchanged before its owner counts as dead. That takes four ticks. The reads are counted,
+/// and not the time, so that neither an outage nor a pause of the reader passes for silence.
+pub(crate) const SILENT_POLLS: u32 = 20;
+
+impl Settings {
+    /// The time between two full backups. Erased ids leave the target with their series, so a short `keep` shortens it.
+    pub(crate) fn full_every(&self) -> Duration {
+        self.keep.min(Duration::from_hours(24))
+    }
+
+    /// The time between two reads of the lock of another process.
+    pub(crate) fn poll(&self) -> Duration {
+        self.tick / 5
+    }
+
+    /// The time between writing a new lock and reading it back. Of two nodes that write at once, one then finds the other.
+    pub(crate) fn settling(&self) -> Duration {
+        self.tick / 10
+    }
+
+    /// How long a node with likes waits for a target that fails or does not answer, at its start and at its stop.
+    pub(crate) fn patience(&self) -> Duration {
+        self.tick * 2
+    }
+
+    /// How long such a node waits for the list of all pieces, or for one large piece, once the target has answered.
+    pub(crate) fn step_time_max(&self) -> Duration {
+        (self.tick * 24).max(Duration::from_secs(60))
+    }
+
+    /// The pause after a failed attempt that has read the whole backup, or may have.
+    pub(crate) fn long_pause(&self) -> Duration {
+        self.tick * 12
+    }
+}
+
+/// A number that no other process or history has.
+pub(crate) fn random_id() -> u64 {
+    RandomState::new().hash_one(()).max(1)
+}

@@ -1,0 +1,108 @@
+//! The node itself as the source of a follower.
+//!
+//! The change feed of the API would not do. That feed refuses while the node is not ready or its disk is full, and may
+//! follow a peer.
+
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use likewise_archive::error::{ArchiveError, SourceFailure};
+use likewise_archive::piece::Piece;
+use likewise_archive::series::Series;
+use likewise_archive::source::{Members, Page, PageEnd, Source};
+use likewise_backup::format::Header;
+use likewise_node::cluster::Cluster;
+use likewise_node::node::OwnFeedError;
+use parking_lot::RwLock;
+use tokio::runtime::Handle;
+
+use crate::lock::{Lock, Proof};
+use crate::trouble::Trouble;
+
+/// What messages call the node.
+const URL: &str = "this node";
+
+/// The runtime of the node. It is taken away before it ends, because its timers and threads must not be used afterwards.
+pub(crate) type Runtime = Arc<RwLock<Option<Handle>>>;
+
+#[derive(Clone)]
+pub(crate) struct OwnNode {
+    pub(crate) cluster: Cluster,
+    pub(crate) id: u64,
+    pub(crate) history: u64,
+    pub(crate) lock: Arc<Lock>,
+    pub(crate) runtime: Runtime,
+}
+
+impl OwnNode {
+    /// `None` once the node has stopped.
+    fn wait_for<T>(&self, future: impl Future<Output = T>) -> Option<T> {
+        Some(self.runtime.read().as_ref()?.block_on(future))
+    }
+
+    /// `None` if the memory may be ahead of the journal, as it is while the disk is full.
+    fn prove(&self) -> Option<Proof> {
+        let end = self.wait_for(self.cluster.node().journal_end())??;
+        Some(Proof { node: self.id, run: end.run, seen: end.seen })
+    }
+}
+
+impl Source for OwnNode {
+    fn members(&self) -> Result<Members, ArchiveError> {
+        Ok(Members {
+            url: URL.to_owned(),
+            clock: None,
+            ids: vec![self.id],
+            names: Vec::new(),
+            cluster: Some(self.history),
+        })
+    }
+
+    fn page(&self, cursor: &str, _: bool) -> Result<Page, ArchiveError> {
+        // An idle node writes a piece only once a minute, and must not wait that long to look at the target anew.
+        if self.lock.is_lost() {
+            return Err(Trouble::Contested.ending_follower());
+        }
+        let node = self.cluster.node();
+        let begun = Timestamp::now().as_millisecond().cast_unsigned();
+        let was_current = node.health().is_readable() && !node.is_stale();
+        let page = self.wait_for(node.read_own_page(cursor));
+        let page = page.ok_or_else(|| Trouble::Late.ending_follower())?.map_err(|error| {
+            let is_invalid = matches!(error, OwnFeedError::Interrupted(_));
+            let failure = if is_invalid { SourceFailure::Invalid } else { SourceFailure::Passing };
+            ArchiveError::Source(error.to_string(), failure)
+        })?;
+        let end = PageEnd {
+            cursor: page.cursor.seal(node.state()),
+            has_more: page.more,
+            is_replaying: page.is_replaying(),
+            unavailable: String::new(),
+            stale: (!was_current).then(|| {
+                "the backup may lack recent likes of peers, because this node is not current"
+                    .to_owned()
+            }),
+        };
+        let cluster = self.cluster.name().to_owned();
+        let header = Header { cluster, node: node.name().to_owned(), begun, ..Header::default() };
+        Ok(Page { url: URL.to_owned(), header, blocks: page.into_entries(), end })
+    }
+
+    fn confirm(&self) {
+        self.lock.note_restore_point();
+    }
+
+    /// A node follows only once it has all that the target has, and a running node loses nothing.
+    fn compare(&self, _: &Series<'_>, _: bool) -> Result<(), ArchiveError> {
+        Ok(())
+    }
+
+    fn permit(&self, piece: Option<&Piece>) -> Result<(), ArchiveError> {
+        let permitted = match piece {
+            Some(piece) => self.lock.announce(piece.time, || self.prove()),
+            None => self.lock.renew(),
+        };
+        // If the lock is lost, the next page ends the follower.
+        permitted
+            .map_err(|trouble| ArchiveError::Source(trouble.to_string(), SourceFailure::Passing))
+    }
+}

@@ -1,0 +1,69 @@
+//! Why a node can't restore or write its backup, and what the operator can do.
+
+use likewise_archive::error::{ArchiveError, SourceFailure};
+use likewise_journal::error::JournalError;
+use likewise_node::memory::MemoryUsage;
+
+/// The way out of a failure of the target.
+pub(crate) const MEND_OR_REPLACE: &str = "mend the cause, or set --backup to a new target";
+
+/// The text names the cause, and [`Self::remedy`] what to do.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Trouble {
+    #[error(transparent)]
+    Target(#[from] ArchiveError),
+    #[error("the lock in the target has changed, or its server is too slow")]
+    Contested,
+    #[error("another node has written to the target while this node was running")]
+    Rival,
+    #[error("the target has the backups of another site, or of another node")]
+    Foreign,
+    #[error("the target has had a backup, but its series are gone")]
+    Emptied,
+    #[error("the target has likes or deletions that this node lacks")]
+    Lacking,
+    #[error("the backup does not fit into the memory ({0})")]
+    NoRoom(MemoryUsage),
+    #[error("the likes of the backup can't be saved: {0}")]
+    Disk(JournalError),
+    /// The node has started without the merge, or has given up its start.
+    #[error("the target has not answered in time")]
+    Late,
+}
+
+impl Trouble {
+    pub(crate) const fn remedy(&self) -> &'static str {
+        match self {
+            Self::Target(_) | Self::Contested | Self::Emptied | Self::Late => MEND_OR_REPLACE,
+            Self::Rival | Self::Foreign => {
+                "restart this node with --backup set to a new, empty target; each node needs a target of its own"
+            }
+            Self::Lacking => "restart this node, which then merges the backup",
+            Self::NoRoom(_) => "restart this node with more memory, or with a higher --memory-max",
+            Self::Disk(_) => {
+                "make room on the disk of the data folder, or mend that disk; then restart this node"
+            }
+        }
+    }
+
+    /// Whether only a restart can help.
+    pub(crate) const fn is_final(&self) -> bool {
+        matches!(self, Self::Rival | Self::Foreign | Self::NoRoom(_) | Self::Disk(_))
+    }
+
+    /// Whether the cause is in the content of the target, so that another attempt is costly and will probably fail too.
+    pub(crate) const fn is_lasting(&self) -> bool {
+        use ArchiveError::{Broken, Damaged, WhichCluster};
+        matches!(
+            self,
+            Self::Emptied
+                | Self::Lacking
+                | Self::Target(Broken { .. } | Damaged { .. } | WhichCluster { .. })
+        )
+    }
+
+    /// The error that ends a follower. The keeper then looks at the target anew.
+    pub(crate) fn ending_follower(&self) -> ArchiveError {
+        ArchiveError::Source(self.to_string(), SourceFailure::Lasting)
+    }
+}
