@@ -15,8 +15,8 @@ import { eventually } from "./nodes.js";
 const PROXY = process.argv[2];
 const blocksOf = codeOf("building/blog.md");
 const POST = "https://blog.example/posts/hello/";
-/** The server has made only one. */
-const NEWEST_BACKUP = "*.backup";
+/** The server has no S3, so it uses the other place that the recipe offers. */
+const TARGET = "/var/lib/likewise-backups/likes";
 const SETTINGS_FILE = "/etc/likewise/likewise.toml";
 const NGINX_FILE = "/etc/nginx/conf.d/likewise.conf";
 
@@ -29,10 +29,16 @@ function shell(commands: string): string {
 /** Does what the sections say. A block with a path in its first comment is a file, and any other block has commands. */
 function follow(...headings: string[]) {
   for (const block of headings.flatMap(blocksOf)) {
-    const file = /^(?:#!.*\n)?# (\/\S+)\n/.exec(block)?.[1];
-    if (file) writeFileSync(file, block);
-    else shell(block.replace("Mon.backup", NEWEST_BACKUP));
+    const file = /^# (\/\S+)\n/.exec(block)?.[1];
+    if (file) writeFileSync(file, block.replace("s3://backups/likes", TARGET));
+    // The home folder of root is that of the real machine.
+    else shell(block.replaceAll("~/", "/run/"));
   }
+}
+
+function createTarget() {
+  const [command] = codeOf("operating/single-node.md")("On a second disk");
+  shell(command.replace("sudo ", ""));
 }
 
 /** Lets the same proxy serve a blog with the tags of the recipe. */
@@ -79,11 +85,12 @@ async function openDashboard(t: TestContext) {
 async function moveToNewServer(reader: Page) {
   await reader.goto("about:blank");
   shell("systemctl stop likewise; rm -r /var/lib/likewise /etc/likewise/*");
-  follow("2.", "3.", "Restoring");
+  follow("Restoring");
   await reader.goto(POST);
 }
 
 test(`the recipe for a blog works behind ${PROXY}`, async (t) => {
+  createTarget();
   follow("1.", "2.", "3.", `With ${PROXY}`);
   await publishBlog();
   await useUpIdsOfAnotherAddress();

@@ -1,6 +1,7 @@
 """Runs the blocks of the guide to a cluster, each on the machines that the page names. `run` starts this file.
 
 The only block that is left out is the one for Let's Encrypt, which is an alternative that needs the internet.
+For the same reason, the nodes back up to the folder that the page offers in place of S3.
 """
 
 import json
@@ -16,6 +17,7 @@ GATEWAY = 10
 # The last number of each machine's address, by the words of the pages.
 MACHINES = {"the gateway": [GATEWAY], "each node": [1, 2, 3], "likes-1": [1], "the other two nodes": [2, 3]}
 SETTINGS_FILE = "/etc/likewise/likewise.toml"
+TARGET = "/var/lib/likewise-backups/likes"
 CURL = "curl --silent --show-error --max-time 60 --cacert /etc/likewise/tls.crt"
 TIMEOUT = 180
 
@@ -38,6 +40,8 @@ def wait_until(what: str, condition: Callable[[], bool]) -> None:
 def settings_of(node: int, block: str) -> str:
     """Adapts the first paragraph of the settings, which the page says differs between the nodes."""
     own, shared = block.split("\n\n", 1)
+    own, replaced = re.subn(r'(?m)^backup = "s3://.*-1"$', f'backup = "{TARGET}"', own)
+    assert replaced == 1, "each node needs a target of its own"
     own = own.replace('-1"', f'-{node}"').replace("10.0.0.1:", f"10.0.0.{node}:")
     return f"{own}\n\n{shared}"
 
@@ -80,8 +84,8 @@ def targets() -> list[str]:
 
 def is_running() -> bool:
     # The nodes need up to 2 s to tell each other of a backup.
-    query = "max(likewise_backup_last_success_timestamp_seconds offset 5s) > max(process_start_time_seconds)"
-    query += " and min(likewise_ready) == 1"
+    fresh = "likewise_backup_last_success_timestamp_seconds offset 5s > on (instance) process_start_time_seconds"
+    query = f"min(likewise_ready) == 1 unless on () (likewise_ready unless on (instance) ({fresh}))"
     return set(targets()) == {"up"} and bool(ask_prometheus(f"query --data-urlencode 'query={query}'")["result"])
 
 
@@ -90,26 +94,46 @@ def call(method: str, path: str, token: str = "") -> Any:
     return json.loads(run(GATEWAY, f"{CURL} --fail-with-body -X {method} {header} https://likes.example{path}"))
 
 
-def entries_in_backup() -> int:
-    return int(json.loads(run(GATEWAY, "likewise restore --check --json /var/lib/likewise-backup"))["entries"])
+def wait_for_backups(nodes: list[int], entries: int) -> None:
+    def entries_of(node: int) -> int:
+        return int(json.loads(run(node, f"likewise restore --check --json {TARGET}"))["entries"])
+
+    wait_until(f"each backup has {entries} entries", lambda: all(entries_of(node) >= entries for node in nodes))
+
+
+def lose_disks(nodes: list[int]) -> None:
+    """Kills the nodes and empties their folders. The only repair is the one of backup.md, to start them again."""
+    for node in nodes:
+        run(node, "start-stop-daemon --stop --retry KILL/10 --pidfile /var/likewise.pid")
+    for node in nodes:
+        run(node, "find /var/lib/likewise -mindepth 1 -delete; systemctl enable --now likewise")
+    for node in nodes:
+        run(GATEWAY, f"{CURL} -f --retry 120 --retry-delay 1 --retry-connrefused 10.0.0.{node}:8081/readyz")
 
 
 def main() -> None:
-    follow((PAGES / "cluster.md").read_text())
-    assert targets() == ["up"] * 4, "Prometheus must scrape three nodes and the backup"
+    guide = (PAGES / "cluster.md").read_text()
+    assert f'`backup = "{TARGET}"`' in guide, "the page no longer offers this folder"
+    follow(guide)
+    assert targets() == ["up"] * 3, "Prometheus must scrape three nodes"
     assert ask_prometheus("rules")["groups"], "Prometheus has no alerts"
-    wait_until("the backup has the first like", lambda: entries_in_backup() > 0)
     visitor = call("POST", "/v1/visitors")
     like = f"/v1/posts/hello/likes/{visitor['user']}"
     assert call("PUT", like, visitor["token"])["likes"] == 2
 
+    wait_for_backups(MACHINES["each node"], entries=2)
+    lose_disks(MACHINES["each node"])
+    assert call("GET", "/v1/posts/hello")["likes"] == 2, "three new disks lack the likes"
+    wait_until("Prometheus sees ready nodes and a fresh backup", is_running)
+
     sections = (PAGES / "nodes.md").read_text().split("\n## ")
     [way_back] = [section for section in sections if section.startswith("From three nodes to one")]
     follow(way_back)
-    assert targets() == ["up"] * 2, "Prometheus must scrape one node and the backup"
+    assert targets() == ["up"], "Prometheus must scrape one node"
+    lose_disks([1])
     unlike = call("DELETE", like, visitor["token"])
     assert unlike["changed"] and unlike["likes"] == 1, f"the visitor can't remove the like: {unlike}"
-    print("three nodes and then one node pass the check, and the visitor's token is still valid")
+    print("three nodes and then one node pass the check, and keep likes and visitors when all disks are lost")
 
 
 if __name__ == "__main__":
