@@ -123,13 +123,6 @@ impl S3 {
         written.map(drop).map_err(self.failed("write", name))
     }
 
-    /// Copies the object within its bucket, to its own name with this ending.
-    pub fn copy_with_ending(&self, ending: &str) -> Result<(), ArchiveError> {
-        let copy =
-            Key::parse(format!("{}{ending}", self.key)).expect("the ending is valid in a key");
-        self.runtime.block_on(self.store.copy(&self.key, &copy)).map_err(self.failed("copy", ""))
-    }
-
     /// Deletes objects in `folder`, a few at a time.
     pub(crate) fn delete(&self, folder: &str, names: &[String]) -> Result<(), ArchiveError> {
         let delete = |name: &String| {

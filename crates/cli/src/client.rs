@@ -124,6 +124,11 @@ impl Client {
         Ok(Self { agent, nodes: Nodes::new(bases), token })
     }
 
+    /// A client with the same settings that asks only the node at `url`, which is one of this client's nodes.
+    pub(crate) fn only(&self, url: String) -> Self {
+        Self { agent: self.agent.clone(), nodes: Nodes::new(vec![url]), token: self.token.clone() }
+    }
+
     /// The URL of the node that gets the next request.
     #[must_use]
     pub fn url(&self) -> &str {

@@ -27,7 +27,10 @@ pub(crate) fn log_request(template: &str, request: &Parts, caller: Option<&Calle
     // new route can't forget it.
     let path = if template.contains("{user}") { template } else { request.uri.path() };
     let token = name(caller);
-    tracing::info!(target: TARGET, method = %request.method, path, token, "administrative request");
+    // A backup compares its predecessor in this way, and a reader of the log must not take that for a restore.
+    let is_dry_run = template == "/v1/restore" && request.uri.query() == Some("dry_run=true");
+    let dry_run = is_dry_run.then_some(true);
+    tracing::info!(target: TARGET, method = %request.method, path, token, dry_run, "administrative request");
 }
 
 /// Whether a request for the change feed continues an earlier request. A consumer sends several requests a second, so

@@ -1,6 +1,7 @@
 //! Finds out whether a cluster has all that an earlier backup has, before a new backup replaces that one.
 //!
-//! A dry run of a restore compares every entry. Nodes before release 0.8.0 have no dry run, and get a sample of the likes.
+//! A dry run of a restore compares every entry. Nodes before release 0.8.0 have no dry run, and a proxy may keep it from
+//! the nodes. Then a sample of the likes is compared.
 
 use std::io::Read;
 use std::time::Duration;
@@ -10,7 +11,6 @@ use likewise_api::query::QueryAnswer;
 use likewise_api::writes::RestoredAnswer;
 use likewise_archive::error::ArchiveError;
 use likewise_archive::reading::for_each_part;
-use likewise_args::NodeArgs;
 use likewise_backup::format::{Header, MEDIA_TYPE};
 use likewise_backup::reader::{Content, Reader};
 use likewise_backup::writer::Writer;
@@ -18,6 +18,7 @@ use likewise_import::batch::REQUEST_BYTES_MAX;
 use likewise_state::delta::Delta;
 use likewise_state::id::Like;
 use serde_json::json;
+use ureq::http::StatusCode;
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -35,7 +36,6 @@ const OLDER_RELEASES: [&str; 7] = ["0.1.", "0.2.", "0.3.", "0.4.", "0.5.", "0.6.
 
 pub(super) struct Comparison<'a> {
     client: &'a Client,
-    node: &'a NodeArgs,
     /// Whether every entry is compared.
     pub(super) is_exact: bool,
     /// The blocks for the next dry run.
@@ -48,22 +48,27 @@ pub(super) struct Comparison<'a> {
 }
 
 impl<'a> Comparison<'a> {
-    /// Begins a comparison, which is exact if the caller `wants_exact` and the cluster can do that.
-    pub(super) fn begin(
+    /// Compares the backups that `fill` [adds](Self::add), exactly if the caller `wants_exact` and the cluster can do that.
+    /// Returns how many entries the cluster lacks, and how many were compared.
+    pub(super) fn run(
         client: &'a Client,
-        node: &'a NodeArgs,
         wants_exact: bool,
-    ) -> Result<Self, ClientError> {
-        let is_exact = wants_exact && has_dry_run(client)?;
-        Ok(Self {
-            client,
-            node,
-            is_exact,
-            waiting: Vec::new(),
-            samples: Vec::new(),
-            lacking: 0,
-            compared: 0,
-        })
+        fill: impl Fn(&mut Self) -> Result<(), ClientError>,
+    ) -> Result<(u64, u64), ClientError> {
+        let compare = |is_exact| {
+            let (waiting, samples) = Default::default();
+            let mut comparison =
+                Self { client, is_exact, waiting, samples, lacking: 0, compared: 0 };
+            fill(&mut comparison)?;
+            comparison.finish()
+        };
+        if !wants_exact {
+            return compare(false);
+        }
+        match has_dry_run(client).and_then(compare) {
+            Err(error) if is_blocked(&error) => compare(false),
+            compared => compared,
+        }
     }
 
     /// Adds a backup. Of a damaged one, the blocks before the damage count.
@@ -87,8 +92,7 @@ impl<'a> Comparison<'a> {
         }
     }
 
-    /// Returns how many entries the cluster lacks, and how many were compared.
-    pub(super) fn finish(mut self) -> Result<(u64, u64), ClientError> {
+    fn finish(mut self) -> Result<(u64, u64), ClientError> {
         if self.is_exact {
             self.send_dry_run()?;
         } else {
@@ -123,7 +127,7 @@ impl<'a> Comparison<'a> {
     fn compare_samples(&mut self) -> Result<(), ClientError> {
         // A node that is not ready would answer without its likes.
         let url = self.client.fetch("/readyz/reads", Duration::ZERO)?.url;
-        let ready = Client::of(&NodeArgs { url, ..self.node.clone() })?;
+        let ready = self.client.only(url);
         let samples = spread(std::mem::take(&mut self.samples), SAMPLED_BLOCKS_MAX);
         for (like, saved) in samples.iter().flat_map(Delta::likes) {
             if let Some(version) = version(&ready, like)? {
@@ -135,24 +139,19 @@ impl<'a> Comparison<'a> {
     }
 }
 
-/// Whether all nodes know the dry run, and no proxy keeps the request from them.
+/// Whether a request was refused for good, as it is by a proxy that passes only some routes, or only small bodies.
+pub(super) fn is_blocked(error: &ClientError) -> bool {
+    let ClientError::Refused { status, .. } = error else { return false };
+    !error.is_transient() || *status == StatusCode::BAD_GATEWAY
+}
+
+/// Whether all nodes know the dry run.
 fn has_dry_run(client: &Client) -> Result<bool, ClientError> {
     let answer = client.get("/v1/cluster")?;
     let ClusterAnswer { members, .. } = answer.read()?;
     let is_older = |release: &String| OLDER_RELEASES.iter().any(|older| release.starts_with(older));
-    if members
-        .iter()
-        .filter(|member| member.linked)
-        .flat_map(|member| &member.version)
-        .any(is_older)
-    {
-        return Ok(false);
-    }
-    // This body has no entries, so a node that ignored the parameter would restore nothing.
-    match client.post(DRY_RUN, MEDIA_TYPE, &Writer::begin(&Header::default()).1) {
-        Err(error @ ClientError::Refused { .. }) if !error.is_transient() => Ok(false),
-        answer => answer.map(|_| true),
-    }
+    let linked = members.iter().filter(|member| member.linked);
+    Ok(!linked.flat_map(|member| &member.version).any(is_older))
 }
 
 /// At most so many of the items, spread evenly over all.

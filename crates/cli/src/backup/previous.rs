@@ -3,17 +3,17 @@
 //! The cluster is asked before the new backup is taken. Otherwise a restore in between could hide the loss.
 
 use std::fs::File;
-use std::io::{self, ErrorKind, Read};
+use std::io::{self, BufRead, ErrorKind, Read};
 use std::path::Path;
 
 use jiff::Timestamp;
 use likewise_archive::error::ArchiveError;
 use likewise_archive::piece::compact;
-use likewise_archive::s3::S3;
-use likewise_archive::s3::transfer::Download;
+use likewise_archive::s3::transfer::{Download, Upload};
+use likewise_archive::s3::{RETRY_TIMEOUT, S3};
 use likewise_args::backup::BackupArgs;
 
-use super::comparison::Comparison;
+use super::comparison::{Comparison, is_blocked};
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::output::note;
@@ -21,6 +21,8 @@ use crate::output::note;
 /// A previous backup that must stay.
 pub(super) struct Precious {
     name: String,
+    /// Whether the cluster is known to lack something of it. Otherwise the comparison has failed this time.
+    is_lacked: bool,
     /// Why it must stay.
     reason: String,
     /// What its name gets appended.
@@ -35,28 +37,29 @@ impl Precious {
             return None;
         }
         let name = args.file.display().to_string();
-        let file = File::open(&args.file).map_err(ClientError::file(format!("open {name}")));
-        let compared = file.and_then(|file| compare(client, args, &name, file));
+        let open = || File::open(&args.file).map_err(ClientError::file(format!("open {name}")));
+        let compared = compare(client, &name, open);
         Self::unless_contained(name, compared)
     }
 
     /// Judges the object that the command would replace, if there is one.
-    pub(super) fn object(client: &Client, args: &BackupArgs, s3: &S3) -> Option<Self> {
+    pub(super) fn object(client: &Client, s3: &S3) -> Option<Self> {
         let name = s3.address.clone();
         let compared = match s3.size() {
             Ok(None) => return None,
-            Ok(Some(size)) => compare(client, args, &name, Download::begin(s3, size)),
+            Ok(Some(size)) => compare(client, &name, || Ok(Download::begin(s3, size))),
             Err(error) => Err(error.into()),
         };
         Self::unless_contained(name, compared)
     }
 
     fn unless_contained(name: String, lacking: Result<u64, ClientError>) -> Option<Self> {
+        let is_lacked = lacking.is_ok();
         let reason = match lacking {
             Ok(0) => return None,
             Ok(_) => "the cluster lacks likes or deletions of the previous backup".to_owned(),
-            // Credentials may allow only writes. Such a backup could not be copied either.
-            Err(ClientError::Archive(error)) => {
+            // Credentials may allow only writes, and a proxy only the download. Each run would then keep another backup.
+            Err(error) if matches!(error, ClientError::Archive(_)) || is_blocked(&error) => {
                 note(&format!("warning: replacing {name} without a comparison: {error}"));
                 return None;
             }
@@ -64,7 +67,8 @@ impl Precious {
                 format!("the previous backup could not be compared with the cluster ({error})")
             }
         };
-        Some(Self { name, reason, ending: format!(".kept-{}", compact(Timestamp::now())) })
+        let ending = format!(".kept-{}", compact(Timestamp::now()));
+        Some(Self { name, is_lacked, reason, ending })
     }
 
     /// Gives the file a second name. Call this just before the new backup gets the first name.
@@ -84,15 +88,25 @@ impl Precious {
         Ok(())
     }
 
-    /// Like [`Self::keep_file`], for an object.
-    pub(super) fn keep_object(self, s3: &S3) -> Result<(), ArchiveError> {
-        s3.copy_with_ending(&self.ending)?;
-        self.warn();
+    /// Like [`Self::keep_file`], for an object. The credentials may allow no other name.
+    pub(super) fn keep_object(self, s3: &S3) -> Result<(), ClientError> {
+        let Self { name, reason, ending, .. } = &self;
+        match copy(s3, &format!("{name}{ending}")) {
+            Ok(()) => self.warn(),
+            Err(error) if self.is_lacked => {
+                note(&format!(
+                    "{name} is not replaced, because {reason}, and that backup can't be kept under another name; restore \
+                     it with `likewise restore {name}`, or delete it if you don't need its likes"
+                ));
+                return Err(error);
+            }
+            Err(error) => note(&format!("warning: replacing {name}, although {reason}: {error}")),
+        }
         Ok(())
     }
 
     fn warn(&self) {
-        let Self { name, reason, ending } = self;
+        let Self { name, reason, ending, .. } = self;
         note(&format!(
             "warning: {reason}, so that backup is kept as {name}{ending}; if the cluster has lost likes, restore them with \
              `likewise restore {name}{ending}`; then delete that backup, because erasures don't reach it"
@@ -101,13 +115,28 @@ impl Precious {
 }
 
 /// How many entries of a backup the cluster is found to lack.
-fn compare(
+fn compare<R: Read>(
     client: &Client,
-    args: &BackupArgs,
     name: &str,
-    backup: impl Read,
+    open: impl Fn() -> Result<R, ClientError>,
 ) -> Result<u64, ClientError> {
-    let mut comparison = Comparison::begin(client, &args.node, true)?;
-    comparison.add(name, backup)?;
-    Ok(comparison.finish()?.0)
+    Ok(Comparison::run(client, true, |comparison| comparison.add(name, open()?))?.0)
+}
+
+/// Downloads and uploads the object, because S3 itself copies at most 5 GB with one request.
+fn copy(object: &S3, address: &str) -> Result<(), ClientError> {
+    let Some(size) = object.size()? else { return Ok(()) };
+    let kept = S3::of(Path::new(address), RETRY_TIMEOUT, note)?.expect("the address is one of S3");
+    let mut download = Download::begin(object, size);
+    let mut upload = Upload::begin(&kept);
+    loop {
+        let read = download.fill_buf();
+        let bytes = read.map_err(ClientError::file(format!("read {}", object.address)))?;
+        if bytes.is_empty() {
+            return Ok(upload.publish()?);
+        }
+        upload.write(bytes)?;
+        let length = bytes.len();
+        download.consume(length);
+    }
 }

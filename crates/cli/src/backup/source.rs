@@ -6,7 +6,6 @@ use likewise_archive::error::{ArchiveError, SourceFailure};
 use likewise_archive::parallel;
 use likewise_archive::series::Series;
 use likewise_archive::source::{Members, Page, Source};
-use likewise_args::NodeArgs;
 use likewise_args::backup::BackupArgs;
 use ureq::http::StatusCode;
 
@@ -20,14 +19,13 @@ const PAGE_ENTRIES: usize = 10_000;
 
 pub(super) struct HttpSource {
     client: Client,
-    node: NodeArgs,
     patience: Duration,
 }
 
 impl HttpSource {
     pub(super) fn boxed(args: &BackupArgs) -> Result<Box<dyn Source>, ClientError> {
         let client = Client::of(&args.node)?;
-        Ok(Box::new(Self { client, node: args.node.clone(), patience: args.settings.patience }))
+        Ok(Box::new(Self { client, patience: args.settings.patience }))
     }
 }
 
@@ -53,25 +51,26 @@ impl Source for HttpSource {
     }
 
     fn compare(&self, series: &Series<'_>, is_thorough: bool) -> Result<(), ArchiveError> {
-        let mut comparison =
-            Comparison::begin(&self.client, &self.node, is_thorough).map_err(failed)?;
-        // The latest changes are the likeliest to be lost.
-        let mut pieces =
-            Vec::from_iter(series.pieces.iter().rev().filter(|piece| piece.entries > 0));
-        if !comparison.is_exact {
-            pieces = spread(pieces, SAMPLED_BLOCKS_MAX);
-        }
-        for bytes in parallel::map(&pieces, &|piece| series.read(piece)) {
-            match bytes {
-                // A damaged series needs its successor all the more.
-                Err(ArchiveError::Broken { .. }) => {}
-                bytes => comparison.add(&series.to_string(), &bytes?[..]).map_err(failed)?,
+        let compared = Comparison::run(&self.client, is_thorough, |comparison| {
+            // The latest changes are the likeliest to be lost.
+            let mut pieces =
+                Vec::from_iter(series.pieces.iter().rev().filter(|piece| piece.entries > 0));
+            if !comparison.is_exact {
+                pieces = spread(pieces, SAMPLED_BLOCKS_MAX);
             }
-            if comparison.lacking > 0 {
-                break;
+            for bytes in parallel::map(&pieces, &|piece| series.read(piece)) {
+                match bytes {
+                    // A damaged series needs its successor all the more.
+                    Err(ArchiveError::Broken { .. }) => {}
+                    bytes => comparison.add(&series.to_string(), &bytes?[..])?,
+                }
+                if comparison.lacking > 0 {
+                    break;
+                }
             }
-        }
-        match comparison.finish().map_err(failed)? {
+            Ok(())
+        });
+        match compared.map_err(failed)? {
             (0, _) => Ok(()),
             (lacking, compared) => {
                 Err(ArchiveError::Lacking { series: series.to_string(), lacking, compared })
