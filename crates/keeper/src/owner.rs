@@ -82,7 +82,7 @@ impl Owner {
             let was_stopping = shared.is_stopping.load(Ordering::Relaxed);
             let Err(trouble) = self.attempt() else { return };
             let problem = trouble.to_string();
-            let remedy = trouble.remedy();
+            let remedy = trouble.remedy(self.serves_own_likes());
             let is_settled = trouble.is_final() || trouble.is_lasting();
             follower.metrics.fail(TASK, problem.clone());
             follower.metrics.set_lacking(matches!(trouble, Trouble::Lacking));
@@ -291,7 +291,8 @@ impl Owner {
             match Lock::take(follower, settings, seen, (&self.name, self.process, history)) {
                 Err(trouble @ Trouble::Target(_)) if !is_stopping.load(Ordering::Relaxed) => {
                     follower.metrics.fail(TASK, trouble.to_string());
-                    start.complain(&format!("{trouble}; {}", trouble.remedy()), deadline);
+                    let remedy = trouble.remedy(self.serves_own_likes());
+                    start.complain(&format!("{trouble}; {remedy}"), deadline);
                     std::thread::sleep(settings.poll());
                 }
                 taken => return taken,

@@ -7,6 +7,10 @@ use likewise_node::memory::MemoryUsage;
 /// The way out of a failure of the target.
 pub(crate) const MEND_OR_REPLACE: &str = "mend the cause, or set --backup to a new target";
 
+/// The same for an empty node, which must not be told that a new target has no cost.
+const MEND_OR_START_OVER: &str = "mend the cause; if you can't, set --backup to a new target, so that this node starts \
+     without likes, and run `likewise restore` with the old target before you let clients in";
+
 /// The text names the cause, and [`Self::remedy`] what to do.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Trouble {
@@ -14,7 +18,7 @@ pub(crate) enum Trouble {
     Target(#[from] ArchiveError),
     #[error("the lock in the target has changed, or its server is too slow")]
     Contested,
-    #[error("another node has written to the target while this node was running")]
+    #[error("another node writes to the target, or has taken the target over from this node")]
     Rival,
     #[error("the target has the backups of another site, or of another node")]
     Foreign,
@@ -32,8 +36,13 @@ pub(crate) enum Trouble {
 }
 
 impl Trouble {
-    pub(crate) const fn remedy(&self) -> &'static str {
+    /// `has_likes` says whether the node serves likes that are not from the target.
+    pub(crate) const fn remedy(&self, has_likes: bool) -> &'static str {
         match self {
+            Self::Target(_) if !has_likes => MEND_OR_START_OVER,
+            Self::Emptied if !has_likes => {
+                "put the series back, or set --backup to a new target, so that this node starts without likes"
+            }
             Self::Target(_) | Self::Contested | Self::Emptied | Self::Late => MEND_OR_REPLACE,
             Self::Rival | Self::Foreign => {
                 "restart this node with --backup set to a new, empty target; each node needs a target of its own"

@@ -201,13 +201,16 @@ impl<'a> Banner<'a> {
     }
 
     fn recovered(&self, recovery: &Recovery, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if recovery.created {
+        if recovery.created && self.totals.likes == 0 {
             return writeln!(f, "new");
         }
         let counted =
             |count: u64, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
         let Totals { posts, likes, users } = self.totals;
         let (likes, posts) = (counted(likes, "like"), counted(posts, "post"));
+        if recovery.created {
+            return writeln!(f, "new, with {likes} of {posts} from the backup or from peers");
+        }
         write!(f, "recovered {likes} of {posts} by {} from ", counted(users, "user"))?;
         let records = counted(recovery.records, "journal record");
         match &recovery.snapshot {
