@@ -1,6 +1,6 @@
 //! Queries between nodes: encoded ones have the same answers, and those of several shards make one.
 
-use likewise_replica::shards::query::entries::{Entries, WantedEntries};
+use likewise_replica::shards::query::entries::{Entries, Lacking, WantedEntries};
 use likewise_replica::shards::query::node_request::NodeRequest;
 use likewise_replica::shards::query::streams::{self, Cursor, NextRound};
 use likewise_replica::shards::query::{QueryError, Tagged, answer, decode_answer, encode};
@@ -66,6 +66,10 @@ fn an_encoded_query_has_the_same_answer() {
     check(&state, &Summary { post, kind });
     check(&state, &ValueOf(like));
     check(&state, &IsLiked(like));
+    let mut higher = likewise_state::delta::Delta::default();
+    higher.push(like, CausalLength::new(3).unwrap());
+    check(&state, &Lacking(higher.as_bytes()));
+    assert_eq!(Lacking(higher.as_bytes()).answer(&state), Some(1));
     check(&state, &KindsBefore(Like { kind: Kind::new("new").unwrap(), ..like }));
     check(&state, &Reactions { post, kinds: Kinds::ALL, after: Some("heart") });
     let page = PageRequest::first(Order::Newest, 3);

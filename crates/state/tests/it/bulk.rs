@@ -12,7 +12,7 @@ use likewise_state::value::{Time, Value};
 use proptest::prelude::*;
 use proptest::sample::select;
 
-use crate::generations::NOW;
+use crate::generations::{NOW, one};
 use crate::states::state;
 
 /// What happens to one kind of a post, or to one user.
@@ -104,6 +104,23 @@ fn compare(entries: &Delta, history: &[Placed]) {
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
+
+    #[test]
+    fn a_state_lacks_exactly_the_entries_that_would_change_it(of_backup in any_history(), of_node in any_history(), kept in 0..10usize) {
+        // The node may share the beginning of the backup's history, as it does after a rollback.
+        let node = state();
+        play(&[&of_backup[..kept.min(of_backup.len())], &of_node].concat(), &node);
+        let source = state();
+        let changes = play(&of_backup, &source);
+        prop_assert_eq!(source.lacking(&changes), 0);
+        for (entry, value) in changes.entries() {
+            let single = one(entry, value);
+            let lacking = node.lacking(&single);
+            let before = node.root_digest_without_times();
+            node.merge_delta(&single);
+            prop_assert_eq!(lacking, u64::from(node.root_digest_without_times() != before), "{:?} {:?}", entry, value);
+        }
+    }
 
     #[test]
     fn a_backup_is_merged_as_if_one_by_one(of_backup in any_history(), of_node in any_history()) {

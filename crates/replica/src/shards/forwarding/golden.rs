@@ -143,6 +143,7 @@ fn queries_about_many_posts_keep_their_bytes() {
             entries::EntriesPage { delta: Delta::default(), next: Some(position), instance: 8 };
         query(entries::Entries { wanted, position, instance: 7 }, page);
     }
+    query(entries::Lacking(&[1, 2]), Some(300));
 }
 
 #[test]
