@@ -7,6 +7,7 @@
 //! - `scaling`: what each request costs at ten times the data.
 //! - `growth`: a node with a hundred times the data; see [`growth`].
 //! - `recovery`: start, backup, restore, join and return next to Valkey.
+//! - `own_backup`: the start of a node with `--backup`, on an empty folder and on its own.
 //! - `import`: the time and the memory of `likewise import`.
 //! - `merge`: the time and the memory of `likewise merge`, next to an import of the same likes.
 //! - `moving`: latency and bytes while shards are opened and closed.
@@ -123,12 +124,13 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Benchmark); 14] = [
+const PARTS: [(&str, Benchmark); 15] = [
     ("comparison", comparison::run),
     ("more_nodes", more_nodes::run),
     ("scaling", scaling::run),
     ("growth", growth::run),
     ("recovery", recovery::run),
+    ("own_backup", recovery::own_backup::run),
     ("import", import::run),
     ("merge", merge::run),
     ("moving", moving::run),

@@ -71,6 +71,8 @@ fn measure_jobs(folder: &Path, binaries: &[Binary], data: Data, scale: Scale, se
     let mut table = Table::default();
     for _ in 0..scale.long_runs {
         for site in &mut sites {
+            let mut jobs = jobs.clone();
+            jobs.retain(|job| job.name != jobs::OWN_BACKUP || site.binary.name == "tested");
             site.measure_round(&jobs, &mut table);
         }
         if let Some((name, server)) = &valkey {

@@ -6,6 +6,7 @@
 mod cost;
 mod data;
 mod nodes;
+pub(crate) mod own_backup;
 mod valkey;
 
 use std::path::Path;
@@ -24,13 +25,16 @@ pub(crate) struct Scale {
     runs: usize,
     /// How long the servers must be quiet before a step is over. A snapshot begins up to two seconds after a restore.
     quiet_time: Duration,
+    /// The pieces of one day in a target.
+    pieces_a_day: u32,
 }
 
 impl Scale {
-    pub(crate) const QUICK: Self = Self { likes: 20_000, runs: 1, quiet_time: Duration::ZERO };
+    pub(crate) const QUICK: Self =
+        Self { likes: 20_000, runs: 1, quiet_time: Duration::ZERO, pieces_a_day: 10 };
 
     pub(crate) const fn full(likes: u32, runs: usize) -> Self {
-        Self { likes, runs, quiet_time: Duration::from_millis(2_500) }
+        Self { likes, runs, quiet_time: Duration::from_millis(2_500), pieces_a_day: 17_280 }
     }
 }
 

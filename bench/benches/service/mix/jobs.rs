@@ -4,6 +4,7 @@
 //! and the first lists use.
 
 use std::io::{self, Read};
+use std::path::Path;
 use std::thread::{self, sleep};
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -26,8 +27,14 @@ use crate::{cluster, http};
 
 pub(super) const IMPORT: &str = "import";
 
+/// Only the tested binary runs this job, because a baseline may lack the setting.
+pub(super) const OWN_BACKUP: &str = "own-backup";
+
+/// For how many phases a continuous backup goes on after its full backup. Usually that is the time of two pieces.
+const PHASES_OF_PIECES: u32 = 7;
+
 /// The jobs in the order of a round. Those that destroy data come late.
-pub(super) static JOBS: [Job; 13] = [
+pub(super) static JOBS: [Job; 15] = [
     job("history", "history of the site and the huge post", history),
     job("top", "first top of a day and a week", top),
     job("lists", "first lists of the huge post and the big user", lists),
@@ -43,6 +50,14 @@ pub(super) static JOBS: [Job; 13] = [
     Job {
         prepare: |site| site.reset(&["--erase-within", "1s"]),
         ..job("snapshot", "snapshot", snapshot)
+    },
+    Job {
+        prepare: |site| site.reset(&[]),
+        ..job("follower", "the separate follower: a full backup, and then pieces", follower)
+    },
+    Job {
+        prepare: start_without_target,
+        ..job(OWN_BACKUP, "`--backup`: a full backup, and then pieces", own_backup)
     },
 ];
 
@@ -160,6 +175,43 @@ fn snapshot(site: &mut Site) {
         sleep(CHECK_INTERVAL);
         check(snapshots() > before, String::new)
     });
+}
+
+/// The target of a continuous backup, which does not exist yet.
+fn new_target(site: &Site) -> String {
+    let target = site.folder.join("target");
+    let _ = std::fs::remove_dir_all(&target);
+    target.to_str().expect("the folder has a plain name").to_owned()
+}
+
+fn follower(site: &mut Site) {
+    let mut command =
+        site.binary.command(&site.nodes[0], &["backup", "--follow", &new_target(site)]);
+    let log = Log::default();
+    let _follower = Process::start(&mut command, &log).expect("the binary exists");
+    wait_until("the full backup is complete", START_TIMEOUT, || {
+        sleep(CHECK_INTERVAL);
+        check(log.from(0).iter().any(|line| line.ends_with("is complete")), String::new)
+    });
+    sleep(PHASES_OF_PIECES * site.phase);
+}
+
+/// The node serves without its target, and begins its backup as soon as the folder appears.
+fn start_without_target(site: &mut Site) {
+    site.reset(&["--backup", &new_target(site)]);
+}
+
+fn own_backup(site: &mut Site) {
+    let target = new_target(site);
+    std::fs::create_dir(&target).expect("the folder can be created");
+    let paths =
+        |folder: &Path| folder.read_dir().into_iter().flatten().flatten().map(|entry| entry.path());
+    wait_until("the full backup is complete", START_TIMEOUT, || {
+        sleep(CHECK_INTERVAL);
+        let mut pieces = paths(target.as_ref()).flat_map(|series| paths(&series));
+        check(pieces.any(|piece| piece.extension() == Some("point".as_ref())), String::new)
+    });
+    sleep(PHASES_OF_PIECES * site.phase);
 }
 
 fn erase(node: &Node, user: u32) {

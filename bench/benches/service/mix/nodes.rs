@@ -49,7 +49,10 @@ impl Binary {
     }
 
     pub(super) fn back_up(&self, node: &Node, folder: &Path) {
-        self.run(node, &["backup", "--force"], &folder.join("likes.backup"));
+        let file = folder.join("likes.backup");
+        // `--force` would compare the previous file with the node.
+        let _ = std::fs::remove_file(&file);
+        self.run(node, &["backup"], &file);
     }
 }
 

@@ -43,6 +43,11 @@ impl Costs {
         result
     }
 
+    /// The median of the wall times of a step that was measured.
+    pub(super) fn median_wall(&self, step: &str) -> f64 {
+        median_by(self.steps[step].clone(), |cost| cost.wall).wall
+    }
+
     /// The run with the median CPU time.
     pub(super) fn median(&self, step: &str) -> Option<Cost> {
         Some(median_by(self.steps.get(step)?.clone(), |cost| cost.cpu))

@@ -55,7 +55,7 @@ fn restart(node: &mut Node) {
     wait_until_ready(node);
 }
 
-fn wait_until_ready(node: &Node) {
+pub(super) fn wait_until_ready(node: &Node) {
     wait_until("the node is ready", START_TIMEOUT, || {
         sleep(CHECK_INTERVAL);
         node.child.check_ready()
@@ -110,7 +110,9 @@ fn measure_files(node: &Node, folder: &Path, costs: &mut Costs) {
         let ended = command::run(&node.child.url, arguments);
         assert_eq!(ended.code, Some(0), "{ended:?}");
     };
-    costs.measure(BACKUP, || run(node, &["backup", file, "--force"]));
+    // `--force` would compare the file of the previous run with the node.
+    let _ = std::fs::remove_file(file);
+    costs.measure(BACKUP, || run(node, &["backup", file]));
     for (step, peers) in [(RESTORE, 0), (RESTORE_INTO_CLUSTER, 2)] {
         let first = start(Setup::new("restored", folder));
         let peers = Vec::from_iter(
