@@ -99,5 +99,5 @@ fn the_larger_renderings_have_the_expected_objects() {
             "StatefulSet likewise-c",
         ]
     );
-    assert_eq!(rendering_names().len(), 16, "a rendering is missing in these tests");
+    assert_eq!(rendering_names().len(), 17, "a rendering is missing in these tests");
 }

@@ -48,7 +48,7 @@ fn references_of_pods_exist() {
         if rendering.name.starts_with("helm-") {
             secrets.push("likewise-cluster");
         }
-        if rendering.name.ends_with("-production") {
+        if rendering.name.ends_with("-production") || rendering.name.ends_with("-tokens") {
             secrets.push("likewise-access");
         }
         for pod in pods(&rendering) {
@@ -204,7 +204,7 @@ fn rendered_secrets_contain_no_key() {
     let comment = "IyBOb3QgYSBrZXk6IG1ha2Ugb25lIHdpdGggYGxpa2V3aXNlIGtleWdlbmAuCg==";
     let renderings = renderings();
     let secrets: Vec<&Value> = renderings.iter().flat_map(|chart| chart.all("Secret")).collect();
-    assert_eq!(secrets.len(), 7);
+    assert_eq!(secrets.len(), 8);
     for secret in secrets {
         assert_eq!(secret["data"], json!({ "cluster.key": comment }));
         assert!(secret["stringData"].is_null());

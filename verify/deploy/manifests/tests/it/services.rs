@@ -159,7 +159,7 @@ fn network_policies_allow_only_nodes_at_the_cluster_port() {
             assert_eq!(more, expected, "{}", rendering.name);
         }
     }
-    assert_eq!(policies, 18);
+    assert_eq!(policies, 19);
 }
 
 #[test]
