@@ -15,7 +15,7 @@ const INTRODUCTION: &str = "\
 
 These are all metrics of `GET /metrics`. [monitoring.md](../operating/monitoring.md#metrics) says which values need attention.
 
-Some metrics exist only on some nodes. `likewise_votes_*` (quorum requests) need `--voters`, and `likewise_trace_*` need `--trace-endpoint`. `likewise_shard_*` appear once the cluster has a named shard, whether from `--shard`, `--shards` or `likewise shard open`. Journal and snapshot metrics need a data folder, `likewise_memory_*` need a memory limit, and `process_*` need Linux.
+Some metrics exist only on some nodes. `likewise_votes_*` (quorum requests) need `--voters`, `likewise_backup_*` need `--backup`, and `likewise_trace_*` need `--trace-endpoint`. `likewise_shard_*` appear once the cluster has a named shard, whether from `--shard`, `--shards` or `likewise shard open`. Journal and snapshot metrics need a data folder, `likewise_memory_*` need a memory limit, and `process_*` need Linux.
 
 An *entry* is one change, such as a like. A *link* is a connection to a peer, and an *outbox* is the queue of entries for a peer. *Gossip* is how nodes learn which members are up. *Repair* finds and sends the entries that a peer has missed.
 
@@ -50,7 +50,9 @@ fn the_page_of_metrics_is_up_to_date() {
     let collector = TcpListener::bind("127.0.0.1:0").unwrap();
     let endpoint = format!("http://{}", collector.local_addr().unwrap());
     let voter = |name| Setup::new(name, folder.path()).with(&["--voters", "a,b"]);
-    let first = voter("a").with(&["--trace-endpoint", &endpoint, "--memory-max", "1GiB"]).start();
+    let target = tempfile::tempdir().unwrap();
+    let first = voter("a").with(&["--trace-endpoint", &endpoint, "--memory-max", "1GiB"]);
+    let first = first.with(&["--backup", target.path().to_str().unwrap()]).start();
     let _second = voter("b").join(&first.address).start();
     let (shard, _folder) = sharded::start(&["a1"], &[]);
     let mut of_voter = String::new();
