@@ -29,6 +29,8 @@ pub mod bulk;
 pub mod load;
 pub mod export;
 pub mod follower;
+pub mod writes;
+pub mod site;
 pub mod rolling;
 pub mod benchmark;
 pub mod jwt;

@@ -10,7 +10,7 @@ use rustix::process::Signal;
 use socket2::Socket;
 
 use crate::log::Log;
-use crate::process::Process;
+use crate::process::{Process, free_address};
 use crate::view::View;
 use crate::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
 use crate::{binary, client, port};
@@ -235,6 +235,31 @@ impl Node {
         self.setup.http = http.to_owned();
         self.setup.cluster = self.setup.cluster.is_some().then(|| self.address.clone());
         self.start_again();
+    }
+
+    /// Chooses the ports of a node that has never run, and keeps them for [`Self::launch`].
+    pub fn choose_ports(&mut self) {
+        self.setup.http = self.choose_port();
+        if self.setup.cluster.is_some() {
+            self.setup.cluster = Some(self.choose_port());
+        }
+        self.url = format!("http://{}", self.setup.http);
+        self.address = self.setup.cluster.clone().unwrap_or_default();
+    }
+
+    fn choose_port(&mut self) -> String {
+        let Some(socket) = port::reserve(ANY_PORT) else { return free_address().to_string() };
+        let address = socket.local_addr().unwrap().as_socket().unwrap();
+        self.reserved.push(socket);
+        address.to_string()
+    }
+
+    /// Starts the process on its [chosen ports](Self::choose_ports), and does not wait until it serves.
+    pub fn launch(&mut self) {
+        assert!(self.process.is_none(), "{} is already running", self.setup.name);
+        assert_ne!(self.setup.http, ANY_PORT, "the ports are not chosen yet");
+        self.read = self.log.len();
+        self.process = Some(Process::start(&mut self.setup.command(), &self.log).unwrap());
     }
 
     /// Starts the node again on other ports.
