@@ -95,6 +95,7 @@ stage_nextjs() { use_optimized_binary; verify/applications/nextjs/run; }
 long_tests=(
     gray:: histories:: partition:: choices:: memory:: large_imports:: interrupted_joins:: clicks::balancer::
     images:: moving:: shards:: mixed::deletions:: _follow_the_model
+    own_backup::seeded:: own_backup::disks::a_node_with_a_full_disk own_backup::disks::a_node_with_too_little_memory
 )
 
 stage_clusters() {

@@ -35,7 +35,10 @@ mod voters;
 mod backups;
 mod backup_commands;
 mod relay;
+mod bucket;
 mod continuous_backup;
+#[cfg(target_os = "linux")]
+mod own_backup;
 mod large_imports;
 mod merges;
 mod rejected_peers;

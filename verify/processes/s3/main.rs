@@ -5,3 +5,4 @@
 mod seaweed;
 mod objects;
 mod disaster;
+mod own_backup;

@@ -7,8 +7,9 @@ use std::process::{Command, Output, Stdio};
 use likewise_harness::binary;
 use likewise_harness::client::agent;
 use likewise_harness::log::Log;
-use likewise_harness::node::ANY_PORT;
+use likewise_harness::node::{ANY_PORT, Setup};
 use likewise_harness::process::Process;
+use likewise_harness::site::use_s3;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::json;
 use tempfile::TempDir;
@@ -81,6 +82,11 @@ impl Seaweed {
         command.env_clear().env("AWS_ENDPOINT_URL", &self.endpoint);
         command.env("AWS_ACCESS_KEY_ID", "likewise").env("AWS_SECRET_ACCESS_KEY", SECRET);
         command
+    }
+
+    /// Gives a node the environment of [`Self::command`].
+    pub(crate) fn connect(&self, setup: &mut Setup) {
+        use_s3(setup, &self.endpoint, "likewise", SECRET);
     }
 
     pub(crate) fn run(&self, arguments: &[&str]) -> Output {

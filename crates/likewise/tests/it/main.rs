@@ -29,6 +29,7 @@ mod changes_command;
 #[cfg(target_os = "linux")]
 mod top;
 mod backup;
+mod own_backup;
 mod original;
 mod crash;
 mod data_commands;

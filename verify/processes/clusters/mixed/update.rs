@@ -9,8 +9,11 @@ use likewise_harness::binary;
 use likewise_harness::client::metric;
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::command::output;
+use likewise_harness::follower::Follower;
 use likewise_harness::node::{ANY_PORT, Node, Setup};
+use likewise_harness::site::{Site, pieces, target};
 use likewise_harness::wait::TIMEOUT;
+use likewise_harness::writes::{monday, tuesday, wednesday};
 use serde_json::{Value, json};
 
 use super::client::{Client, encoded, like_path, now, rfc3339};
@@ -283,6 +286,46 @@ fn each_release_restores_the_backup_of_the_other_release() {
         run(&restored, "restore");
         assert_eq!(restored.digest(), source.digest());
     }
+}
+
+#[test]
+fn the_previous_release_restores_and_continues_the_target_of_a_node() {
+    let mut site = Site::start(1);
+    site.write(monday());
+    site.stop();
+    let target = target(site.node());
+    let series = pieces(&target)[0].parent().unwrap().to_owned();
+    let assert_restored = |site: &Site| {
+        let setup = Setup { binary: previous(), ..Setup::single(&site.new_folder()) };
+        let node = setup.start();
+        let mut command = Command::new(previous());
+        let ended = command.args(["restore", &target, "--url", &node.url]).output().unwrap();
+        assert!(ended.status.success(), "{ended:?}");
+        site.assert_at(&node);
+    };
+    assert_restored(&site);
+
+    // The node is taken back, and the follower of that release gets the target.
+    let updated = site.node().setup.clone();
+    site.node_mut().setup.binary = previous();
+    site.node_mut().setup.more.clear();
+    site.boot();
+    let follower = Follower::start(Command::new(previous()), &target, &site.node().url, &[]);
+    follower.wait_for_log("continuing", 1);
+    site.write(tuesday());
+    assert!(follower.stop().success());
+    assert_restored(&site);
+
+    // The node is updated again, on an empty disk.
+    site.stop();
+    site.node_mut().setup = updated;
+    site.replace_disk(0, None);
+    site.boot();
+    site.assert_whole();
+    site.write(wednesday());
+    site.stop();
+    assert_restored(&site);
+    assert!(pieces(&target).iter().all(|piece| piece.starts_with(&series)));
 }
 
 /// A node of this release bundles the reads of a pipeline, and the previous release must understand the bundles.

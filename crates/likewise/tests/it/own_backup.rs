@@ -1,0 +1,199 @@
+//! `likewise serve --backup`: the common disasters of one node. `verify/processes` has the rare and the slow ones.
+
+use likewise_harness::client::{agent, fetch, metric};
+use likewise_harness::command::{output, run};
+use likewise_harness::node::{Node, Setup};
+use likewise_harness::site::{
+    Site, TICK_FLAG, Unmounted, likes_of, restored, set_flag, target, wait_for_reason,
+};
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
+use likewise_harness::writes::{monday, tuesday, wednesday};
+use serde_json::Value;
+
+use crate::check::findings;
+
+/// A node that has had Monday's writes. It has the real times, because a clean stop waits for none of them.
+fn site() -> Site {
+    let mut site = Site::new(1);
+    set_flag(site.node_mut(), TICK_FLAG, None);
+    site.boot();
+    site.write(monday());
+    site
+}
+
+fn restores(node: &Node) -> usize {
+    node.count_log(|line| line.contains("restored the backup"))
+}
+
+#[test]
+fn a_killed_node_gets_its_likes_back_on_an_empty_disk() {
+    let mut site = Site::start(1);
+    site.save([monday(), tuesday()].concat());
+    site.kill();
+    site.replace_disk(0, None);
+    site.boot();
+    site.assert_whole();
+    assert!(site.node().expect_log("restored the backup").contains("until="));
+
+    // A later restore finds nothing to change, so the node has counted from the right versions.
+    site.write(wednesday());
+    let restore = run(&site.node().url, &["restore", &target(site.node())]);
+    assert_eq!(restore.code, Some(0), "{restore:?}");
+    site.assert_whole();
+}
+
+#[test]
+fn a_clean_stop_stores_the_last_writes_and_an_ordinary_restart_merges_nothing() {
+    let mut site = site();
+    site.stop();
+    site.boot();
+    site.write(tuesday());
+    site.stop();
+    assert_eq!(restores(site.node()), 0);
+
+    site.replace_disk(0, None);
+    site.boot();
+    site.assert_whole();
+    site.node().expect_log("restored the backup");
+}
+
+#[test]
+fn a_disk_from_a_snapshot_gets_the_later_writes_before_the_node_serves() {
+    let mut site = site();
+    let snapshot = site.snapshot(0);
+    site.write(tuesday());
+    site.stop();
+    site.replace_disk(0, Some(&snapshot));
+    site.boot();
+    site.assert_whole();
+    site.write(wednesday());
+    site.stop();
+    site.assert_saved();
+}
+
+#[test]
+fn an_empty_node_waits_for_a_missing_target_and_says_why() {
+    let mut site = site();
+    site.stop();
+    site.replace_disk(0, None);
+    let unmounted = Unmounted::target_of(site.node());
+    site.node_mut().launch();
+    wait_for_reason(site.node(), "does not exist; mount its disk");
+    let health = run(&site.node().url, &["health"]);
+    assert_eq!(health.code, Some(1));
+    assert!((health.stdout + &health.stderr).contains("waiting for the backup"));
+    site.node().expect_log("waiting for the backup");
+
+    unmounted.mount();
+    site.settle();
+    site.assert_whole();
+}
+
+#[test]
+fn a_new_container_takes_over_after_the_last_click_at_the_old_one() {
+    let mut site = site();
+    site.node().expect_log("is complete");
+    for (name, writes) in [("second-host", tuesday()), ("third-host", wednesday())] {
+        let mut new = site.container(0);
+        new.setup.name = name.to_owned();
+        new.launch();
+        wait_for_reason(&new, "writes to");
+        site.write(writes);
+        site.stop();
+        site.nodes = vec![new];
+        site.settle();
+        site.assert_whole();
+    }
+}
+
+#[test]
+fn the_check_and_the_metrics_know_the_last_restore_point() {
+    let site = site();
+    let url = &site.node().url;
+    let is_set = |value| value > 0.0;
+    site.node().wait_for_metric("likewise_backup_last_full_timestamp_seconds", TIMEOUT, is_set);
+    wait_until("the check knows the restore point", TIMEOUT, || {
+        let text = run(url, &["check"]).stdout;
+        check(text.contains("The last restore point was stored"), || text)
+    });
+    assert_eq!(findings(site.node(), &[]), [""; 0]);
+
+    let (_, metrics) = fetch(&format!("{url}/metrics")).unwrap();
+    let label = format!("{{target=\"{}\"}}", target(site.node()));
+    for (name, is_positive) in [
+        ("last_success_timestamp_seconds", true),
+        ("written_bytes_total", true),
+        ("cluster_lacks_likes", false),
+        ("other_cluster_deletion_timestamp_seconds", false),
+        ("failures_total", false),
+    ] {
+        let name = format!("likewise_backup_{name}");
+        assert!(metrics.contains(&format!("{name}{label} ")), "{name}: {metrics}");
+        assert_eq!(metric(url, &name).unwrap() > 0.0, is_positive, "{name}");
+    }
+}
+
+#[test]
+fn settings_with_which_a_backup_would_lack_something_are_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    let alone = Setup::single(&folder.path().join("data"));
+    let member = Setup::new("member", folder.path());
+    for (setup, remedy) in [
+        (alone.with(&["--anonymous"]), "likewise keygen FILE"),
+        (member.with(&["--shards", "a,b", "--shard", "a"]), "likewise backup --follow"),
+    ] {
+        let mut node = setup.with(&["--backup", folder.path().to_str().unwrap()]).node();
+        node.choose_ports();
+        node.launch();
+        assert_eq!(node.wait().code(), Some(2));
+        node.wait_for_log(remedy);
+    }
+}
+
+#[test]
+fn a_nightly_backup_of_an_emptied_node_keeps_the_previous_file() {
+    let mut site = site();
+    let folder = site.new_folder();
+    let file = folder.join("likes.backup");
+    let nightly = ["backup", "--force", file.to_str().unwrap()];
+    let files = || Vec::from_iter(folder.read_dir().unwrap().map(|file| file.unwrap().path()));
+    output(&site.node().url, &nightly);
+
+    // Deletions and erasures are no loss, and neither is a new node after a restore.
+    site.write(tuesday());
+    output(&site.node().url, &nightly);
+    output(&restored(nightly[2], &[]).unwrap().url, &nightly);
+    assert_eq!(files(), [file.as_path()]);
+
+    let emptied = Node::in_memory();
+    let warned = run(&emptied.url, &nightly);
+    assert!(warned.code == Some(0) && warned.stderr.contains("is kept as"), "{warned:?}");
+    output(&emptied.url, &nightly);
+    let kept = Vec::from_iter(files().into_iter().filter(|other| *other != file));
+    let [kept] = &kept[..] else { panic!("{kept:?}") };
+    site.assert_at(&restored(kept.to_str().unwrap(), &[]).unwrap());
+}
+
+#[test]
+fn a_dry_run_of_a_restore_counts_what_the_node_lacks_and_writes_nothing() {
+    let (source, node) = (Node::in_memory(), Node::in_memory());
+    for command in ["like p ann", "like p bob", "like q ann", "like r ann"] {
+        output(&source.url, &Vec::from_iter(command.split(' ')));
+    }
+    output(&node.url, &["like", "p", "ann"]);
+    let response = agent(TIMEOUT).get(format!("{}/v1/backup", source.url)).call().unwrap();
+    let backup = response.into_body().read_to_vec().unwrap();
+    let changed = |query: &str| {
+        let request = agent(TIMEOUT).post(format!("{}/v1/restore{query}", node.url));
+        let response = request.content_type("application/vnd.likewise.backup").send(&backup[..]);
+        let answer = response.unwrap().into_body().read_to_string().unwrap();
+        serde_json::from_str::<Value>(&answer).unwrap()["changed"].as_u64().expect(&answer)
+    };
+    let before = node.digest();
+    assert_eq!(changed("?dry_run=true"), 3);
+    assert_eq!(node.digest(), before);
+    // A real restore also counts a like of which it changes only the time.
+    assert!(changed("") >= 3);
+    assert_eq!(likes_of(&node), likes_of(&source));
+    assert_eq!(changed("?dry_run=true"), 0);
+}

@@ -1,0 +1,100 @@
+//! Other sites that have the target of production in their settings.
+
+use likewise_harness::command::output;
+use likewise_harness::site::{
+    Site, pieces, serves_within, target, wait_for_reason, wait_until_backup_stopped,
+};
+use likewise_harness::writes::tuesday;
+
+use super::{WATCH_TIME, assert_recovers, other_site_with, site_on_monday, trials, use_new_target};
+
+const NEW_TARGET: &str = "a new, empty target";
+
+fn assert_survives_loss_of_disk(site: &mut Site) {
+    site.stop();
+    site.replace_disk(0, None);
+    assert_recovers(site);
+}
+
+#[test]
+fn empty_staging_never_gets_ready_while_production_runs() {
+    let mut site = site_on_monday(1);
+    let mut staging = other_site_with(&target(site.node()));
+    staging.node_mut().launch();
+    wait_for_reason(staging.node(), "another node");
+    // Production is idle for longer than its lock would last without signs of life.
+    assert!(!serves_within(staging.node(), WATCH_TIME * 2));
+    site.save(tuesday());
+    staging.stop();
+    assert_survives_loss_of_disk(&mut site);
+}
+
+#[test]
+fn staging_on_a_copied_disk_stays_out_of_the_target_even_while_production_is_stopped() {
+    let mut site = site_on_monday(1);
+    let mut staging = other_site_with(&target(site.node()));
+    staging.replace_disk(0, Some(&site.snapshot(0)));
+    staging.boot();
+    staging.write(trials());
+    wait_until_backup_stopped(staging.node(), NEW_TARGET);
+    site.save(tuesday());
+    site.stop();
+
+    staging.stop();
+    staging.boot();
+    wait_until_backup_stopped(staging.node(), NEW_TARGET);
+    staging.stop();
+    assert_survives_loss_of_disk(&mut site);
+}
+
+#[test]
+fn production_never_merges_the_staging_that_has_passed_for_its_replacement() {
+    let mut site = site_on_monday(1);
+    site.stop();
+    let mut staging = other_site_with(&target(site.node()));
+    staging.boot();
+    staging.history.clone_from(&site.history);
+    staging.save(trials());
+    site.boot();
+    site.write(tuesday());
+    wait_until_backup_stopped(site.node(), NEW_TARGET);
+    staging.stop();
+    site.stop();
+    site.boot();
+    site.assert_whole();
+
+    site.stop();
+    use_new_target(&mut site, 0);
+    site.boot();
+    assert_survives_loss_of_disk(&mut site);
+}
+
+#[test]
+fn a_node_with_likes_neither_merges_nor_writes_the_target_of_a_stranger() {
+    let mut site = site_on_monday(1);
+    site.stop();
+    let stored = pieces(&target(site.node()));
+    let mut stranger = Site::start(1);
+    stranger.write(trials());
+    stranger.stop();
+    stranger.node_mut().setup.more.clone_from(&site.node().setup.more);
+    stranger.boot();
+    wait_until_backup_stopped(stranger.node(), "another site");
+    stranger.assert_whole();
+    stranger.stop();
+    assert_eq!(pieces(&target(site.node())), stored);
+}
+
+#[test]
+fn a_frozen_node_that_was_replaced_writes_no_more_pieces() {
+    let mut site = site_on_monday(1);
+    let new = site.container(0);
+    let old = std::mem::replace(site.node_mut(), new);
+    old.pause();
+    site.boot();
+    site.save(tuesday());
+    old.resume();
+    output(&old.url, &["delete", "photo"]);
+    wait_until_backup_stopped(&old, NEW_TARGET);
+    assert_survives_loss_of_disk(&mut site);
+}
