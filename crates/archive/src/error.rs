@@ -137,6 +137,11 @@ pub enum SourceFailure {
 }
 
 impl ArchiveError {
+    /// Whether a follower must end, because its source would refuse every further attempt too.
+    pub(crate) const fn is_lasting(&self) -> bool {
+        matches!(self, Self::Source(_, SourceFailure::Invalid | SourceFailure::Lasting))
+    }
+
     /// Adds to a system error what was tried, as in "read FILE".
     pub fn file(what: impl Into<String>) -> impl FnOnce(io::Error) -> Self {
         |source| Self::File { what: what.into(), source }

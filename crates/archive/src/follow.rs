@@ -29,6 +29,9 @@ pub type End = Result<(), ArchiveError>;
 /// How often a follower that [finishes](follower::Settings::finishes) looks for its first full backup.
 const FINISH_INTERVAL: Duration = Duration::from_millis(10);
 
+/// How soon such a follower repeats a failed write of its last changes.
+const LAST_RETRY_INTERVAL: Duration = Duration::from_millis(200);
+
 /// Runs until the caller sends to `end`. The follower outlasts failures of the nodes and of the target. Each of its two
 /// threads has a source of its own. With a `cursor`, the latest series continues there, and not at its own cursor.
 ///
@@ -125,15 +128,22 @@ fn follow(
 
 /// Stores the changes since the last piece.
 fn append_last(follower: &Follower, current: &CurrentSeries, nodes: &dyn Source) -> End {
+    if !follower.settings.finishes {
+        return append(follower, current, nodes).map(drop);
+    }
     loop {
         let had_series = current.lock().is_some();
-        let has_more = append(follower, current, nodes)?.is_zero();
-        let has_series = had_series && current.lock().is_some();
-        if !follower.settings.finishes || (has_series && !has_more) {
+        let appended = append(follower, current, nodes);
+        let is_stored = appended.as_ref().is_ok_and(|wait| !wait.is_zero());
+        if is_stored && had_series && current.lock().is_some() {
             return Ok(());
         }
-        if !has_more {
-            std::thread::sleep(FINISH_INTERVAL);
+        match appended {
+            Ok(Duration::ZERO) => {}
+            Ok(_) => std::thread::sleep(FINISH_INTERVAL),
+            Err(error) if error.is_lasting() => return Err(error),
+            // The time is short, so the pauses don't grow, and the caller warns if the time runs out.
+            Err(_) => std::thread::sleep(LAST_RETRY_INTERVAL),
         }
     }
 }

@@ -55,9 +55,9 @@ pub struct FollowArgs {
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("whose").args(["post", "user"]).multiple(true).requires("anew"))]
 pub struct RestoreArgs {
-    /// The file, the folder of `backup --follow`, or the s3:// address of either; with --check, `-` reads standard input
+    /// The file, the folder of a continuous backup, or the s3:// address of either; with --check, `-` reads standard input
     pub file: PathBuf,
-    /// Restore the state at this time, such as 2026-03-01T08:15:00Z or 10m (ago). This needs a backup from `backup --follow`. Restore into an empty cluster, unless you undo a deletion with --anew
+    /// Restore the state at this time, such as 2026-03-01T08:15:00Z or 10m (ago). This needs a continuous backup. Restore into an empty cluster, unless you undo a deletion with --anew
     #[arg(long, value_name = "TIME", value_parser = moment)]
     pub until: Option<Timestamp>,
     /// With --until: also bring back the users who were erased after that time. By default, they stay erased

@@ -41,7 +41,7 @@ pub enum UndoCommand {
 #[expect(missing_docs, reason = "clap would show the comment as the help of the command")]
 #[derive(Debug, clap::Args)]
 pub struct UndoArgs {
-    /// The folder or the s3:// address that `likewise backup --follow` writes to
+    /// The folder or the s3:// address that `likewise serve --backup` or `likewise backup --follow` writes to
     #[arg(long, value_name = "TARGET")]
     pub backup: PathBuf,
     /// A time just before the mistake, such as 2026-03-01T12:00:00Z or 6h (ago)

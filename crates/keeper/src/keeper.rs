@@ -17,6 +17,7 @@ use parking_lot::{Mutex, RwLock};
 use tokio::runtime::Handle;
 use tokio::time::timeout_at;
 
+use crate::lock::{self, Claimant};
 use crate::note::Note;
 use crate::owner::{Owner, Shared, TASK};
 use crate::settings::{Settings, random_id};
@@ -86,6 +87,7 @@ impl Keeper {
     #[must_use]
     pub fn start(Opened { settings, follower }: Opened, id: u64, name: &str, store: Store) -> Self {
         let note = Note::read(store.folder.as_deref());
+        let seat = store.folder.as_deref().and_then(lock::seat);
         let journal =
             store.journal.as_ref().map(|journal| Box::new(journal.tail()) as Box<dyn Log>);
         let has_likes = store.has_likes();
@@ -110,8 +112,7 @@ impl Keeper {
             running: None,
             note,
             id,
-            name: name.to_owned(),
-            process: random_id(),
+            claimant: Claimant { name: name.to_owned(), process: random_id(), seat },
             journal,
             owned: None,
         };
@@ -192,10 +193,11 @@ impl Keeper {
         let began = Instant::now();
         self.signal_stop();
         while !self.thread.is_finished() {
-            // Right after a crash, the node must first see that the lock stays unchanged.
-            let lock_due =
-                lock_due.lock().map_or(began, |due| due.clamp(began, began + settings.tick * 4));
-            if Instant::now() >= lock_due + settings.patience() {
+            // Right after a reboot, the node must first see that the lock stays unchanged.
+            let last = began + settings.stop_time();
+            let after_lock =
+                lock_due.lock().map_or(last, |due| due.min(last) + settings.patience());
+            if Instant::now() >= last.max(after_lock) {
                 break;
             }
             tokio::time::sleep(STOP_POLL_INTERVAL).await;

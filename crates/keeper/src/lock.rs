@@ -3,7 +3,11 @@
 //! The owner checks and rewrites the file in each tick and before each piece, and releases the lock at a clean stop. Nothing
 //! but silence tells a crashed owner from a running one, so another node takes a lock that has stayed unchanged for four
 //! ticks. If that guess was wrong, the old owner finds the new one before its next piece, and becomes an outsider.
+//!
+//! One crash is certain: that of an owner whose data folder the new process has locked, on the same running system.
 
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
@@ -11,6 +15,7 @@ use jiff::Timestamp;
 use likewise_archive::error::ArchiveError;
 use likewise_archive::follow::follower::Follower;
 use likewise_archive::target::Target;
+use likewise_journal::disk::file::LOCK_NAME;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
@@ -30,6 +35,8 @@ pub(crate) struct Record {
     pub(crate) name: String,
     /// A random number of the owner's process.
     pub(crate) process: u64,
+    /// The [`seat`] of the owner's process.
+    pub(crate) seat: Option<String>,
     /// Makes each write differ from the previous one.
     beat: u64,
     pub(crate) is_released: bool,
@@ -51,6 +58,23 @@ pub(crate) struct Proof {
     pub(crate) run: u64,
     /// The number of the first record after them.
     pub(crate) seen: u64,
+}
+
+/// The process that wants a lock.
+pub(crate) struct Claimant {
+    /// The name of the node.
+    pub(crate) name: String,
+    /// A random number.
+    pub(crate) process: u64,
+    pub(crate) seat: Option<String>,
+}
+
+/// A name that no two running nodes have at once, not even with copies of one disk. It consists of the present boot of
+/// the system and the identity of the locked file in the data folder. `None` on systems other than Linux.
+pub(crate) fn seat(folder: &Path) -> Option<String> {
+    let boot = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
+    let locked = std::fs::metadata(folder.join(LOCK_NAME)).ok()?;
+    Some(format!("{}/{}/{}", boot.trim(), locked.dev(), locked.ino()))
 }
 
 /// The file as it was at one moment.
@@ -104,13 +128,16 @@ impl Lock {
         follower: &Arc<Follower>,
         settings: &Settings,
         seen: &Sighting,
-        (name, process, history): (&str, u64, u64),
+        claimant: &Claimant,
+        history: u64,
     ) -> Result<Arc<Self>, Trouble> {
         let target = &follower.target;
         let previous = seen.record.clone().filter(|record| record.history == history);
+        let process = claimant.process;
         let record = Record {
-            name: name.to_owned(),
+            name: claimant.name.clone(),
             process,
+            seat: claimant.seat.clone(),
             is_released: false,
             history,
             ..previous.unwrap_or_default()

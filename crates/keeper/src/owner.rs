@@ -15,7 +15,7 @@ use likewise_check::facts::BackupTrouble;
 use likewise_state::state::State;
 use parking_lot::Mutex;
 
-use crate::lock::{Lock, Record, Sighting};
+use crate::lock::{Claimant, Lock, Record, Sighting};
 use crate::note::Note;
 use crate::reading::{History, Order};
 use crate::settings::{SILENT_POLLS, Settings, random_id};
@@ -54,8 +54,7 @@ pub(crate) struct Owner {
     pub(crate) running: Option<Running>,
     pub(crate) note: Note,
     pub(crate) id: u64,
-    pub(crate) name: String,
-    pub(crate) process: u64,
+    pub(crate) claimant: Claimant,
     pub(crate) journal: Option<Box<dyn Log>>,
     /// The history in which this process has had the lock last.
     pub(crate) owned: Option<u64>,
@@ -155,8 +154,16 @@ impl Owner {
     /// Whether the node has all that the pieces of a lock's owners have.
     fn is_proven(&self, record: &Record) -> bool {
         let proof = record.proof.zip(self.journal.as_deref());
-        self.owned == Some(record.history) && record.process == self.process
+        self.owned == Some(record.history) && record.process == self.claimant.process
             || proof.is_some_and(|(proof, journal)| store::passes(proof, self.id, journal))
+    }
+
+    /// Whether the lock is that of another process, which is not known to have ended.
+    fn may_be_running(&self, record: &Record) -> bool {
+        // An empty folder can get the identity of a removed one, and must wait like any other.
+        let is_predecessor =
+            record.seat.is_some() && record.seat == self.claimant.seat && self.is_proven(record);
+        !record.is_released && record.process != self.claimant.process && !is_predecessor
     }
 
     fn wait_for_node(&mut self) -> Result<Running, Trouble> {
@@ -173,10 +180,7 @@ impl Owner {
         let target = &follower.target;
         let mut silent_polls = 0;
         let mut signs_of_life = 0;
-        while let Some(record) = seen
-            .record
-            .as_ref()
-            .filter(|record| !record.is_released && record.process != self.process)
+        while let Some(record) = seen.record.as_ref().filter(|record| self.may_be_running(record))
             && silent_polls < SILENT_POLLS
         {
             let name = &record.name;
@@ -288,7 +292,7 @@ impl Owner {
             settings.patience(),
         );
         loop {
-            match Lock::take(follower, settings, seen, (&self.name, self.process, history)) {
+            match Lock::take(follower, settings, seen, &self.claimant, history) {
                 Err(trouble @ Trouble::Target(_)) if !is_stopping.load(Ordering::Relaxed) => {
                     follower.metrics.fail(TASK, trouble.to_string());
                     let remedy = trouble.remedy(self.serves_own_likes());

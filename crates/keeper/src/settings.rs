@@ -38,9 +38,14 @@ impl Settings {
         self.tick / 10
     }
 
-    /// How long a node with likes waits for a target that fails or does not answer, at its start and at its stop.
+    /// How long a node with likes waits for a target that fails or does not answer, at its start.
     pub(crate) fn patience(&self) -> Duration {
         self.tick * 2
+    }
+
+    /// How long a node that stops tries to store its last changes. A piece takes three requests, and one may be under way.
+    pub(crate) fn stop_time(&self) -> Duration {
+        self.tick * 4
     }
 
     /// How long such a node waits for the list of all pieces, or for one large piece, once the target has answered.

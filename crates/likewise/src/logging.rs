@@ -48,7 +48,8 @@ pub fn start(config: &Config) -> io::Result<LogQueue> {
 fn filter(typed: &str) -> Targets {
     let modules = typed.split(',').filter_map(|part| part.trim().strip_prefix("likewise::"));
     let aliases = modules.flat_map(|module| CRATES.map(|name| format!(",{name}{module}")));
-    let filter = typed.to_owned() + &aliases.collect::<String>();
+    // The library for S3 logs each repeated request, and the backup reports its failures by itself.
+    let filter = format!("object_store=off,{typed}{}", aliases.collect::<String>());
     filter.parse().expect("the configuration is valid")
 }
 

@@ -134,6 +134,16 @@ fn register_durations(registry: &mut Registry) -> Durations {
     durations
 }
 
+/// The counters of unlikes and of likes, for each of [`CHANGES`].
+fn register_operations(registry: &mut Registry) -> [[Counter; CHANGES.len()]; 2] {
+    let help = "Completed likes and unlikes. The label `changed` says whether they changed anything, which is unknown for quorum and linearizable writes";
+    let operations: Counters<2> = register(registry, "operations", help);
+    ["unlike", "like"].map(|action| {
+        let labels = CHANGES.map(|changed| [("action", action), ("changed", changed)]);
+        labels.map(|labels| operations.get_or_create_owned(&labels))
+    })
+}
+
 impl Metrics {
     /// Creates the metrics of a node of `cluster`. `stale` is the number of files that could not be reloaded.
     pub(crate) fn new(
@@ -179,12 +189,7 @@ impl Metrics {
         for reason in Denial::REASONS {
             drop(denied.get_or_create(&[("reason", reason)]));
         }
-        let help = "Completed likes and unlikes. The label `changed` says whether they changed anything, which is unknown for quorum and linearizable writes";
-        let operations: Counters<2> = register(registry, "operations", help);
-        let known_operations = ["unlike", "like"].map(|action| {
-            let labels = CHANGES.map(|changed| [("action", action), ("changed", changed)]);
-            labels.map(|labels| operations.get_or_create_owned(&labels))
-        });
+        let known_operations = register_operations(registry);
 
         let help = "Certificate, key and token files that the node could not reload. The node still uses their previous contents";
         registry.register("files_stale", help, stale);

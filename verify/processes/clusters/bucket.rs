@@ -108,12 +108,6 @@ fn serve(objects: &mut BTreeMap<String, Vec<u8>>, request: Request) -> (u16, Vec
             format!("<ListBucketResult>{}</ListBucketResult>", String::from_iter(entries)).into(),
         );
     }
-    if let Some(source) = headers.lines().find_map(|line| line.strip_prefix("x-amz-copy-source: "))
-    {
-        let source = source.replace("%2F", "/");
-        objects.insert(key, objects[source.trim_start_matches("b/")].clone());
-        return (200, b"<CopyObjectResult><ETag>1</ETag></CopyObjectResult>".into());
-    }
     // The objects of these tests are small, so a range is always the whole object.
     let found = if headers.contains("\nrange: ") { 206 } else { 200 };
     match method.as_str() {

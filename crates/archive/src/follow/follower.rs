@@ -4,7 +4,7 @@ use std::sync::Once;
 use std::time::{Duration, Instant};
 
 use super::metrics::Metrics;
-use crate::error::{ArchiveError, SourceFailure};
+use crate::error::ArchiveError;
 use crate::target::Target;
 
 /// The first wait after a failure. Each further wait is twice as long, up to [`WAIT_MAX`].
@@ -23,7 +23,8 @@ pub struct Settings {
     pub full_every: Duration,
     /// How far back a restore can go.
     pub keep: Duration,
-    /// Whether a follower that is stopped first finishes a replay or its first full backup. The caller limits that time.
+    /// Whether a follower that is stopped first finishes a replay or its first full backup, and outlasts failures of the
+    /// target for that. The caller limits that time.
     pub finishes: bool,
 }
 
@@ -72,8 +73,7 @@ impl Failures {
             }
             Err(error) => error,
         };
-        if matches!(error, ArchiveError::Source(_, SourceFailure::Invalid | SourceFailure::Lasting))
-        {
+        if error.is_lasting() {
             return Err(error);
         }
         metrics.fail(task, error.to_string());

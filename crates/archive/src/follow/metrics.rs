@@ -51,7 +51,7 @@ impl Metrics {
         let mut values = self.values.lock();
         values.bytes += bytes as u64;
         if piece.is_point {
-            values.stored = Timestamp::now();
+            values.stored = piece.time.min(Timestamp::now());
         }
         if piece.is_point && !is_stale {
             // A time of the future would hide later failures.
@@ -100,7 +100,7 @@ impl Metrics {
         Some((task, error.clone()))
     }
 
-    /// When the latest restore point was stored, if there is one.
+    /// The time of the latest restore point that was stored, if there is one.
     pub fn stored(&self) -> Option<Timestamp> {
         Some(self.values.lock().stored).filter(|&time| time != Timestamp::UNIX_EPOCH)
     }

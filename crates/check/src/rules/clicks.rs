@@ -78,6 +78,8 @@ fn find_too_many_nodes(shard: &Shard<'_>, survey: &Survey, report: &mut Report) 
 fn find_unsafe_storage(survey: &Survey, report: &mut Report) {
     let keeping_likes = if survey.shards().iter().all(|shard| shard.running().count() > 1) {
         "Change one node at a time, and wait until `likewise members` at that node shows it in sync."
+    } else if survey.facts().any(|(_, facts)| facts.setup.own_backup.is_some()) {
+        "Stop the node cleanly, and keep --backup as it is, so that the likes come back from there."
     } else {
         "Before that, stop all writes and run `likewise backup`. Afterwards, run `likewise restore`. If the old folder \
          has a file anonymous.key, the new folder needs that file too."

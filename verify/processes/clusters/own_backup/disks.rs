@@ -2,14 +2,15 @@
 
 use std::fs::OpenOptions;
 use std::os::unix::fs::FileExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use likewise_harness::binary::keygen;
 use likewise_harness::client::{agent, send};
 use likewise_harness::site::{
-    Site, TICK_FLAG, Unmounted, filler_of, likes_of, serves_within, set_flag, wait_for_reason,
+    Site, TICK_FLAG, Unmounted, filler_of, likes_of, serves_within, set_flag, target,
+    wait_for_reason,
 };
-use likewise_harness::wait::TIMEOUT;
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::writes::{monday, tuesday};
 use serde_json::Value;
 
@@ -26,9 +27,26 @@ fn a_crash_keeps_the_writes_that_the_backup_lacks_and_the_backup_goes_on() {
 }
 
 #[test]
-fn a_stop_right_after_a_crash_stores_the_last_writes() {
+fn a_node_that_crashed_on_the_same_folder_takes_its_lock_back_at_once() {
     let mut site = site_on_monday(1);
     site.kill();
+    let writer = Path::new(&target(site.node())).join("writer");
+    let of_crashed = std::fs::read(&writer).unwrap();
+    // With this tick, a wait for silence would outlast the test.
+    set_flag(site.node_mut(), TICK_FLAG, Some("1h"));
+    site.boot();
+    wait_until("the node has the lock", TIMEOUT, || {
+        check(std::fs::read(&writer).unwrap() != of_crashed, String::new)
+    });
+}
+
+#[test]
+fn a_stop_right_after_a_power_failure_stores_the_last_writes() {
+    let mut site = site_on_monday(1);
+    site.kill();
+    // On a copy of its disk, as after a reboot, the node can't know that its predecessor has ended.
+    let copy = site.snapshot(0);
+    site.replace_disk(0, Some(&copy));
     site.boot();
     site.write(tuesday());
     site.stop();

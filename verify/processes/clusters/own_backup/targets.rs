@@ -2,14 +2,14 @@
 
 use std::net::TcpListener;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Instant;
 
 use likewise_harness::command::output;
 use likewise_harness::node::ANY_PORT;
 use likewise_harness::site::{
-    Site, TICK, Unmounted, pieces, serves_within, set_flag, target, use_s3, wait_for_reason,
-    wait_until_backup_stopped,
+    Site, TICK, TICK_FLAG, Unmounted, pieces, serves_within, set_flag, target, use_s3,
+    wait_for_reason, wait_until_backup_stopped,
 };
 use likewise_harness::wait::TIMEOUT;
 use likewise_harness::writes::{monday, tuesday};
@@ -139,6 +139,33 @@ fn a_target_that_can_only_be_read_is_merged_by_a_node_with_likes_and_stops_an_em
 }
 
 #[test]
+fn a_stop_repeats_the_write_of_its_last_changes() {
+    let refusals = Arc::new(AtomicU32::new(0));
+    let for_rule = Arc::clone(&refusals);
+    let bucket = Bucket::start(move |request| {
+        let is_piece = request.method == "PUT" && !request.key.ends_with("writer");
+        let take = |left: u32| left.checked_sub(1);
+        let is_refused =
+            is_piece && for_rule.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok();
+        is_refused.then_some((403, "AccessDenied"))
+    });
+    let mut site = Site::new(1);
+    use_bucket(&mut site, &bucket.endpoint);
+    // So only the stop stores the writes.
+    set_flag(site.node_mut(), TICK_FLAG, Some("10s"));
+    site.boot();
+    site.node().expect_log("is complete");
+    refusals.store(3, Ordering::Relaxed);
+    site.write(monday());
+    site.stop();
+    assert_eq!(refusals.load(Ordering::Relaxed), 0);
+
+    site.replace_disk(0, None);
+    site.boot();
+    site.assert_whole();
+}
+
+#[test]
 fn a_hanging_target_holds_up_neither_a_node_with_likes_nor_its_clicks_nor_its_stop() {
     let mut site = site_on_monday(1);
     site.stop();
@@ -151,7 +178,7 @@ fn a_hanging_target_holds_up_neither_a_node_with_likes_nor_its_clicks_nor_its_st
     site.assert_whole();
     wait_until_backup_stopped(site.node(), "s3://b/likes");
     site.stop();
-    // The start and the stop take two ticks each. The rest is for a busy machine.
+    // The start takes two ticks, and the stop four. The rest is for a busy machine.
     assert!(start.elapsed() < TICK * 25, "{:?}", start.elapsed());
 
     site.replace_disk(0, None);
