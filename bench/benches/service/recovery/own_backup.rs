@@ -21,7 +21,7 @@ use crate::service::{Durability, START_TIMEOUT};
 
 const RESTORE: &str = "`likewise restore` of a file, command and node";
 const REPLACEMENT: &str = "from an empty folder until ready";
-const MERGE: &str = "the same with `--in-memory`: the merge alone";
+const MERGE: &str = "the merge alone: `--in-memory`, and one series";
 const RESTART: &str = "restart without `--backup`";
 const RESTART_WITH_TARGET: &str = "restart with a week of pieces in the target";
 const FIRST_BACKUP: &str = "restart with a new target, until its full backup is complete";
@@ -61,18 +61,21 @@ pub(crate) fn run(folder: &Path, scale: crate::Scale) {
             node.stop();
         };
         restart(&mut costs, FIRST_BACKUP, &with_target);
-        add_week_of_pieces(&target, scale.pieces_a_day);
+        let week = add_week_of_pieces(&target, scale.pieces_a_day);
         restart(&mut costs, RESTART, &plain);
         restart(&mut costs, RESTART_WITH_TARGET, &with_target);
-        for (step, durability) in [(REPLACEMENT, Durability::Always), (MERGE, Durability::InMemory)]
-        {
+        let mut replace = |step, durability| {
             let setup =
                 Setup::single(&folder.join("replacement")).with(&["--backup", text(&target)]);
             let mut replacement = costs.measure(step, || start(setup, durability));
             assert_eq!(replacement.metric("likewise_likes", ""), likes);
             replacement.stop();
             let _ = fs::remove_dir_all(&replacement.child.setup.data);
-        }
+        };
+        replace(REPLACEMENT, Durability::Always);
+        // Listing the older series is no part of the merge.
+        week.iter().for_each(|series| fs::remove_dir_all(series).expect("it can be removed"));
+        replace(MERGE, Durability::InMemory);
         measure_restore(folder, &file, likes, &mut costs);
         primary = primary.map(|primary| primary.measure_start(VALKEY, &mut costs));
         fs::remove_dir_all(target).expect("the folder can be removed");
@@ -115,8 +118,8 @@ fn wait_for_restore_point(node: &Node) {
     });
 }
 
-/// Adds a series for each of the last seven days. All their pieces are copies of the last piece of the one real series.
-fn add_week_of_pieces(target: &Path, pieces_a_day: u32) {
+/// Adds a series for each of the last seven days, and returns their folders. All their pieces are copies of the last piece of the one real series.
+fn add_week_of_pieces(target: &Path, pieces_a_day: u32) -> Vec<PathBuf> {
     let entries = |folder: &Path| {
         fs::read_dir(folder)
             .expect("it is a folder")
@@ -130,6 +133,7 @@ fn add_week_of_pieces(target: &Path, pieces_a_day: u32) {
     };
     let compact = |time| humantime::format_rfc3339_millis(time).to_string().replace(['-', ':'], "");
     let day = PIECE_INTERVAL * pieces_a_day;
+    let mut week = Vec::new();
     for days_ago in 1..=7 {
         let begun = SystemTime::now() - day * days_ago - Duration::from_hours(1);
         let folder = target.join(format!("{}_{days_ago:08x}", compact(begun)));
@@ -142,7 +146,9 @@ fn add_week_of_pieces(target: &Path, pieces_a_day: u32) {
         for number in 1..pieces_a_day {
             fs::hard_link(piece(0), piece(number)).expect("the piece can be linked");
         }
+        week.push(folder);
     }
+    week
 }
 
 fn text(path: &Path) -> &str {

@@ -43,9 +43,9 @@ fn a_node_that_crashed_on_the_same_folder_takes_its_lock_back_at_once() {
 #[test]
 fn a_stop_right_after_a_power_failure_stores_the_last_writes() {
     let mut site = site_on_monday(1);
-    site.kill();
     // On a copy of its disk, as after a reboot, the node can't know that its predecessor has ended.
     let copy = site.snapshot(0);
+    site.kill();
     site.replace_disk(0, Some(&copy));
     site.boot();
     site.write(tuesday());

@@ -225,7 +225,8 @@ fn behind_a_proxy_that_refuses_the_dry_run_a_sample_is_compared() {
     let folder = site.new_folder();
     let file = folder.join("nightly");
     let files_after_backup = |url: &str| {
-        output(url, &["backup", "--force", file.to_str().unwrap()]);
+        let ended = run(url, &["backup", "--force", file.to_str().unwrap()]);
+        assert_eq!(ended.code, Some(0), "{ended:?}");
         std::fs::read_dir(&folder).unwrap().count()
     };
     assert_eq!([files_after_backup(&url), files_after_backup(&url)], [1, 1]);
