@@ -189,6 +189,10 @@ impl Changes {
         if wanted == WantedItems::Likes && is_replay && !(counts && value.liked()) {
             return None;
         }
+        // If the data folder was replaced under the running node, its journal can name a like of another process.
+        if counts && value == Value::default() {
+            return None;
+        }
         if counts {
             delta.push(like, value);
         } else if wanted == WantedItems::Likes && !named.liked() {

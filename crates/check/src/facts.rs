@@ -75,6 +75,8 @@ pub struct OwnBackup {
     pub target: String,
     /// When the last restore point was stored, in seconds since 1970 by the clock of the node.
     pub stored: Option<i64>,
+    /// Whether the target is on the disk of the data folder.
+    pub is_on_data_disk: bool,
     /// Why the node can't write its backup.
     pub trouble: Option<BackupTrouble>,
 }

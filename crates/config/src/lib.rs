@@ -218,6 +218,12 @@ impl Config {
         Ok(config)
     }
 
+    /// Whether the target of `--backup` would be lost together with the data folder.
+    #[must_use]
+    pub fn has_backup_on_data_disk(&self) -> bool {
+        backup::same_disk(self).is_some()
+    }
+
     /// Warnings for the operator about risky settings.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {

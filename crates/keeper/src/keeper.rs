@@ -194,9 +194,9 @@ impl Keeper {
         self.signal_stop();
         while !self.thread.is_finished() {
             // Right after a reboot, the node must first see that the lock stays unchanged.
-            let last = began + settings.stop_time();
+            let (last, latest_lock) = (began + settings.stop_time(), began + settings.tick * 4);
             let after_lock =
-                lock_due.lock().map_or(last, |due| due.min(last) + settings.patience());
+                lock_due.lock().map_or(last, |due| due.min(latest_lock) + settings.patience());
             if Instant::now() >= last.max(after_lock) {
                 break;
             }
@@ -244,7 +244,7 @@ impl Drop for Keeper {
 impl Report {
     /// What the check knows about the backup.
     #[must_use]
-    pub fn facts(&self) -> OwnBackup {
+    pub fn facts(&self, is_on_data_disk: bool) -> OwnBackup {
         let Shared { settings, follower, trouble, .. } = &*self.0;
         let failure = || {
             // A single failure is no finding.
@@ -257,6 +257,7 @@ impl Report {
         OwnBackup {
             target: follower.target.to_string(),
             stored: follower.metrics.stored().map(|time| time.as_second()),
+            is_on_data_disk,
             trouble: trouble.lock().clone().or_else(failure),
         }
     }

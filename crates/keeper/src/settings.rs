@@ -43,9 +43,10 @@ impl Settings {
         self.tick * 2
     }
 
-    /// How long a node that stops tries to store its last changes. A piece takes three requests, and one may be under way.
+    /// How long a node that stops tries to store its last changes. A piece takes three requests, and waits for up to five
+    /// that are under way.
     pub(crate) fn stop_time(&self) -> Duration {
-        self.tick * 4
+        self.tick * 5
     }
 
     /// How long such a node waits for the list of all pieces, or for one large piece, once the target has answered.

@@ -186,3 +186,18 @@ fn consumers_equal_their_node_after_any_writes_crashes_and_expiries() {
         }
     }
 }
+
+/// That happens if another process writes to a folder that has replaced the one of the node.
+#[test]
+fn a_like_that_only_the_journal_has_is_left_out() {
+    let mut node = Node::start(MemoryDisk::default(), 1);
+    let mut consumer = Consumer::new(WantedItems::Entries);
+    while consumer.read(&mut node, 1_000, 1) {}
+    let mut writes = Writes::default();
+    writes.push(Like::new("p", "like", "ann").unwrap(), Action::Like, None, None);
+    node.write(writes);
+    node.barrier();
+    node.state = State::new(Keys::for_tests()).into();
+    let page = node.page(consumer.cursor, 1_000, 1);
+    assert!(page.into_entries().iter().all(|block| block.is_empty()));
+}

@@ -17,6 +17,7 @@ const POINT_AGE_MAX: Duration = Duration::from_mins(5);
 pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     let mut ages = Vec::new();
     let mut has_own = false;
+    let mut is_on_data_disk = false;
     for (member, facts) in survey.facts() {
         let Some(own) = &facts.setup.own_backup else { continue };
         let clock = survey.now + member.clock_lead.unwrap_or_default();
@@ -24,13 +25,17 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
         judge_own(member, own, age, report);
         ages.extend(age);
         has_own = true;
+        is_on_data_disk |= own.is_on_data_disk;
     }
     if let Some(&oldest) = ages.iter().max() {
         let age = counted(oldest, "second");
-        let answer = match ages.len() {
+        let mut answer = match ages.len() {
             1 => format!("The last restore point was stored {age} ago."),
             nodes => format!("{nodes} nodes stored a restore point within {age}."),
         };
+        if is_on_data_disk {
+            answer.push_str(" But a backup is on the disk of its node's data folder; move it.");
+        }
         report.answer(Question::Backup, answer);
     } else if has_own {
         report.answers.insert(Question::Backup, None);

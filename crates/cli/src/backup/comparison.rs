@@ -18,7 +18,6 @@ use likewise_import::batch::REQUEST_BYTES_MAX;
 use likewise_state::delta::Delta;
 use likewise_state::id::Like;
 use serde_json::json;
-use ureq::http::StatusCode;
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -66,6 +65,8 @@ impl<'a> Comparison<'a> {
             return compare(false);
         }
         match has_dry_run(client).and_then(compare) {
+            // A proxy may also close the connection. If the node is really gone, the sample fails too.
+            Err(ClientError::Unreachable { .. }) => compare(false),
             Err(error) if is_blocked(&error) => compare(false),
             compared => compared,
         }
@@ -139,10 +140,10 @@ impl<'a> Comparison<'a> {
     }
 }
 
-/// Whether a request was refused for good, as it is by a proxy that passes only some routes, or only small bodies.
-pub(super) fn is_blocked(error: &ClientError) -> bool {
-    let ClientError::Refused { status, .. } = error else { return false };
-    !error.is_transient() || *status == StatusCode::BAD_GATEWAY
+/// Whether a request was refused for good, or by a proxy that passes only some routes, or only small bodies.
+fn is_blocked(error: &ClientError) -> bool {
+    // Every refusal of a node names its problem.
+    matches!(error, ClientError::Refused { problem, .. } if problem.is_empty() || !error.is_transient())
 }
 
 /// Whether all nodes know the dry run.

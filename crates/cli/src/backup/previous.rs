@@ -13,7 +13,7 @@ use likewise_archive::s3::transfer::{Download, Upload};
 use likewise_archive::s3::{RETRY_TIMEOUT, S3};
 use likewise_args::backup::BackupArgs;
 
-use super::comparison::{Comparison, is_blocked};
+use super::comparison::Comparison;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::output::note;
@@ -59,7 +59,7 @@ impl Precious {
             Ok(0) => return None,
             Ok(_) => "the cluster lacks likes or deletions of the previous backup".to_owned(),
             // Credentials may allow only writes, and a proxy only the download. Each run would then keep another backup.
-            Err(error) if matches!(error, ClientError::Archive(_)) || is_blocked(&error) => {
+            Err(error) if is_forbidden(&error) => {
                 note(&format!("warning: replacing {name} without a comparison: {error}"));
                 return None;
             }
@@ -111,6 +111,15 @@ impl Precious {
             "warning: {reason}, so that backup is kept as {name}{ending}; if the cluster has lost likes, restore them with \
              `likewise restore {name}{ending}`; then delete that backup, because erasures don't reach it"
         ));
+    }
+}
+
+/// Whether every later comparison would fail in the same way. A proxy's 503 can come from a node that restarts.
+fn is_forbidden(error: &ClientError) -> bool {
+    match error {
+        ClientError::Archive(_) => true,
+        ClientError::Refused { .. } => !error.is_transient(),
+        _ => false,
     }
 }
 

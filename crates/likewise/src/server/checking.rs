@@ -33,6 +33,7 @@ pub(super) struct Checker {
     cluster: Cluster,
     backup: Option<Report>,
     short_lived_folder: Option<String>,
+    has_backup_on_data_disk: bool,
     surroundings: Surroundings,
     /// The current findings that the operator has been warned of, each with its nodes.
     warned: BTreeSet<(Name, Vec<String>)>,
@@ -50,6 +51,7 @@ impl Checker {
         let short_lived_folder = config.data.as_deref().and_then(hosting::short_lived_folder);
         let surroundings = Surroundings::default().measure_again(&config, cluster.node());
         let checker = Self {
+            has_backup_on_data_disk: config.has_backup_on_data_disk(),
             config,
             api,
             secret,
@@ -121,7 +123,10 @@ impl Checker {
             certificate_days: certificate_end.map(days_until),
             has_unloaded_file: self.api.stale_files.get() > 0,
             digests: self.digests(),
-            own_backup: self.backup.as_ref().map(Report::facts),
+            own_backup: self
+                .backup
+                .as_ref()
+                .map(|backup| backup.facts(self.has_backup_on_data_disk)),
         });
     }
 

@@ -114,7 +114,10 @@ fn the_check_and_the_metrics_know_the_last_restore_point() {
     site.node().wait_for_metric("likewise_backup_last_full_timestamp_seconds", TIMEOUT, is_set);
     wait_until("the check knows the restore point", TIMEOUT, || {
         let text = run(url, &["check"]).stdout;
-        check(text.contains("The last restore point was stored"), || text)
+        let parts = ["The last restore point was stored", "on the disk of its node's data folder"];
+        // Only Linux tells a node where its folders are.
+        let expected = if cfg!(target_os = "linux") { &parts[..] } else { &parts[..1] };
+        check(expected.iter().all(|part| text.contains(part)), || text)
     });
     assert_eq!(findings(site.node(), &[]), [""; 0]);
 

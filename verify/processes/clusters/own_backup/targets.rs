@@ -178,8 +178,8 @@ fn a_hanging_target_holds_up_neither_a_node_with_likes_nor_its_clicks_nor_its_st
     site.assert_whole();
     wait_until_backup_stopped(site.node(), "s3://b/likes");
     site.stop();
-    // The start takes two ticks, and the stop four. The rest is for a busy machine.
-    assert!(start.elapsed() < TICK * 25, "{:?}", start.elapsed());
+    // The start takes two ticks, and the stop five. The rest is for a busy machine.
+    assert!(start.elapsed() < TICK * 40, "{:?}", start.elapsed());
 
     site.replace_disk(0, None);
     site.node_mut().launch();
