@@ -134,6 +134,22 @@ fn register_durations(registry: &mut Registry) -> Durations {
     durations
 }
 
+/// The counters of overload and of denied access, each with all its series.
+fn register_refusals(registry: &mut Registry) -> (Counters<1>, Counters<1>) {
+    let help =
+        "Connections and requests rejected because of overload, by the limit that was reached";
+    let shed: Counters<1> = register(registry, "shed", help);
+    for at in [Shed::Connections, Shed::Requests, Shed::Bulk] {
+        drop(shed.get_or_create(&at.labels()));
+    }
+    let help = "Requests, and lines of bulk requests, that were denied, by reason";
+    let denied: Counters<1> = register(registry, "http_denied", help);
+    for reason in Denial::REASONS {
+        drop(denied.get_or_create(&[("reason", reason)]));
+    }
+    (shed, denied)
+}
+
 /// The counters of unlikes and of likes, for each of [`CHANGES`].
 fn register_operations(registry: &mut Registry) -> [[Counter; CHANGES.len()]; 2] {
     let help = "Completed likes and unlikes. The label `changed` says whether they changed anything, which is unknown for quorum and linearizable writes";
@@ -178,17 +194,7 @@ impl Metrics {
         let help = "Requests rejected with 429 because their client exceeded its rate limit";
         let rate_limited = register(registry, "rate_limited", help);
 
-        let help =
-            "Connections and requests rejected because of overload, by the limit that was reached";
-        let shed: Counters<1> = register(registry, "shed", help);
-        for at in [Shed::Connections, Shed::Requests, Shed::Bulk] {
-            drop(shed.get_or_create(&at.labels()));
-        }
-        let help = "Requests, and lines of bulk requests, that were denied, by reason";
-        let denied: Counters<1> = register(registry, "http_denied", help);
-        for reason in Denial::REASONS {
-            drop(denied.get_or_create(&[("reason", reason)]));
-        }
+        let (shed, denied) = register_refusals(registry);
         let known_operations = register_operations(registry);
 
         let help = "Certificate, key and token files that the node could not reload. The node still uses their previous contents";
