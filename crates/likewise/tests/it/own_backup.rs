@@ -1,5 +1,8 @@
 //! `likewise serve --backup`: the common disasters of one node. `verify/processes` has the rare and the slow ones.
 
+use std::collections::BTreeSet;
+use std::path::Path;
+
 use likewise_harness::client::{agent, fetch, metric};
 use likewise_harness::command::{output, run};
 use likewise_harness::node::{Node, Setup};
@@ -199,4 +202,24 @@ fn a_dry_run_of_a_restore_counts_what_the_node_lacks_and_writes_nothing() {
     assert!(changed("") >= 3);
     assert_eq!(likes_of(&node), likes_of(&source));
     assert_eq!(changed("?dry_run=true"), 0);
+}
+
+/// Later releases must read these files, and readers ignore unknown fields. So a renamed field would go unnoticed.
+#[test]
+fn the_lock_and_the_note_keep_their_fields() {
+    let mut site = site();
+    site.stop();
+    let read = |folder: &Path, name| -> Value {
+        serde_json::from_slice(&std::fs::read(folder.join(name)).unwrap()).unwrap()
+    };
+    let lock = read(target(site.node()).as_ref(), "writer");
+    let note = read(&site.node().setup.data, "backup");
+    for (file, expected) in [
+        (&lock, "announced beat has_stored history is_released name process proof seat"),
+        (&lock["proof"], "node run seen"),
+        (&note, "own refused"),
+    ] {
+        let fields = BTreeSet::from_iter(file.as_object().unwrap().keys().map(String::as_str));
+        assert_eq!(fields, expected.split(' ').collect());
+    }
 }
