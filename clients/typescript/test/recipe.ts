@@ -37,7 +37,8 @@ function follow(...headings: string[]) {
 }
 
 function createTarget() {
-  const [command] = codeOf("operating/single-node.md")("On a second disk");
+  // The first block is the line for /etc/fstab.
+  const [, command] = codeOf("operating/single-node.md")("On a second disk");
   shell(command.replace("sudo ", ""));
 }
 
