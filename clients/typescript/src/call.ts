@@ -30,6 +30,8 @@ export class Call {
   readonly #milliseconds: number | undefined;
   readonly #nodesAtOnce: number;
   readonly #began = performance.now();
+  /** For each node, its last failure of a click, and the end of the wait that the node has asked for. */
+  readonly #busy = new Map<number, { error: LikewiseError; until: number }>();
 
   /** @param nodesAtOnce up to this many, a request also goes to the next node if a node is silent for half of the time left */
   constructor(connection: Connection, milliseconds: number | undefined, nodesAtOnce: number) {
@@ -111,9 +113,16 @@ export class Call {
   async #askAround<T>(first: number, ask: (node: number) => Promise<T>, refusals: Refusals, signal?: AbortSignal): Promise<T> {
     const { size } = this.#connection;
     for (let asked = 1; ; asked++) {
+      const node = (first + asked - 1) % size;
+      // `refusals` lets the earliest node be asked, because a pause usually comes first. Here none comes first.
+      const busy = this.#busy.get(node);
+      if (asked > 1 && busy && performance.now() < busy.until) throw busy.error;
       try {
-        return await refusals.ask((first + asked - 1) % size, ask);
+        return await refusals.ask(node, ask);
       } catch (error) {
+        if (error instanceof LikewiseError && !isSeenTooNew(error) && error !== busy?.error) {
+          this.#busy.set(node, { error, until: performance.now() + error.retryAfter });
+        }
         if (!(error instanceof LikewiseError && isSeenTooNew(error)) || error.isStale) throw error;
         if (asked === LOST_ROUNDS * size) throw new VersionLost(error.message);
         if (asked % size !== 0) continue;
