@@ -218,17 +218,10 @@ impl Config {
         Ok(config)
     }
 
-    /// Whether the target of `--backup` would be lost together with the data folder.
-    #[must_use]
-    pub fn has_backup_on_data_disk(&self) -> bool {
-        backup::same_disk(self).is_some()
-    }
-
     /// Warnings for the operator about risky settings.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
-        let shared_prefix = visitors::shared_prefix(&self.access, self.middleware.cors.as_ref());
-        shared_prefix.into_iter().chain(backup::same_disk(self)).collect()
+        visitors::shared_prefix(&self.access, self.middleware.cors.as_ref()).into_iter().collect()
     }
 
     /// Redis clients always get local consistency, so the port would break the promise of a stricter default.

@@ -1,4 +1,5 @@
-//! Warnings about the place where a node runs: a port that the host does not expect, and a data folder that does not last.
+//! Warnings about the place where a node runs: a port that the host does not expect, a data folder that does not last, and
+//! a backup on the disk of the data folder.
 
 use std::net::SocketAddr;
 
@@ -22,8 +23,26 @@ pub fn other_port(config: &Config) -> Option<String> {
     })
 }
 
+/// The warning about a target that would be lost together with the data folder.
+#[must_use]
+pub fn backup_on_data_disk(config: &Config) -> Option<String> {
+    let target = &config.backup.as_ref()?.target;
+    let is_on_data_disk =
+        !target.starts_with("s3:") && mounts::is_on_disk_of(target, config.data.as_deref()?)?;
+    is_on_data_disk.then(|| {
+        format!(
+            "the backup {} is on the disk of the data folder, and would be lost with that disk; use another disk, or S3",
+            target.display()
+        )
+    })
+}
+
 #[cfg(not(target_os = "linux"))]
 mod mounts {
+    pub(super) const fn is_on_disk_of(_: &std::path::Path, _: &std::path::Path) -> Option<bool> {
+        None
+    }
+
     pub(crate) const fn short_lived_folder(_folder: &std::path::Path) -> Option<String> {
         None
     }
@@ -31,6 +50,7 @@ mod mounts {
 
 #[cfg(target_os = "linux")]
 mod mounts {
+    use std::os::unix::fs::MetadataExt;
     use std::path::{Path, PathBuf};
 
     use procfs::process::{MountInfo, Process};
@@ -42,7 +62,18 @@ mod mounts {
         Some(format!("{} {cause}", folder.display()))
     }
 
-    fn why_lost(folder: &Path, mounts: &[MountInfo]) -> Option<&'static str> {
+    /// Whether `target` is on the disk of the folder `data`. `None` if the system does not tell.
+    pub(super) fn is_on_disk_of(target: &Path, data: &Path) -> Option<bool> {
+        // A target on the network could hang, but the list of mounts can't.
+        let mounts = Process::myself().ok()?.mountinfo().ok()?;
+        let target = std::path::absolute(target).ok()?;
+        let device = data.metadata().ok()?.dev();
+        let device = format!("{}:{}", rustix::fs::major(device), rustix::fs::minor(device));
+        Some(innermost(&target, &mounts.0)?.majmin == device && !target.is_symlink())
+    }
+
+    /// The mount that has a folder.
+    fn innermost<'a>(folder: &Path, mounts: &'a [MountInfo]) -> Option<&'a MountInfo> {
         // The kernel writes these characters in the path of a mount as octal escapes.
         let escape = |letter: char| match letter {
             '\\' | ' ' | '\t' | '\n' => format!("\\{:03o}", u32::from(letter)),
@@ -52,7 +83,11 @@ mod mounts {
         let folder = PathBuf::from(escaped);
         // Of several mounts at one place, the last one hides the others.
         let above = mounts.iter().filter(|mount| folder.starts_with(&mount.mount_point));
-        let mount = above.max_by_key(|mount| mount.mount_point.components().count())?;
+        above.max_by_key(|mount| mount.mount_point.components().count())
+    }
+
+    fn why_lost(folder: &Path, mounts: &[MountInfo]) -> Option<&'static str> {
+        let mount = innermost(folder, mounts)?;
         // Docker and Podman give a volume without a name 64 random digits.
         let volume = mount.root.strip_suffix("/_data").and_then(|path| path.rsplit('/').next());
         match mount.fs_type.as_str() {
@@ -91,6 +126,18 @@ mod mounts {
     #[cfg(test)]
     mod tests {
         use super::*;
+
+        #[test]
+        fn a_path_is_on_the_device_of_its_innermost_mount() {
+            let mounts = [
+                "21 1 8:1 / / rw - ext4 /dev/sda1 rw",
+                "30 21 8:16 / /mnt/second\\040disk rw - ext4 /dev/sdb rw",
+            ];
+            let mounts = mounts.map(|line| MountInfo::from_line(line).unwrap());
+            let device_of = |path: &str| Some(innermost(path.as_ref(), &mounts)?.majmin.as_str());
+            assert_eq!(device_of("/mnt/second disk/likes"), Some("8:16"));
+            assert_eq!(device_of("/mnt/second disks"), Some("8:1"));
+        }
 
         #[test]
         fn the_innermost_mount_decides() {

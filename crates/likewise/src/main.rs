@@ -94,6 +94,7 @@ async fn run(
     };
     let mut warnings = server.take_warnings();
     warnings.extend(config.warnings());
+    warnings.extend(hosting::backup_on_data_disk(&config));
     warnings.extend(hosting::other_port(&config));
     warnings.extend(variables::warnings(&config));
     let banner = Banner::of(&server, &config, &warnings, started.elapsed());

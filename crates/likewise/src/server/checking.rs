@@ -51,7 +51,7 @@ impl Checker {
         let short_lived_folder = config.data.as_deref().and_then(hosting::short_lived_folder);
         let surroundings = Surroundings::default().measure_again(&config, cluster.node());
         let checker = Self {
-            has_backup_on_data_disk: config.has_backup_on_data_disk(),
+            has_backup_on_data_disk: hosting::backup_on_data_disk(&config).is_some(),
             config,
             api,
             secret,
