@@ -94,7 +94,7 @@ for (const [name, call] of Object.entries(CALLS)) {
   test(`no node is asked before its Retry-After: ${name}`, async (t) => {
     const world = simulate(t);
     for (const status of [429, 500, 503]) {
-      for (const others of [[], [dead], [() => problem("behind")]]) {
+      for (const others of [[], [dead], [() => problem("behind")], [() => problem("behind", 15)]]) {
         world.nodes = [proxyError(status, { "Retry-After": "25" }), ...others];
         world.log = [];
         await rejects(world.finish(call(new Likewise(URLS.slice(0, world.nodes.length), { attempts: 12 }))), { isTemporary: true });
