@@ -33,8 +33,8 @@ pub trait Source: Send {
     }
 }
 
-/// The members as one node knows them, also those that are down. A copy of a cluster may have its name, its key and its
-/// likes, but not the ids of its nodes.
+/// The members that one node knows, including members that are down. A copy of a cluster may have the name, the key and the
+/// likes of the original, but has other node ids.
 pub struct Members {
     /// The URL of that node.
     pub url: String,

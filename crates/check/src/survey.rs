@@ -48,7 +48,7 @@ pub struct Member {
     pub copies: Option<CopySettings>,
     /// The digest of its `private-kinds`. A node tells this digest when its link opens, and not among its facts.
     pub private_kinds: Option<u64>,
-    /// Its facts. A member has none while it is unreachable, and until they arrive on its link.
+    /// The member's facts. `None` while the member is unreachable, and until the facts arrive on the link.
     pub facts: Option<Facts>,
     /// The seconds by which its clock is ahead of the clock of the node that makes the survey.
     pub clock_lead: Option<i64>,

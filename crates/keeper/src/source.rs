@@ -22,7 +22,8 @@ use crate::trouble::Trouble;
 /// What messages call the node.
 const URL: &str = "this node";
 
-/// The runtime of the node. It is taken away before it ends, because its timers and threads must not be used afterwards.
+/// The runtime of the node. The keeper removes the handle before the runtime ends, because the timers and threads of an
+/// ended runtime must not be used.
 pub(crate) type Runtime = Arc<RwLock<Option<Handle>>>;
 
 #[derive(Clone)]

@@ -201,7 +201,8 @@ backup:
   env: {}
   # A Secret with a `ca.crt`, if a private CA has signed the certificate of the S3 server.
   caSecret: ""
-  # Additional egress rules. DNS, the nodes, and the port of AWS_ENDPOINT_URL in `env` or else 443 are already allowed.
+  # Additional egress rules. DNS, the nodes and the port of S3 are already allowed. That port is 443, unless
+  # AWS_ENDPOINT_URL in `env` names another one.
   extraEgress: []
 
   # The remaining values are only for the separate pod.

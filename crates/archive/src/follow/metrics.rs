@@ -80,8 +80,9 @@ impl Metrics {
     /// Counts a failed attempt at a task.
     pub fn fail(&self, task: &'static str, error: String) {
         self.values.lock().failures += 1;
-        self.failing.lock().entry(task).or_insert_with(|| (Instant::now(), String::new())).1 =
-            error;
+        let mut failing = self.failing.lock();
+        let since = failing.get(task).map_or_else(Instant::now, |&(since, _)| since);
+        failing.insert(task, (since, error));
     }
 
     /// Notes that a task works.

@@ -63,8 +63,8 @@ impl Node {
         let random = RandomState::new().hash_one(());
         let request =
             Request { cursor, limit: LIMIT_MAX, patience: Duration::ZERO, now: 0, random };
-        let (followed, read) = request.question(0);
-        if followed.is_some_and(|followed| followed.id != self.0.me.id) {
+        let (node_of_cursor, read) = request.question(0);
+        if node_of_cursor.is_some_and(|node| node.id != self.0.me.id) {
             return Err(OwnFeedError::Interrupted("they are those of another node".to_owned()));
         }
         let log = self.0.log.clone();
