@@ -21,6 +21,7 @@ use serde_json::json;
 
 use crate::client::Client;
 use crate::error::ClientError;
+use crate::output::note;
 
 const DRY_RUN: &str = "/v1/restore?dry_run=true";
 
@@ -65,9 +66,14 @@ impl<'a> Comparison<'a> {
             return compare(false);
         }
         match has_dry_run(client).and_then(compare) {
-            // A proxy may also close the connection. If the node is really gone, the sample fails too.
-            Err(ClientError::Unreachable { .. }) => compare(false),
-            Err(error) if is_blocked(&error) => compare(false),
+            Err(error) if is_blocked(&error) => {
+                let sampled = compare(false)?;
+                note(&format!(
+                    "warning: only a sample of the previous backup was compared with the cluster, so a small loss can go \
+                     unnoticed; let POST /v1/restore reach the nodes, with bodies of 1 MiB ({error})"
+                ));
+                Ok(sampled)
+            }
             compared => compared,
         }
     }
@@ -142,8 +148,13 @@ impl<'a> Comparison<'a> {
 
 /// Whether a request was refused for good, or by a proxy that passes only some routes, or only small bodies.
 fn is_blocked(error: &ClientError) -> bool {
-    // Every refusal of a node names its problem.
-    matches!(error, ClientError::Refused { problem, .. } if problem.is_empty() || !error.is_transient())
+    match error {
+        // Every refusal of a node names its problem.
+        ClientError::Refused { problem, .. } => problem.is_empty() || !error.is_transient(),
+        // A proxy may also close the connection. If the node is really gone, the sample fails too.
+        ClientError::Unreachable { .. } => true,
+        _ => false,
+    }
 }
 
 /// Whether all nodes know the dry run.

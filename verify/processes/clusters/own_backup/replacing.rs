@@ -220,7 +220,10 @@ fn behind_a_proxy_that_refuses_the_dry_run_a_sample_is_compared() {
     let (mut site, target) = site_for_follower();
     site.write(monday());
     let url = proxy(site.node(), &["POST /v1/restore"]);
-    Follower::start(binary::command(), &target, &url, &[HASTY]).wait_for_log("is complete", 2);
+    let follower = Follower::start(binary::command(), &target, &url, &[HASTY]);
+    follower.wait_for_log("is complete", 2);
+    follower.wait_for_log("only a sample", 1);
+    drop(follower);
 
     let folder = site.new_folder();
     let file = folder.join("nightly");
