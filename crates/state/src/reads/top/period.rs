@@ -8,7 +8,8 @@
 
 use std::ops::RangeInclusive;
 
-use super::{HugePost, Ranking, Search, id_in_scope};
+use super::Ranking;
+use super::search::{HugePost, Search, id_in_scope};
 use crate::algebra::value::Time;
 use crate::indexes::bounds::Bound;
 use crate::indexes::cache::ScopeKey;
