@@ -22,16 +22,16 @@ tests:
             exp_annotations:
               summary: a:8080 is down
               description: >-
-                Prometheus has not reached the node for a minute. Read the last lines of the node's log. If the node
-                still runs, don't restart it. Otherwise start it only with the manual's steps. Never empty its data
-                folder. See docs/operating/alerts.md#a-node-is-down
+                Prometheus has not reached the node for a minute. If the node still runs, don't restart it. If it has
+                stopped, remove the cause that its log names, and start it. Never empty its data folder. See
+                docs/operating/alerts.md#a-node-is-down
           - exp_labels: {severity: critical, job: shop, instance: "d:8080"}
             exp_annotations:
               summary: d:8080 is down
               description: >-
-                Prometheus has not reached the node for a minute. Read the last lines of the node's log. If the node
-                still runs, don't restart it. Otherwise start it only with the manual's steps. Never empty its data
-                folder. See docs/operating/alerts.md#a-node-is-down
+                Prometheus has not reached the node for a minute. If the node still runs, don't restart it. If it has
+                stopped, remove the cause that its log names, and start it. Never empty its data folder. See
+                docs/operating/alerts.md#a-node-is-down
 
   - name: a shard that stays out of reach is one alert, however many nodes report it
     interval: 15s
@@ -50,8 +50,8 @@ tests:
               summary: "shard b can't be reached; nodes that report it: 2"
               description: >-
                 The posts of this shard can't be read or liked through the reporting nodes. `likewise members` shows the
-                nodes of the shard. Leave running nodes running, and check the network to them. Start the others only
-                with the manual's steps. Never empty a data folder. See docs/operating/alerts.md#a-shard-cant-be-reached
+                nodes of the shard. Leave running nodes running, and check the network to them. Start the others with
+                their own data folders. See docs/operating/alerts.md#a-shard-cant-be-reached
 
   - name: too few zones are critical, no spare zone is a warning, and a restart is neither
     interval: 1m
@@ -74,8 +74,8 @@ tests:
             exp_annotations:
               summary: "cut:8080 refuses writes for lack of copies; zones that it reaches: 1"
               description: >-
-                `likewise members` shows which nodes are down, unreachable or behind. Bring them back with the manual's
-                steps, which shut clients out before you start a node. Keep all data folders. See
+                No acknowledged like is lost. Bring back the nodes that `likewise members` shows as down, unreachable or
+                behind. Keep all data folders, and don't lower min-copies. See
                 docs/operating/alerts.md#writes-lack-copies
       - eval_time: 15m
         alertname: LikewiseNoSpareZone
@@ -85,7 +85,7 @@ tests:
               summary: rest:8080 will refuse writes if it loses one more of its 2 zones
               description: >-
                 Don't restart a healthy node now. Bring back the nodes that `likewise members` shows as down,
-                unreachable or behind. If all nodes are well, you need a further zone. See
+                unreachable or behind. If all nodes are well, correct the settings that `likewise check` names. See
                 docs/operating/alerts.md#writes-lack-copies
 
   - name: different settings for copies are one alert, once a rolling restart would have ended
@@ -135,7 +135,7 @@ tests:
               summary: a:8080 can't reach a majority of the voters (1 online)
               description: >-
                 Requests with the consistency quorum or linearizable get a 503. `likewise members` shows which voters
-                are missing. Start them only with the manual's steps, and don't shorten the list of voters. See
+                are missing. Start or reconnect them, and don't shorten the list of voters. See
                 docs/operating/alerts.md#too-few-voters-answer
 
   - name: only a voter can be reported as inactive
@@ -305,8 +305,8 @@ tests:
             exp_annotations:
               summary: b has used 85% of its memory for likes
               description: >-
-                At 100%, the node refuses new likes. Save the likes of every node, and then give the nodes more memory,
-                one after the other. See docs/operating/alerts.md#the-memory-is-full
+                At 100%, the node refuses new likes. Restart the nodes with more memory and the same data folder, one at
+                a time. Before you resize a machine, save its likes. See docs/operating/alerts.md#the-memory-is-full
 
   - name: a backup is reported if it stands still or its follower is gone, but not if another follower took over
     interval: 1m
@@ -475,8 +475,8 @@ tests:
               summary: "a:8081 is overloaded"
               description: >-
                 The node gets more work than it can finish, so some clients time out. With min-copies 2, spread the
-                clients over all nodes. To add CPU, follow the manual's steps, because a resize can wipe a disk. Don't
-                add a fourth node to three. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
+                clients over all nodes. Before you resize a machine, save its likes, because a resize can wipe a disk.
+                Don't add a fourth node to three. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
       - {eval_time: 5m30s, alertname: LikewiseNodeOverloaded, exp_alerts: []}
 
   - name: a lasting finding is one alert for each cluster, also while nodes restart, and ends with its remedy

@@ -1,4 +1,4 @@
-"""The scenario of docs/operating/alerts.md: an only node gets a new volume, and keeps its likes."""
+"""The scenario of docs/operating/recovery.md: an only node gets a new volume, and keeps its likes."""
 
 import json
 
@@ -6,7 +6,7 @@ from documents import ROOT, block, blocks_of
 from namespace import Namespace
 from operations import INSTALL
 
-PAGE = "docs/operating/alerts.md"
+PAGE = "docs/operating/recovery.md"
 POD = "likes-likewise-0"
 
 

@@ -32,8 +32,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is down"
           description: >-
-            Prometheus has not reached the node for a minute. Read the last lines of the node's log. If the node still
-            runs, don't restart it. Otherwise start it only with the manual's steps. Never empty its data folder. See
+            Prometheus has not reached the node for a minute. If the node still runs, don't restart it. If it has
+            stopped, remove the cause that its log names, and start it. Never empty its data folder. See
             docs/operating/alerts.md#a-node-is-down
 
       - alert: LikewiseNodeNotReady
@@ -57,9 +57,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is read-only"
           description: >-
-            The node's disk is full, hangs or has failed, and `likewise health` says which. Leave the node running, and
-            save its likes. Enlarge a full disk, but delete nothing. Keep the data folder, which may have the only copy
-            of some likes. See docs/operating/alerts.md#a-disk-is-full-hangs-or-has-failed
+            The node's disk is full, hangs or has failed, and `likewise health` says which. Leave the node running.
+            Enlarge a full disk, and otherwise save the node's likes. Delete nothing in the data folder, which may have
+            the only copy of some likes. See docs/operating/alerts.md#a-disk-is-full-hangs-or-has-failed
 
       - alert: LikewiseNodeOverloaded
         # The window bridges short pauses in an overload. A peak of less than a minute does not fire the alert.
@@ -69,8 +69,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is overloaded"
           description: >-
-            The node gets more work than it can finish, so some clients time out. With min-copies 2, spread the
-            clients over all nodes. To add CPU, follow the manual's steps, because a resize can wipe a disk. Don't add a
+            The node gets more work than it can finish, so some clients time out. With min-copies 2, spread the clients
+            over all nodes. Before you resize a machine, save its likes, because a resize can wipe a disk. Don't add a
             fourth node to three. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
 
       - alert: LikewiseMemoryHigh
@@ -80,8 +80,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its memory for likes"
           description: >-
-            At 100%, the node refuses new likes. Save the likes of every node, and then give the nodes more memory, one
-            after the other. See docs/operating/alerts.md#the-memory-is-full
+            At 100%, the node refuses new likes. Restart the nodes with more memory and the same data folder, one at a
+            time. Before you resize a machine, save its likes. See docs/operating/alerts.md#the-memory-is-full
 
       - alert: LikewiseMemoryFillsUp
         # A new node grows quickly, so the trend counts only from half of the capacity on.
@@ -102,8 +102,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses new likes: its memory is full"
           description: >-
-            No like is lost, and reads go on until the repair. Add memory with the manual's steps. They first shut
-            clients out and save the likes of every node, because a resize can wipe a disk. See
+            No like is lost. Restart the nodes with more memory and the same data folder, one at a time. Before you
+            resize a machine, save its likes, because a resize can wipe a disk. See
             docs/operating/alerts.md#the-memory-is-full
 
       - alert: LikewiseNodeBehind
@@ -157,8 +157,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees members down: {{ $value }}"
           description: >-
-            `likewise members` shows which nodes are down. Start them with the manual's steps. If the nodes disagree
-            about who is down, the network is split. See docs/operating/alerts.md#a-node-is-down
+            `likewise members` shows which nodes are down. Start those that have stopped, and keep their data folders.
+            If the nodes disagree about who is down, the network is split. See docs/operating/alerts.md#a-node-is-down
 
       - alert: LikewiseLinkedButDown
         expr: likewise_cluster_linked_but_down > 0
@@ -268,9 +268,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses writes for lack of copies; zones that it reaches: {{ $value }}"
           description: >-
-            `likewise members` shows which nodes are down, unreachable or behind. Bring them back with the manual's
-            steps, which shut clients out before you start a node. Keep all data folders. See
-            docs/operating/alerts.md#writes-lack-copies
+            No acknowledged like is lost. Bring back the nodes that `likewise members` shows as down, unreachable or
+            behind. Keep all data folders, and don't lower min-copies. See docs/operating/alerts.md#writes-lack-copies
 
       - alert: LikewiseNoSpareZone
         # The restart of a node takes a zone away for less time.
@@ -281,7 +280,8 @@ groups:
           summary: "{{ $labels.instance }} will refuse writes if it loses one more of its {{ $value }} zones"
           description: >-
             Don't restart a healthy node now. Bring back the nodes that `likewise members` shows as down, unreachable or
-            behind. If all nodes are well, you need a further zone. See docs/operating/alerts.md#writes-lack-copies
+            behind. If all nodes are well, correct the settings that `likewise check` names. See
+            docs/operating/alerts.md#writes-lack-copies
 
       - alert: LikewiseCopySettingsDiffer
         # One alert for a cluster, and only if some node asks for copies. A rolling restart takes less time.
@@ -305,8 +305,8 @@ groups:
           summary: "shard {{ $labels.shard }} can't be reached; nodes that report it: {{ $value }}"
           description: >-
             The posts of this shard can't be read or liked through the reporting nodes. `likewise members` shows the
-            nodes of the shard. Leave running nodes running, and check the network to them. Start the others only with
-            the manual's steps. Never empty a data folder. See docs/operating/alerts.md#a-shard-cant-be-reached
+            nodes of the shard. Leave running nodes running, and check the network to them. Start the others with their
+            own data folders. See docs/operating/alerts.md#a-shard-cant-be-reached
 
       - alert: LikewiseMoveStuck
         # One alert for a reason, not one for each node. The restart of a node holds a move up for less time.
@@ -329,7 +329,7 @@ groups:
           summary: "{{ $labels.instance }} can't reach a majority of the voters ({{ $value }} online)"
           description: >-
             Requests with the consistency quorum or linearizable get a 503. `likewise members` shows which voters are
-            missing. Start them only with the manual's steps, and don't shorten the list of voters. See
+            missing. Start or reconnect them, and don't shorten the list of voters. See
             docs/operating/alerts.md#too-few-voters-answer
 
       - alert: LikewiseVoterWithoutVote
