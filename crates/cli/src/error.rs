@@ -98,7 +98,7 @@ pub enum ClientError {
     ShardInUse(String),
     /// It is unknown what a member holds.
     #[error(
-        "{0} does not answer, and may have likes to hand over; start it, or run `likewise forget {0}` if it will not return"
+        "{0} does not answer, and may have likes to hand over; start it, or run `likewise forget {0}` if its disk is lost"
     )]
     MemberSilent(String),
     /// Some lines of an import were rejected.

@@ -55,8 +55,8 @@ fn find_too_many_nodes(shard: &Shard<'_>, survey: &Survey, report: &mut Report) 
         return;
     }
     let remedy = if survey.voters.is_empty() {
-        "Remove the extra nodes with `likewise leave`, or with `likewise forget` if they are down. To grow, add shards \
-         of three nodes.".to_owned()
+        "Remove the extra nodes with `likewise leave`. If such a node is down, start it first, and use `likewise forget` \
+         only if its disk is lost. To grow, add shards of three nodes.".to_owned()
     } else {
         format!(
             "Remove the extra nodes from --voters, and then with `likewise leave`. Or set --min-copies {}, if you have more \

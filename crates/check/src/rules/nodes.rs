@@ -60,7 +60,9 @@ fn find_unreachable(survey: &Survey, report: &mut Report) {
                 "The node serves no client, and stores no copy of new likes."
             },
             remedy: format!(
-                "Start {nodes}. If it runs, {CHECK_NETWORK}. If it will not return, run `likewise forget {}`.",
+                "Start {nodes}. If it runs, {CHECK_NETWORK}. Keep its data folder, which may have the only copy of some \
+                 likes. If its disk is lost, replace the disk (see docs/operating/alerts.md#a-node-is-down). Run \
+                 `likewise forget {}` only if the disk is lost and no node will take its place.",
                 member.id
             ),
         });
