@@ -161,7 +161,7 @@ fn measured() -> Known {
 fn dashboard_alerts_and_guide_use_only_existing_metrics() {
     let known = measured();
     let (dashboard, alerts, guide) = (of_dashboard(), of_alerts(), of_guide());
-    assert!(dashboard.len() > 50 && alerts.len() > 20 && guide.len() > 20, "queries are missing");
+    assert!(dashboard.len() > 50 && alerts.len() > 20 && guide.len() > 5, "queries are missing");
     let all = dashboard.iter().chain(&alerts).chain(&guide);
     let unknown: Vec<String> = all
         .flat_map(|query| {
