@@ -1,6 +1,6 @@
 // The elements on a static blog: public counts and anonymous visitors, without a back end.
 
-import { deepEqual, equal, notEqual } from "node:assert/strict";
+import { deepEqual, equal, notEqual, ok } from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 
@@ -10,6 +10,7 @@ import type { Page } from "playwright-core";
 import { click, documentOf, logs, open, screenshots, serveSite, shows } from "./browser.js";
 import { eventually, serve, startNode, startProxy } from "./nodes.js";
 
+const PAGE_IDS = `${process.env.CLIENTS}/page-ids.json`;
 const FLAGS = ["--public", "counts", "--anonymous", "--cors-origins", "*"];
 const BLOG = `<h1>My blog</h1><p>A static page.</p>
   <p><like-button post="blog/hello" anonymous></like-button></p>
@@ -57,6 +58,28 @@ test("the attribute `page` gives all spellings of a path one id", async (t) => {
     const [query] = await Promise.all([page.waitForRequest(/v1\/query/), page.goto(site + path)]);
     deepEqual(query.postDataJSON().posts, [id], path);
   }
+});
+
+test("the attribute `href` gives the ids of the table that `likewise merge post --page` is tested with", async (t) => {
+  const table: { address: string; id: string | null }[] = JSON.parse(readFileSync(PAGE_IDS, "utf8"));
+  ok(table.length >= 40, `the table has only ${table.length} rows`);
+  const page = await open(t, (await start(t)).site);
+  const ids = await page.evaluate((addresses) => {
+    return addresses.map((address) => {
+      const button = document.createElement("like-button");
+      button.setAttribute("page", "blog/");
+      button.setAttribute("href", address);
+      document.body.append(button);
+      // The click of a guest names the post, and an element without a post ignores the click.
+      let id: string | null = null;
+      button.addEventListener("like-login", ({ detail }) => (id = detail.post));
+      button.toggle();
+      button.remove();
+      return id;
+    });
+  }, table.map(({ address }) => address));
+  deepEqual(table.map(({ address }, row) => ({ address, id: ids[row] })), table);
+  await logs(page, /looks like a route/, ...table.filter(({ id }) => id === null).map(() => /is not a URL/));
 });
 
 test("two blogs with a prefix each keep their counts apart, as in the recipe", async (t) => {

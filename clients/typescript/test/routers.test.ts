@@ -99,6 +99,37 @@ test("a link that may be stale or wrong prints one line with the remedy, unless 
   equal(await clickAfter(page), "blog/two");
 });
 
+test("a route after the # keeps the id of the page, and prints one line with the remedy", async (t) => {
+  const { page, visit } = await start(t);
+  for (const route of ["#/soup", "#!soup", "#!/soup", "#posts/12", "#/"]) {
+    await page.goto("about:blank");
+    await visit(BUTTON);
+    await page.getByRole("img", { name: "Likes:" }).waitFor();
+    for (const push of [route, `${route}/more`]) equal(await clickAfter(page, { push }), "blog/one");
+    await logs(page, new RegExp(`${route} looks like a route, .* set the attribute post`));
+  }
+});
+
+test("a route after the # is reported without a click, also in the link of a list", async (t) => {
+  const { page, visit } = await start(t);
+  await visit(`<script>history.replaceState(null, "", "#/bread")</script>${BUTTON}`);
+  await logs(page, /#\/bread looks like a route/);
+  await visit('<like-button page="blog/" href="/#/soup"></like-button>');
+  await logs(page, /#\/soup looks like a route/);
+});
+
+// `open` fails a test whose console has a line that the test has not expected.
+test("an anchor prints nothing, and neither does a route on a page that names its post", async (t) => {
+  const { page, visit } = await start(t);
+  await visit(`<h2 id="input/output">Input/output</h2>${BUTTON}`);
+  await page.getByRole("img", { name: "Likes:" }).waitFor();
+  for (const push of ["#comments", "#comment-12", "#fn:1", "#", "#!", "#input/output", "#from=https://feed.example/"]) {
+    equal(await clickAfter(page, { push }), "blog/one");
+  }
+  await page.locator("like-button").evaluate((button) => button.setAttribute("post", "blog/soup"));
+  equal(await clickAfter(page, { push: "#/soup" }), "blog/soup");
+});
+
 test("the count follows the address, the Back button and the link without a click", async (t) => {
   const { likes, page, visit } = await start(t);
   await likes.write([{ post: "blog/two", user: "bob" }, { post: "blog/three", user: "bob" }, { post: "blog/three", user: "carl" }]);

@@ -7,7 +7,7 @@ import { LikewiseError } from "./connection.js";
 import { renderedCount } from "./counts.js";
 import { isWorthRetrying, logError, logMistake } from "./errors.js";
 import { groupOf } from "./kind.js";
-import { checkPage, followPage, unfollowPage, warnOfOtherLink } from "./page.js";
+import { checkPage, followPage, unfollowPage, warnOfOtherLink, warnOfRoute } from "./page.js";
 import { dependsOnPage, flawOf, postOf } from "./post.js";
 import { joinSubscription, leaveSubscription, onVisitorChange, retryTokens, scheduleSubscriptions } from "./schedule.js";
 import { Session } from "./session.js";
@@ -17,6 +17,8 @@ import { onStorage, visitorEvents } from "./visitor.js";
 
 /** A server has no HTMLElement, and must still be able to import the classes. */
 const BaseElement = globalThis.HTMLElement ?? /** @type {typeof HTMLElement} */ (/** @type {unknown} */ (Object));
+
+const DISMISSING_EVENTS = ["click", "keydown"];
 
 /** @type {Set<LikeElement>} */
 const connectedElements = new Set();
@@ -95,6 +97,9 @@ export class LikeElement extends BaseElement {
     for (const choice of this.#choices) choice.followUser();
     this.render();
   };
+  #dismissMessage = (/** @type {Event} */ event) => {
+    if (this.#message.textContent && dismissesMessages(event)) this.#message.textContent = "";
+  };
 
   /** @param {string} style */
   constructor(style) {
@@ -140,6 +145,7 @@ export class LikeElement extends BaseElement {
     }
     connectedElements.add(this);
     visitorEvents.addEventListener("change", this.#onVisitor);
+    for (const type of DISMISSING_EVENTS) document.addEventListener(type, this.#dismissMessage, { capture: true });
     if (this.matches("[token-url], [tokenurl]")) logMistake("there is no attribute for tokens; set LikeButton.tokenUrl in a script");
     this.#attach();
   }
@@ -147,6 +153,7 @@ export class LikeElement extends BaseElement {
   disconnectedCallback() {
     connectedElements.delete(this);
     visitorEvents.removeEventListener("change", this.#onVisitor);
+    for (const type of DISMISSING_EVENTS) document.removeEventListener(type, this.#dismissMessage, { capture: true });
     unfollowPage(this.#onPage);
     this.#choices.forEach(leaveSubscription);
   }
@@ -236,6 +243,7 @@ export class LikeElement extends BaseElement {
   choose(kind, liked) {
     if (dependsOnPage(this)) checkPage();
     if (dependsOnPage(this) && !this.hasAttribute("href")) warnOfOtherLink();
+    if (dependsOnPage(this)) warnOfRoute(this.getAttribute("href"));
     const choice = this.choiceOf(kind);
     this.#message.textContent = "";
     if (choice?.session.mayWrite) {
@@ -281,6 +289,7 @@ export class LikeElement extends BaseElement {
   #attach() {
     if (dependsOnPage(this)) followPage(this.#onPage);
     else unfollowPage(this.#onPage);
+    if (dependsOnPage(this)) warnOfRoute(this.getAttribute("href"));
     const url = this.getAttribute("base") ?? defaultBase;
     const base = folderOf(url) ?? "";
     if (!base) logMistake(`the base ${JSON.stringify(url)} is not a URL; use the URL of your node`);
@@ -394,6 +403,16 @@ export function defineElements(classes) {
   for (const [name, element] of Object.entries(classes)) {
     if (!customElements.get(name)) customElements.define(name, element);
   }
+}
+
+/**
+ * A message covers a bit of the page, so Escape and a click on the page remove it. A click on another element's button
+ * leaves the message, because the reader may not have seen yet that the earlier click was not saved.
+ * @param {Event} event
+ */
+function dismissesMessages(event) {
+  if (event instanceof KeyboardEvent) return event.key === "Escape";
+  return event.type === "click" && !event.composedPath().some((target) => target instanceof LikeElement);
 }
 
 /** A page that both bundles the elements and loads them from a node has two classes, and only the first one is in use. */

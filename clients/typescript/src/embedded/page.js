@@ -12,6 +12,7 @@ const pageFollowers = new Map();
 /** @type {ReturnType<typeof setInterval> | undefined} */
 let pageTimer;
 let hasWarnedOfLink = false;
+let hasWarnedOfRoute = false;
 
 export function pathOfPage() {
   const href = document.querySelector("link[rel~=canonical]")?.getAttribute("href");
@@ -53,15 +54,43 @@ export function checkPage() {
   }
 }
 
-/** Only the author knows whether a link to another address is right. A prefix such as /en, or .html, needs no warning. */
-export function warnOfOtherLink() {
+/** Whether the canonical link names another page than the address. A prefix such as /en, or .html, makes no difference. */
+function linksToOtherPage() {
   const [linked, address] = [`/${pathOfPage()}`, `/${pathOf(location.href)}`];
-  if (hasWarnedOfLink || address.replace(/\.html$/, "").endsWith(linked.replace(/\.html$/, ""))) return;
+  return !address.replace(/\.html$/, "").endsWith(linked.replace(/\.html$/, ""));
+}
+
+/** Only the author knows whether a link to another address is right. */
+export function warnOfOtherLink() {
+  if (hasWarnedOfLink || !linksToOtherPage()) return;
   hasWarnedOfLink = true;
   logWarning(
-    `a click at ${address} counts for ${linked}, because the canonical link names that path; ` +
+    `a click at /${pathOf(location.href)} counts for /${pathOfPage()}, because the canonical link names that path; ` +
       "if these are different pages, let your router or theme set the link for each page, or remove the link",
   );
+}
+
+/**
+ * Some routers keep their route after the # of the address. That part is not in the id, so all routes are one post.
+ * @param {string | null} href the link that an element has in place of the page's address
+ */
+export function warnOfRoute(href) {
+  const fragment = /#(.*)/.exec(href ?? location.href)?.[1] ?? "";
+  if (hasWarnedOfRoute || !isRoute(fragment) || (href === null && linksToOtherPage())) return;
+  hasWarnedOfRoute = true;
+  logWarning(
+    `#${fragment} looks like a route, but the attribute page ignores everything after the #, so all routes share their likes; ` +
+      'let your router set the attribute post to an id for each route, such as post="blog/hello"',
+  );
+}
+
+/**
+ * Routes look like #/hello, #!hello or #posts/12. An anchor such as #comments names a place within one page.
+ * @param {string} fragment
+ */
+function isRoute(fragment) {
+  const looksLikeRoute = /^!.|^[^=]*\//.test(fragment);
+  return looksLikeRoute && !document.getElementById(decodeIfValid(fragment));
 }
 
 /** @param {string} encoded */

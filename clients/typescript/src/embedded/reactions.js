@@ -18,14 +18,14 @@ const WORDS = new Map([
 const REACTIONS_STYLE = `
 :host { gap: .25em .75em; max-inline-size: 100%; --_ring: var(--_accent); --_fill: var(--_tint) }
 [role=toolbar] { display: flex; flex-wrap: wrap; gap: var(--like-gap, .375em); min-inline-size: 0 }
-button { display: inline-flex; align-items: center; justify-content: center; gap: .375em; max-inline-size: 100%;
-  min-block-size: max(24px, var(--_size)); padding-inline: .625em; line-height: 1.25; white-space: nowrap }
+button { display: inline-flex; align-items: center; justify-content: center; max-inline-size: 100%;
+  min-block-size: max(24px, var(--_size)); padding-inline: .625em .125em; line-height: 1.25; white-space: nowrap }
 [part=add] { padding: 0; min-inline-size: max(24px, var(--_size)) }
 [part=icon] { display: block; overflow: hidden; text-overflow: ellipsis }
 .emoji { font-family: "Apple Color Emoji", "Segoe UI Emoji", "Noto Color Emoji", sans-serif }
 svg, ::slotted(svg), ::slotted(img) { display: block; block-size: 1.25em; inline-size: auto }
 [aria-pressed=true] svg { fill: var(--_accent); stroke: var(--_accent) }
-[part=count] { min-inline-size: 1ch }`;
+[part=count] { flex: none; margin-inline: .125em; text-align: center }`;
 
 /** @typedef {{ button: HTMLButtonElement, icon: HTMLElement, slot: HTMLSlotElement, count: HTMLElement }} Reaction */
 
@@ -39,6 +39,11 @@ export class LikeReactions extends LikeElement {
   #reactions = new Map();
   /** Whether the picker shows the kinds without likes. */
   #isPicking = false;
+  /** Whether the reader has picked a kind, and the picker stays open only because the pointer is still over it. */
+  #hasPicked = false;
+  #isUnderPointer = false;
+  /** The settings for which the buttons were last hidden or revealed. */
+  #arrangement = "";
   /**
    * The toolbar's only tab stop. Arrow keys reach the other buttons.
    * @type {HTMLButtonElement | undefined}
@@ -57,9 +62,18 @@ export class LikeReactions extends LikeElement {
       if (target instanceof HTMLButtonElement) this.#tabStop = target;
       this.#updateTabStop();
     });
+    this.#toolbar.onpointerenter = () => (this.#isUnderPointer = true);
+    this.#toolbar.onpointerleave = () => this.#onPointerLeave();
     this.#add.onclick = () => this.#setPicking(!this.#isPicking);
     const labels = { subtree: true, childList: true, characterData: true, attributeFilter: ["slot", "class", "style", "aria-label", "alt"] };
     new MutationObserver(() => this.render()).observe(this, labels);
+  }
+
+  /** @override */
+  disconnectedCallback() {
+    super.disconnectedCallback();
+    // Browsers send no event if an element is removed from under the pointer.
+    this.#onPointerLeave();
   }
 
   /** The kinds whose buttons are pressed. */
@@ -118,6 +132,7 @@ export class LikeReactions extends LikeElement {
     const hasPicker = isSwitchedOn(this, "picker");
     if (this.disabled) this.#isPicking = false;
     this.#updateButtons();
+    this.#arrangeButtons(hasPicker);
     this.#toolbar.setAttribute("aria-label", this.getAttribute("label") ?? "Reactions");
     this.#add.hidden = !hasPicker;
     this.#add.disabled = this.disabled || !this.namedKinds().some((kind) => this.choiceOf(kind));
@@ -128,7 +143,6 @@ export class LikeReactions extends LikeElement {
       const isChosen = this.#isChosen(kind);
       const likes = this.likesOf(kind);
       button.disabled = this.disabled || !this.choiceOf(kind);
-      button.hidden = hasPicker && !this.#isPicking && !isChosen && !likes;
       button.title = this.loginHint() || this.describe(kind);
       button.setAttribute("part", isChosen ? "button chosen" : "button");
       button.setAttribute("aria-pressed", String(isChosen));
@@ -151,6 +165,21 @@ export class LikeReactions extends LikeElement {
   }
 
   /**
+   * A picker hides the kinds without likes. Under the pointer, a change of the likes hides and reveals nothing,
+   * because the next click would hit another kind.
+   * @param {boolean} hasPicker
+   */
+  #arrangeButtons(hasPicker) {
+    const showsAll = !hasPicker || this.#isPicking;
+    const arrangement = [showsAll, ...this.#reactions.keys()].join(" ");
+    if (this.#isUnderPointer && arrangement === this.#arrangement) return;
+    this.#arrangement = arrangement;
+    for (const [kind, { button }] of this.#reactions) {
+      button.hidden = !showsAll && !this.#isChosen(kind) && !this.likesOf(kind);
+    }
+  }
+
+  /**
    * @param {string} kind
    * @returns {Reaction}
    */
@@ -163,7 +192,8 @@ export class LikeReactions extends LikeElement {
     icon.append(word ? makeIcon(word.icon) : makeText(withoutGroup(kind)));
     button.onclick = () => {
       this.toggle(kind);
-      this.#setPicking(false);
+      if (this.#isUnderPointer) this.#hasPicked = true;
+      else this.#setPicking(false);
     };
     return { button, icon, slot, count };
   }
@@ -171,7 +201,13 @@ export class LikeReactions extends LikeElement {
   /** @param {boolean} isPicking */
   #setPicking(isPicking) {
     this.#isPicking = isPicking;
+    this.#hasPicked = false;
     this.render();
+  }
+
+  #onPointerLeave() {
+    this.#isUnderPointer = false;
+    this.#setPicking(this.#isPicking && !this.#hasPicked);
   }
 
   #visibleButtons() {

@@ -1,5 +1,7 @@
 // The style that <like-button> and <like-reactions> share, and one style sheet for all elements with the same style.
 
+// No button may move while a reader aims at it. So each count has room for "999K" from the start, and the message floats
+// above the buttons. A browser without anchor positioning shows the message beside them.
 export const SHARED_STYLE = `
 :host { display: inline-flex; flex-wrap: wrap; align-items: center; vertical-align: middle; margin-block: .125em;
   --_accent: var(--like-color, #e0245e); --_size: var(--like-size, 2.25em);
@@ -17,13 +19,19 @@ button { all: unset; box-sizing: border-box; cursor: pointer; user-select: none;
 svg { fill: none; stroke: currentcolor; stroke-width: 1.75; stroke-linejoin: round; stroke-linecap: round }
 button:focus-visible { outline: 2px solid; outline-offset: 1px }
 button:disabled { opacity: .5; cursor: default }
-[part=count] { font-variant-numeric: tabular-nums }
+[part=count] { min-inline-size: 2.625em; font-variant-numeric: tabular-nums }
 [part=count], [part=message] { font-size: .875em }
 [part=message] { padding: .125em .625em; border-radius: .375em; background: color-mix(in srgb, currentcolor 10%, transparent) }
+@supports (position-area: block-start) {
+  :host > :first-child { anchor-name: --buttons }
+  [part=message] { position: fixed; position-anchor: --buttons; position-area: block-start; position-try-fallbacks: flip-block;
+    z-index: 10; margin: .25em; max-inline-size: 20em; white-space: normal; pointer-events: none;
+    color: CanvasText; background: Canvas; border: 1px solid GrayText }
+}
 [role=status] { position: absolute; inline-size: 1px; block-size: 1px; overflow: hidden; clip-path: inset(50%) }
 @media (forced-colors: active) {
-  button { border-color: ButtonText }
-  [aria-pressed=true] { border: 3px solid Highlight }
+  button { position: relative; border-color: ButtonText }
+  [aria-pressed=true]::after { content: ""; position: absolute; inset: -1px; border: 3px solid Highlight; border-radius: inherit }
 }`;
 
 /** @type {Map<string, CSSStyleSheet>} */
