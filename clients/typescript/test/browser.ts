@@ -50,7 +50,7 @@ export async function logs(page: Page, ...patterns: RegExp[]): Promise<void> {
   }
 }
 
-/** Serves a page of another origin that loads the node's script, under the policy of docs/building/button.md. */
+/** Serves a page of another origin that loads the node's script, under the policy of docs/reference/elements.md. */
 export function serveSite(t: TestContext, node: string, body: string): Promise<string> {
   const { origin } = new URL(node);
   const policy = `default-src 'none'; script-src ${origin}; connect-src ${origin}; require-trusted-types-for 'script'`;

@@ -1,9 +1,8 @@
 // The recipe of docs/building/blog.md as it is written, behind the proxy that the argument names: Caddy or nginx.
 // It changes the machine, so verify/applications/clients/run runs it within verify/applications/clients/fresh-server.
 
-import { equal, match, ok } from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { equal, match } from "node:assert/strict";
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 
 import type { Page } from "playwright-core";
@@ -11,35 +10,16 @@ import type { Page } from "playwright-core";
 import { click, documentOf, logs, open, screenshots, shows } from "./browser.js";
 import { codeOf } from "./manual.js";
 import { eventually } from "./nodes.js";
+import { createTarget, runBlocks, shell } from "./server.js";
 
 const PROXY = process.argv[2];
 const blocksOf = codeOf("building/blog.md");
 const POST = "https://blog.example/posts/hello/";
-/** The server has no S3, so it uses the other place that the recipe offers. */
-const TARGET = "/var/lib/likewise-backups/likes";
 const SETTINGS_FILE = "/etc/likewise/likewise.toml";
 const NGINX_FILE = "/etc/nginx/conf.d/likewise.conf";
 
-ok(existsSync("/run/programs/fresh-server"), "this test would change the machine; run it with verify/applications/clients/fresh-server");
-
-function shell(commands: string): string {
-  return execFileSync("bash", ["-euc", commands], { encoding: "utf8", stdio: "pipe", timeout: 60_000 });
-}
-
-/** Does what the sections say. A block with a path in its first comment is a file, and any other block has commands. */
 function follow(...headings: string[]) {
-  for (const block of headings.flatMap(blocksOf)) {
-    const file = /^# (\/\S+)\n/.exec(block)?.[1];
-    if (file) writeFileSync(file, block.replace("s3://backups/likes", TARGET));
-    // The home folder of root is that of the real machine.
-    else shell(block.replaceAll("~/", "/run/"));
-  }
-}
-
-function createTarget() {
-  // The first block is the line for /etc/fstab.
-  const [, command] = codeOf("operating/single-node.md")("On a second disk");
-  shell(command.replace("sudo ", ""));
+  runBlocks(headings.flatMap(blocksOf));
 }
 
 /** Lets the same proxy serve a blog with the tags of the recipe. */

@@ -165,7 +165,7 @@ test("no script tag of the manual holds up the page while the node hangs", async
     match(tag, /^<script[^>]* async/);
     proxy.faults = ["hang"];
     const own = '<script type="module">document.title = "ran"</script>';
-    const html = documentOf(tag.replace(/https?:[^"]*(?=\/like-button.js)/, proxy.url) + BUTTON + own);
+    const html = documentOf(tag.replace(/(?<=")[^"]*(?=\/like-button.js)/, proxy.url) + BUTTON + own);
     const page = await open(t, "about:blank");
     await page.goto(await serve(t, (_, response) => void response.end(html)), { waitUntil: "domcontentloaded" });
     await eventually(() => deepEqual(proxy.faults, []));

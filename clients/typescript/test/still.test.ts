@@ -1,0 +1,189 @@
+// Neither the text of a page nor a button moves: not when the script arrives, and not when a count or a message does.
+
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { readFileSync, readdirSync } from "node:fs";
+import { type TestContext, test } from "node:test";
+
+import { Likewise } from "likewise";
+import type { BrowserContextOptions, Page } from "playwright-core";
+
+import { click, documentOf, logs, open, screenshots, shows } from "./browser.js";
+import { jwtOf } from "./jwt.js";
+import { codeOf } from "./manual.js";
+import { eventually, serve, startNode } from "./nodes.js";
+
+const PHONE = { viewport: { width: 360, height: 640 } };
+const LAPTOP = { viewport: { width: 1280, height: 720 } };
+const ROW = `<like-button post="p" user="ann"></like-button> <like-button post="p" kind="🎉"></like-button>
+  <like-reactions post="p" user="ann" kinds="like 🎉 vote:up"></like-reactions> <a href="/">Share</a>`;
+const PICKER = '<like-reactions post="p" user="ann" kinds="👍 🎉 🚀" picker></like-reactions>';
+
+/** The blocks of HTML in the README and the manual that load the script and have an element. */
+function snippetsOfManual(): { name: string; html: string }[] {
+  const docs = `${process.env.DOCS}`;
+  const pages = readdirSync(docs, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".md"));
+  return ["../README.md", ...pages].flatMap((name) => {
+    const blocks = readFileSync(`${docs}/${name}`, "utf8").matchAll(/^```html\n(.*?)^```/gms);
+    const snippets = [...blocks].map(([, html]) => ({ name, html }));
+    return snippets.filter(({ html }) => html.includes("/like-button.js") && html.includes("<like-"));
+  });
+}
+
+/** Holds back the requests that match, until the returned function is called. */
+async function hold(page: Page, pattern: string): Promise<() => void> {
+  let release = () => {};
+  const released = new Promise<void>((done) => (release = done));
+  await page.route(pattern, (route) => released.then(() => route.continue()));
+  return release;
+}
+
+/** The places and sizes of the visible elements that match, in whole pixels. */
+function boxesOf(page: Page, selector: string): Promise<number[][]> {
+  return page.locator(`${selector} >> visible=true`).evaluateAll((elements) => {
+    const boxes = elements.map((element) => element.getBoundingClientRect());
+    return boxes.map(({ x, y, width, height }) => [x + scrollX, y + scrollY, width, height].map(Math.round));
+  });
+}
+
+function countsHaveArrived(page: Page): Promise<void> {
+  return eventually(async () => {
+    const counts = await page.locator("[part=count]").allTextContents();
+    ok(counts.length > 0 && counts.every(Boolean), `the counts are ${JSON.stringify(counts)}`);
+  });
+}
+
+/** Shows a list of posts with these tags, first without the script, and expects that the script moves no text. */
+async function expectStillText(t: TestContext, node: string, html: string, device: BrowserContextOptions) {
+  const tags = html.replace(/"[^"]*\/like-button.js"/, `"${node}/like-button.js"`).trim();
+  const withNeighbor = tags.replaceAll("</like-button>", '</like-button> <a href="/">Share</a>');
+  const posts = `<h2>A post</h2><p>Some text.</p>${tags}<h2>A post</h2><div>${withNeighbor}</div><p>The end.</p>`;
+  const site = await serve(t, ({ url }, response) => {
+    // A node without access control ignores the token.
+    if (url === "/like-token") return void response.end(JSON.stringify({ token: jwtOf("7") }));
+    response.end(documentOf(`<style>body { font: 18px/1.5 sans-serif }</style>${posts}`));
+  });
+  const page = await open(t, "about:blank", device);
+  const release = await hold(page, "**/like-button.js");
+  await page.goto(site, { waitUntil: "domcontentloaded" });
+  const before = await boxesOf(page, "h2, p, a");
+  release();
+  await countsHaveArrived(page);
+  deepEqual(await boxesOf(page, "h2, p, a"), before);
+}
+
+test("no snippet of the manual lets the text jump when the script arrives", async (t) => {
+  const node = await startNode(t, "--cors-origins", "*");
+  const snippets = snippetsOfManual();
+  ok(snippets.length >= 5, `only ${snippets.length} snippets were found`);
+  for (const { name, html } of snippets) {
+    for (const device of [PHONE, LAPTOP]) {
+      await t.test(`${name} at ${device.viewport.width} pixels`, (t) => expectStillText(t, node.url, html, device));
+    }
+  }
+});
+
+test("the guide for Next.js reserves the room of its reactions", async (t) => {
+  const node = await startNode(t, "--cors-origins", "*");
+  const code = codeOf("building/nextjs.md")("4.");
+  const style = code.find((block) => block.includes("site.css"));
+  const kinds = /kinds="[^"]*"/.exec(code.join(""));
+  const wrapper = /<div className=("[^"]*")>/.exec(code.join(""))?.[1];
+  const html = `<style>${style}</style><script type="module" async src="/like-button.js"></script>
+    <div class=${wrapper}><like-reactions post="p" ${kinds}></like-reactions></div>`;
+  await expectStillText(t, node.url, html, PHONE);
+});
+
+/** Opens a page whose buttons have no counts until `release` is called. */
+async function start(t: TestContext, body: string, device?: BrowserContextOptions) {
+  const node = await startNode(t, "--cors-origins", "*", "--kinds", "like,👍,🎉,🚀");
+  const html = documentOf(`<script type="module" src="${node.url}/like-button.js"></script>${body}<p>The end.</p>`);
+  const page = await open(t, "about:blank", device);
+  const release = await hold(page, "**/v1/**");
+  await page.goto(await serve(t, (_, response) => void response.end(html)));
+  return { likes: new Likewise(node.url), page, release };
+}
+
+const LAYOUTS: [string, string, BrowserContextOptions][] = [
+  ["at the left", "", LAPTOP],
+  ["in the middle", "text-align: center", LAPTOP],
+  ["at the right of a box that clips", "display: flex; justify-content: end; overflow: hidden", LAPTOP],
+  ["on a phone", "font: 18px sans-serif", PHONE],
+  ["with forced colors", "", { ...LAPTOP, forcedColors: "active" }],
+];
+
+for (const [name, style, device] of LAYOUTS) {
+  test(`counts, clicks and messages move no button of a row ${name}`, async (t) => {
+    const { likes, page, release } = await start(t, `<div style="${style}">${ROW}</div>`, device);
+    const before = await boxesOf(page, "button, a, p");
+    const expectStill = async (event: string) => deepEqual(await boxesOf(page, "button, a, p"), before, `after ${event}`);
+
+    for (const count of ["7", "1200", "999000"]) {
+      await page.locator("like-button").first().evaluate((button, count) => button.setAttribute("count", count), count);
+      await page.locator("like-reactions").evaluate((row, count) => row.setAttribute("count", `${count} ${count} 0`), count);
+      await expectStill(`a count of ${count}`);
+    }
+    await likes.write(Array.from({ length: 99 }, (_, user) => ({ post: "p", user })));
+    release();
+    await shows(page, "like-reactions", "Like: 99 🎉: 0 Upvote: 0");
+    await expectStill("the node's answer");
+    await click(page, "like-reactions", "Like");
+    await shows(page, "like-reactions", "[Like: 100] 🎉: 0 Upvote: 0");
+    await expectStill("a click that adds a digit");
+
+    await click(page, "[kind=🎉]", "Like");
+    await click(page, "like-reactions", "Upvote");
+    await logs(page, /was not saved: .*--kinds/);
+    deepEqual(await page.getByRole("alert").allTextContents(), ["Log in to like this", "Not saved. Likes are unavailable."]);
+    await expectStill("the messages");
+    for (const [x, y, width] of await boxesOf(page, "[part=message]")) {
+      ok(x >= 0 && y >= 0 && x + width <= Number(device.viewport?.width), `a message of ${width} pixels is at ${x}, ${y}`);
+    }
+    await screenshots(page, `messages ${name}`);
+  });
+}
+
+test("Escape and a click on the page remove a message", async (t) => {
+  const { page } = await start(t, '<like-button post="p"></like-button>');
+  for (const dismiss of [() => page.keyboard.press("Escape"), () => page.mouse.click(600, 400)]) {
+    await click(page, "like-button", "Like");
+    await page.keyboard.press("Shift");
+    equal(await page.getByRole("alert").count(), 1);
+    await dismiss();
+    equal(await page.getByRole("alert").count(), 0);
+  }
+});
+
+test("a picker closes only when the pointer has left it, so a second click hits the same kind", async (t) => {
+  const { likes, page, release } = await start(t, PICKER);
+  release();
+  await countsHaveArrived(page);
+  await click(page, "like-reactions", "Add a reaction");
+  const before = await boxesOf(page, "button");
+  await click(page, "like-reactions", "🚀");
+  await shows(page, "like-reactions", "Add a reaction 👍: 0 🎉: 0 [🚀: 1]");
+  deepEqual(await boxesOf(page, "button"), before);
+  await page.mouse.move(600, 400);
+  await shows(page, "like-reactions", "Add a reaction [🚀: 1]");
+  await eventually(async () => equal((await likes.count("p", { kind: "🚀" })).likes, 1));
+});
+
+test("a picker neither reveals nor hides a kind under the pointer", async (t) => {
+  const { likes, page, release } = await start(t, PICKER);
+  await likes.write([{ post: "p", user: "ann", kind: "🎉" }, { post: "p", user: "bob", kind: "🚀" }]);
+  release();
+  await shows(page, "like-reactions", "Add a reaction [🎉: 1] 🚀: 1");
+  const before = await boxesOf(page, "button");
+  await click(page, "like-reactions", "🎉");
+  await likes.like("p", "bob", { kind: "👍" });
+  await eventually(async () => deepEqual(await page.locator("[part=count]").allTextContents(), ["1", "0", "1"]));
+  deepEqual(await boxesOf(page, "button"), before);
+  await page.mouse.move(600, 400);
+  await shows(page, "like-reactions", "Add a reaction 👍: 1 🚀: 1");
+});
+
+test("a picker closes at a tap", async (t) => {
+  const { page, release } = await start(t, PICKER, { hasTouch: true, isMobile: true });
+  release();
+  for (const name of ["Add a reaction", "🚀"]) await page.getByRole("button", { name }).tap();
+  await shows(page, "like-reactions", "Add a reaction [🚀: 1]");
+});
