@@ -1,8 +1,10 @@
-// The page that shows the like button: live examples, the events, and the code to copy.
+// The page "Add to your site": a snippet from a few choices, the settings that it needs, and live examples.
 
-import { isDenied, token } from "./api.js";
+import { base, isDenied, token } from "./api.js";
+import { choice } from "./choice.js";
 import { connection } from "./connection.js";
-import { byId, copy, h, say } from "./dom.js";
+import { byId, find, h, say } from "./dom.js";
+import { FIRST_TRY, offerCopy, settingsOf, snippetOf } from "./snippet.js";
 import { LikeButton } from "../like-button.js";
 
 /** Events on the page. Older ones are removed. */
@@ -22,14 +24,54 @@ document.addEventListener("like-error", (event) => {
   byId("token").focus();
 });
 
-const module = new URL("../like-button.js", import.meta.url).href;
-byId("snippet").textContent = `<script type="module" async
-  src="${module}"></script>
+/* The snippet. */
 
-<like-button post="my-post" user="ann"></like-button>
+/** What each choice means. @type {Record<string, string>} */
+const HINTS = {
+  anyone: "Readers need no account. Each browser gets an id at its first click.",
+  members: "Replace USER_ID with the id of the reader. Your site needs a route /like-token, which returns a JWT for that reader.",
+  me: "Every click counts for the user “me”. This works only on a node without access control, so keep that node private.",
+  page: "The same snippet works on every page. The page /posts/hello gets the id site/posts/hello.",
+  id: "Replace POST_ID with the id that your site has for the post, such as post/42.",
+};
 
-<like-reactions post="my-post" user="ann"
-  kinds="👍 ❤️ 🎉"></like-reactions>`;
+const [element, readers, post] = /** @type {const} */ (["element", "readers", "post"]).map((name) => choice(find(name), showSnippet, FIRST_TRY[name]));
+/** @type {HTMLInputElement} */
+const site = byId("site");
+
+/** The origin of the address that the owner has typed, or "". A host alone stands for its HTTPS address. */
+function typedOrigin() {
+  const text = site.value.trim();
+  const address = /^\w+:\//.test(text) ? text : `${/^(localhost|127\.)/.test(text) ? "http" : "https"}:${text}`;
+  const origin = URL.canParse(address) ? new URL(address).origin : "";
+  // The origin becomes a part of a command.
+  return /^https?:[\w./:[\]-]+$/.test(origin) ? origin : "";
+}
+
+function showSnippet() {
+  const choices = { element: element.value(), readers: readers.value(), post: post.value(), origin: typedOrigin() };
+  const settings = settingsOf(choices);
+  say(byId("snippet"), snippetOf(choices));
+  say(byId("copied"), "");
+  find("settings").replaceChildren(...settings.flatMap(({ flag, why }) => [h("dt", {}, h("code", { text: flag })), h("dd", { text: why })]));
+  say(byId("lines"), settings.map(({ line }) => line).join("\n"));
+  byId("settings").hidden = settings.length === 0;
+  say(byId("readers-hint"), HINTS[choices.readers]);
+  say(byId("post-hint"), HINTS[choices.post]);
+  const isWrong = Boolean(site.value.trim()) && !choices.origin;
+  say(byId("site-hint"), isWrong ? `“${site.value}” is no web address. Write it like ${site.placeholder}.` : "Browsers let a page call the node only if the node names the site.");
+  byId("site-hint").classList.toggle("problem", isWrong);
+  for (const preview of document.querySelectorAll("[data-element]")) {
+    preview.toggleAttribute("hidden", preview.getAttribute("data-element") !== choices.element);
+  }
+}
+site.addEventListener("input", showSnippet);
+byId("local").hidden = !/^(localhost|127\.[\d.]+|\[::1\])$/.test(base.hostname);
+showSnippet();
+offerCopy();
+
+/* The examples. */
+
 byId("styles").textContent = `like-button {
   --like-color: #8a5300;
   --like-radius: 8px;
@@ -38,10 +80,6 @@ byId("styles").textContent = `like-button {
 }
 like-button::part(count) { font-weight: 700; }
 like-button[liked] svg { fill: currentcolor; }`;
-
-byId("copy").addEventListener("click", async () => {
-  say(byId("copied"), (await copy(byId("snippet"))) ? "Copied." : "Selected. Copy it with your keyboard.");
-});
 
 const log = byId("log");
 for (const name of ["like-change", "like-error", "like-login"]) {

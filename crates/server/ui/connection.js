@@ -43,18 +43,17 @@ export function connection({ badge, place, retry }) {
   });
   const why = h("p", { id: "token-why", class: "small muted" });
   const flag = (value = "") => h("code", { text: `--tokens-file${value}` });
-  const form = h("form", { class: "panel stack", hidden: true, onsubmit: submit },
-    h("h2", { text: "Token required" }),
-    h("div", { class: "row" },
-      h("div", { class: "field grow" }, h("label", { for: "token", text: "Token" }), field),
-      h("button", { class: "main", text: "Use token" })),
-    why,
-    h("h3", { text: "How to make a token" }),
-    h("p", { class: "small", text: "Run this command on the machine of the node. It prints a token, and adds the token’s hash to the file “tokens”." }),
-    h("pre", { text: "likewise token write --name owner --add-to tokens" }),
-    h("p", { class: "small" },
-      "If the node was started with ", flag(), ", replace “tokens” with that file. The token then works within seconds. ",
-      "Otherwise restart the node with ", flag(" tokens"), "."));
+  const form = h("form", { class: "panel stack login", hidden: true, onsubmit: submit },
+    h("h2", { text: "Log in" }),
+    h("div", { class: "field" }, h("label", { for: "token", text: "Your token" }), field, why),
+    h("button", { class: "main", text: "Log in" }),
+    h("details", { class: "small muted" },
+      h("summary", { text: "I have no token" }),
+      h("p", { text: "Run this command on the machine of the node. It prints a token, and adds the token’s hash to the file “tokens”." }),
+      h("pre", { text: "likewise token admin --name owner --add-to tokens" }),
+      h("p", {},
+        "If the node was started with ", flag(), ", replace “tokens” with that file. The token then works within seconds. ",
+        "Otherwise restart the node with ", flag(" tokens"), ".")));
   place.append(notice, status, form);
   if (token()) find("theme").before(h("button", { type: "button", id: "log-out", text: "Log out", onclick: () => reloadWith("") }));
 
@@ -77,6 +76,7 @@ export function connection({ badge, place, retry }) {
   function show(state, text) {
     mark(badge, { "data-state": state, class: `badge ${state === "live" ? "good" : "bad"}` });
     say(badge, text);
+    badge.hidden = !text;
     document.body.classList.toggle("lost", state === "lost");
   }
 
@@ -107,11 +107,12 @@ export function connection({ badge, place, retry }) {
       }
       say(why, needsToken && token()
         ? `Token rejected: ${reason.message}.`
-        : "Kept in this tab until you close it or log out. Viewing needs the permission “read”, liking needs “like”, and removing needs “write”.");
+        : "This tab keeps the token until you close it or log out.");
+      why.classList.toggle("problem", needsToken && Boolean(token()));
       // Without a token there is nothing to show.
       document.body.classList.toggle("locked", needsToken);
       notice.hidden = needsToken;
-      show("lost", needsToken ? "token required" : "lost");
+      show("lost", needsToken ? "" : "lost");
       if (!needsToken) say(status, reason.isTemporary ? "Connection lost." : sentence(reason.message));
       draw();
     },

@@ -3,15 +3,17 @@
 import { keep } from "./api.js";
 import { groupOf } from "./client.js";
 import { byId, find, h, list, mark, say } from "./dom.js";
-import { DOWNVOTE, andDownvotes, leavesOut, nounOf } from "./downvotes.js";
 import { count, counted, sentence } from "./format.js";
-import { KINDS_MAX, chip, isSeveral, ranked, selects } from "./kinds.js";
-import { ownLikes } from "./own.js";
+import { KINDS_MAX, chip, isSeveral, nounOf, ranked, selects } from "./kinds.js";
+import { parameter } from "./subject.js";
 
 const USER = "likewise-user";
 
 /** Kinds whose counts stand below the large number. The buttons have more. */
 const KINDS_SHOWN = 12;
+
+/** The user until the controls for likes are opened. @type {ReturnType<typeof import("./own.js").ownLikes>} */
+const NOBODY = { user: "", likes: () => false, update() {}, async load() {}, async write() {} };
 
 /**
  * Controls the counter. `selector()` says what the large number counts. `onSaved(like)` is called for each change that
@@ -35,7 +37,9 @@ export function counter({ post, selector, onSaved, onRefused }) {
   /** How many counts the stream has sent. An answer may be older than those that came while it was under way. */
   let streamed = 0;
   field.value = keep("localStorage", USER) ?? "";
-  let own = ownLikes(post, field.value);
+  let own = NOBODY;
+  /** The latest change of the user, which may still wait for the script of the controls. */
+  let renamed = Promise.resolve();
   /** The click that is being saved. @type {{ kind: string, liked: boolean } | null} */
   let wanted = null;
 
@@ -50,8 +54,7 @@ export function counter({ post, selector, onSaved, onRefused }) {
 
   /** The count, corrected by the click that it does not include yet. @param {string} kind */
   const countOf = (kind) => Math.max(0, (counts.get(kind) ?? 0) + Number(isPressed(kind)) - Number(own.likes(kind)));
-  const downvotes = () => (leavesOut(selector(), DOWNVOTE) ? countOf(DOWNVOTE) : 0);
-  const total = () => [...counts.keys()].reduce((sum, kind) => sum + (selects(selector(), kind) ? countOf(kind) : 0), 0) - downvotes();
+  const total = () => [...counts.keys()].reduce((sum, kind) => sum + (selects(selector(), kind) ? countOf(kind) : 0), 0);
 
   /** @type {(button: Element, kind: string) => void} */
   const showPressed = (button, kind) =>
@@ -60,7 +63,7 @@ export function counter({ post, selector, onSaved, onRefused }) {
   function show() {
     if (!isLoaded) return;
     say(find("count"), count(total()));
-    say(byId("unit"), `${nounOf(selector())}${total() === 1 ? "" : "s"}${andDownvotes(downvotes())}`);
+    say(byId("unit"), nounOf(selector(), total()));
     heart.disabled = false;
     heart.hidden = !selects(selector(), heartKind());
     showPressed(heart, heartKind());
@@ -79,9 +82,9 @@ export function counter({ post, selector, onSaved, onRefused }) {
         say(button.lastChild, count(countOf(kind)));
       },
     });
-    list(find("tally"), all.filter((kind) => countOf(kind) && kind !== DOWNVOTE && selects(selector(), kind)).slice(0, KINDS_SHOWN), {
+    list(find("tally"), all.filter((kind) => countOf(kind) && kind !== selector()).slice(0, KINDS_SHOWN), {
       key: (kind) => kind,
-      make: (kind) => h("li", {}, chip(kind), " ", h("span")),
+      make: (kind) => h("li", {}, chip(kind, 0), " ", h("span")),
       fill: (item, kind) => say(item.lastChild, count(countOf(kind))),
     });
     say(byId("kinds-note"), all.length > shown.length ? `and ${counted(all.length - shown.length, "more kind")}` : "");
@@ -89,6 +92,7 @@ export function counter({ post, selector, onSaved, onRefused }) {
 
   /** @type {(kind: string, liked?: boolean) => Promise<void>} */
   async function press(kind, liked = !isPressed(kind)) {
+    await renamed;
     const author = own;
     if (!author.user) {
       tell("Enter your name to like this.");
@@ -144,15 +148,29 @@ export function counter({ post, selector, onSaved, onRefused }) {
     }
   }
 
-  function rename() {
+  /** Most visits give no like, so the script for likes loads only now. */
+  async function becomeUser() {
+    try {
+      const { ownLikes } = await import("./own.js");
+      if (own.user !== field.value) [own, wanted] = [ownLikes(post, field.value), null];
+      tell();
+    } catch {
+      tell("Couldn’t load the buttons. Reload the page.");
+    }
+  }
+
+  async function rename() {
     keep("localStorage", USER, field.value);
-    if (own.user !== field.value) [own, wanted] = [ownLikes(post, field.value), null];
-    tell();
+    renamed = becomeUser();
+    await renamed;
     show();
     return loadOwn();
   }
 
-  byId("write").toggleAttribute("open", location.hash === "#write");
+  /** @type {HTMLDetailsElement} */
+  const controls = byId("write");
+  controls.addEventListener("toggle", () => controls.open && rename());
+  controls.open = location.hash === "#write";
   heart.addEventListener("click", () => press(heartKind()));
   byId("give").addEventListener("submit", async (event) => {
     event.preventDefault();
@@ -167,16 +185,15 @@ export function counter({ post, selector, onSaved, onRefused }) {
     // While a name is composed, in Japanese for example, Enter only ends the word.
     if (key !== "Enter" || isComposing || !field.value) return;
     // Next to other kinds, the user may have meant one of those.
-    const isMeant = !isSeveral(selector()) || (!heart.hidden && find("kinds").children.length === 0);
+    const isMeant = parameter("kind") === heartKind() || (!heart.hidden && find("kinds").children.length === 0);
     if (await rename() && isMeant && !own.likes(heartKind())) press(heartKind(), true);
   });
 
   return {
     show,
     total,
-    downvotes,
     loadOwn,
-    kinds: () => counts.keys(),
+    kinds: () => [...counts.keys()].filter((kind) => counts.get(kind)),
     /** Replaces all counts. @param {() => Promise<{ kinds?: Record<string, number> }>} request */
     async load(request) {
       const before = streamed;

@@ -1,80 +1,64 @@
-// When a post or the whole site got its likes: a bar for each hour, day or week, and the same numbers as text and as a table.
+// When a post, a user or the whole site got or gave likes: a bar for each step, and the same numbers as text and as a table.
 
-import { get } from "./api.js";
+import { sumOf } from "./calendar.js";
 import { byId, find, h, list, mark, say, svg } from "./dom.js";
-import { less, withDownvotes } from "./downvotes.js";
-import { capitalized, count, counted, sentence } from "./format.js";
-import { query } from "./subject.js";
+import { capitalized, count, sentence } from "./format.js";
+import { amountOf, nounOf } from "./kinds.js";
 
-/** The time zone of days and weeks: the browser's, or "" for UTC if the node does not know that one. */
-let zone = new Intl.DateTimeFormat().resolvedOptions().timeZone ?? "";
+/** @typedef {import("./calendar.js").Step} Step */
 
-/** A bar of the plot. It has the likes from `since` on and before `until`. Its `tick` is a shorter name. */
-/** @typedef {{ name: string, tick: string, unit: string, likes: number, downvotes: number, since: string, until: string }} Step */
-
-const DAYS = { step: "1d", unit: "day", hours: 25, tick: { month: "short", day: "numeric" } };
-const MONTH = { month: "short", year: "numeric" };
-
-/** The steps of each period, of which the last has only begun. A step has at most so many `hours`, also when summer time ends. */
-const PERIODS = {
-  "24h": { since: "23h", step: "1h", unit: "hour", hours: 1, tick: { timeStyle: "short" } },
-  "7d": { since: "6d", ...DAYS },
-  "30d": { since: "29d", ...DAYS },
-  "52w": { since: "51w", step: "1w", unit: "week", hours: 169, tick: MONTH },
-  all: { since: "50y", step: "4w", unit: "four-week period", hours: 673, tick: MONTH },
-};
-
-/** The steps that the plot of all time has at least, and the names below a plot. */
-const STEPS_MIN = 13;
+/** The names below a chart. */
 const TICKS_MAX = 4;
 
-/** The height of the plot, and of its smallest bar. */
+/** The height of the chart, and of its smallest bar. */
 const HEIGHT = 100;
 const BAR_MIN = 1;
 
-/**
- * Loads the steps of a period from the history at `path`.
- * @type {(path: string, period: string, selection: { kind: string, prefix?: string, since?: string }) => Promise<Step[]>}
- */
-export async function loadSteps(path, period, selection) {
-  const { since, step, unit, hours, tick } = PERIODS[period];
-  const tz = zone;
-  let all, down;
-  try {
-    [all, down] = await withDownvotes(selection.kind, (kind) => get(`${path}${query({ since, step, tz, ...selection, kind })}`));
-  } catch (error) {
-    if (error.type !== "invalid-parameter" || !tz) throw error;
-    zone = "";
-    return loadSteps(path, period, selection);
-  }
-  const downvotes = new Map(down?.steps.map(({ at, likes }) => [at, likes]));
-  const [names, ticks] = [{ dateStyle: "medium", timeStyle: hours > 1 ? undefined : "short" }, tick]
-    .map((style) => new Intl.DateTimeFormat(undefined, { ...style, timeZone: tz || "UTC" }));
-  const first = period === "all" ? all.steps.findIndex(({ likes }, index) => likes || index >= all.steps.length - STEPS_MIN) : 0;
-  return all.steps.slice(first).map(({ at, likes }, index, steps) => ({
-    name: `${names.format(new Date(at))}${tz ? "" : " UTC"}`,
-    tick: ticks.format(new Date(at)),
-    unit,
-    likes: less(likes, downvotes.get(at)),
-    downvotes: downvotes.get(at) ?? 0,
-    since: at,
-    until: steps[index + 1]?.at ?? new Date(Date.parse(at) + hours * 3_600_000).toISOString(),
-  }));
+const picture = find("history");
+const tip = h("p", { class: "tip", hidden: true, "aria-hidden": "true" });
+byId("history-plot").append(tip);
+
+/** @type {{ steps: Step[], selector: string }} */
+let drawn = { steps: [], selector: "" };
+
+/** The number of the step under the pointer, or -1. */
+let pointed = -1;
+
+/** The number of the step that a pointer is over, or nearest to. @param {{ clientX: number }} event */
+export function stepAt({ clientX }) {
+  const { left, width } = picture.getBoundingClientRect();
+  const { length } = drawn.steps;
+  return Math.min(Math.max(Math.floor(((clientX - left) / width) * length), 0), length - 1);
 }
 
-/** @type {(steps: Step[], field: "likes" | "downvotes") => number} */
-export const sumOf = (steps, field) => steps.reduce((sum, step) => sum + step[field], 0);
+/** @param {number} number */
+function point(number) {
+  pointed = number;
+  const step = drawn.steps[number];
+  picture.querySelectorAll("rect").forEach((bar, index) => bar.classList.toggle("pointed", index === number));
+  tip.hidden = !step;
+  if (!step) return;
+  say(tip, `${step.name}: ${count(step.likes)}`);
+  tip.style.setProperty("--at", (number + 0.5) / drawn.steps.length);
+}
+picture.addEventListener("pointermove", (event) => point(stepAt(event)));
+picture.addEventListener("pointerleave", () => point(-1));
 
-/** Shows the steps. `all` is the count of all time, and `noun` what is counted. @type {(steps: Step[], all: number, noun: string) => void} */
-export function showSteps(steps, all, noun) {
+/** Shows the steps. `all` is the count that the page shows beside them. @type {(steps: Step[], all: number, selector: string) => void} */
+export function showSteps(steps, all, selector) {
+  drawn = { steps, selector };
   const filled = steps.filter(({ likes }) => likes > 0).reverse();
-  say(byId("history-words"), words(steps, all, noun));
-  draw(steps, noun);
+  say(byId("history-words"), words(all));
+  draw();
+  point(pointed);
   say(byId("numbers-unit"), capitalized(steps[0].unit));
   list(byId("numbers").querySelector("tbody"), filled, {
-    key: ({ name }) => name,
-    make: ({ name }) => h("tr", {}, h("th", { scope: "row", text: name }), h("td", { class: "number" })),
-    fill: (row, { likes }) => say(row.lastChild, count(likes)),
+    key: ({ since }) => since,
+    make: () => h("tr", {}, h("th", { scope: "row" }), h("td", { class: "number" })),
+    fill(row, { name, likes }) {
+      say(row.firstChild, name);
+      say(row.lastChild, count(likes));
+    },
   });
   byId("history-plot").hidden = false;
   byId("numbers").hidden = filled.length === 0;
@@ -87,13 +71,17 @@ export function showFailure({ type, message }) {
   if (type === "shard-unreachable") byId("history-plot").hidden = byId("numbers").hidden = true;
 }
 
-/** The plot in words. Likes that are older than the period or have no known time are in no bar. */
-function words(steps, all, noun) {
-  const sum = sumOf(steps, "likes");
-  const most = steps.reduce((a, b) => (b.likes > a.likes ? b : a));
+/** @param {Step[]} steps */
+export const busiestOf = (steps) => steps.reduce((a, b) => (b.likes > a.likes ? b : a));
+
+/** The plot in words. Likes that are outside the period or have no known time are in no bar. @param {number} all */
+function words(all) {
+  const { steps, selector } = drawn;
+  const [sum, most, last] = [sumOf(steps), busiestOf(steps), steps[steps.length - 1]];
   const others = all - sum;
+  const when = Date.parse(last.until) > Date.now() ? `since ${steps[0].name}` : `from ${steps[0].name} through ${last.name}`;
   return [
-    `${sum ? counted(sum, noun) : `No ${noun}s`} since ${steps[0].name}.`,
+    `${sum ? amountOf(sum, selector) : `No ${nounOf(selector)}`} ${when}.`,
     sum && `Most in one ${most.unit}: ${count(most.likes)} (${most.name}).`,
     others > 0 && `${count(others)} more ${others === 1 ? "is outside this period or has" : "are outside this period or have"} no known time.`,
   ].filter(Boolean).join(" ");
@@ -105,15 +93,14 @@ function topOf(most) {
   return [1, 1.2, 1.6, 2, 3, 4, 5, 6, 8, 10].map((times) => times * unit).find((top) => top >= most && top % 2 === 0) ?? most;
 }
 
-function draw(steps, noun) {
-  const top = topOf(Math.max(...steps.map(({ likes }) => likes)));
-  const bars = steps.map(({ name, likes }, index) => {
+function draw() {
+  const { steps, selector } = drawn;
+  const top = topOf(busiestOf(steps).likes);
+  const bars = steps.map(({ likes, until }, index) => {
     const height = likes && Math.max(BAR_MIN, (HEIGHT * likes) / top);
-    return svg("rect", { x: index + 0.12, y: HEIGHT - height, width: 0.76, height },
-      svg("title", {}, `${name}: ${counted(likes, noun)}`));
+    return svg("rect", { x: index + 0.14, y: HEIGHT - height, width: 0.72, height, class: Date.parse(until) > Date.now() ? "unfinished" : "" });
   });
-  const picture = find("history");
-  mark(picture, { viewBox: `0 0 ${steps.length} ${HEIGHT}`, "aria-label": `${capitalized(noun)}s by ${steps[0].unit}` });
+  mark(picture, { viewBox: `0 0 ${steps.length} ${HEIGHT}`, "aria-label": `${capitalized(nounOf(selector))} by ${steps[0].unit}` });
   picture.replaceChildren(...bars);
   find("scale").replaceChildren(...[top, top / 2, 0].map((likes) => h("span", { text: count(likes) })));
   const every = Math.ceil(steps.length / TICKS_MAX);

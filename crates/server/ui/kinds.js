@@ -1,10 +1,26 @@
 // Kinds of likes. A selector is a kind, a group of exclusive kinds such as "vote:", or "*" for all kinds.
+//
+// The pages count exactly what the API counts for a selector, and the word "likes" alone always means the kind `like`.
 
 import { groupOf } from "./client.js";
 import { h, list } from "./dom.js";
+import { capitalized, count } from "./format.js";
+import { parameter, remember } from "./subject.js";
 
 /** Kinds in a menu or a row of buttons. Users can invent any number of them. */
 export const KINDS_MAX = 200;
+
+/** The kind that <like-reactions> shows as a downvote, and that `likewise import` gives to one. */
+export const DOWNVOTE = "vote:down";
+
+/** What people call one and several likes of the well-known selectors. */
+const NOUNS = new Map([
+  ["like", ["like", "likes"]],
+  ["vote:up", ["upvote", "upvotes"]],
+  [DOWNVOTE, ["downvote", "downvotes"]],
+  ["vote:", ["vote", "votes"]],
+  ["*", ["like, reaction or vote", "likes, reactions and votes"]],
+]);
 
 /** Whether a selector names several kinds. @param {string} selector */
 export const isSeveral = (selector) => selector === "*" || selector === groupOf(selector);
@@ -12,50 +28,68 @@ export const isSeveral = (selector) => selector === "*" || selector === groupOf(
 /** @type {(selector: string, kind: string) => boolean} */
 export const selects = (selector, kind) => selector === "*" || selector === kind || selector === groupOf(kind);
 
+/** What a selector counts, in the form that follows the number `n`. @param {string} selector */
+export function nounOf(selector, n = 0) {
+  const nouns = NOUNS.get(selector) ?? [`“${selector}” reaction`, `“${selector}” reactions`];
+  return nouns[n === 1 ? 0 : 1];
+}
+
+/** "1 like", "2 upvotes". @type {(n: number, selector: string) => string} */
+export const amountOf = (n, selector) => `${count(n)} ${nounOf(selector, n)}`;
+
+/** The short name of a selector, for `n` likes. A kind that the site has invented keeps its name. @param {string} selector */
+export function labelOf(selector, n = 0) {
+  if (selector === "*") return "All kinds";
+  if (NOUNS.has(selector)) return capitalized(nounOf(selector, n));
+  return isSeveral(selector) ? `${selector} (any choice)` : selector;
+}
+
 /** A kind as text that can't turn or push aside its neighbours. @param {string} kind */
-export const chip = (kind) => h("bdi", { class: "kind", title: kind, text: kind });
+export const chip = (kind, n = 1) => h("bdi", { class: "kind", title: kind, text: labelOf(kind, n) });
 
 /** The `kinds` of an answer as pairs, the most used first. @param {Record<string, number>} counts */
 export const ranked = (counts = {}) => Object.entries(counts).sort(([, a], [, b]) => b - a);
 
+/** What a page shows first of these kinds, which begin with the most used one. @param {string[]} kinds */
+const mainSelectorOf = (kinds) => (kinds.includes("like") ? "like" : groupOf(kinds[0]) ?? kinds[0]);
+
 /**
  * Controls a menu of selectors, which keeps its choice in the address of the page. It shows when there is a kind other
- * than `like`. Returns `value()`, and `offer(kinds)`, which adds kinds and their groups.
+ * than `like`. Without a choice and without `preset`, the first kinds that are offered decide what is selected.
  * @param {HTMLSelectElement} menu
  * @param {() => void} onChange
  */
-export function kindMenu(menu, onChange) {
-  const first = new URLSearchParams(location.search).get("kind") || "*";
-  const offered = new Set(["*"]);
-  /** @param {Iterable<string>} kinds */
+export function kindMenu(menu, onChange, preset = "") {
+  let chosen = parameter("kind") || preset;
+  const offered = new Set(["*", "like"]);
+  const value = () => chosen || "like";
+
+  /** Adds kinds and their groups. @param {string[]} kinds */
   function offer(kinds) {
-    for (const kind of kinds) {
-      if (offered.size <= KINDS_MAX) offered.add(groupOf(kind) ?? kind).add(kind);
+    if (!chosen && kinds.length) chosen = mainSelectorOf(kinds);
+    for (const kind of [value(), ...kinds]) {
+      if (offered.size <= KINDS_MAX || kind === chosen) offered.add(groupOf(kind) ?? kind).add(kind);
     }
-    const { value } = menu;
-    list(menu, ["*", ...[...offered].slice(1).sort()], {
-      key: (selector) => selector,
-      make: (selector) => h("option", {
-        value: selector,
-        text: selector === "*" ? "All kinds" : isSeveral(selector) ? `${selector} (any choice)` : selector,
-      }),
+    const known = [...NOUNS.keys()].filter((selector) => offered.has(selector) && selector !== "*");
+    const invented = [...offered].filter((selector) => !NOUNS.has(selector)).sort();
+    list(menu, [...known, ...invented, "*"], {
+      key: (/** @type {string} */ selector) => selector,
+      make: (/** @type {string} */ selector) => h("option", { value: selector, text: labelOf(selector) }),
       fill() {},
     });
-    menu.value = value || first;
-    menu.hidden = first === "*" && [...offered].every((selector) => selector === "*" || selector === "like");
+    if (menu.value !== value()) menu.value = value();
+    menu.hidden = offered.size === 2;
   }
-  offer([first]);
-  menu.addEventListener("change", () => {
-    remember("kind", menu.value === "*" ? "" : menu.value);
-    onChange();
-  });
-  return { value: () => menu.value, offer };
-}
 
-/** Sets a parameter in the address of the page, or removes it. @type {(name: string, value: string) => void} */
-export function remember(name, value) {
-  const address = new URL(location.href);
-  if (value) address.searchParams.set(name, value);
-  else address.searchParams.delete(name);
-  history.replaceState(null, "", address);
+  /** @param {string} selector */
+  function choose(selector) {
+    chosen = selector;
+    offer([]);
+    remember("kind", selector);
+    onChange();
+  }
+
+  offer([]);
+  menu.addEventListener("change", () => choose(menu.value));
+  return { value, offer, choose };
 }

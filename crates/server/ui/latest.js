@@ -4,13 +4,13 @@ import { showAgo } from "./ago.js";
 import { get } from "./api.js";
 import { byId, h, list, say } from "./dom.js";
 import { sentence } from "./format.js";
-import { chip, selects } from "./kinds.js";
+import { chip, nounOf, selects } from "./kinds.js";
 import { poll, sparing } from "./poll.js";
 import { open } from "./stream.js";
-import { pageOf, query } from "./subject.js";
+import { nameOfPost, pageOf, query } from "./subject.js";
 
 /** Likes in the list. The rows stay where they are, and only their texts move. */
-const ROWS = 8;
+const ROWS = 7;
 
 /** Milliseconds between two updates, so that a busy list can be read. */
 const INTERVAL = 500;
@@ -18,9 +18,9 @@ const INTERVAL = 500;
 /** Milliseconds between two requests for the list. The stream leaves out bursts, clears, erasures and its own breaks. */
 const REFRESH_INTERVAL = 5_000;
 
-/** Starts the list. Returns `narrow({prefix, kind})`, which selects its likes. The prefix is empty or ends in "/". */
+/** Starts the list. Returns `narrow({prefix, kind})`, which selects its likes, and must be called first. The prefix is empty or ends in "/". */
 export function latestLikes() {
-  let scope = { prefix: "", kind: new URLSearchParams(location.search).get("kind") || "*" };
+  let scope = { prefix: "", kind: "" };
   /** @type {any[]} */
   let likes = [];
   /** Changes since the running request was sent, whose answer may be older. @type {any[] | null} */
@@ -34,6 +34,7 @@ export function latestLikes() {
   }
 
   async function refresh() {
+    if (!scope.kind) return;
     let asked, page;
     // The user may have selected other likes meanwhile.
     do {
@@ -44,7 +45,7 @@ export function latestLikes() {
     likes = page.likes.map((like) => ({ kind: scope.kind, ...like }));
     late.forEach(apply);
     late = null;
-    say(byId("quiet"), "New likes appear here.");
+    say(byId("quiet"), `New ${nounOf(scope.kind)} appear here.`);
     show(likes);
   }
   const polling = poll(sparing(refresh), {
@@ -74,7 +75,7 @@ export function latestLikes() {
   return (/** @type {typeof scope} */ next) => {
     if (next.prefix === scope.prefix && next.kind === scope.kind) return;
     [scope, likes] = [{ prefix: next.prefix, kind: next.kind }, []];
-    byId("latest-title").replaceChildren(...(next.prefix ? ["Likes received by ", h("bdi", { text: next.prefix })] : ["Latest likes"]));
+    byId("latest-title").replaceChildren(`Latest ${nounOf(next.kind)}`, ...(next.prefix ? [" of ", h("bdi", { text: next.prefix })] : []));
     polling.now();
   };
 }
@@ -85,14 +86,14 @@ function show(likes) {
   const link = () => h("a", { class: "id" }, h("bdi"));
   list(byId("latest"), likes.slice(0, ROWS).map((like, row) => ({ ...like, row })), {
     key: ({ row }) => String(row),
-    make: () => h("li", {}, h("span", {}, link(), " ", h("span"), " ", link()), h("time")),
+    // An id can be a number, which would read as a count without the word "user".
+    make: () => h("li", {}, h("p", { class: "what" }, link()), h("p", { class: "who" }, h("span"), " from user ", link()), h("time")),
     fill(row, { user, post, kind, at }) {
-      const [who, verb, what] = row.firstChild.children;
-      for (const [anchor, type, id] of [[who, "user", user], [what, "post", post]]) {
-        anchor.href = pageOf(type, id);
-        say(anchor.firstChild, id);
-      }
-      verb.replaceChildren(kind === "like" ? "likes" : chip(kind));
+      const [what, who] = row.querySelectorAll("a");
+      [what.href, who.href] = [pageOf("post", post), pageOf("user", user)];
+      if (what.textContent !== post) what.replaceChildren(nameOfPost(post));
+      say(who.firstChild, user);
+      row.querySelector("span").replaceChildren(chip(kind));
       showAgo(row.lastChild, at);
     },
   });

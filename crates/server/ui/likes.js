@@ -3,10 +3,10 @@
 import { showAgo } from "./ago.js";
 import { choice } from "./choice.js";
 import { byId, find, h, list, say } from "./dom.js";
-import { andDownvotes, nounOf } from "./downvotes.js";
-import { count, counted, sentence } from "./format.js";
+import { count, sentence } from "./format.js";
 import { chip, isSeveral } from "./kinds.js";
-import { pageOf } from "./subject.js";
+import { showLink } from "./links.js";
+import { nameOfPost, pageOf } from "./subject.js";
 
 /** Likes in the list at first, and how many more are added at a time. */
 const PAGE = 30;
@@ -21,10 +21,9 @@ const INTERVAL = 10_000;
  * Controls the list. New likes wait behind a button, so that the list does not move while the visitor reads it.
  *
  * `type` says what it names and links to: "user" or "post". `request({kind, order, limit})` returns likes from the API,
- * and `selector()` says of which kinds. Returns `{load(), restart(), change(like), total(n, downvotes)}`: `load` requests the list
+ * and `selector()` says of which kinds. Returns `{load(), restart(), change(like), total(n)}`: `load` requests the list
  * and returns whether the node permits that, `restart` does so for another selection, `change` applies a like or unlike
  * from an event, or one of the visitor, which shows at once, and `total` sets the number of all likes, or null.
- * The list also has the downvotes.
  */
 export function likes({ type, selector, request }) {
   const order = choice(find("order"), restart);
@@ -37,7 +36,6 @@ export function likes({ type, selector, request }) {
   let isLoaded = false;
   /** @type {number | null} */
   let all = null;
-  let downvotes = 0;
   /** Why the node refuses the list. */
   let refusal = "";
   /** Whether the likes in the list are those of an earlier selection. */
@@ -114,22 +112,24 @@ export function likes({ type, selector, request }) {
     items = new Map(sorted.slice(0, limit));
     const fresh = [...items.keys()].filter((key) => !shown.has(key)).length;
     if (isAsked || shown.size === 0 || fresh === 0) shown = items;
-    say(byId("fresh"), shown === items ? "" : `Show ${counted(fresh, "new like")}`);
-    find("likes").classList.toggle("only-likes", [...shown.values()].every(({ kind }) => kind === "like"));
+    say(byId("fresh"), shown === items ? "" : `Show ${count(fresh)} new`);
+    find("likes").classList.toggle("only-likes", !isSeveral(selector()) || [...shown.values()].every(({ kind }) => kind === "like"));
     list(find("likes"), [...shown], {
       key: ([key]) => key,
       make: ([, { id, kind, isNew }]) => h("li", { class: isNew ? "new" : null, "data-id": id, "data-kind": kind },
-        h("a", { class: "id", href: pageOf(type, id), title: id }, h("bdi", { text: id })), chip(kind), h("time")),
+        h("a", { class: "id", title: id }, ...(type === "post" ? [nameOfPost(id)] : [h("span", { class: "muted", text: "User " }), h("bdi", { text: id })])),
+        type === "post" ? h("a", { class: "visit", text: "↗\uFE0E" }) : "", chip(kind), h("time")),
       fill(element, [, { id, at }]) {
         element.firstChild.href = pageOf(type, id);
+        if (type === "post") showLink(element.children[1], id);
         showAgo(element.lastChild, at);
       },
     });
-    byId("empty").hidden = !isLoaded || Boolean(all || downvotes || refusal) || items.size > 0;
+    byId("empty").hidden = !isLoaded || Boolean(all || refusal) || items.size > 0;
     byId("more").hidden = !hasMore || limit >= LIKES_MAX;
-    const isPart = shown.size > 0 && all !== null && all + downvotes > shown.size;
+    const isPart = shown.size > 0 && all !== null && all > shown.size;
     const listed = `${isNewest ? "Newest" : "Oldest"} ${count(shown.size)}`;
-    const part = isPart ? `${listed} of ${counted(all ?? 0, nounOf(selector()))}${andDownvotes(downvotes)}` : "";
+    const part = isPart ? `${listed} of ${count(all ?? 0)}` : "";
     say(byId("likes-note"), refusal || part);
   }
 
@@ -162,8 +162,8 @@ export function likes({ type, selector, request }) {
       apply(like);
       schedule(isOwn);
     },
-    total(n, against) {
-      [all, downvotes] = [n, against];
+    total(n) {
+      all = n;
       schedule();
     },
   };

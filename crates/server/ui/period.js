@@ -1,13 +1,14 @@
 // Selects a period in the chart of a post, by pointer or with two menus, and removes the likes of that period.
 
 import { get, post as send, segment } from "./api.js";
-import { byId, find, h, list, mark, say, svg } from "./dom.js";
-import { leavesOut, nounOf } from "./downvotes.js";
-import { count, counted, dayAndTime, sentence } from "./format.js";
+import { byId, find, h, list, mark, say } from "./dom.js";
+import { count, dayAndTime, sentence } from "./format.js";
+import { amountOf } from "./kinds.js";
 import { confirmRemoval } from "./removal.js";
 import { query } from "./subject.js";
+import { followDrags, showBand } from "./zoom.js";
 
-/** @typedef {import("./history.js").Step} Step */
+/** @typedef {import("./calendar.js").Step} Step */
 /** @typedef {{ user: string, kind?: string, at: string }} Like */
 
 /** Likes in one request, which is the most that a page of the API has. */
@@ -17,7 +18,7 @@ const PAGE = 1_000;
 const LIKES_MAX = 100_000;
 
 /**
- * The oldest likes of a period, and whether it has more. Like the chart, it leaves out downvotes.
+ * The oldest likes of a period, and whether it has more.
  * @param {string} post
  * @param {{ kind: string, since: string, until: string }} selection
  */
@@ -28,7 +29,7 @@ async function likesIn(post, selection) {
   do {
     const parameters = { ...selection, order: "oldest", limit: PAGE, consistency: "local", cursor };
     const page = await get(`v1/posts/${segment(post)}/likes${query(parameters)}`);
-    likes.push(...page.likes.filter(({ kind }) => !leavesOut(selection.kind, kind)));
+    likes.push(...page.likes);
     cursor = page.next;
   } while (cursor && likes.length < LIKES_MAX);
   return { likes, hasMore: Boolean(cursor) };
@@ -55,7 +56,7 @@ async function offerRemoval(post, selection, onRemoved) {
   const { likes, hasMore } = await likesIn(post, selection);
   say(outcome, likes.length ? "" : "This period has no likes.");
   if (!likes.length) return;
-  const amount = counted(likes.length, nounOf(selection.kind));
+  const amount = amountOf(likes.length, selection.kind);
   const [oldest, newest] = [likes[0], likes[likes.length - 1]].map(({ at }) => dayAndTime(at));
   const when = oldest === newest ? `on ${oldest}` : `between ${oldest} and ${newest}`;
   const rest = hasMore ? " The period has more likes; repeat this to remove them too." : "";
@@ -71,40 +72,15 @@ async function offerRemoval(post, selection, onRemoved) {
 }
 
 /**
- * Calls `onDrag(from, to)` while a pointer is down on the chart, with two shares of its width. A finger that scrolls the
- * page also begins as a drag, and then leads to `onCancel()`.
- * @param {HTMLElement} chart
- * @param {{ onStart: () => void, onDrag: (from: number, to: number) => void, onCancel: () => void }} listeners
- */
-function followDrags(chart, { onStart, onDrag, onCancel }) {
-  let from = 0;
-  /** @param {PointerEvent} event */
-  function share({ clientX }) {
-    const { left, width } = chart.getBoundingClientRect();
-    return (clientX - left) / width;
-  }
-  chart.addEventListener("pointerdown", (event) => {
-    if (event.button !== 0) return;
-    chart.setPointerCapture(event.pointerId);
-    from = share(event);
-    onStart();
-    onDrag(from, from);
-  });
-  chart.addEventListener("pointermove", (event) => {
-    if (chart.hasPointerCapture(event.pointerId)) onDrag(from, share(event));
-  });
-  chart.addEventListener("pointercancel", onCancel);
-}
-
-/**
  * Controls the selection. `selector()` returns the kinds in the chart. Returns `show(steps)`, which must follow each
- * drawing of the chart, and `allow(mayWrite)`.
+ * drawing of the chart, `allow(mayWrite)`, and `isOpen()`, which says whether a drag selects.
  * @param {{ post: string, selector: () => string, onRemoved: () => void }} options
  */
 export function periodRemoval({ post, selector, onRemoved }) {
-  const [chart, button, place] = [find("history"), find("remove-period"), byId("cleanup")];
+  const button = find("remove-period");
+  /** @type {HTMLDetailsElement} */
+  const place = byId("cleanup");
   const menus = /** @type {HTMLSelectElement[]} */ ([find("first-step"), find("last-step")]);
-  const band = svg("path", { class: "band" });
   /** @type {Step[]} */
   let steps = [];
   /** The first option of a menu is no step. */
@@ -117,8 +93,8 @@ export function periodRemoval({ post, selector, onRemoved }) {
     const last = first < 0 ? -1 : Math.max(one, other);
     [menus[0].selectedIndex, menus[1].selectedIndex] = [first + 1, last + 1];
     const likes = selected().reduce((sum, step) => sum + step.likes, 0);
-    mark(band, { d: first < 0 ? "" : `M${first} 0H${last + 1}V100H${first}Z` });
-    say(button, likes ? `Remove ${counted(likes, nounOf(selector()))} …` : "No likes selected");
+    showBand(first, last);
+    say(button, likes ? `Remove ${amountOf(likes, selector())} …` : "Nothing selected");
     mark(button, { disabled: likes ? null : "" });
   }
 
@@ -129,12 +105,12 @@ export function periodRemoval({ post, selector, onRemoved }) {
     else select(ends()[number], ends()[number]);
   }));
   let before = ends();
-  const stepAt = (/** @type {number} */ share) => Math.min(Math.max(Math.floor(share * steps.length), 0), steps.length - 1);
-  followDrags(chart, {
+  followDrags({
     onStart: () => (before = ends()),
-    onDrag: (from, to) => place.hidden || select(stepAt(from), stepAt(to)),
+    onDrag: (first, last) => place.open && select(first, last),
     onCancel: () => select(before[0], before[1]),
   });
+  place.addEventListener("toggle", () => place.open || select(-1, -1));
 
   let isCounting = false;
   button.addEventListener("click", async () => {
@@ -159,12 +135,11 @@ export function periodRemoval({ post, selector, onRemoved }) {
       // A selection lasts as long as the chart has its steps.
       const [first, last] = values.map((value) => options.findIndex(({ key }) => key === value) - 1);
       select(Math.max(first, -1), Math.max(last, -1));
-      chart.prepend(band);
     },
     /** @param {boolean} mayWrite */
     allow(mayWrite) {
       place.hidden = !mayWrite;
-      chart.classList.toggle("selectable", mayWrite);
     },
+    isOpen: () => place.open,
   };
 }

@@ -1,4 +1,4 @@
-// The plot of the dashboard: one measure over the last minutes, with axes, and the values under the pointer.
+// The plot of the load: one measure over the last minutes, with axes, and the values under the pointer.
 
 import { byId, find, h, mark, say, svg } from "./dom.js";
 import { time } from "./format.js";
@@ -10,10 +10,10 @@ const HEIGHT = 100;
 const SPAN_MIN = 2 * 60_000;
 export const SPAN_MAX = 15 * 60_000;
 
-/** The next larger number of 1, 2 and 5 times a power of ten, so that the axis has round numbers. */
+/** The next larger number of 1, 2, 4, 6 and 8 times a power of ten, so that the axis has round numbers. */
 function rounded(most) {
   const unit = 10 ** Math.floor(Math.log10(most));
-  return unit * ([1, 2, 5].find((times) => times * unit >= most) ?? 10);
+  return unit * ([1, 2, 4, 6, 8].find((times) => times * unit >= most) ?? 10);
 }
 
 /**
@@ -28,7 +28,7 @@ export function plot() {
   const picture = svg("svg", { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", "aria-hidden": "true" }, area, ...[...lines].reverse(), cursor);
   const [scale, ticks] = ["scale", "ticks"].map((name) => h("p", { class: name }));
   const label = (/** @type {Element} */ axis, /** @type {string[]} */ texts) => axis.replaceChildren(...texts.map((text) => h("span", { text })));
-  place.append(scale, picture, ticks);
+  place.replaceChildren(scale, picture, ticks);
   /** @type {any} */
   let shown = null;
   /** Where the pointer is, from 0 to 1. @type {number | null} */
@@ -40,7 +40,7 @@ export function plot() {
     const start = Math.min(end - SPAN_MIN, samples[0]?.at ?? end);
     const span = end - start;
     const values = samples.flatMap((sample) => sample.values).filter((value) => value !== null);
-    const most = rounded(Math.max(...values, 0) || 1);
+    const most = rounded(Math.max(...values, values.every(Number.isInteger) ? 2 : 0));
     const x = (at) => (((at - start) / span) * WIDTH).toFixed(1);
     const y = (value) => (HEIGHT * (1 - value / most)).toFixed(1);
     lines.forEach((line, number) => {
@@ -73,11 +73,11 @@ export function plot() {
     pointed = share;
     if (shown) draw();
   };
-  place.addEventListener("pointermove", ({ clientX }) => {
+  picture.addEventListener("pointermove", ({ clientX }) => {
     const { left, width } = picture.getBoundingClientRect();
     point(Math.min(Math.max((clientX - left) / width, 0), 1));
   });
-  place.addEventListener("pointerleave", () => point(null));
+  picture.addEventListener("pointerleave", () => point(null));
 
   return (measure) => {
     shown = measure;

@@ -1,21 +1,21 @@
 // The page of a post: its live counts, buttons for the kinds, and the users who like it.
 
 import { get, segment } from "./api.js";
-import { choice } from "./choice.js";
+import { during, loadPeriod, periodMenu, sumOf } from "./calendar.js";
 import { connection, labelSample } from "./connection.js";
 import { counter } from "./counter.js";
 import { byId, find, h, say } from "./dom.js";
-import { DOWNVOTE, nounOf } from "./downvotes.js";
-import { dayAndTime, sentence } from "./format.js";
-import { loadSteps, showFailure, showSteps, sumOf } from "./history.js";
-import { chip, kindMenu, selects } from "./kinds.js";
+import { capitalized, dayAndTime, sentence } from "./format.js";
+import { showFailure, showSteps } from "./history.js";
+import { DOWNVOTE, chip, kindMenu, nounOf, selects } from "./kinds.js";
 import { likes } from "./likes.js";
-import { likesOf } from "./own.js";
+import { askForPattern, hasPattern, showLink } from "./links.js";
 import { periodRemoval } from "./period.js";
 import { poll, sparing } from "./poll.js";
 import { removal } from "./removal.js";
 import { open } from "./stream.js";
 import { query, subject } from "./subject.js";
+import { followDrags, loadRange, showBand } from "./zoom.js";
 
 /** Milliseconds between two updates of what the stream does not send. */
 const REFRESH_INTERVAL = 2_000;
@@ -59,10 +59,13 @@ let isScheduled = false;
 
 function showCounts() {
   isScheduled = false;
-  counts.show();
+  const before = menu.value();
   menu.offer(counts.kinds());
-  likers.total(counts.total(), counts.downvotes());
-  say(byId("likes-title"), menu.value() === DOWNVOTE ? "Downvoted by" : counts.downvotes() ? "Likes and downvotes" : "Liked by");
+  // The first kind that a post gets becomes the selected one.
+  if (stream && menu.value() !== before) likers.restart();
+  counts.show();
+  likers.total(counts.total());
+  say(byId("likes-title"), menu.value() === "like" ? "Liked by" : `${capitalized(nounOf(menu.value()))} by user`);
 }
 
 /** Shows counts that arrive together at once. */
@@ -80,16 +83,35 @@ const likers = likes({
   request: (parameters) => get(`${path}/likes${query({ ...parameters, consistency: "local" })}`),
 });
 const period = periodRemoval({ post, selector: menu.value, onRemoved: reloadPlot });
-const periods = choice(find("period"), reloadPlot);
+const periods = periodMenu(find("period"), () => zoomTo(null));
+
+/** The part of the period that the chart shows, or null for the whole period. @type {import("./zoom.js").Range | null} */
+let range = null;
+/** @type {import("./calendar.js").Step[]} */
+let steps = [];
+
+/** @param {typeof range} next */
+function zoomTo(next) {
+  range = next;
+  byId("zoom-out").hidden = !range;
+  reloadPlot();
+}
+byId("zoom-out").addEventListener("click", () => zoomTo(null));
+followDrags({
+  onDrag: (first, last) => period.isOpen() || showBand(first, last),
+  onEnd: (first, last) => period.isOpen() || zoomTo({ since: Date.parse(steps[first].since), until: Date.parse(steps[last].until) }),
+});
 
 async function loadPlot() {
-  const [all, kind, span] = [counts.total(), menu.value(), periods.value()];
-  const steps = await loadSteps(`${path}/history`, span, { kind });
+  const [all, kind, span, part] = [counts.total(), menu.value(), periods.value(), range];
+  const history = `${path}/history`;
+  const loaded = part ? await loadRange(history, { kind }, part) : (await loadPeriod(history, { kind }, span)).steps;
   // The user may have selected something else meanwhile.
-  if (kind !== menu.value() || span !== periods.value()) return loadPlot();
-  say(byId("history-title"), `${kind === DOWNVOTE ? "Downvotes" : "Likes"} over time`);
-  showSteps(steps, all, nounOf(kind));
-  byId("history-plot").hidden = sumOf(steps, "likes") === 0;
+  if (kind !== menu.value() || span !== periods.value() || part !== range) return loadPlot();
+  steps = loaded;
+  say(byId("history-title"), `${capitalized(nounOf(kind))} ${part ? `by ${steps[0].unit}` : during(span)}`);
+  showSteps(steps, all, kind);
+  byId("history-plot").hidden = sumOf(steps) === 0;
   period.show(steps);
 }
 
@@ -142,7 +164,9 @@ function onEvent(type, data) {
 
 /** Loads the current state and then opens the stream. */
 async function begin() {
-  const [mayList] = await Promise.all([likers.load(), loadCounts(), counts.loadOwn()]);
+  // The counts decide which kind the list shows.
+  await loadCounts();
+  const [mayList] = await Promise.all([likers.load(), counts.loadOwn()]);
   opening?.stop();
   connected.live();
   // Changes name users, as the list does.
@@ -170,19 +194,30 @@ byId("ask").addEventListener("submit", async (event) => {
   event.preventDefault();
   const user = asked.value;
   try {
+    const { likesOf } = await import("./own.js");
     const { kinds = {} } = await likesOf(post, user);
-    const chosen = Object.keys(kinds).filter((kind) => kinds[kind].liked && selects(menu.value(), kind));
+    const chosen = Object.keys(kinds).filter((kind) => kinds[kind].liked);
     const given = chosen.filter((kind) => kind !== DOWNVOTE);
     const name = h("bdi", { text: user });
-    if (given.length === 0) return byId("answer").replaceChildren("No, ", name, chosen.length ? " has downvoted this." : " doesn’t like this.");
+    if (given.length === 0) return byId("answer").replaceChildren("No, user ", name, chosen.length ? " has downvoted this." : " doesn’t like this.");
     const { at } = given.length > 1 ? { at: "" }
       : await get(`${path}/likes/${segment(user)}${query({ kind: given[0], consistency: "local" })}`);
     const chips = given.join() === "like" ? ["."] : [":", ...given.flatMap((kind) => [" ", chip(kind)])];
-    byId("answer").replaceChildren("Yes, ", name, ` likes this${at ? ` since ${dayAndTime(at)}` : ""}`, ...chips);
+    byId("answer").replaceChildren("Yes, user ", name, ` likes this${at ? ` since ${dayAndTime(at)}` : ""}`, ...chips);
   } catch (error) {
     say(byId("answer"), sentence(error.message));
   }
 });
+
+/* The post on the owner's site. */
+
+function showSite() {
+  showLink(byId("visit"), post);
+  say(byId("link"), hasPattern() ? "Change link" : "Link to your site");
+  byId("link").classList.toggle("quiet", hasPattern());
+}
+byId("link").addEventListener("click", () => askForPattern(post, showSite));
+showSite();
 
 /* The other nodes, and deletion. */
 
@@ -198,7 +233,7 @@ async function showCopies() {
 
 const allowRemoval = removal({
   path: `v1/posts/${segment(post)}`,
-  question: () => `Delete ${post} with all its likes? Only a backup can bring the likes back.`,
+  question: () => `Delete the post “${post}” with all its likes? Only a backup can bring the likes back.`,
   verb: "Delete post",
   onDone: () => say(byId("outcome"), "This post was deleted. It takes no likes."),
 });
@@ -213,5 +248,5 @@ if (post) {
     },
   });
 } else {
-  say(byId("outcome"), "Choose a post on the dashboard, or add ?post=ID to the address.");
+  say(byId("outcome"), "Choose a post on the page “Likes”, or add ?post=ID to the address.");
 }

@@ -2,6 +2,7 @@
 // The page is complete without this script.
 
 import { byId, copy, find, h, mark, say } from "./dom.js";
+import { foldParts } from "./fold.js";
 
 /** The address in the examples of the generated page. */
 const GENERATED_ADDRESS = "127.0.0.1:8080";
@@ -105,3 +106,4 @@ byId("tools").hidden = false;
 // A browser may have restored the fields.
 showRequests();
 applyFilter();
+foldParts(main);

@@ -1,14 +1,26 @@
 // What a page is about: a post or a user. The address of the page names it.
 
-import { byId, find } from "./dom.js";
+import { byId, h } from "./dom.js";
 
-const parameter = (name) => new URLSearchParams(location.search).get(name) ?? "";
+/** A parameter in the address of the page, or "". @param {string} name */
+export const parameter = (name) => new URLSearchParams(location.search).get(name) ?? "";
+
+/** Sets a parameter in the address of the page, or removes it. @type {(name: string, value: string) => void} */
+export function remember(name, value) {
+  const address = new URL(location.href);
+  if (value) address.searchParams.set(name, value);
+  else address.searchParams.delete(name);
+  history.replaceState(null, "", address);
+}
 
 /** A query string, without empty parameters. */
 export const query = (all) => `?${new URLSearchParams(Object.entries(all).filter(([, value]) => value !== ""))}`;
 
-/** The address of the page of a post or user, for the same kinds as this page; `type` is "post" or "user". */
-export const pageOf = (type, id) => `${type}.html${query({ [type]: id, kind: parameter("kind") })}`;
+/** The address of the page of a post or user, for the same kinds and period as this page; `type` is "post" or "user". */
+export const pageOf = (type, id) => `${type}.html${query({ [type]: id, kind: parameter("kind"), period: parameter("period") })}`;
+
+/** The id of a post as text that can't turn its neighbours. @param {string} post */
+export const nameOfPost = (post) => h("bdi", { class: /^\d+$/.test(post) && "numeric", text: post });
 
 /** Returns the id of the post or user that the address names, and shows it in the titles of the page. */
 export function subject(type) {
@@ -16,7 +28,6 @@ export function subject(type) {
   byId("title").textContent = id || `No ${type} selected`;
   if (id) document.title = `${id} · Likewise`;
   // Without an id there is nothing to load.
-  const parts = document.querySelectorAll(".counter, #write, .panel ~ .panel");
-  for (const part of [find("connection"), ...parts]) part.toggleAttribute("hidden", !id);
+  for (const part of document.querySelectorAll(".of-subject")) part.toggleAttribute("hidden", !id);
   return id;
 }

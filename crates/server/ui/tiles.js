@@ -1,4 +1,4 @@
-// The tiles of the dashboard: current rates from the node's metrics. The plot shows the history of the chosen one.
+// The tiles of the page "Server": current rates from the node's metrics. The plot shows the history of the chosen one.
 
 import { byId, h, mark, say } from "./dom.js";
 import { bytes, count, duration, rate } from "./format.js";
@@ -24,7 +24,6 @@ function sample(text) {
     memory: sum(metrics, "likewise_memory_used_bytes") ?? null,
     capacity: sum(metrics, "likewise_memory_capacity_bytes"),
     isFull: sum(metrics, "likewise_memory_full") === 1,
-    isOverloaded: sum(metrics, "likewise_overloaded") === 1,
     written: sum(metrics, "likewise_operations_total", ({ changed }) => changed !== "false") ?? 0,
     replicated: sum(metrics, "likewise_cluster_merged_entries_total") ?? 0,
     repaired: sum(metrics, "likewise_repair_bytes_total") ?? 0,
@@ -33,17 +32,15 @@ function sample(text) {
   };
 }
 
-/**
- * Creates the tiles in `place`. Returns `update(text, shard)`, which takes the text of /metrics, and the shard of the
- * node if there are several, `isFull()` and `isOverloaded()`.
- */
-export function tiles(place) {
+/** Empties `place`, and returns a function that adds a tile to it. @param {HTMLElement} place */
+export function tileRow(place) {
+  place.replaceChildren();
   const show = plot();
   /** The measure in the plot. @type {any} */
   let chosen = null;
   const buttons = [];
 
-  const tile = (name, title, lines, format) => {
+  return (name, title, lines, format) => {
     const measure = { title, lines, format, samples: /** @type {any[]} */ ([]) };
     const number = h("span", { text: "–" });
     const unit = h("small");
@@ -55,23 +52,35 @@ export function tiles(place) {
     };
     const choice = h("button", { type: "button", text: title, "aria-pressed": "false", title: "Show in the plot", onclick: choose });
     buttons.push(choice);
-    place.append(h("section", { class: "panel tile", "data-test": name }, h("h2", {}, choice), h("p", { class: "figure" }, number, " ", unit), note));
+    place.append(h("div", { class: "tile", "data-test": name }, h("h3", {}, choice), h("p", { class: "figure" }, number, " ", unit), note));
+    const replace = (samples, [text, of], about) => {
+      say(number, text);
+      say(unit, of);
+      say(note, about);
+      measure.samples = samples;
+      if (chosen === measure) show(measure);
+    };
     return {
       choose,
-      show(values, [text, of], about) {
-        say(number, text);
-        say(unit, of);
-        say(note, about);
+      replace,
+      show(values, figure, about) {
         const at = Date.now();
-        measure.samples = [...measure.samples.filter((sample) => sample.at > at - SPAN_MAX), { at, values }];
-        if (chosen === measure) show(measure);
+        replace([...measure.samples.filter((sample) => sample.at > at - SPAN_MAX), { at, values }], figure, about);
       },
     };
   };
+}
+
+/**
+ * Creates the tiles of the metrics in `place`. Returns `update(text, shard)`, which takes the text of /metrics, and the
+ * shard of the node if there are several.
+ */
+export function tiles(place) {
+  const tile = tileRow(place);
   const perSecond = (n) => `${rate(n)}/s`;
-  const likes = tile("likes", "Likes and votes", ["stored"], count);
-  const written = tile("rate-in", "Written here", ["changes"], perSecond);
-  const replicated = tile("rate-out", "Replicated in", ["changes"], perSecond);
+  const likes = tile("likes", "Stored, all kinds", ["stored"], count);
+  const written = tile("rate-in", "Changes", ["changes"], perSecond);
+  const replicated = tile("rate-out", "From other nodes", ["changes"], perSecond);
   const writes = tile("latency", "Write latency", ["median", "99th percentile"], duration);
   const reads = tile("latency-reads", "Read latency", ["median", "99th percentile"], duration);
   const memory = tile("memory", "Memory", ["used"], bytes);
@@ -80,8 +89,6 @@ export function tiles(place) {
   /** @type {ReturnType<typeof sample> | null} */
   let before = null;
   return {
-    isFull: () => before?.isFull ?? false,
-    isOverloaded: () => before?.isOverloaded ?? false,
     update(text, shard) {
       const now = sample(text);
       // After a gap or a restart there is no earlier sample to compare with.
@@ -91,12 +98,12 @@ export function tiles(place) {
       const shown = (n, format, unit) => (n === null ? ["–", ""] : [format(n), unit]);
       likes.show([now.likes], [count(now.likes), ""], shard ? `in shard ${shard}` : "on this node");
       for (const [tile, name] of /** @type {const} */ ([[written, "written"], [replicated, "replicated"]])) {
-        tile.show([rateOf(name)], shown(rateOf(name), rate, "/s"), `${count(now[name])} total`);
+        tile.show([rateOf(name)], shown(rateOf(name), rate, "/s"), `${count(now[name])} since the start`);
       }
       for (const [tile, name] of /** @type {const} */ ([[writes, "writes"], [reads, "reads"]])) {
         const of = (q) => (earlier ? quantile(earlier[name], now[name], q) : null);
         const [p50, p99] = [of(0.5), of(0.99)];
-        tile.show([p50, p99], shown(p50, duration, "p50"), p99 === null ? "No requests" : `p99 ${duration(p99)}`);
+        tile.show([p50, p99], shown(p50, duration, "median"), p99 === null ? "No requests" : `99% within ${duration(p99)}`);
       }
       const room = now.capacity ? `full at ${bytes(now.capacity)}` : "No limit";
       memory.show([now.memory], shown(now.memory, bytes, ""), now.isFull ? "Full: likes refused" : room);

@@ -1,15 +1,16 @@
-// The page of a user: how many likes the user has given, and to which posts.
+// The page of a user: how many likes the user has given, when, and to which posts.
 
+import { loadActivity } from "./activity.js";
+import { showAgo } from "./ago.js";
 import { get, segment } from "./api.js";
 import { connection, labelSample } from "./connection.js";
 import { byId, find, say } from "./dom.js";
-import { DOWNVOTE, andDownvotes, less, nounOf, withDownvotes } from "./downvotes.js";
-import { count } from "./format.js";
-import { isSeveral, kindMenu, remember } from "./kinds.js";
+import { capitalized, count, sentence } from "./format.js";
+import { kindMenu, nounOf } from "./kinds.js";
 import { likes } from "./likes.js";
 import { poll } from "./poll.js";
 import { removal } from "./removal.js";
-import { query, subject } from "./subject.js";
+import { parameter, query, remember, subject } from "./subject.js";
 
 /** Milliseconds between two requests. There is no event stream for a user. */
 const INTERVAL = 5_000;
@@ -17,10 +18,10 @@ const INTERVAL = 5_000;
 const user = subject("user");
 const path = `v1/users/${segment(user)}`;
 const connected = connection({ badge: find("connection"), place: byId("notices"), retry: () => polling?.now() });
-const menu = kindMenu(find("kind"), restart);
+const menu = kindMenu(find("kind"), restart, "*");
 /** @type {HTMLInputElement} */
 const field = find("prefix");
-let prefix = new URLSearchParams(location.search).get("prefix") ?? "";
+let prefix = parameter("prefix");
 field.value = prefix;
 
 const liked = likes({
@@ -36,15 +37,25 @@ const liked = likes({
 
 async function loadCount() {
   const kind = menu.value();
-  const [all, down] = await withDownvotes(kind, (kind) => get(`${path}${query({ kind })}`));
+  const [all, plain] = await Promise.all([get(`${path}${query({ kind })}`), kind === "*" ? get(path) : null]);
   if (kind !== menu.value()) return;
-  const [given, downvotes] = [less(all.likes, down?.likes), down?.likes ?? 0];
-  const noun = isSeveral(kind) || kind === DOWNVOTE ? nounOf(kind) : "liked post";
-  say(find("count"), count(given));
-  say(byId("unit"), `${noun}${given === 1 ? "" : "s"}${andDownvotes(downvotes)}`);
+  const noun = plain?.likes === all.likes ? "like" : kind;
+  say(find("count"), count(all.likes));
+  say(byId("unit"), `${capitalized(nounOf(noun))} of all time`);
   // The counts are those of all posts.
-  liked.total(prefix ? null : given, prefix ? 0 : downvotes);
+  liked.total(prefix ? null : all.likes);
   say(byId("empty"), prefix ? "This user likes no post that begins like this." : "This user likes no posts.");
+  await loadTimes(kind, noun).catch((error) => say(byId("history-words"), sentence(error.message)));
+}
+
+/** Shows when the user has given likes of this kind. @type {(kind: string, noun: string) => Promise<void>} */
+async function loadTimes(kind, noun) {
+  const orders = ["oldest", "newest"];
+  const ends = orders.map((order) => get(`${path}/likes${query({ kind, order, limit: 1 })}`));
+  const [showActivity, ...pages] = await Promise.all([loadActivity(path, kind), ...ends]);
+  if (kind !== menu.value()) return;
+  showActivity(noun);
+  pages.forEach(({ likes: [like] }, end) => (like ? showAgo(find(orders[end]), like.at) : say(find(orders[end]), "–")));
 }
 
 async function load() {
@@ -75,7 +86,7 @@ const polling = user ? poll(load, {
 byId("hint").hidden = Boolean(user);
 const allowRemoval = removal({
   path: `v1/users/${segment(user)}`,
-  question: () => `Erase ${user} and all their likes? Only a backup can bring the likes back.`,
+  question: () => `Erase the user “${user}” and all their likes? Only a backup can bring the likes back.`,
   verb: "Erase user",
   onDone: () => polling?.now(),
 });

@@ -47,25 +47,30 @@ macro_rules! assets {
 
 // Sorted.
 assets! {
+    "activity.js"
     "ago.js"
     "api.js"
     "base.css"
     "button.css"
     "button.html"
     "button.js"
+    "calendar.js"
     "check.js"
     "choice.js"
     "clicks.js"
     "client.js"
     "connection.js"
     "counter.js"
+    "csv.js"
     "dashboard.css"
     "dashboard.js"
     "details.js"
     "dom.js"
-    "downvotes.js"
     "experiment.js"
+    "fold.js"
     "format.js"
+    "frame.css"
+    "health.js"
     "history.css"
     "history.js"
     "icon.svg"
@@ -74,6 +79,8 @@ assets! {
     "latest.js"
     "likes.css"
     "likes.js"
+    "links.js"
+    "load.js"
     "member.js"
     "metrics.js"
     "overview.js"
@@ -87,11 +94,16 @@ assets! {
     "post.html"
     "post.js"
     "processes.js"
+    "ranking.js"
     "reference.css"
     "reference.html"
     "reference.js"
     "removal.js"
+    "server.css"
+    "server.html"
+    "server.js"
     "shards.js"
+    "snippet.js"
     "stage.js"
     "stories.js"
     "stream.js"
@@ -101,6 +113,7 @@ assets! {
     "top.js"
     "user.html"
     "user.js"
+    "zoom.js"
 }
 
 static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
@@ -208,14 +221,15 @@ mod tests {
     /// The API reference, which a test generates. Browsers get its long text compressed, so that text does not count.
     const REFERENCE: &str = "reference.html";
 
-    /// The page and all files that it loads, directly or through other files; links to other pages don't count.
+    /// The page and all files that it loads, directly or through other files. Links to other pages don't count, and
+    /// neither do scripts that the page loads only when it needs them, with `import()`.
     fn loads(page: &str) -> BTreeSet<&'static str> {
         let mut loaded = BTreeSet::new();
         let mut found: Vec<_> = TEXTS.iter().filter(|(name, _)| *name == page).collect();
         while let Some((name, text)) = found.pop() {
             if loaded.insert(*name) {
                 let names = |name: &str| {
-                    let quoted = [format!("\"{name}\""), format!("\"./{name}\"")];
+                    let quoted = [format!("\"{name}\""), format!("from \"./{name}\"")];
                     !name.ends_with(".html") && quoted.iter().any(|quoted| text.contains(quoted))
                 };
                 found.extend(TEXTS.iter().filter(|(name, _)| names(name)));
@@ -260,13 +274,31 @@ mod tests {
         }
     }
 
+    /// Each page has its own copy of the frame, because the pages are plain files.
+    #[test]
+    fn all_pages_of_a_node_have_the_same_frame() {
+        let frame_of = |page: &str| {
+            let (_, rest) = page.split_once("<header class=\"frame\">")?;
+            let (frame, _) = rest.split_once("</header>")?;
+            Some(frame.replace(" aria-current=\"page\"", "").replace(" aria-current=\"true\"", ""))
+        };
+        let (_, index) = TEXTS.iter().find(|(name, _)| *name == INDEX).unwrap();
+        let frame = frame_of(index).unwrap();
+        for (name, page) in TEXTS {
+            if name.ends_with(".html") && *name != "playground.html" {
+                assert_eq!(frame_of(page).as_ref(), Some(&frame), "{name}");
+            }
+        }
+    }
+
     /// Other hosts are unreachable in a cluster without internet access, and the policy blocks inline code.
     #[test]
     fn no_file_refers_to_another_host_or_has_inline_code_or_style() {
         let mut offences = Vec::new();
         for Asset { name, text, .. } in ASSETS.iter() {
-            // An XML namespace, which browsers don't load.
+            // An XML namespace and an example of an address, which browsers don't load.
             let text = text.replace("http://www.w3.org/2000/svg", "");
+            let text = text.replace("https://example.com", "");
             for mark in [
                 "://",
                 "eval(",

@@ -29,7 +29,7 @@ pub(crate) async fn folder(call: Call<'_>) -> Result<Response, ApiError> {
     Ok(redirect(StatusCode::PERMANENT_REDIRECT))
 }
 
-/// Returns the dashboard: a live view of the cluster as this node sees it.
+/// Returns the dashboard: the likes of a period, with links to the state of the server and to a snippet.
 #[utoipa::path(
     get, path = "/ui/", operation_id = "getDashboard", tag = "pages",
     params(ToLoad),

@@ -1,0 +1,146 @@
+// The panel of the top posts: their list, the search, the links to the site, and the spreadsheet.
+
+import { during } from "./calendar.js";
+import { download } from "./csv.js";
+import { byId, find, h, list, mark, say } from "./dom.js";
+import { count, counted, sentence } from "./format.js";
+import { DOWNVOTE, labelOf, nounOf } from "./kinds.js";
+import { askForPattern, hasPattern, linkOf, showLink } from "./links.js";
+import { nameOfPost, pageOf } from "./subject.js";
+import { POSTS_MAX, loadTop, searchTop, valueOf } from "./top.js";
+
+/** @typedef {import("./top.js").Post} Post */
+/** @typedef {import("./top.js").Scope & { period: string }} Scope */
+/** @typedef {import("./top.js").Ranking & { searched?: number, isAll?: boolean }} Result */
+
+/** Posts in the list at first, and added by each click on "Show more". */
+const POSTS_FIRST = 10;
+const POSTS_MORE = 30;
+
+/** @type {HTMLInputElement} */
+const field = byId("post");
+
+/** A text that ends in "/" narrows the whole page to the posts that begin with it. Any other text is a search. */
+export const typedPrefix = () => (field.value.endsWith("/") ? field.value : "");
+const typedSearch = () => (typedPrefix() ? "" : field.value);
+
+/** @type {(scope: Scope, text: string, limit: number) => Promise<Result>} */
+const load = (scope, text, limit) => (text.trim() ? searchTop(scope, text.trim()) : loadTop(scope, limit));
+
+/** @param {Post[]} posts */
+const hasScores = (posts) => posts[0]?.score !== undefined;
+
+/** Says what was searched, or why the list is empty. @type {(result: Result, scope: Scope, text: string) => string} */
+function noteOn({ posts, searched, isAll }, { kind, period, prefix }, text) {
+  const likes = period === "all" ? nounOf(kind) : `${nounOf(kind)} ${during(period)}`;
+  if (searched === undefined) {
+    if (prefix) return `${posts.length ? "The page shows only" : `No ${likes} for`} the posts whose ids begin with “${prefix}”.`;
+    return posts.length ? "" : `No ${likes}.`;
+  }
+  const found = `${posts.length ? "Found" : "Did not find"} “${text}”`;
+  if (isAll) return `${found} in the ids of the ${counted(searched, "post")} with ${likes}.`;
+  return `${found}. Searched within the ids of the top ${count(searched)} posts, and the beginnings of all ids with ${likes}.`;
+}
+
+/** @type {(posts: Post[], ...note: (string | Element)[]) => void} */
+function showPosts(posts, ...note) {
+  const most = Math.max(1, ...posts.map(valueOf));
+  list(find("top"), posts, {
+    key: ({ post }) => post,
+    make: ({ post }) => h("li", { "data-post": post },
+      h("a", { title: post }, nameOfPost(post)),
+      h("a", { class: "visit", text: "↗\uFE0E" }),
+      h("span", { class: "likes" })),
+    fill(row, post) {
+      say(row.lastChild, count(valueOf(post)));
+      row.style.setProperty("--share", Math.max(0, valueOf(post)) / most);
+    },
+  });
+  showLinks();
+  const place = byId("ranking-note");
+  const next = h("p", {}, ...note);
+  if (place.textContent !== next.textContent) place.replaceChildren(...next.childNodes);
+  byId("heads").hidden = posts.length === 0;
+}
+
+function showLinks() {
+  for (const row of find("top").querySelectorAll("li")) {
+    const [page, site] = row.querySelectorAll("a");
+    mark(page, { href: pageOf("post", page.title) });
+    showLink(site, page.title);
+  }
+  say(byId("link"), hasPattern() ? "Change links" : "Link to your site");
+}
+
+/** @type {(result: Result, scope: Scope, text: string, limit: number) => void} */
+function show(result, scope, text, limit) {
+  const { posts, hasMore, caveat } = result;
+  say(byId("top-title"), scope.kind === DOWNVOTE ? "Most downvoted posts" : "Top posts");
+  say(byId("top-measure"), hasScores(posts) ? "Score (downvotes subtracted)" : scope.minus && scope.kind === "vote:" ? "Upvotes" : labelOf(scope.kind));
+  const note = [noteOn(result, scope, text.trim()), caveat].filter(Boolean).join(" ");
+  const anyway = text && !posts.length ? [" ", h("a", { href: pageOf("post", text), text: `Open the post “${text}”` })] : [];
+  showPosts(posts.slice(0, limit), note, ...anyway);
+  byId("more").hidden = limit >= POSTS_MAX || !(hasMore || posts.length > limit);
+}
+
+/** Saves the posts of the list, also those that it does not show yet. @param {Scope} scope */
+async function saveTable(scope) {
+  const { posts, hasMore } = await load(scope, typedSearch(), POSTS_MAX);
+  const kind = scope.minus && scope.kind === "vote:" ? "vote:up" : scope.kind;
+  const counts = hasScores(posts) ? [kind === "*" ? "Likes, reactions and upvotes" : labelOf(kind), "Downvotes", "Score"] : [labelOf(kind)];
+  const rows = posts.map(({ post, likes, score }) =>
+    [post, likes, ...(score === undefined ? [] : [likes - score, score]), ...(hasPattern() ? [linkOf(post) ?? ""] : [])]);
+  const name = `top posts ${during(scope.period)}`.toLowerCase().replaceAll(" ", "-");
+  download(`${name}.csv`, [["Post", ...counts, ...(hasPattern() ? ["Link"] : [])], ...rows]);
+  return `Saved ${hasMore ? "the top " : ""}${counted(posts.length, "post")} as ${name}.csv.`;
+}
+
+/** Opens the post that was typed, or the only one that the search finds. @param {Scope} scope */
+async function openTyped(scope) {
+  const text = typedSearch();
+  if (!text) return;
+  const { posts } = await load(scope, text, POSTS_MAX);
+  const isExact = posts.length === 0 || posts.some(({ post }) => post === text);
+  if (isExact || posts.length === 1) location.href = pageOf("post", isExact ? text : posts[0].post);
+}
+
+/** Controls the panel. `onChange()` is called when the user wants other posts. @param {() => void} onChange */
+export function ranking(onChange) {
+  let limit = POSTS_FIRST;
+  /** What the list shows. @type {Scope | null} */
+  let shown = null;
+  const tell = (words = "") => say(byId("ranking-outcome"), words);
+  const tellProblem = (/** @type {Error} */ error) => tell(sentence(error.message));
+
+  field.addEventListener("input", onChange);
+  field.form?.addEventListener("submit", (event) => {
+    event.preventDefault();
+    if (shown) openTyped({ ...shown, prefix: "" }).catch(tellProblem);
+  });
+  byId("more").addEventListener("click", () => {
+    limit = Math.min(limit + POSTS_MORE, POSTS_MAX);
+    onChange();
+  });
+  byId("csv").addEventListener("click", () => shown && saveTable(shown).then(tell, tellProblem));
+  byId("link").addEventListener("click", () => askForPattern(find("top").querySelector("a")?.title ?? "hello", showLinks));
+
+  return {
+    /** A text that changes whenever the user wants other posts. */
+    wish: () => `${limit} ${field.value}`,
+    /** Loads the posts, and returns a function that shows them. @param {Scope} scope */
+    async load(scope) {
+      const [text, wanted] = [typedSearch(), limit];
+      const result = await load(scope, text, wanted);
+      return () => {
+        if (scope.period !== shown?.period || scope.kind !== shown?.kind) tell();
+        shown = scope;
+        show(result, scope, text, wanted);
+      };
+    },
+    /** @param {string} message */
+    fail(message) {
+      showPosts([], sentence(message));
+      byId("more").hidden = true;
+    },
+  };
+}

@@ -1,0 +1,72 @@
+// The HTML that puts a button on the owner's site, and the settings that this node needs for it.
+
+import { base, token } from "./api.js";
+import { byId, copy, say } from "./dom.js";
+
+/**
+ * @typedef {object} Choices
+ * @property {string} element "button", "reactions" or "votes"
+ * @property {string} readers who can click: "me" in a first try, "anyone", or "members" with a login
+ * @property {string} post "page" if the address of each page gives the id, or "id"
+ * @property {string} origin the origin of the site, or "" if it is unknown
+ */
+
+/** @typedef {{ flag: string, line: string, why: string }} Setting As a flag, and as a line of a settings file. */
+
+/** Only a node without access control lets a page name its user. The owner of any other node has entered a token. @type {Choices} */
+export const FIRST_TRY = { element: "button", readers: token() ? "anyone" : "me", post: "page", origin: "" };
+
+const EXAMPLE_ORIGIN = "https://example.com";
+
+/** These rules reserve the room of an element, so that the page does not jump when the script arrives. */
+const BUTTON_ROOM = "like-button { display: inline-flex; vertical-align: middle; min-width: 5em; min-height: 2.25em; margin-block: .125em }";
+const REACTIONS_ROOM = "like-reactions { display: flex; min-height: 2.25em; margin-block: .125em }";
+
+/** @type {Record<string, { tag: string, room: string, attributes: string[] }>} */
+const ELEMENTS = {
+  button: { tag: "like-button", room: BUTTON_ROOM, attributes: [] },
+  reactions: { tag: "like-reactions", room: REACTIONS_ROOM, attributes: ['kinds="👍 ❤️ 🎉"'] },
+  votes: { tag: "like-reactions", room: REACTIONS_ROOM, attributes: ['kinds="vote:up vote:down"', 'label="Votes"'] },
+};
+
+/** @type {Record<string, string>} */
+const USERS = { me: 'user="me"', anyone: "anonymous", members: 'user="USER_ID"' };
+
+/** @param {Choices} choices */
+export function snippetOf({ element, readers, post }) {
+  const { tag, room, attributes } = ELEMENTS[element];
+  const module = new URL("like-button.js", base).href;
+  const script = readers === "members"
+    ? ['<script type="module" async>', `  import { LikeButton } from "${module}";`, '  LikeButton.tokenUrl = "/like-token";', "</script>"]
+    : [`<script type="module" async src="${module}"></script>`];
+  const all = [post === "page" ? 'page="site/"' : 'post="POST_ID"', USERS[readers], ...attributes];
+  return ["<style>", `  ${room}`, "</style>", ...script, "", `<${tag} ${all.join(" ")}></${tag}>`].join("\n");
+}
+
+/** @type {(name: string, value: string, why: string) => Setting} */
+const setting = (name, value, why) => ({ flag: `--${name} ${value}`, line: `${name} = "${value}"`, why });
+
+/** @param {Choices} choices */
+export function settingsOf({ readers, origin }) {
+  /** @type {Setting[]} */
+  const settings = [];
+  const site = origin || EXAMPLE_ORIGIN;
+  if (site !== base.origin) {
+    settings.push({ flag: `--cors-origins ${site}`, line: `cors-origins = ["${site}"]`, why: "Lets the pages of your site call this node." });
+  }
+  if (readers === "me") return settings;
+  settings.push(setting("public", "counts", "Lets everyone see the counts."));
+  if (readers === "anyone") settings.push({ flag: "--anonymous", line: "anonymous = true", why: "Lets readers click without an account." });
+  else settings.push(setting("jwks-file", "jwks.json", "Lets the node check your site’s tokens. Make the file with “likewise keygen --jwt jwks.json”."));
+  if (!token()) {
+    settings.push(setting("tokens-file", "tokens", "Keeps this dashboard open to you. First make your token with “likewise token admin --add-to tokens”."));
+  }
+  return settings;
+}
+
+/** Lets the button "Copy" of the page copy its snippet. */
+export function offerCopy() {
+  byId("copy").addEventListener("click", async () => {
+    say(byId("copied"), (await copy(byId("snippet"))) ? "Copied." : "Selected. Copy it with your keyboard.");
+  });
+}
