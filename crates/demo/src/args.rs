@@ -11,7 +11,7 @@ pub struct DemoArgs {
     /// Divide the posts between this number of shards
     #[arg(long, value_name = "COUNT", conflicts_with = "playground", value_parser = clap::value_parser!(u32).range(2..=16))]
     pub shards: Option<u32>,
-    /// Fill the cluster with a month of made-up likes, reactions and votes, to try out the dashboard
+    /// Fill the cluster with three months of made-up likes, reactions and votes, to try out the dashboard
     #[arg(long)]
     pub sample: bool,
     /// Serve a web page on which you can cut the network between nodes, and pause, kill and restart nodes

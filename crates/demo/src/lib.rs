@@ -6,8 +6,8 @@
 //! With `--playground`, users can cut links and stop nodes in a browser. `playground` has the commands, `observation`
 //! collects the state of the nodes, `front` is the HTTP server, and `proxy` forwards requests to the nodes.
 //!
-//! With `--shards`, `shards` names the nodes and shows what each of them holds. With `--sample`, `made_up` sends a
-//! month of likes.
+//! With `--shards`, `shards` names the nodes and shows what each of them holds. With `--sample`, `made_up` sends
+//! three months of likes.
 //!
 //! This crate is a part of the `likewise` binary, and its Rust names can change with every release.
 
@@ -43,6 +43,10 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// How often to check their progress.
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
+/// The name of the cluster. By this name, the web pages know that nobody can mend the settings: see
+/// `crates/server/ui/health.js`.
+const CLUSTER_NAME: &str = "likewise-demo";
+
 /// The default number of nodes.
 const NODES: u32 = 3;
 
@@ -53,7 +57,7 @@ const LIKES: u64 = 100;
 const VOTERS_MAX: u32 = 5;
 
 /// The end of the output of a demo without `--sample`.
-const LAST_LINES: &str = "To see the dashboard with a month of made-up likes, start the demo with --sample.\n\
+const LAST_LINES: &str = "To see the dashboard with three months of made-up likes, start the demo with --sample.\n\
                           Press Ctrl-C to stop all nodes and delete their data.\n";
 
 /// Set when the process is asked to stop. It ends all waits for the nodes.
@@ -71,10 +75,9 @@ pub fn run(args: &DemoArgs) -> Result<(), ClientError> {
         Some(count) => shards::members(count, args.nodes)?,
         None => voters(args.nodes.unwrap_or(NODES)),
     };
-    if args.sample {
-        for (_, role) in &mut members {
-            role.extend(["--cluster-name", made_up::CLUSTER_NAME].map(str::to_owned));
-        }
+    let cluster_name = if args.sample { made_up::CLUSTER_NAME } else { CLUSTER_NAME };
+    for (_, role) in &mut members {
+        role.extend(["--cluster-name", cluster_name].map(str::to_owned));
     }
     let failed = ClientError::file("run the demo");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();

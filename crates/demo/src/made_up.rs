@@ -1,4 +1,4 @@
-//! `likewise demo --sample`: a month of made-up likes, reactions and votes.
+//! `likewise demo --sample`: three months of made-up likes, reactions and votes.
 //!
 //! The seed is fixed, but the likes follow the hours and weekdays. So they depend on the hour in which the demo starts.
 
@@ -19,8 +19,8 @@ pub(crate) const CLUSTER_NAME: &str = "made-up-sample";
 
 const HOUR: u64 = 3_600;
 
-/// The hours that have likes.
-const HOURS: u64 = 30 * 24;
+/// The hours that have likes. The dashboard compares a month with the month before.
+const HOURS: u64 = 90 * 24;
 
 /// The posts, from the most to the least appealing, and how many days ago each was published.
 const POSTS: [(&str, u64); 30] = [
@@ -103,7 +103,7 @@ pub(crate) fn show(cluster: &Cluster) -> Result<(), ClientError> {
         view.members.len() == cluster.nodes.len() && view.sync == "in-sync" && can_vote
     })?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let likes = month(now.as_secs());
+    let likes = made_up_likes(now.as_secs());
     let body = serde_json::to_vec(&likes).expect("a like has only texts");
     let first = &cluster.nodes[0].client;
     first.post("/v1/likes", "application/json", &body)?;
@@ -113,15 +113,15 @@ pub(crate) fn show(cluster: &Cluster) -> Result<(), ClientError> {
         wait(|| Ok(node.client.get("/v1/total?kind=*")?.read::<TotalAnswer<'_>>()?.likes >= sent))?;
     }
     print(format!(
-        "\nLoaded a month of made-up likes, reactions and votes on {}. None of the posts or users is real.\n\n\
+        "\nLoaded three months of made-up likes, reactions and votes on {}. None of the posts or users is real.\n\n\
          Dashboard: {}/ui/\n\nPress Ctrl-C to stop all nodes and delete their data.\n",
         counted(POSTS.len() as u64, "post"),
         first.url()
     ))
 }
 
-/// The likes of the month before `now`, which is in seconds since 1970.
-fn month(now: u64) -> Vec<Like> {
+/// The likes of the months before `now`, which is in seconds since 1970.
+fn made_up_likes(now: u64) -> Vec<Like> {
     let mut random = SmallRng::seed_from_u64(1);
     let mut likes = Vec::new();
     let this_hour = now / HOUR;
@@ -183,10 +183,10 @@ mod tests {
     const NOW: u64 = 1_772_352_900;
 
     #[test]
-    fn a_month_is_repeatable_and_has_a_daily_rhythm() {
-        let likes = month(NOW);
-        assert_eq!(likes, month(NOW));
-        let period = "2026-01-30T08:15:00Z"..="2026-03-01T08:15:00Z";
+    fn the_likes_are_repeatable_and_have_a_daily_rhythm() {
+        let likes = made_up_likes(NOW);
+        assert_eq!(likes, made_up_likes(NOW));
+        let period = "2025-12-01T08:15:00Z"..="2026-03-01T08:15:00Z";
         assert!(likes.iter().all(|like| period.contains(&like.at.as_str())));
         let in_hour = |hour: &str| likes.iter().filter(|like| like.at.contains(hour)).count();
         assert!(in_hour("T20:") > 5 * in_hour("T03:"), "the night is not quiet");
@@ -196,7 +196,7 @@ mod tests {
     #[test]
     fn no_like_replaces_another_on_any_day_of_the_week() {
         for day in 0..7 {
-            let likes = month(NOW + day * 24 * HOUR);
+            let likes = made_up_likes(NOW + day * 24 * HOUR);
             let pairs: BTreeSet<_> = likes.iter().map(|like| (like.post, &like.user)).collect();
             assert_eq!(pairs.len(), likes.len());
         }
