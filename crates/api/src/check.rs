@@ -33,6 +33,11 @@ pub struct QuestionAnswer {
     pub state: String,
     /// A short answer for people, or the names of the findings.
     pub answer: String,
+    /// Whether the answer names a weakness although the state is `ok`, such as that a single node has no stand-in. The
+    /// command and the dashboard then show `note` in place of `ok`. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    pub note: bool,
 }
 
 /// Something that an operator should mend.

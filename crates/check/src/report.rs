@@ -1,6 +1,6 @@
 //! The result of a check, and which of its findings each display shows.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use likewise_api::check::names::{Name, Question};
@@ -13,6 +13,8 @@ pub struct Report {
     pub findings: Vec<Finding>,
     /// The answer to each question, for the case that the question has no finding. `None` if the answer is unknown.
     pub(crate) answers: BTreeMap<Question, Option<String>>,
+    /// The questions whose answers name a weakness that is no finding.
+    pub(crate) notes: BTreeSet<Question>,
     pub(crate) unknown: Vec<(Question, String)>,
     /// Whether a node may have served a backup, and has forgotten that in a restart.
     pub(crate) may_have_forgotten_backup: bool,
@@ -134,6 +136,7 @@ impl Report {
             text: question.text().to_owned(),
             state: state.to_owned(),
             answer,
+            note: state == "ok" && self.notes.contains(&question),
         }
     }
 }

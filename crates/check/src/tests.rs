@@ -6,7 +6,7 @@ use likewise_api::check::names::Name::{self, *};
 use likewise_replica::cluster::copies::{CopySettings, Storage};
 
 use crate::check;
-use crate::facts::{BACKUP_AGE_MAX, Facts, Setup};
+use crate::facts::{BACKUP_AGE_MAX, Facts, OwnBackup, Setup};
 use crate::survey::{Member, Survey};
 
 /// Nodes with the settings of the production recipe.
@@ -112,6 +112,23 @@ fn what_a_peer_does_not_tell_is_unknown_and_no_finding() {
     assert_eq!(states(&survey), ["unknown"; 6]);
     survey.members[0].release = Some("0.8.0".to_owned());
     assert_eq!(found(&survey), [MixedReleases]);
+}
+
+#[test]
+fn an_answer_with_a_weakness_is_a_note_and_no_finding() {
+    let notes = |survey: &Survey| -> Vec<String> {
+        let questions = check(survey).into_answer(String::new(), String::new()).questions;
+        questions.into_iter().filter(|one| one.note).map(|one| one.name).collect()
+    };
+    assert_eq!(notes(&cluster(3)), [""; 0]);
+    let mut single = cluster(1);
+    single.members[0].copies.as_mut().unwrap().min_copies = 1;
+    assert_eq!(notes(&single), ["failover"]);
+    let backup = OwnBackup { stored: Some(0), is_on_data_disk: true, ..OwnBackup::default() };
+    facts(&mut single.members[0]).setup.own_backup = Some(backup);
+    assert_eq!(notes(&single), ["failover", "backup"]);
+    assert_eq!(found(&single), []);
+    assert_eq!(states(&single), ["ok"; 6]);
 }
 
 #[test]

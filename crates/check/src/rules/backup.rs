@@ -35,6 +35,7 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
         };
         if is_on_data_disk {
             answer.push_str(" But a backup is on the disk of its node's data folder; move it.");
+            report.notes.insert(Question::Backup);
         }
         report.answer(Question::Backup, answer);
     } else if has_own {

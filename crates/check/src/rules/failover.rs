@@ -21,14 +21,15 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     }
     find_missing_zones(survey, report);
     find_no_spare_voter(survey, report);
-    let answer = if survey.is_single_node() {
-        "A single node has no stand-in."
-    } else if shards.iter().any(|shard| shard.running().count() < 2) {
-        "Not in every shard."
+    let weakness = if survey.is_single_node() {
+        Some("No, a single node has no stand-in.")
     } else {
-        "Yes, the other nodes go on."
+        shards.iter().any(|shard| shard.running().count() < 2).then_some("Not in every shard.")
     };
-    report.answer(Question::Failover, answer);
+    report.answer(Question::Failover, weakness.unwrap_or("Yes, the other nodes go on."));
+    if weakness.is_some() {
+        report.notes.insert(Question::Failover);
+    }
     if !survey.is_single_node() {
         let text = "Whether the machines of the nodes can fail together.";
         report.unknown.push((Question::Failover, text.to_owned()));

@@ -52,7 +52,11 @@ fn accept(report: &mut CheckAnswer, names: &[String]) {
 /// A line for each question, a paragraph for each finding, and a list of what is unknown.
 fn text(report: &CheckAnswer) -> String {
     let rows = report.questions.iter().map(|question| {
-        let state = if question.state == "finding" { "FINDING" } else { &question.state };
+        let state = match question.state.as_str() {
+            "finding" => "FINDING",
+            "ok" if question.note => "note",
+            state => state,
+        };
         [state, &question.text, &question.answer].map(sanitized).to_vec()
     });
     let rows: Vec<_> = rows.collect();
