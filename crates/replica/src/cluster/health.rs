@@ -207,7 +207,7 @@ impl Doubt {
             }
             Self::NoCurrentPeer => {
                 "it is new, and no peer that holds its posts is current, so the likes that it has copied may be old; run \
-                 `likewise forget` for the older members that will not return, also for those that have left"
+                 `likewise forget` for the older members whose disks are lost, and for those that have left for good"
             }
             Self::Move => {
                 "posts are moving between its shard and another one, and it has lost touch with half or more of that \
