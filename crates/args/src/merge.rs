@@ -12,16 +12,23 @@ pub struct MergeArgs {
     /// Whether the ids are those of posts or of users
     #[arg(value_name = "post|user", hide_possible_values = true)]
     pub side: Side,
-    /// Id that gives up its likes
+    /// Id that gives up its likes, or its address with --page
     #[arg(required_unless_present = "file")]
     pub old: Option<String>,
-    /// Id that gets the likes
+    /// Id that gets the likes, or its address with --page
     #[arg(required_unless_present = "file")]
     pub new: Option<String>,
     /// CSV file with an old and a new id in each row, or `-` for standard input. With the header `old,new`, the file can
     /// have further columns
     #[arg(long, value_name = "FILE", conflicts_with_all = ["old", "new"])]
     pub file: Option<PathBuf>,
+    /// Take addresses of pages in place of ids, and give them the ids that `<like-button page="PREFIX">` uses
+    ///
+    /// An address is a path that begins with a slash, or a whole URL. The file can then also be a list of redirects: the
+    /// `_redirects` of Netlify, a `map` of nginx, the `Redirect` lines of Apache, or a CSV export. The command skips and
+    /// names the redirects that don't move one page for good, such as those with a wildcard or the status 302.
+    #[arg(long, value_name = "PREFIX", conflicts_with = "ids")]
+    pub page: Option<String>,
     /// Check the ids, list how many likes each old id has, and write nothing
     #[arg(long)]
     pub dry_run: bool,

@@ -13,7 +13,7 @@
 
 use indicatif::{ProgressBar, ProgressStyle};
 use likewise_api::wording::{counted, listed};
-use likewise_args::merge::MergeArgs;
+use likewise_args::merge::{MergeArgs, Side};
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -21,6 +21,7 @@ use crate::merge::mover::Progress;
 use crate::merge::plan::Plan;
 use crate::output::{joined_lines, print_and_go_on};
 
+mod conflicts;
 mod plan;
 mod survey;
 mod rule;
@@ -44,7 +45,7 @@ pub(crate) fn run(args: &MergeArgs) -> Result<(), ClientError> {
         let pairs = plan.pairs.iter().zip(&counts);
         let lines = pairs.map(|(pair, likes)| format!("{likes:>10}  {} -> {}", pair.old, pair.new));
         return print_and_go_on(
-            joined_lines(lines) + &summary("would move", likes, &plan, &counts),
+            joined_lines(lines) + &summary("would move", likes, args, &plan, &counts),
         );
     }
 
@@ -54,7 +55,7 @@ pub(crate) fn run(args: &MergeArgs) -> Result<(), ClientError> {
     result.map_err(|cause| {
         cause.after(format!("the merge has moved {}", counted(tally.moved, "like")))
     })?;
-    print_and_go_on(summary("moved", tally.moved, &plan, &counts))?;
+    print_and_go_on(summary("moved", tally.moved, args, &plan, &counts))?;
 
     // A copy also fails if its user was erased meanwhile. Such a like is gone from the old id too, and is no error.
     let remaining: u64 = survey::count_old_ids(&client, &plan)?.iter().sum();
@@ -73,7 +74,7 @@ pub(crate) fn run(args: &MergeArgs) -> Result<(), ClientError> {
 }
 
 /// Says how many likes move, and which pairs have nothing to move. An old id without likes may be a typo.
-fn summary(verb: &str, likes: u64, plan: &Plan, counts: &[u64]) -> String {
+fn summary(verb: &str, likes: u64, args: &MergeArgs, plan: &Plan, counts: &[u64]) -> String {
     let ids = |count: usize| counted(count as u64, plan.side.noun());
     let empty: Vec<_> = plan.pairs.iter().zip(counts).filter(|(_, likes)| **likes == 0).collect();
     let mut lines =
@@ -82,8 +83,17 @@ fn summary(verb: &str, likes: u64, plan: &Plan, counts: &[u64]) -> String {
         let names = listed(empty.iter().map(|(pair, _)| format!("{:?}", pair.old)));
         lines.push(format!("skipped {} without likes: {names}", ids(empty.len())));
     }
-    if plan.equal_pairs > 0 {
-        lines.push(format!("skipped {} of equal ids", counted(plan.equal_pairs, "pair")));
+    lines.extend(plan.notes.iter().cloned());
+    if plan.side == Side::Post && !empty.is_empty() && empty.len() == counts.len() {
+        let hint = match args.page {
+            Some(_) => {
+                "if you expected likes, compare --page with the attribute `page` of your buttons"
+            }
+            None => {
+                "if these are addresses of pages, add --page with the attribute `page` of your buttons, as in --page blog/"
+            }
+        };
+        lines.push(hint.to_owned());
     }
     joined_lines(lines)
 }

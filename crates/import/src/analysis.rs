@@ -18,6 +18,7 @@ use crate::plan::Plan;
 use crate::reading::Reading;
 use crate::row::Row;
 use crate::rows::Rows;
+use crate::skipped::Skipped;
 use crate::source::Source;
 use crate::summary::{Rejected, Summary};
 use crate::survey::Survey;
@@ -42,6 +43,7 @@ pub(crate) struct Pass {
     pub(crate) survey: Survey,
     pub(crate) summary: Summary,
     pub(crate) history: History,
+    skipped: Skipped,
 }
 
 impl Analysis {
@@ -76,11 +78,21 @@ impl Analysis {
             let doubt = unlisted::doubt(rows, &analysis.plan, &analysis.pass.history, now)?;
             analysis.doubts.extend(doubt);
         }
+        analysis.check_skipped_rows(source)?;
         analysis.doubts.extend(analysis.lack_of_times());
         if !analysis.doubts.errors.is_empty() {
             return Err(refusal(&analysis.doubts.errors, command));
         }
         Ok(analysis)
+    }
+
+    /// Adds the warning about skipped rows that would have removed a like, and frees their memory.
+    fn check_skipped_rows(&mut self, source: &Source) -> Result<(), Fault> {
+        let Pass { survey, history, skipped, .. } = &mut self.pass;
+        let rows = Rows::new(source, &self.layout)?;
+        let found = std::mem::take(skipped).doubt(rows, &self.plan, survey, history, self.now)?;
+        self.doubts.extend(found.map(|(number, doubt)| doubt.about(self.layout.unit(), number)));
+        Ok(())
     }
 
     /// The warning about a file in which no like has a time. An export says by itself that its times are unknown.
@@ -185,6 +197,7 @@ impl Pass {
     ) -> Result<Self, Fault> {
         let mut survey = Survey::default();
         let mut summary = Summary::default();
+        let mut skipped = Skipped::default();
         let mut rows = Rows::new(source, layout)?;
         let mut history = History::new(Filter::new(source.bytes, rows.estimate(source.bytes)));
         let inspect = |row: &Row| {
@@ -204,7 +217,10 @@ impl Pass {
                             return ControlFlow::Break(fault);
                         }
                     }
-                    Ok(None) => summary.left_out += 1,
+                    Ok(None) => {
+                        summary.left_out += 1;
+                        skipped.note(row, plan, &history, now);
+                    }
                     Err(problem) => summary.rejected.add(row.number, problem),
                 }
             }
@@ -217,6 +233,6 @@ impl Pass {
         summary.other_lines = rows.skipped_lines();
         let names = rows.names().to_vec();
         survey.columns.resize_with(names.len(), Default::default);
-        Ok(Self { names, survey, summary, history })
+        Ok(Self { names, survey, summary, history, skipped })
     }
 }

@@ -39,10 +39,13 @@ mod filter;
 mod history;
 mod repeats;
 mod unlisted;
+mod skipped;
 pub mod batch;
 // From rows to the ids of a merge.
 pub mod size;
 pub mod pairs;
+mod address;
+pub mod redirects;
 
 /// What is wrong with a whole file, and what to do.
 #[derive(Debug)]

@@ -10,8 +10,9 @@ use likewise_state::value::{Time, Value};
 use serde::{Deserialize, Serialize};
 
 use crate::doubt::excerpt;
-use crate::plan::{Plan, Test};
+use crate::plan::{Plan, Test, says_no};
 use crate::row::{Cell, Form, Row};
+use crate::template::Template;
 use crate::{date, id, words};
 
 /// More than the longest line, in bytes: valid ids and a kind of which every character is escaped.
@@ -141,11 +142,10 @@ impl Plan {
         if let Some(problem) = &row.problem {
             return Err(problem.clone());
         }
-        if self.deleted.iter().any(|test| test.marks_removal(row)) {
+        if self.deleted.iter().any(|test| test.marks_removal(row.cell(test.column))) {
             return Ok(None);
         }
-        let post = self.post.fill(row, |column, cell| self.styles[column].read("post", cell))?;
-        let user = self.user.fill(row, |column, cell| self.styles[column].read("user", cell))?;
+        let [post, user] = self.ids_of(row)?;
         let kind = self.kind_of(row)?;
         if !self.map.is_empty() && kind.as_deref() == Some("") {
             // In a log of votes, such a row takes back the user's vote.
@@ -160,13 +160,63 @@ impl Plan {
             };
             return Ok(self.mapped_group().map(none));
         }
-        let liked = self.liked.as_ref().map_or(Ok(true), |test| test.says_liked(row))?;
+        let says_liked = |test: &Test| test.says_liked(row.cell(test.column));
+        let liked = self.liked.as_ref().map_or(Ok(true), says_liked)?;
         let seen =
             self.seen.and_then(|column| row.cell(column).value()).map(str::parse).transpose();
         let seen = seen.map_err(|_| "its `seen` is not a version, an integer from 0")?;
         let line = Line { post, user, kind, liked, seen, at: time()? };
         Like::new(&line.post, line.kind(), &line.user).map_err(|error| error.to_string())?;
         Ok(Some(line))
+    }
+
+    /// The unlike that a row may stand for although the plan leaves it out, and the column because of which the plan does
+    /// so. `None` if the flags say that the row takes nothing back.
+    pub(crate) fn read_as_unlike<'a>(
+        &'a self,
+        row: &'a Row,
+        now: Timestamp,
+    ) -> Option<(usize, Line<'a>)> {
+        let is_no = |&column: &usize| row.cell(column).value().is_some_and(says_no);
+        let column =
+            match self.deleted.iter().find(|test| test.marks_removal(row.cell(test.column))) {
+                Some(test) => test.column,
+                None => self.kind.as_ref()?.indexes().find(is_no)?,
+            };
+        // A user who has named the values of likes skips the other ones on purpose, such as views.
+        if let Some(test) = &self.liked
+            && !test.plainly_says_unliked(row.cell(test.column))
+        {
+            return None;
+        }
+        let [post, user] = self.ids_of(row).ok()?;
+        let kind = match self.kind_of(row) {
+            Ok(kind) if kind.as_deref() != Some("") => kind,
+            _ => Some(self.mapped_group().or_else(|| self.only_mapped_kind())?.into()),
+        };
+        let at = self.time_of(row, now).unwrap_or_default();
+        Some((column, Line { post, user, kind, liked: false, seen: None, at }))
+    }
+
+    /// Whether the plan leaves out the rows that have this cell in this column.
+    pub(crate) fn skips(&self, column: usize, cell: Cell<'_>) -> bool {
+        let is_kind = self.kind.iter().flat_map(Template::indexes).any(|index| index == column);
+        let value = cell.value().unwrap_or_default();
+        self.deleted.iter().any(|test| test.column == column && test.marks_removal(cell))
+            || (is_kind && self.map.iter().any(|(known, kind)| known == value && kind.is_empty()))
+    }
+
+    fn only_mapped_kind(&self) -> Option<&str> {
+        let mut kinds =
+            self.map.iter().map(|(_, kind)| kind.as_str()).filter(|kind| !kind.is_empty());
+        let first = kinds.next()?;
+        kinds.all(|kind| kind == first).then_some(first)
+    }
+
+    fn ids_of<'a>(&'a self, row: &'a Row) -> Result<[Cow<'a, str>; 2], String> {
+        let post = self.post.fill(row, |column, cell| self.styles[column].read("post", cell))?;
+        let user = self.user.fill(row, |column, cell| self.styles[column].read("user", cell))?;
+        Ok([post, user])
     }
 
     fn kind_of<'a>(&'a self, row: &'a Row) -> Result<Option<Cow<'a, str>>, String> {
@@ -216,16 +266,22 @@ impl Test {
         values.iter().any(|value| words::is_same_value(value, cell.value().unwrap_or_default()))
     }
 
-    fn marks_removal(&self, row: &Row) -> bool {
-        let cell = row.cell(self.column);
+    fn marks_removal(&self, cell: Cell<'_>) -> bool {
         match &self.values {
             Some(values) => Self::has_value(values, cell),
             None => cell.value().is_some_and(|value| is_removal(value) != Some(false)),
         }
     }
 
-    fn says_liked(&self, row: &Row) -> Result<bool, String> {
-        let cell = row.cell(self.column);
+    /// Whether a cell fails the test of `--liked`, and can hardly mean anything but an unlike.
+    pub(crate) fn plainly_says_unliked(&self, cell: Cell<'_>) -> bool {
+        // In `--liked dislike=0` or `--liked deleted_at=`, the column marks the rows that are no likes.
+        let is_unset = |value: &String| value.is_empty() || words::flag(value) == Some(false);
+        let is_mark = self.values.as_ref().is_some_and(|values| values.iter().all(is_unset));
+        self.says_liked(cell) == Ok(false) && (is_mark || cell.value().is_some_and(says_no))
+    }
+
+    pub(crate) fn says_liked(&self, cell: Cell<'_>) -> Result<bool, String> {
         match (&self.values, cell.value()) {
             (Some(values), _) => Ok(Self::has_value(values, cell)),
             (None, _) if cell.form == Form::Absent => Ok(true),

@@ -8,9 +8,10 @@ use std::io::BufRead;
 use encoding_rs::Encoding;
 
 use crate::Fault;
-use crate::doubt::Doubt;
+use crate::doubt::{Doubt, excerpt};
 use crate::id::Evidence;
 use crate::names::Names;
+use crate::pairs::slips::Slips;
 use crate::reading::{Ids, Quoting, Reading, encoding};
 use crate::row::Row;
 use crate::size::{LINES_MAX_DEFAULT, Size};
@@ -18,8 +19,10 @@ use crate::source::Source;
 use crate::table::Table;
 use crate::words::words_of;
 
+mod slips;
+
 /// The names of the two columns. Case and punctuation don't matter.
-const HEADERS: [[&str; 2]; 5] = [
+pub(crate) const HEADERS: &[[&str; 2]] = &[
     ["old", "new"],
     ["old_id", "new_id"],
     ["old_url", "new_url"],
@@ -69,14 +72,51 @@ pub struct Pair {
 /// # Errors
 /// If the file is too large or has no pairs, a row is no pair, or an id can be read in two ways.
 pub fn read(source: &Source, reading: &PairsReading) -> Result<Vec<Pair>, Fault> {
-    check_size(source, reading.lines_max)?;
-    let (table, columns) = find_table(source, reading)?;
-    if let Some((_, doubt)) = table.doubts.iter().find(|(column, _)| columns.contains(column)) {
-        return Err(undecided(doubt));
+    check_text(source, reading)?;
+    let header = find_header(source, reading, HEADERS)?;
+    let header_lines = header.as_ref().map_or(0, |(table, _)| table.header_lines);
+    let table = header.map_or_else(|| without_header(source, reading), Ok);
+    let pairs = match table.and_then(|(table, columns)| read_rows(source, reading, &table, columns))
+    {
+        Ok(pairs) => pairs,
+        Err(fault) => return Err(Slips::of(source, header_lines)?.cause().unwrap_or(fault)),
+    };
+    // With tabs or a header, such a file is a valid table whose last ids all end with a semicolon.
+    if reading.ids != Some(Ids::Exact)
+        && pairs.iter().all(|pair| pair.old.ends_with(';') || pair.new.ends_with(';'))
+        && let slips = Slips::of(source, header_lines)?
+        && slips.has_only_ended_lines()
+        && let Some(Fault(cause)) = slips.cause()
+    {
+        return Err(Fault(format!(
+            "{cause}; if the semicolons belong to the ids, add --ids exact"
+        )));
     }
+    Ok(pairs)
+}
+
+/// The warning about ids that may end with a comment. They are valid ids, so they are used as they are.
+#[must_use]
+pub fn warning(pairs: &[Pair], reading: &PairsReading) -> Option<String> {
+    let pair = pairs.iter().find(|pair| pair.new.contains(" # ") && !pair.old.contains('#'))?;
+    let (id, line) = (excerpt(&pair.new), pair.line?);
+    reading.ids.is_none().then(|| {
+        format!(
+            "warning: line {line}: the new id is all of {id}, because a file of ids has no comments; \
+             remove the comment, or add --ids exact if the id is right"
+        )
+    })
+}
+
+fn read_rows(
+    source: &Source,
+    reading: &PairsReading,
+    table: &Table,
+    columns: [usize; 2],
+) -> Result<Vec<Pair>, Fault> {
     let style_of = |column: usize| {
         let mut evidence = Evidence::default();
-        for_each_row(source, &table, |row| {
+        for_each_row(source, table, |row| {
             evidence.add(row.cell(column));
             Ok(())
         })?;
@@ -87,7 +127,7 @@ pub fn read(source: &Source, reading: &PairsReading) -> Result<Vec<Pair>, Fault>
     let old_style = style_of(old_column)?;
     let new_style = style_of(new_column)?;
     let mut pairs = Vec::new();
-    for_each_row(source, &table, |row| {
+    for_each_row(source, table, |row| {
         if table.header_lines == 0 && (2..row.len()).any(|column| is_filled(row, column)) {
             return Err(format!("it has more than two fields; {ADD_HEADER}"));
         }
@@ -124,21 +164,25 @@ fn check_size(source: &Source, lines_max: u64) -> Result<(), Fault> {
     }
 }
 
-/// The form of the table, and the columns of the old and the new id.
-fn find_table(source: &Source, reading: &PairsReading) -> Result<(Table, [usize; 2]), Fault> {
-    // This pass finds the faults that have nothing to do with columns, such as a wrong encoding.
+/// Finds the faults that have nothing to do with columns, such as a wrong encoding.
+pub(crate) fn check_text(source: &Source, reading: &PairsReading) -> Result<(), Fault> {
+    check_size(source, reading.lines_max)?;
     let mut text = source.text()?;
     if text.has_ended()? {
         return Err("it is empty".into());
     }
     while text.line()?.is_some() {}
+    Ok(())
+}
 
-    let with_columns = |names: [&str; 2]| {
-        let [post, user] = names.map(|name| Some(name.to_owned()));
-        Table::of(source, &Reading { post, user, ..reading.into() })
-    };
-    for [old, new] in HEADERS {
-        let Ok(table) = with_columns([old, new]) else { continue };
+/// The form of the table, and the columns of the old and the new id, if the table has one of these headers.
+pub(crate) fn find_header(
+    source: &Source,
+    reading: &PairsReading,
+    headers: &[[&str; 2]],
+) -> Result<Option<(Table, [usize; 2])>, Fault> {
+    for &[old, new] in headers {
+        let Ok(table) = with_columns(source, reading, [old, new]) else { continue };
         let mut names = Names::new(&table.names);
         let columns = [names.given(old).map_err(Fault)?, names.given(new).map_err(Fault)?];
         let is_pair = |row: &&Row| columns.iter().all(|&column| is_filled(row, column));
@@ -148,15 +192,31 @@ fn find_table(source: &Source, reading: &PairsReading) -> Result<(Table, [usize;
                 row.number, table.header_lines
             )));
         }
-        return Ok((table, columns));
+        return without_doubts(table, columns).map(Some);
     }
-    // The import guesses whether the first row is a header. Here a wrong guess would leave out a pair, while an unknown
-    // header only adds an old id without likes.
-    let mut table = with_columns(["1", "2"])?;
+    Ok(None)
+}
+
+/// The import guesses whether the first row is a header. Here a wrong guess would leave out a pair, while an unknown header
+/// only adds an old id without likes.
+fn without_header(source: &Source, reading: &PairsReading) -> Result<(Table, [usize; 2]), Fault> {
+    let mut table = with_columns(source, reading, ["1", "2"])?;
     table.header_lines = 0;
     table.is_padded = false;
     table.names = (1..=table.names.len()).map(|number| number.to_string()).collect();
-    Ok((table, [0, 1]))
+    without_doubts(table, [0, 1])
+}
+
+fn with_columns(source: &Source, reading: &PairsReading, names: [&str; 2]) -> Result<Table, Fault> {
+    let [post, user] = names.map(|name| Some(name.to_owned()));
+    Table::of(source, &Reading { post, user, ..reading.into() })
+}
+
+fn without_doubts(table: Table, columns: [usize; 2]) -> Result<(Table, [usize; 2]), Fault> {
+    match table.doubts.iter().find(|(column, _)| columns.contains(column)) {
+        Some((_, doubt)) => Err(undecided(doubt)),
+        None => Ok((table, columns)),
+    }
 }
 
 /// Passes each row of data to `visit`, and adds the number of the line to a problem.

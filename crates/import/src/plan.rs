@@ -18,6 +18,8 @@ mod vocabulary;
 mod suspects;
 mod header;
 
+pub(crate) use vocabulary::says_no;
+
 /// The columns of `likewise export`. It always writes the first four.
 const EXPORTED: [&str; 6] = ["post", "user", "liked", "seen", "kind", "at"];
 

@@ -25,7 +25,7 @@ const GUEST: &str = "0";
 /// Counts the rows that repeat or displace an earlier one, and adds their doubts. It ends at the first doubt that stops the
 /// import.
 pub(crate) fn compare(analysis: &mut Analysis, source: &Source) -> Result<(), Fault> {
-    let Analysis { layout, plan, pass: Pass { names, survey, summary, history }, doubts, now } =
+    let Analysis { layout, plan, pass: Pass { names, survey, summary, history, .. }, doubts, now } =
         analysis;
     let (names, mut earlier) = (Names::new(names), std::mem::take(&mut history.compared));
     if earlier.is_empty() {

@@ -16,6 +16,7 @@ mod ids;
 mod meaning;
 mod order;
 mod pairs;
+mod redirects;
 mod values;
 
 #[derive(Parser)]

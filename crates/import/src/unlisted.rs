@@ -16,7 +16,6 @@ use crate::names::Names;
 use crate::plan::{Plan, Test};
 use crate::row::Row;
 use crate::rows::Rows;
-use crate::words::flag;
 
 /// The values that the warning can name. All further values share this number.
 const VALUES_MAX: usize = 32;
@@ -63,7 +62,7 @@ pub(crate) fn doubt(
     history: &History,
     now: Timestamp,
 ) -> Result<Option<Doubt>, Fault> {
-    let Some(Test { column, values: Some(_) }) = plan.liked else { return Ok(None) };
+    let Some(ref test @ Test { column, values: Some(_) }) = plan.liked else { return Ok(None) };
     let mut values = Vec::<String>::new();
     let mut likes = HashMap::<_, Outcome>::new();
     let mut row = Row::default();
@@ -75,8 +74,8 @@ pub(crate) fn doubt(
             continue;
         }
         let value = row.cell(column).value().unwrap_or_default();
-        // Advice to skip the rows that say "unlike" or "0" would bring back likes that users have removed.
-        let is_unlisted = !line.liked && flag(value) != Some(false);
+        // Advice to skip the rows that say "unlike", "0" or "-1" would bring back likes that users have removed.
+        let is_unlisted = !line.liked && !test.plainly_says_unliked(row.cell(column));
         likes
             .entry(key)
             .or_default()

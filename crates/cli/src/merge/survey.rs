@@ -9,7 +9,8 @@ use likewise_state::floor::Floors;
 use crate::bulk::floors::{self, Queried};
 use crate::client::{Client, NO_USER, encoded};
 use crate::error::ClientError;
-use crate::merge::plan::{Plan, described};
+use crate::merge::conflicts::described;
+use crate::merge::plan::Plan;
 
 struct Status {
     likes: u64,

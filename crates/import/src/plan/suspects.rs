@@ -97,7 +97,8 @@ impl Planner<'_> {
         let Some(mut map) = map.filter(|_| !values.has_more) else {
             return Some(column.as_kinds().with_strength(strength));
         };
-        let mut others = column.with_values(|value| column.choice(value) != Some("vote:up"));
+        let is_for = |value: &str| column.choice(value) == Some("vote:up");
+        let mut others = column.with_values(|value| !is_for(value));
         if values.filled < self.survey.rows {
             map.push("=".to_owned());
             others.push(',');
@@ -106,7 +107,13 @@ impl Planner<'_> {
             let flags = [("--kind", column.typed.clone()), ("--map", map.join(","))];
             doubt = doubt.remedy("to import votes", flags);
         }
-        Some(doubt.remedy("to leave out all but votes for posts", [("--deleted", others)]))
+        // In a log, a later vote against a post takes back the like. `--deleted` would skip that row.
+        let only_likes = if self.is_open("--liked") && values.has(is_for) {
+            ("--liked", column.with_values(is_for))
+        } else {
+            ("--deleted", others)
+        };
+        Some(doubt.remedy("to import only the votes for posts", [only_likes]))
     }
 
     /// A column such as `status` or `action`.

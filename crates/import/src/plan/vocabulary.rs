@@ -1,5 +1,7 @@
 //! The words by which columns are recognized. Names are [simplified](crate::words::simplified).
 
+use crate::words::{flag, is_negative};
+
 /// Words with spaces between them.
 #[derive(Clone, Copy)]
 pub(super) struct Words(&'static str);
@@ -87,6 +89,13 @@ const TIME_WORDS: &str = "liked like voted vote reacted reaction favorited starr
 
 /// The longest name that is searched for affixes, in bytes. It bounds the search.
 const NAME_BYTES_MAX: usize = 32;
+
+/// Whether a value plainly says that the user does not like the post, as `false`, `-1`, `down` and `removed` do.
+pub(crate) fn says_no(value: &str) -> bool {
+    flag(value) == Some(false)
+        || is_negative(value)
+        || [AGAINST, CLEARLY_AGAINST, ENDED].iter().any(|words| words.has(value))
+}
 
 impl Words {
     pub(super) fn iter(self) -> impl Iterator<Item = &'static str> {

@@ -167,7 +167,7 @@ fn a_column_of_points_with_a_zero_gets_a_warning() {
     assert_eq!(likes(ratings, "--deleted rating=4.5,5"), ["p<3", "p<4"]);
     let many = String::from_iter((1..100).map(|points| format!("{points} ")));
     assert!(warnings(&table("points", &(many + "0")), "").contains("rows with 0"));
-    assert_eq!(as_chosen(&table("points", "1 0"), "--deleted points=0").len(), 2);
+    assert_eq!(as_chosen(&table("points", "1 0"), "--liked points=1").len(), 2);
     for (column, values) in
         [("points", "1 2 5"), ("star_count", "0 2 7"), ("endpoint", "0 1"), ("start", "0 5")]
     {

@@ -72,3 +72,72 @@ fn the_warning_names_no_word_for_false_and_no_value_before_the_last_like() {
         rows.reverse();
     }
 }
+
+/// Ann and Ben take their likes back, Cid keeps his, and Dan only says no.
+fn log_of(column: &str, yes: &str, no: &str) -> String {
+    let rows = [("ann", yes), ("ben", yes), ("cid", yes), ("ann", no), ("ben", no), ("dan", no)];
+    let rows = rows.map(|(user, value)| format!("p,{user},{value}\n"));
+    format!("post,user,{column}\n{}", rows.concat())
+}
+
+const APPLIED_LOG: [&str; 5] =
+    ["p<ann", "p<ben", "p<cid", "p<ann unliked seen 1", "p<ben unliked seen 1"];
+
+#[test]
+fn the_offer_to_import_only_the_likes_applies_a_later_no() {
+    for (column, yes, no) in [
+        ("direction", "true", "false"),
+        ("score", "1", "-1"),
+        ("vote", "up", "down"),
+        ("dislike", "0", "1"),
+    ] {
+        let log = log_of(column, yes, no);
+        let offer = format!("--liked {column}={yes}");
+        let message = refused(&log, "", &format!("only the votes for posts: {offer}\n"));
+        assert!(!message.contains("--deleted"), "{message}");
+        assert_eq!(likes(&log, &offer), APPLIED_LOG);
+        assert_eq!(warnings(&log, &offer), "");
+    }
+}
+
+#[test]
+fn a_skipped_row_that_would_remove_a_like_gets_a_warning() {
+    for (column, yes, no, flags) in [
+        ("direction", "true", "false", "--deleted direction=false"),
+        ("direction", "true", "false", "--deleted direction=false --liked direction"),
+        ("score", "1", "-1", "--deleted score=-1"),
+        ("stars", "5", "1", "--deleted stars=1"),
+        ("is_deleted", "false", "true", ""),
+        ("deleted_at", "", "2024-03-02", ""),
+        ("answer", "yes", "no", "--kind answer --map yes=like,no="),
+    ] {
+        let log = log_of(column, yes, no);
+        let text = warnings(&log, flags);
+        let remedy = format!("--liked {column}={yes}");
+        assert!(text.starts_with("warning: line 5: ") && text.contains("keeps 2 likes"), "{text}");
+        assert!(text.ends_with(&format!(": {remedy}\n")), "{text}");
+        assert_eq!(likes(&log, flags).len(), 3, "{flags}");
+        assert_eq!(likes(&log, &remedy), APPLIED_LOG);
+        assert!(!warnings(&log, &remedy).contains("is skipped"), "{remedy}");
+    }
+}
+
+#[test]
+fn only_a_skipped_row_after_the_last_like_gets_the_warning() {
+    let is_warned = |rows: &[&str], flags: &str| {
+        let log = format!("post,user,at,action\np,bob,,like\np,ann,{}\n", rows.join("\np,ann,"));
+        warnings(&log, flags).contains("is skipped")
+    };
+    let skip = "--deleted action=undo";
+    assert!(is_warned(&["2024-03-02,undo", "2024-03-01,like"], skip));
+    assert!(is_warned(&["2024-03-01,like", "2024-03-01,undo"], skip));
+    assert!(!is_warned(&["2024-03-02,like", "2024-03-01,undo"], skip));
+    assert!(!is_warned(&[",like", ",undo", ",like"], skip));
+    assert!(!is_warned(&[",like", ",view"], "--liked action=like --deleted action=view"));
+    assert!(!is_warned(
+        &[",like", ",unlike", ",undo"],
+        "--liked action=like --deleted action=undo"
+    ));
+    let other_kind = "post,user,kind,deleted\np,ann,star,0\np,ann,heart,1\n";
+    assert_eq!(warnings(other_kind, ""), "");
+}

@@ -6,14 +6,16 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 
 use crate::pairs::{self, PairsReading};
+use crate::reading::Ids;
 use crate::size::{LINES_MAX_DEFAULT, PipeSize, Size};
 use crate::source::Source;
 
+pub(super) const READING: PairsReading =
+    PairsReading { ids: None, quoting: None, encoding: None, lines_max: LINES_MAX_DEFAULT };
+
 /// The pairs of a file, or why the file is refused.
 fn read(file: &[u8]) -> Result<Vec<String>, String> {
-    let reading =
-        PairsReading { ids: None, quoting: None, encoding: None, lines_max: LINES_MAX_DEFAULT };
-    let pairs = pairs::read(&Source::of_bytes(file, None), &reading).map_err(|fault| fault.0)?;
+    let pairs = pairs::read(&Source::of_bytes(file, None), &READING).map_err(|fault| fault.0)?;
     Ok(pairs.iter().map(|pair| format!("{}>{}", pair.old, pair.new)).collect())
 }
 
@@ -57,6 +59,55 @@ fn a_refusal_names_its_cause() {
         let problem = read(file).unwrap_err();
         assert!(problem.contains(cause), "{problem}");
     }
+}
+
+#[test]
+fn a_list_of_redirects_is_refused_for_its_spaces_comments_and_semicolons() {
+    let (spaces, semicolon) = ("spaces separate the fields", "the lines end with a semicolon");
+    for (file, cause) in [
+        ("/a /b\n/c   /d 301\n", spaces),
+        ("Redirect 301 /a /b\n", spaces),
+        ("# moved in May\n/a,/b\n", "line 1 is a comment"),
+        ("/a\t/b\n#moved\n/c\t/d\n", "line 2 is a comment"),
+        ("old,new\n/a,/b\n# moved, in May\n", "line 3 is a comment"),
+        ("/a,/b;\n/c,/d;\n", semicolon),
+        ("/a\t/b;\n/c\t/d;\n", semicolon),
+        ("old,new;\n/a,/b;\n", semicolon),
+        ("map $uri $new {\n /a /b;\n /c /d;\n /e /f;\n}\n", &format!("{spaces}, and {semicolon}")),
+    ] {
+        let problem = read(file.as_bytes()).unwrap_err();
+        assert!(problem.starts_with(cause) && problem.contains("--page"), "{file:?}: {problem}");
+    }
+}
+
+#[test]
+fn ids_keep_their_spaces_number_signs_and_semicolons() {
+    for (file, pairs) in [
+        ("my post,your post\n", &["my post>your post"][..]),
+        ("#tag,#topic\na,b # 5\n", &["#tag>#topic", "a>b # 5"]),
+        ("a;b;\nc;d;\n", &["a>b", "c>d"]),
+        ("old,new\na,caf&eacute;\n", &["a>caf&eacute;"]),
+        ("a;\tb;\n", &["a;>b;"]),
+        ("a\tb;\nc\td\n", &["a>b;", "c>d"]),
+        ("/a/,/b/index.html\n", &["/a/>/b/index.html"]),
+    ] {
+        assert_eq!(read(file.as_bytes()).unwrap(), pairs, "{file:?}");
+    }
+    let exact = PairsReading { ids: Some(Ids::Exact), ..READING };
+    assert_eq!(pairs::read(&Source::of_bytes(b"a\tb;\n", None), &exact).unwrap()[0].new, "b;");
+}
+
+#[test]
+fn an_id_that_may_end_with_a_comment_gets_a_warning() {
+    let warning = |file: &[u8]| {
+        pairs::warning(&pairs::read(&Source::of_bytes(file, None), &READING).unwrap(), &READING)
+    };
+    assert!(
+        warning(b"a,b\nc,d # moved\n")
+            .unwrap()
+            .contains("line 2: the new id is all of \"d # moved\"")
+    );
+    assert_eq!(warning(b"a,b#top\nsong # 5,piece # 5\n"), None);
 }
 
 #[test]

@@ -12,6 +12,7 @@ mod overload;
 mod crowd;
 mod ui;
 mod middleware;
+mod redirects;
 mod redis;
 mod config;
 mod hosting;

@@ -1,0 +1,72 @@
+//! Turns the address of a page into the path with which the elements end the id of that page.
+//!
+//! The rule is that of `pathOf` in `clients/typescript/src/embedded/page.js`, and it never changes. The tests of both read
+//! `clients/page-ids.json`.
+//!
+//! Two sorts of addresses can get another id here than in a browser. Browsers themselves disagree about a `|` or a `^` beside
+//! an escape that is not UTF-8. And the crate `url` does not let `..` remove a segment such as `C:`.
+
+use percent_encoding::percent_decode_str;
+use url::Url;
+
+use crate::doubt::excerpt;
+
+/// Stands for the site of an address that is only a path. No real site has this host.
+const OWN_SITE: &str = "https://own.invalid";
+
+/// The parts of an address that matter to a merge.
+#[derive(Debug)]
+pub(crate) struct Address {
+    /// `None` if the address is only a path.
+    pub(crate) host: Option<String>,
+    /// The end of the id.
+    pub(crate) path: String,
+    /// Whether text follows a `?` or a `#`. The id ignores that text.
+    pub(crate) has_query_or_fragment: bool,
+}
+
+impl Address {
+    /// Parses an address as a browser does. A relative address is an error, because its id depends on the page that has it.
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+        if !begins_address(text.trim_ascii_start()) {
+            return Err(format!("{} begins neither with / nor with https://", excerpt(text)));
+        }
+        let base = Url::parse(OWN_SITE).expect("the constant is a URL");
+        let url = base.join(text).map_err(|why| format!("{} is no URL: {why}", excerpt(text)))?;
+        let path = decoded(url.path());
+        let path = path.strip_suffix("/index.html").unwrap_or(&path).trim_matches('/');
+        Ok(Self {
+            host: url.host_str().filter(|_| url.host() != base.host()).map(str::to_owned),
+            path: path.to_owned(),
+            has_query_or_fragment: url
+                .query()
+                .into_iter()
+                .chain(url.fragment())
+                .any(|part| !part.is_empty()),
+        })
+    }
+}
+
+/// Whether a text begins like a path from the root of a site, or like the URL of a web page.
+pub(crate) fn begins_address(text: &str) -> bool {
+    let begins_with = |start: &&str| {
+        text.get(..start.len()).is_some_and(|found| found.eq_ignore_ascii_case(start))
+    };
+    ["/", "http://", "https://"].iter().any(begins_with)
+}
+
+/// Decodes each run of escapes as a whole. A run that is not UTF-8 stays, in capital letters.
+fn decoded(mut path: &str) -> String {
+    let is_escape = |bytes: &&[u8]| matches!(bytes, [b'%', high, low] if high.is_ascii_hexdigit() && low.is_ascii_hexdigit());
+    let mut result = String::with_capacity(path.len());
+    while let Some(first) = path.chars().next() {
+        let escapes = path.as_bytes().chunks(3).take_while(is_escape).count();
+        let part;
+        (part, path) = path.split_at((3 * escapes).max(first.len_utf8()));
+        match percent_decode_str(part).decode_utf8() {
+            Ok(text) => result.push_str(&text),
+            Err(_) => result.push_str(&part.to_ascii_uppercase()),
+        }
+    }
+    result
+}
