@@ -1,10 +1,10 @@
 // The page "Add to your site": a snippet from a few choices, the settings that it needs, and live examples.
 
-import { base, isDenied, token } from "./api.js";
+import { base, get, isDenied, token } from "./api.js";
 import { choice } from "./choice.js";
 import { connection } from "./connection.js";
 import { byId, find, h, say } from "./dom.js";
-import { FIRST_TRY, offerCopy, settingsOf, snippetOf } from "./snippet.js";
+import { firstTry, offerCopy, settingsOf, snippetOf } from "./snippet.js";
 import { LikeButton } from "../like-button.js";
 
 /** Events on the page. Older ones are removed. */
@@ -35,7 +35,8 @@ const HINTS = {
   id: "Replace POST_ID with the id that your site has for the post, such as post/42.",
 };
 
-const [element, readers, post] = /** @type {const} */ (["element", "readers", "post"]).map((name) => choice(find(name), showSnippet, FIRST_TRY[name]));
+const [element, readers, post] = ["element", "readers", "post"].map((name) => choice(find(name), showSnippet));
+let isOpen = true;
 /** @type {HTMLInputElement} */
 const site = byId("site");
 
@@ -49,7 +50,7 @@ function typedOrigin() {
 }
 
 function showSnippet() {
-  const choices = { element: element.value(), readers: readers.value(), post: post.value(), origin: typedOrigin() };
+  const choices = { element: element.value(), readers: readers.value(), post: post.value(), isOpen, origin: typedOrigin() };
   const settings = settingsOf(choices);
   say(byId("snippet"), snippetOf(choices));
   say(byId("copied"), "");
@@ -67,8 +68,16 @@ function showSnippet() {
 }
 site.addEventListener("input", showSnippet);
 byId("local").hidden = !/^(localhost|127\.[\d.]+|\[::1\])$/.test(base.hostname);
-showSnippet();
 offerCopy();
+
+/** Offers only the choices that can work on this node. @param {boolean} open */
+function fitToNode(open) {
+  isOpen = open;
+  byId("only-me").hidden = !open;
+  readers.choose(firstTry(open).readers);
+}
+fitToNode(!token());
+if (isOpen) get("v1/cluster").catch((error) => isDenied(error) && fitToNode(false));
 
 /* The examples. */
 

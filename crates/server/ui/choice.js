@@ -3,17 +3,18 @@
 import { mark } from "./dom.js";
 
 /**
- * Controls the buttons in `place`, and returns `value()` of the pressed one. `onChange()` follows a press of another one.
- * The button with the value `first` is pressed at the start, if that is given.
+ * Controls the buttons in `place`, and returns `value()` of the pressed one, and `choose(value)`, which presses another
+ * one. `onChange()` follows each change.
  */
-export function choice(place, onChange, first = "") {
+export function choice(place, onChange) {
   const buttons = [...place.querySelectorAll("button")];
-  if (first) for (const button of buttons) mark(button, { "aria-pressed": button.value === first });
   const chosen = () => buttons.find((button) => button.getAttribute("aria-pressed") === "true").value;
-  place.addEventListener("click", ({ target }) => {
-    if (!buttons.includes(target) || target.value === chosen()) return;
-    for (const button of buttons) mark(button, { "aria-pressed": button === target });
+  const choose = (value) => {
+    for (const button of buttons) mark(button, { "aria-pressed": button.value === value });
     onChange();
+  };
+  place.addEventListener("click", ({ target }) => {
+    if (buttons.includes(target) && target.value !== chosen()) choose(target.value);
   });
-  return { value: chosen };
+  return { value: chosen, choose };
 }

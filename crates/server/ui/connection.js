@@ -44,7 +44,7 @@ export function connection({ badge, place, retry }) {
   const why = h("p", { id: "token-why", class: "small muted" });
   const flag = (value = "") => h("code", { text: `--tokens-file${value}` });
   const form = h("form", { class: "panel stack login", hidden: true, onsubmit: submit },
-    h("h2", { text: "Log in" }),
+    h("h1", { text: "Log in" }),
     h("div", { class: "field" }, h("label", { for: "token", text: "Your token" }), field, why),
     h("button", { class: "main", text: "Log in" }),
     h("details", { class: "small muted" },

@@ -13,7 +13,7 @@ const USER = "likewise-user";
 const KINDS_SHOWN = 12;
 
 /** The user until the controls for likes are opened. @type {ReturnType<typeof import("./own.js").ownLikes>} */
-const NOBODY = { user: "", likes: () => false, update() {}, async load() {}, async write() {} };
+const NOBODY = { user: "", likes: () => false, update() {}, async load() {}, write: () => Promise.reject(new Error("no user")) };
 
 /**
  * Controls the counter. `selector()` says what the large number counts. `onSaved(like)` is called for each change that

@@ -1,6 +1,6 @@
 // The page "Likes": how the site is doing, and one line about the server.
 
-import { get, isDenied } from "./api.js";
+import { get, isDenied, token } from "./api.js";
 import { connection, labelSample } from "./connection.js";
 import { byId, find, mark, say } from "./dom.js";
 import { counted } from "./format.js";
@@ -8,7 +8,7 @@ import { isDemo, loadMetrics, lookOf, verdictOf, warningsOf } from "./health.js"
 import { latestLikes } from "./latest.js";
 import { overview } from "./overview.js";
 import { poll } from "./poll.js";
-import { FIRST_TRY, offerCopy, settingsOf, snippetOf } from "./snippet.js";
+import { firstTry, offerCopy, settingsOf, snippetOf } from "./snippet.js";
 import { pageOf } from "./subject.js";
 
 /** @typedef {import("./health.js").Cluster} Cluster */
@@ -73,9 +73,11 @@ user.form?.addEventListener("submit", (event) => {
   location.href = pageOf("user", user.value);
 });
 
-say(byId("snippet"), snippetOf(FIRST_TRY));
-say(byId("needs"), settingsOf(FIRST_TRY).map(({ flag }) => flag).join(" "));
-byId("first-try").hidden = FIRST_TRY.readers !== "me";
+// This page shows nothing of a node with access control until the owner has entered a token.
+const choices = firstTry(!token());
+say(byId("snippet"), snippetOf(choices));
+say(byId("needs"), settingsOf(choices).map(({ flag }) => flag).join(" "));
+byId("first-try").hidden = choices.readers !== "me";
 offerCopy();
 
 const connected = connection({ badge: find("connection"), place: byId("notices"), retry: () => polling.now() });

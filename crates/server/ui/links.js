@@ -7,6 +7,10 @@ import { byId, h, mark, say } from "./dom.js";
 
 const PLACE = "{id}";
 const EXAMPLE = "https://example.com/{id}";
+
+/** The beginning of the ids that the snippets of snippet.js give to pages. */
+const PAGES = "site/";
+
 const KEYS = { pattern: "likewise-link-pattern", prefix: "likewise-link-prefix" };
 
 /** @type {Rule} */
@@ -48,9 +52,10 @@ function previewOf(typed, post) {
 
 /** Asks for the pattern, and shows what it does to the post `example`. @type {(example: string, onSaved: () => void) => void} */
 export function askForPattern(example, onSaved) {
+  const likelyPrefix = !rule.pattern && example.startsWith(PAGES) ? PAGES : rule.prefix;
   const options = { autocomplete: "off", autocapitalize: "off", spellcheck: "false", oninput: preview };
   const pattern = h("input", { id: "link-pattern", value: rule.pattern, placeholder: EXAMPLE, inputmode: "url", ...options });
-  const prefix = h("input", { id: "link-prefix", value: rule.prefix, placeholder: "Optional, such as blog/", ...options });
+  const prefix = h("input", { id: "link-prefix", value: likelyPrefix, placeholder: "Optional, such as blog/", ...options });
   const outcome = h("p", { class: "small", id: "link-preview", role: "status" });
   const typed = () => ({ pattern: completed(pattern.value.trim()), prefix: prefix.value });
   const dialog = h("dialog", { "aria-labelledby": "link-title", onclose: () => dialog.remove() },

@@ -12,12 +12,12 @@ export function loadTiles(place) {
   const tile = tileRow(place);
   const stored = tile("likes", "Stored, all kinds", ["stored"], count);
   const pace = tile("pace", "New in a minute", ["new"], count);
-  const answers = tile("answer", "Time of an answer", ["answer"], duration);
+  const answers = tile("answer", "Answer time", ["answer"], duration);
   pace.choose();
   let updated = -Infinity;
 
   return async (/** @type {number} */ seconds) => {
-    answers.show([seconds], [duration(seconds), ""], "as this browser sees it");
+    answers.show([seconds], [duration(seconds), ""], "from this browser");
     if (performance.now() - updated < INTERVAL) return;
     updated = performance.now();
     try {

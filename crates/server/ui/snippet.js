@@ -1,6 +1,6 @@
 // The HTML that puts a button on the owner's site, and the settings that this node needs for it.
 
-import { base, token } from "./api.js";
+import { base } from "./api.js";
 import { byId, copy, say } from "./dom.js";
 
 /**
@@ -8,13 +8,17 @@ import { byId, copy, say } from "./dom.js";
  * @property {string} element "button", "reactions" or "votes"
  * @property {string} readers who can click: "me" in a first try, "anyone", or "members" with a login
  * @property {string} post "page" if the address of each page gives the id, or "id"
+ * @property {boolean} isOpen whether the node has no access control
  * @property {string} origin the origin of the site, or "" if it is unknown
  */
 
 /** @typedef {{ flag: string, line: string, why: string }} Setting As a flag, and as a line of a settings file. */
 
-/** Only a node without access control lets a page name its user. The owner of any other node has entered a token. @type {Choices} */
-export const FIRST_TRY = { element: "button", readers: token() ? "anyone" : "me", post: "page", origin: "" };
+/** What the ids of pages begin with. links.js offers to leave it out of their addresses. */
+const PAGES = "site/";
+
+/** The fewest settings that give a working button. Only an open node lets a page name its user. @type {(isOpen: boolean) => Choices} */
+export const firstTry = (isOpen) => ({ element: "button", readers: isOpen ? "me" : "anyone", post: "page", isOpen, origin: "" });
 
 const EXAMPLE_ORIGIN = "https://example.com";
 
@@ -39,7 +43,7 @@ export function snippetOf({ element, readers, post }) {
   const script = readers === "members"
     ? ['<script type="module" async>', `  import { LikeButton } from "${module}";`, '  LikeButton.tokenUrl = "/like-token";', "</script>"]
     : [`<script type="module" async src="${module}"></script>`];
-  const all = [post === "page" ? 'page="site/"' : 'post="POST_ID"', USERS[readers], ...attributes];
+  const all = [post === "page" ? `page="${PAGES}"` : 'post="POST_ID"', USERS[readers], ...attributes];
   return ["<style>", `  ${room}`, "</style>", ...script, "", `<${tag} ${all.join(" ")}></${tag}>`].join("\n");
 }
 
@@ -47,7 +51,7 @@ export function snippetOf({ element, readers, post }) {
 const setting = (name, value, why) => ({ flag: `--${name} ${value}`, line: `${name} = "${value}"`, why });
 
 /** @param {Choices} choices */
-export function settingsOf({ readers, origin }) {
+export function settingsOf({ readers, isOpen, origin }) {
   /** @type {Setting[]} */
   const settings = [];
   const site = origin || EXAMPLE_ORIGIN;
@@ -58,7 +62,7 @@ export function settingsOf({ readers, origin }) {
   settings.push(setting("public", "counts", "Lets everyone see the counts."));
   if (readers === "anyone") settings.push({ flag: "--anonymous", line: "anonymous = true", why: "Lets readers click without an account." });
   else settings.push(setting("jwks-file", "jwks.json", "Lets the node check your site’s tokens. Make the file with “likewise keygen --jwt jwks.json”."));
-  if (!token()) {
+  if (isOpen) {
     settings.push(setting("tokens-file", "tokens", "Keeps this dashboard open to you. First make your token with “likewise token admin --add-to tokens”."));
   }
   return settings;
