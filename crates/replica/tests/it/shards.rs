@@ -22,6 +22,7 @@ use likewise_state::query::posts::Count;
 use likewise_state::query::{PostQuery, Query};
 use likewise_state::slot::Slots;
 use likewise_state::state::{Keys, State};
+use likewise_state::value::Value;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::Cluster;
@@ -274,6 +275,32 @@ impl Query for Later {
     type Answer = ();
 
     fn answer(&self, _: &State) {}
+}
+
+/// During an update, only some nodes of a shard know a new query. Here, one node has an answer that is too long instead.
+#[test]
+fn another_node_of_the_shard_answers_what_the_chosen_node_cannot() {
+    let mut world = Sharded::new(2, Bounds::default());
+    let post = world.post_of(1);
+    world.like(0, &post, "ann").unwrap();
+    world.cluster.run_for(Duration::from_secs(3));
+    let [chosen, _] = world.asked(0, 1);
+    let users: Vec<String> = (0..10).map(|user| format!("{user:0>500}")).collect();
+    for user in &users {
+        let like = Like::new(&post, "like", user).unwrap();
+        let value = Value::new(CausalLength::LIKED_ONCE, None);
+        world.cluster.nodes[chosen].state.raise(like, |_| Some(value));
+    }
+    let posts = vec![PostId::new(&post).unwrap(); 1_000];
+    let among = users.iter().map(|user| UserId::new(user).unwrap()).collect();
+    let batch =
+        PostBatch { posts, kind: Kind::LIKE, user: None, among: Some(among), names_max: 10 };
+
+    let request = world.ask(0, &shard(1), &batch);
+    let answer = world.cluster.answer(0, request);
+    assert!(matches!(answer, Answer::Query(Ok(Lookup::Answered(_)))), "{answer:?}");
+    assert_eq!(world.asked(0, 1)[0], chosen, "all other questions keep their way");
+    assert_eq!(world.count(0, &post), Ok(11));
 }
 
 #[test]

@@ -91,6 +91,8 @@ struct Open {
     is_sent: bool,
     /// Whether a node may have done the writes without an answer.
     may_be_done: bool,
+    /// The links whose nodes have replied that they can't answer this read.
+    unable: Vec<LinkId>,
     since: Duration,
 }
 
@@ -238,6 +240,7 @@ impl Asking {
             link: None,
             is_sent: false,
             may_be_done: false,
+            unable: Vec::new(),
             since: now,
         };
         self.open.insert(number, Box::new(open));
@@ -264,6 +267,7 @@ impl Asking {
                 shard: bundle.shard.clone(),
                 slots: question.slots(),
                 question,
+                unable: Vec::new(),
                 ..bundle
             };
             self.open.insert(number, Box::new(open));
@@ -384,12 +388,30 @@ impl Asking {
                 self.send_no_writes(link, now);
                 self.ask_again(number, now);
             }
+            Some(Reply::Unanswerable) if !is_write => self.ask_stand_in(number, link, now),
             // A later release has other replies. The links must live through an update.
             Some(Reply::Read(_) | Reply::Written(_) | Reply::Unanswerable) | None => {
                 let why = if is_write { Failure::OutcomeUnknown } else { Failure::Unanswerable };
                 self.fail(number, why);
             }
         }
+    }
+
+    /// A node can't answer a read, usually because its release is older than the query. During an update, another node of its
+    /// shard may know the query, so each is asked once. The first node stays the choice for all other questions.
+    fn ask_stand_in(&mut self, number: u64, link: LinkId, now: Duration) {
+        let open = self.open.get_mut(&number).expect("only open questions get replies");
+        open.unable.push(link);
+        // The reads of a bundle are asked one by one after a failure.
+        let takes_any_node = open.question.node.is_none() && !open.question.is_bundle_of_reads();
+        let stand_in = self.routes.stand_in(link, &open.slots, &open.unable, now);
+        let Some(stand_in) = stand_in.filter(|_| takes_any_node) else {
+            return self.fail(number, Failure::Unanswerable);
+        };
+        open.link = Some(stand_in);
+        open.is_sent = false;
+        let route = self.routes.links.get_mut(&stand_in).expect("only open links stand in");
+        route.unsent.push(number);
     }
 
     /// The node at the other end of a link can't write to its disk. If no other node can, it still gets the reads.

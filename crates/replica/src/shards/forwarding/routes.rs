@@ -414,6 +414,28 @@ impl Routes {
         ranked.into_iter().map(|(_, link, slots)| (link, slots)).collect()
     }
 
+    /// The best link to another current node of the same shard as `link`, which can answer for all these slots at once. The
+    /// links in `unable` are left out.
+    pub(super) fn stand_in(
+        &self,
+        link: LinkId,
+        slots: &Slots,
+        unable: &[LinkId],
+        now: Duration,
+    ) -> Option<LinkId> {
+        let shard = &self.links.get(&link)?.peer.shard;
+        let suits = |other: &LinkId| {
+            let route = &self.links[other];
+            route.peer.shard == *shard
+                && route.is_current
+                && route.held.serving.includes(slots)
+                && route.recent_refusal(now).is_none()
+                && !self.must_wait(Way::Link(*other), slots)
+                && !unable.contains(other)
+        };
+        self.candidates(now).into_iter().map(|(other, _)| other).find(suits)
+    }
+
     /// Whether questions that go this way wait at present, because some of their slots are being handed over.
     pub(super) fn must_wait(&self, way: Way, slots: &Slots) -> bool {
         match way {
