@@ -15,7 +15,7 @@ pub struct TopAnswer<'a> {
     /// The kind of the likes. Absent if it is `like`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind: Option<&'a str>,
-    /// The posts, most liked first. Posts with the same count are sorted by id.
+    /// The posts, most liked first, or with `minus`, highest score first. Posts that are equal in this are sorted by id.
     pub posts: Vec<TopPost>,
     /// The `cursor` for the next page. Any node accepts it. Null on the last page.
     #[serde(default)]
@@ -27,8 +27,11 @@ pub struct TopAnswer<'a> {
 pub struct TopPost {
     /// The post.
     pub post: String,
-    /// How many users like it.
+    /// How many users like it. The likes of `minus` are left out.
     pub likes: u64,
+    /// Only with `minus`: `likes` minus the likes of that kind. It can be negative.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub score: Option<i64>,
 }
 
 /// What the posts with a prefix add up to.

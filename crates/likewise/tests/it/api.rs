@@ -16,6 +16,7 @@ mod original;
 mod problems;
 mod quorum;
 mod restore;
+mod scores;
 mod shards;
 mod streams;
 mod times;

@@ -19,7 +19,7 @@ use likewise_state::query::{
 use likewise_state::scope::Scope;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
-use likewise_state::top::Ranking;
+use likewise_state::top::{Ranking, ScoreRanking};
 use serde::{Deserialize, Serialize};
 
 use self::node_request::NodeRequest;
@@ -125,6 +125,7 @@ table! {
     45 => all::StepsOfScope<'_>,
     46 => bundle::Bundle<'_>,
     47 => entries::Lacking<'_>,
+    48 => ScoreRanking<'_>,
 }
 
 type Answered = Result<Option<Vec<u8>>, QueryError>;

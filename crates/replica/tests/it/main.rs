@@ -19,6 +19,7 @@ mod moving;
 mod pace;
 mod pages;
 mod queries;
+mod scores;
 mod quorum;
 mod repair;
 mod replication;

@@ -182,7 +182,9 @@ impl<'a> Walk<'a> {
     pub(crate) fn next(&mut self, best: &Best) -> Option<(usize, Vec<u32>)> {
         loop {
             let next = self.unopened.pop();
-            let (.., position) = next.filter(|&(likes, Reverse(id), _)| best.takes(likes, id))?;
+            // The likes of a post are also the highest score that it can have.
+            let (.., position) =
+                next.filter(|&(likes, Reverse(id), _)| best.takes(likes.cast_signed(), id))?;
             match self.nodes[position].below {
                 Below::Nodes(ref nodes) => self.add(nodes, best),
                 Below::Posts(first, bits) => {
@@ -237,12 +239,14 @@ mod tests {
             for at in numbers.into_iter().map(|number| PostRef::new(slot, number)) {
                 let (id, times) = &posts[&at];
                 read += 1;
-                if likes_since(times, since) > 0 {
-                    best.offer(likes_since(times, since), id, at);
+                let likes = likes_since(times, since);
+                if likes > 0 {
+                    best.offer(likes, likes.cast_signed(), id, at);
                 }
             }
         }
-        (best.finish(3, 0).0, read)
+        let top = best.finish(3, 0).0.into_iter().map(|scored| (scored.post, scored.likes));
+        (top.collect(), read)
     }
 
     proptest! {

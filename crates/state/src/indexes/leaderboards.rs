@@ -1,4 +1,5 @@
-//! The posts with the most likes of all times, kept from one query to the next.
+//! The posts with the best scores of all times, kept from one query to the next. A post's *score* is the number of its likes,
+//! minus the likes of any kinds that the query counts against it.
 //!
 //! A *board* has all posts of a kind and a prefix that are better than its *cut*. Writers don't know of boards. The next query
 //! reads the posts on the board again, and those that have changed since, which the [bounds](super::bounds) lead to.
@@ -9,14 +10,27 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use serde::{Deserialize, Serialize};
+
 use crate::indexes::cache::ScopeKey;
 use crate::storage::slot::PostRef;
 
-/// The place of a post in a ranking: more likes come first, then lower ids.
-type Place = (Reverse<u64>, String);
+/// The place of a post in a ranking: higher scores come first, then lower ids.
+type Place = (Reverse<i64>, String);
 
-/// A scope, and the size of the board.
-pub(crate) type BoardKey = (ScopeKey, usize);
+/// A scope, the kinds that count against a post, and the size of the board.
+pub(crate) type BoardKey = (ScopeKey, Option<String>, usize);
+
+/// A post in the answer to a ranking.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Scored {
+    /// The id of the post.
+    pub post: String,
+    /// The likes that count for the post.
+    pub likes: u64,
+    /// These likes, minus the likes that count against the post.
+    pub score: i64,
+}
 
 /// The top posts as they were at the start of an epoch, or later.
 #[derive(Default)]
@@ -30,14 +44,15 @@ pub(crate) struct Board {
 /// Selects the best of the posts that it is offered.
 pub(crate) struct Best {
     len_max: usize,
-    posts: BinaryHeap<(Place, PostRef)>,
+    /// Each post with its likes.
+    posts: BinaryHeap<(Place, PostRef, u64)>,
     /// The best place that was left out.
     cut: Option<Place>,
 }
 
-/// The likes that it takes to pass a cut.
+/// The likes that it takes to pass a cut. No score is above the post's likes, and a post without likes is never listed.
 fn likes_at(cut: Option<&Place>) -> u64 {
-    cut.map_or(1, |&(Reverse(likes), _)| likes)
+    cut.map_or(1, |&(Reverse(score), _)| score.max(1).cast_unsigned())
 }
 
 impl Board {
@@ -58,16 +73,22 @@ impl Best {
         likes_at(self.cut.as_ref())
     }
 
-    /// Whether a post with these likes and this id is better than the cut.
-    pub(crate) fn takes(&self, likes: u64, id: &str) -> bool {
-        self.cut.as_ref().is_none_or(|(least, last)| (Reverse(likes), id) < (*least, last))
+    /// Whether a post with this score can be selected, if its id is low enough.
+    #[inline]
+    pub(crate) fn may_take(&self, score: i64) -> bool {
+        self.cut.as_ref().is_none_or(|&(Reverse(least), _)| score >= least)
     }
 
-    pub(crate) fn offer(&mut self, likes: u64, id: &str, post: PostRef) {
-        if self.takes(likes, id) {
-            self.posts.push(((Reverse(likes), id.to_owned()), post));
+    /// Whether a post with this score and this id is better than the cut.
+    pub(crate) fn takes(&self, score: i64, id: &str) -> bool {
+        self.cut.as_ref().is_none_or(|(least, last)| (Reverse(score), id) < (*least, last))
+    }
+
+    pub(crate) fn offer(&mut self, likes: u64, score: i64, id: &str, post: PostRef) {
+        if self.takes(score, id) {
+            self.posts.push(((Reverse(score), id.to_owned()), post, likes));
             if self.posts.len() > self.len_max {
-                self.cut = self.posts.pop().map(|(place, _)| place);
+                self.cut = self.posts.pop().map(|(place, ..)| place);
             }
         }
     }
@@ -77,12 +98,12 @@ impl Best {
         self.posts.len() >= limit || self.cut.is_none()
     }
 
-    /// The first `limit` posts with their likes, and the board of all that were selected.
-    pub(crate) fn finish(self, limit: usize, epoch: u64) -> (Vec<(String, u64)>, Board) {
-        let mut posts: Vec<PostRef> = self.posts.iter().map(|&(_, post)| post).collect();
+    /// The first `limit` posts, and the board of all that were selected.
+    pub(crate) fn finish(self, limit: usize, epoch: u64) -> (Vec<Scored>, Board) {
+        let mut posts: Vec<PostRef> = self.posts.iter().map(|&(_, post, _)| post).collect();
         posts.sort_unstable();
         let first = self.posts.into_sorted_vec().into_iter().take(limit);
-        let first = first.map(|((Reverse(likes), id), _)| (id, likes));
+        let first = first.map(|((Reverse(score), post), _, likes)| Scored { post, likes, score });
         (first.collect(), Board { epoch, posts, cut: self.cut })
     }
 }

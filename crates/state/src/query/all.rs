@@ -11,7 +11,7 @@ use crate::algebra::value::Time;
 use crate::reads::like_list::LikeList;
 use crate::reads::page::PageRequest;
 use crate::reads::scope::{Scope, Total};
-use crate::reads::top::Ranking;
+use crate::reads::top::{Ranking, ScoreRanking, Scored};
 use crate::state::State;
 use crate::storage::slot::Slots;
 
@@ -126,7 +126,7 @@ impl Query for Ranking<'_> {
     const IS_ABOUT_ALL: bool = true;
 
     fn work(&self, state: &State) -> u64 {
-        state.work_of_top(self)
+        state.work_of_top(&self.by_score())
     }
 
     fn answer(&self, state: &State) -> Self::Answer {
@@ -143,6 +143,35 @@ impl GlobalQuery for Ranking<'_> {
         let mut posts = answers.concat();
         posts.sort_unstable_by(|(one, likes), (other, more)| {
             (Reverse(likes), one).cmp(&(Reverse(more), other))
+        });
+        posts.truncate(self.limit);
+        posts
+    }
+}
+
+impl Query for ScoreRanking<'_> {
+    type Answer = Vec<Scored>;
+
+    const IS_ABOUT_ALL: bool = true;
+
+    fn work(&self, state: &State) -> u64 {
+        state.work_of_top(self)
+    }
+
+    fn answer(&self, state: &State) -> Self::Answer {
+        state.top_by_score(self)
+    }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
+        state.top_by_score(&ScoreRanking { scope: self.scope.within(slots), ..self.clone() })
+    }
+}
+
+impl GlobalQuery for ScoreRanking<'_> {
+    fn combine(&self, answers: Vec<Self::Answer>) -> Self::Answer {
+        let mut posts = Vec::from_iter(answers.into_iter().flatten());
+        posts.sort_unstable_by(|one, other| {
+            (Reverse(one.score), &one.post).cmp(&(Reverse(other.score), &other.post))
         });
         posts.truncate(self.limit);
         posts

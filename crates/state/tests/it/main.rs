@@ -18,6 +18,7 @@ mod image;
 mod image_copy;
 mod indexes;
 mod scopes;
+mod scores;
 mod sketches;
 mod states;
 mod sweep;

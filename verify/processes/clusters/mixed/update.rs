@@ -188,6 +188,32 @@ fn two_shards_are_updated_and_taken_back_under_load_and_move_slots_meanwhile() {
     roll(Shape::Shards);
 }
 
+/// Nodes of the previous release don't know the query of a ranking by score.
+#[test]
+fn a_ranking_by_score_needs_one_updated_node_in_each_shard() {
+    let path = "/v1/top?kind=vote:up&minus=vote:down";
+    // The first node asks only one node of the other shard at first, which may or may not be the updated one.
+    for updated in [2, 3] {
+        let mut nodes = Nodes::start(Shape::Shards, &previous());
+        for post in 0..20 {
+            nodes.clients[0]
+                .send("PUT", &format!("/v1/posts/{post}/likes/ann?kind=vote:up"), "")
+                .ok();
+        }
+        let mut update = |number: usize| {
+            stop(&mut nodes.all[number]);
+            start_updated(&mut nodes.all[number]);
+            nodes.wait_until_formed();
+            nodes.clients[0].clone()
+        };
+        let refusal = update(0).try_send("GET", path, "").unwrap_err();
+        assert!(refusal.contains("update all nodes"), "{refusal}");
+
+        let top = update(updated).send("GET", &format!("{path}&limit=100"), "");
+        assert_eq!(top.ok()["posts"].as_array().unwrap().len(), 20);
+    }
+}
+
 /// All nodes crash at once, so no peer can make up for an entry that a folder loses.
 #[test]
 fn the_folders_of_crashed_nodes_open_whole() {

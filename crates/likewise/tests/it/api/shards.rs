@@ -49,6 +49,8 @@ const REQUESTS: &[(&str, usize)] = &[
     ("GET /v1/posts/<post>/history?kind=*&since=<time>&step=1000w&tz=Asia/Tokyo", 2),
     ("GET /v1/users/<user>/likes?kind=*&limit=2&prefix=p&until=<time>", 2),
     ("GET /v1/top?kind=vote:&limit=3", 2),
+    ("GET /v1/top?kind=vote:up&minus=vote:down&limit=2", 2),
+    ("GET /v1/top?kind=*&minus=like&limit=2&since=<time>", 2),
     ("GET /v1/total?kind=*", 2),
     ("GET /v1/history?kind=*&since=<time>&step=1000w", 2),
     ("GET /v1/likes?kind=*&limit=9", 2),

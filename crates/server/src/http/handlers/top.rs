@@ -1,26 +1,39 @@
-//! `GET /v1/top`: the most liked posts.
+//! `GET /v1/top`: the most liked posts, or those with the highest scores.
 
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::scopes::{TopAnswer, TopPost};
+use likewise_state::id::Kinds;
 use likewise_state::scope::Scope;
-use likewise_state::top::Ranking;
+use likewise_state::top::{Ranking, ScoreRanking, Scored};
 use likewise_state::value::Time;
 
 use crate::http::limits::TOP_DEFAULT;
 use crate::http::request::call::Call;
 use crate::http::request::cursor;
-use crate::http::request::parameter::{CURSOR, KINDS, LIMIT, PREFIX, SINCE, parameters};
+use crate::http::request::parameter::{
+    CURSOR, Form, KINDS, LIMIT, PREFIX, Parameter, SINCE, parameters, query,
+};
+use crate::http::request::requester::Requester;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default};
 use crate::timestamp::now;
 
-parameters!(ToRank: LIMIT.about("Number of posts, 10 by default"), SINCE, PREFIX, KINDS, CURSOR);
+const MINUS: Parameter = query(
+    "minus",
+    Form::Kind,
+    "A kind or a group whose likes count against a post, such as `vote:down`. The posts are then ranked by their `score`",
+);
+
+parameters!(ToRank: LIMIT.about("Number of posts, 10 by default"), SINCE, PREFIX, KINDS, CURSOR, MINUS);
 
 /// Lists the most liked posts, as known to this node.
 ///
 /// With `since`, only likes count that were given between then and now. Several kinds are added up. A post whose count
 /// changes between two pages may be on both or on neither.
+///
+/// With `minus`, the posts that have a like of `kind` are ranked by their score: the likes of `kind` minus those of `minus`.
+/// The likes of `minus` never count for `kind`, so `kind=*&minus=vote:down` adds up all other kinds.
 #[utoipa::path(
     get, path = "/v1/top", operation_id = "listTopPosts", tag = "posts",
     params(ToRank),
@@ -31,20 +44,49 @@ pub(crate) async fn list(call: Call<'_>) -> Result<Response, ApiError> {
     let parameters = ToRank::parse(uri)?;
     let (kinds, limit) =
         (parameters.kinds(requester, Disclosure::Counts)?, parameters.limit(TOP_DEFAULT)?);
+    let minus = parameters.text(&MINUS).map(|text| against(text, kinds, requester)).transpose()?;
     let since = parameters.time(&SINCE)?.and_then(|since| Time::new(since.max(1)));
     let last = parameters.text(&CURSOR).map(|text| cursor::read(text, true, [true])).transpose()?;
     let ranking = Ranking {
         scope: Scope::new(parameters.text(&PREFIX).unwrap_or_default(), kinds),
         times: since.zip(Time::new(now().max(1))).map(|(since, now)| since..=now),
-        after: last.as_ref().map(|(likes, [post])| (post.as_str(), *likes)),
+        after: last.as_ref().map(|(number, [post])| (post.as_str(), *number)),
         // One more shows whether there is a next page.
         limit: limit + 1,
     };
-    let mut top = api.node.read_all(&ranking).await?;
-    let has_more = top.len() > limit;
-    top.truncate(limit);
-    let last = top.last().filter(|_| has_more);
-    let next = last.map(|(post, likes)| cursor::write(Some(*likes), &[post]));
-    let posts = top.into_iter().map(|(post, likes)| TopPost { post, likes }).collect();
+    let mut posts: Vec<TopPost> = if minus.is_some() {
+        // The number in a cursor has no sign, so a negative score is its two's complement there.
+        let after = ranking.after.map(|(post, number)| (post, number.cast_signed()));
+        let top = api.node.read_all(&ScoreRanking { minus, after, ..ranking.by_score() }).await?;
+        let listed = |Scored { post, likes, score }| TopPost { post, likes, score: Some(score) };
+        top.into_iter().map(listed).collect()
+    } else {
+        let top = api.node.read_all(&ranking).await?;
+        top.into_iter().map(|(post, likes)| TopPost { post, likes, score: None }).collect()
+    };
+    let has_more = posts.len() > limit;
+    posts.truncate(limit);
+    let next = posts.last().filter(|_| has_more).map(|last| {
+        let number = last.score.map_or(last.likes, i64::cast_unsigned);
+        cursor::write(Some(number), &[&last.post])
+    });
     Ok(json(&TopAnswer { kind: non_default(kinds), posts, next }))
+}
+
+/// The kinds that the value of `minus` names, if the requester may count them, and if some of `kinds` are left.
+fn against<'a>(
+    text: &'a str,
+    kinds: Kinds<'_>,
+    requester: &'a Requester,
+) -> Result<Kinds<'a>, ApiError> {
+    let minus = Kinds::new(text).map_err(|error| MINUS.error(format!("is no kind: {error}")))?;
+    let minus = requester.read(minus, Disclosure::Counts)?;
+    if minus.covers(kinds) {
+        return Err(MINUS.error(format!(
+            "is {text:?}, which leaves no likes of the kind {:?} to count for a post; \
+             name different kinds, as in kind=vote:up&minus=vote:down",
+            kinds.as_str()
+        )));
+    }
+    Ok(minus)
 }

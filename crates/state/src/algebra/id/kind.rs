@@ -161,6 +161,12 @@ impl<'a> Kinds<'a> {
             None => !kind.is_group() && (self == Self::ALL || kind.0.starts_with(self.as_str())),
         }
     }
+
+    /// Whether every kind of another selection is also selected here.
+    #[must_use]
+    pub fn covers(self, other: Kinds<'_>) -> bool {
+        self == Self::ALL || self == other || other.one().is_some_and(|kind| self.contains(kind))
+    }
 }
 
 impl<'a> From<Kind<'a>> for Kinds<'a> {

@@ -5,11 +5,12 @@
 //! - Periods of a similar length share a tree, which leaves out the likes before the longest of these periods.
 //! - A tree begins with the posts that have the most likes of all times. It takes in smaller posts only if they could have more
 //!   likes in the period than the last post of an answer.
+//! - A ranking by score uses the tree of its likes, because the likes of a post bound its score.
 
 use std::ops::RangeInclusive;
 
-use super::Ranking;
-use super::search::{HugePost, Search, id_in_scope};
+use super::ScoreRanking;
+use super::search::{HugePost, Search};
 use crate::algebra::value::Time;
 use crate::indexes::bounds::Bound;
 use crate::indexes::cache::ScopeKey;
@@ -37,7 +38,7 @@ fn span_of(times: &RangeInclusive<Time>) -> u64 {
     u64::from(times.end().seconds().saturating_sub(times.start().seconds())).next_power_of_two()
 }
 
-impl Ranking<'_> {
+impl ScoreRanking<'_> {
     fn tree_key(&self, times: &RangeInclusive<Time>) -> (ScopeKey, u64) {
         (self.scope.key(), span_of(times))
     }
@@ -63,19 +64,21 @@ impl State {
     /// The best posts of a ranking with these times.
     pub(super) fn best_of_period(
         &self,
-        ranking: &Ranking<'_>,
+        ranking: &ScoreRanking<'_>,
         times: &RangeInclusive<Time>,
     ) -> Best {
         let search = || Search::new(&self.store, ranking, ranking.limit, &Board::default());
         if times.is_empty() {
             return search().best;
         }
+        // Rankings with any `minus` share the tree, so the tree must have all likes of the scope.
+        let of_likes = ScoreRanking { minus: None, ..ranking.clone() };
         self.store.ladders.read(ranking.tree_key(times), |tree| {
             if !serves(tree, times) {
                 *tree = ranking.new_tree(times);
             }
             loop {
-                let mut raising = search();
+                let mut raising = Search::new(&self.store, &of_likes, 0, &Board::default());
                 self.update(tree, &mut raising);
                 raising.raise_huge(tree);
                 let best = search().in_tree(tree, *times.start());
@@ -91,7 +94,7 @@ impl State {
     /// The work of [`Self::best_of_period`], unless the tree has to be made anew or to take in smaller posts.
     pub(super) fn work_of_period(
         &self,
-        ranking: &Ranking<'_>,
+        ranking: &ScoreRanking<'_>,
         times: &RangeInclusive<Time>,
     ) -> u64 {
         let epoch = self.store.ladders.epoch(&ranking.tree_key(times));
@@ -142,7 +145,7 @@ impl Search<'_> {
             return self.copy_huge(posts, post);
         }
         if !likes.is_empty()
-            && let Some(id) = id_in_scope(self.store, self.ranking, posts, post, &mut self.buffer)
+            && let Some(id) = self.id_of(posts, post)
         {
             tree.raise(post, id, likes);
         }
@@ -151,7 +154,7 @@ impl Search<'_> {
     /// Finishes [`Self::raise`] for the posts that it has copied. No slot may be locked.
     fn raise_huge(self, tree: &mut Ladders) {
         let Some(since) = tree.since else { return };
-        for HugePost { at, id, kinds } in self.huge {
+        for HugePost { at, id, kinds, .. } in self.huge {
             let mut likes = Likes::new();
             for kind in kinds {
                 kind.likers().outline_since(since, |time, count| likes.push((time, count)));
@@ -166,12 +169,7 @@ impl Search<'_> {
     fn in_tree(mut self, tree: &Ladders, since: Time) -> Best {
         let mut walk = tree.walk(since, &self.best);
         while let Some((slot, numbers)) = walk.next(&self.best) {
-            let locked = self.store.slots[slot].read();
-            let posts = &locked.posts;
-            numbers.iter().for_each(|&number| posts.prefetch(number));
-            numbers.iter().for_each(|&number| self.offer(posts, PostRef::new(slot, number)));
-            drop(locked);
-            self.offer_huge();
+            self.offer_all(slot, &numbers);
         }
         self.best
     }
