@@ -98,7 +98,7 @@ problems! {
     READ_ONLY = "read-only", SERVICE_UNAVAILABLE, "The node is read-only", Some(5),
         "The node's disk is full or has failed, or the node reaches fewer zones than --min-copies asks for. With shards, the problem can also be on the nodes that hold the post. Reads still work, and acknowledged writes are safe. Retrying a write is safe, on this node later or on another node.";
     MEMORY_FULL = "memory-full", SERVICE_UNAVAILABLE, "The memory is full", Some(5),
-        "The node that holds the post is near its memory limit, and refuses writes that need more memory. Reads and backups still work. Unlikes and deletions work until the node reaches the limit. Acknowledged writes are safe. Retry after the operator has added memory, raised --memory-max, or deleted posts that have many likes.";
+        "The node that holds the post is near its memory limit, and refuses writes that need more memory. Reads still work. Backups work until the node falls behind its peers. Unlikes and deletions work until the node reaches the limit. Acknowledged writes are safe. Retry after the operator has added memory, raised --memory-max, or deleted posts that have many likes.";
     OUTCOME_UNKNOWN = "outcome-unknown", SERVICE_UNAVAILABLE, "The outcome of the write is unknown", Some(1),
         "The node could not confirm in time that the write is on disk in as many zones as --min-copies requires, or it learned too late of a click that it had missed. The write may still take effect. Retrying it is safe. If the write had `seen`, send the same value, so that the retry can't undo a newer like or unlike.";
     SHARD_UNREACHABLE = "shard-unreachable", SERVICE_UNAVAILABLE, "The shard that holds the post is unreachable", Some(1),
