@@ -23,13 +23,13 @@ fn a_list_of_redirects_moves_the_likes_to_the_ids_of_the_new_pages() {
     assert!(ended.code == Some(0) && ended.stdout.starts_with(summary), "{ended:?}");
     output(
         &node.url,
-        &["merge", "post", "--page", "blog/", "https://example.com", "/home/index.html"],
+        &["merge", "post", "--page", "blog/", "https://example.com", "/main/index.html"],
     );
     let liked = output(&node.url, &["likes", "ann"]);
     let mut posts =
         Vec::from_iter(liked.split_whitespace().filter(|word| word.starts_with("blog/")));
     posts.sort_unstable();
-    assert_eq!(posts, ["blog/café", "blog/home", "blog/posts/bread"]);
+    assert_eq!(posts, ["blog/café", "blog/main", "blog/posts/bread"]);
 }
 
 #[test]
