@@ -7,6 +7,7 @@ from datetime import UTC, datetime, timedelta, timezone
 from importlib import metadata
 from itertools import islice
 
+from likewise import Refused
 from nodes import BothClients, Case, binary
 
 LIKES = [
@@ -60,6 +61,19 @@ class Reads(BothClients):
         self.assertEqual([one["post"] for one in received], ["ann/2", "ann/1"])
         top = self.likes.top(kind="*", page_size=1)
         self.assertEqual([one["post"] for one in top], ["ann/1", "ann/2", "dora/1"])
+
+    def test_the_top_posts_can_be_ranked_by_score(self) -> None:
+        votes = {"q/hated": (3, 5), "q/b": (2, 1), "q/a": (1, 0), "q/best": (2, 0), "q/only down": (0, 1)}
+        for post, (up, down) in votes.items():
+            kinds = ["vote:up"] * up + ["vote:down"] * down
+            self.likes.write({"post": post, "user": str(user), "kind": kind} for user, kind in enumerate(kinds))
+        top = self.likes.top("q/", kind="vote:up", minus="vote:down", page_size=1)
+        self.assertEqual(
+            [(one["post"], one["likes"], one["score"]) for one in top],
+            [("q/best", 2, 2), ("q/a", 1, 1), ("q/b", 2, 1), ("q/hated", 3, -2)],
+        )
+        self.assertEqual(self.likes.top("q/", kind="vote:up").page().items[0], {"post": "q/hated", "likes": 3})
+        self.assertRaisesRegex(Refused, "minus", self.likes.top(minus="*").page)
 
     def test_pages_are_requested_when_needed(self) -> None:
         received = self.likes.received(kind="*", page_size=2)

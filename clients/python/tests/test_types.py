@@ -38,6 +38,7 @@ class Types(Case):
             (list[answers.Liked], list(likes.liked("ann", kind="*"))),
             (list[answers.Received], list(likes.received("a/", kind="*"))),
             (list[answers.Ranked], list(likes.top())),
+            (list[answers.Ranked], list(likes.top(kind="vote:up", minus="vote:down"))),
             (list[answers.Step], likes.history("a/1")),
             (answers.Total, likes.total(kind="*")),
             (list[answers.Line], list(likes.export())),

@@ -98,6 +98,8 @@ export interface Feed {
 export interface TopPost {
   post: string;
   likes: number;
+  /** Only with the option `minus`: `likes` minus the count of that kind. The score can be negative. */
+  score?: number;
 }
 
 export interface HistoryStep {

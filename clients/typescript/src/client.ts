@@ -148,7 +148,7 @@ export class Likewise {
     return this.#list("v1/likes", "likes", options);
   }
 
-  /** The posts with the most likes. */
+  /** The posts with the most likes, or with the option `minus` the posts with the highest `score`. */
   top(options: options.TopOptions = {}): Pages<api.TopPost> {
     return this.#list("v1/top", "posts", options);
   }

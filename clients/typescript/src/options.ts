@@ -81,6 +81,11 @@ export interface ScopeOptions extends KindOptions {
 }
 
 export interface TopOptions extends ScopeOptions {
+  /**
+   * Ranks by `score`, which is the count of `kind` minus the count of this kind or group, such as "vote:down".
+   * The list has only posts with a like of `kind`. A node older than 0.8.0 refuses this option.
+   */
+  minus?: string;
   since?: Time;
   /** Posts on a page. */
   limit?: number;

@@ -338,6 +338,18 @@ test("lists have all pages, and reads know kinds, scopes and times", async (t) =
   ok((await likes.reopenUser("u1")).changed);
 });
 
+test("the top posts can be ranked by score", async (t) => {
+  const { likes } = await start(t);
+  const votes = { hated: [3, 5], b: [2, 1], a: [1, 0], best: [2, 0], "only down": [0, 1] };
+  for (const [post, [up, down]] of Object.entries(votes)) {
+    await likes.write(Array.from({ length: up + down }, (_, user) => ({ post, user, kind: user < up ? "vote:up" : "vote:down" })));
+  }
+  const top = await collect(likes.top({ kind: "vote:up", minus: "vote:down", limit: 1 }));
+  deepEqual(top.map((one) => [one.post, one.likes, one.score]), [["best", 2, 2], ["a", 1, 1], ["b", 2, 1], ["hated", 3, -2]]);
+  deepEqual((await likes.top({ kind: "vote:up", minus: undefined }).page()).items[0], { post: "hated", likes: 3 });
+  await rejects(likes.top({ minus: "*" }).page(), { status: 400, message: /minus/ });
+});
+
 test("a visitor's token likes as that visitor only", async (t) => {
   const { node, likes } = await start(t, "--public", "counts", "--anonymous");
   const { user, token } = await likes.createVisitor();

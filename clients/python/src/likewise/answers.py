@@ -87,6 +87,8 @@ class FeedPost(FeedKind):
 class Ranked(TypedDict):
     post: str
     likes: int
+    score: NotRequired[int]
+    """Only with the option `minus`: `likes` minus the count of that kind. The score can be negative."""
 
 
 class Step(TypedDict):

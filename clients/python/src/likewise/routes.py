@@ -328,10 +328,24 @@ class Routes:
         return self._listing(["likes"], "likes", page_size, options)
 
     def top(
-        self, prefix: str | None = None, *, kind: str = "like", since: Moment = None, page_size: int = 100
+        self,
+        prefix: str | None = None,
+        *,
+        kind: str = "like",
+        minus: str | None = None,
+        since: Moment = None,
+        page_size: int = 100,
     ) -> Pages[answers.Ranked]:
-        """The most liked posts."""
-        return self._listing(["top"], "posts", page_size, {"kind": kind, "prefix": prefix, "since": since})
+        """The most liked posts, or with `minus` the posts with the highest `score`.
+
+        For example, `top(kind="vote:up", minus="vote:down")` ranks by upvotes minus downvotes. The list has only posts
+        with a like of `kind`. A node older than 0.8.0 refuses `minus`.
+        """
+        options = {"kind": kind, "prefix": prefix, "since": since}
+        # A subclass's `request` that does not accept `minus` must still see the calls without it.
+        if minus is not None:
+            options["minus"] = minus
+        return self._listing(["top"], "posts", page_size, options)
 
     def _listing(self, path: list[Id], field: str, limit: int, options: Mapping[str, object]) -> Pages[Any]:
         def load(cursor: str | None) -> Steps[Page[Any]]:
