@@ -47,7 +47,7 @@ impl Application {
 
 /// Adds the table `posts` with 20 rows, and the counter column of the manual.
 pub(crate) fn add_counter_column(site: &Site) {
-    let [table, _, _, trigger, ..] = manual::statements();
+    let [table, _, _, _, trigger, ..] = manual::statements();
     site.postgres.query(&format!("{table} {trigger}"));
     site.postgres.query("INSERT INTO posts SELECT generate_series(1, 20), 'title'");
 }
