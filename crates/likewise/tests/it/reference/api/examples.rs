@@ -98,7 +98,10 @@ pub(super) const EXAMPLES: &[Example] = &[
         Show("Read the newest like, with its time.", "GET /v1/posts/hello/likes?order=newest&limit=1"),
     ]),
     example("getReactions", &[Show("Count each kind of a post.", "GET /v1/posts/hello/reactions")]),
-    example("listTopPosts", &[Show("List the two most liked posts.", "GET /v1/top?limit=2")]),
+    example("listTopPosts", &[
+        Show("List the two most liked posts.", "GET /v1/top?limit=2"),
+        Show("Rank posts by upvotes minus downvotes.", "GET /v1/top?kind=vote:up&minus=vote:down"),
+    ]),
     example("getTotal", &[
         Show("Add up the posts whose ids begin with `ann/`.", "GET /v1/total?prefix=ann/"),
     ]),
