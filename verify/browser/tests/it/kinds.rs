@@ -6,6 +6,7 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
 
 use crate::browser::{Browser, ENTER, TAB, browse};
+use crate::dashboard::wait_for_login_form;
 use crate::overview::choose_period;
 use crate::page::at;
 use crate::post::unfold;
@@ -24,7 +25,7 @@ const LIKES: [(&str, &str, &str); 8] = [
     ("eve/1", "carl", "+1"),
 ];
 
-const POST: &str = "post.html?post=ann%2F1";
+const POST: &str = "post.html?post=ann%2F1&kind=*";
 
 /// Writes likes that are a minute apart, from Sunday, 2 March 2025, 12:00 UTC on.
 fn write(site: &Site, likes: &[(&str, &str, &str)]) {
@@ -55,12 +56,12 @@ pub(crate) fn wait_for_all(browser: &Browser, selector: &str, describe: &str, wa
 
 /// Waits for the kinds and counts on the buttons. Pressed ones end in `!`.
 fn wait_for_buttons(browser: &Browser, wanted: &[&str]) {
-    let describe = "one.textContent + (one.ariaBusy ? '…' : one.ariaPressed === 'true' ? '!' : '')";
+    let describe = "`${one.dataset.key} ${one.lastChild.textContent}` + (one.ariaBusy ? '…' : one.ariaPressed === 'true' ? '!' : '')";
     wait_for_all(browser, "[data-test=kinds] button", describe, wanted);
 }
 
 fn wait_for_list(browser: &Browser, wanted: &[&str]) {
-    let describe = "`${one.dataset.id} ${one.querySelector('.kind').innerText}`";
+    let describe = "`${one.dataset.id} ${one.dataset.kind}`";
     wait_for_all(browser, "ol[data-test=likes] li", describe, wanted);
 }
 
@@ -70,7 +71,8 @@ pub(crate) fn wait_for_top(browser: &Browser, wanted: &[&str]) {
 }
 
 pub(crate) fn wait_for_latest(browser: &Browser, wanted: &[&str]) {
-    wait_for_all(browser, "#latest li > span", "one.textContent", wanted);
+    let describe = "`${one.children[0].textContent}: ${one.children[1].textContent}`";
+    wait_for_all(browser, "#latest li", describe, wanted);
 }
 
 pub(crate) fn select(browser: &Browser, selector: &str) {
@@ -85,7 +87,7 @@ fn press(browser: &Browser, kind: &str) {
 fn switch_votes(browser: &Browser, site: &mut Site) {
     let url = &site.nodes[0].url;
     browser.open(&site.page(POST));
-    browser.wait_for_number(&at("count"), 3);
+    browser.wait_for_number(&at("count"), 4);
     unfold(browser);
     browser.fill(&at("user"), "bob");
     browser.press(TAB);
@@ -104,8 +106,8 @@ fn switch_votes(browser: &Browser, site: &mut Site) {
     wait_for_buttons(browser, &["vote:up 1", "vote:down 1", "🎉 0"]);
     press(browser, "vote:down");
     wait_for_buttons(browser, &["vote:up 1", "vote:down 2!", "🎉 0"]);
-    browser.wait_for_number(&at("count"), 1);
-    browser.wait_for_text("#unit", "like and 2 downvotes");
+    browser.wait_for_number(&at("count"), 3);
+    browser.wait_for_text("#unit", "likes, reactions and votes");
 }
 
 #[test]
@@ -128,24 +130,24 @@ fn a_post_page_lists_kinds_in_both_orders() {
         accessibility::check_shift(browser);
         browser.fill("#asked", "bob");
         browser.press(ENTER);
-        wait_for_all(browser, "#answer .kind", "one.textContent", &["vote:up", "🎉"]);
+        wait_for_all(browser, "#answer .kind", "one.textContent", &["Upvote", "🎉"]);
         accessibility::check(browser, "the page of a post with kinds");
         screenshots::take(browser, "post-kinds");
 
         browser.click(&format!("{} [value=oldest]", at("order")));
         wait_for_list(browser, &["bob vote:up", "carl vote:up", "dora vote:down", "bob 🎉"]);
         select(browser, "vote:");
-        browser.wait_for_number(&at("count"), 2);
+        browser.wait_for_number(&at("count"), 3);
         wait_for_list(browser, &["bob vote:up", "carl vote:up", "dora vote:down"]);
         like(&site.nodes[0].url, "ann%2F1", "fay?kind=other");
         like(&site.nodes[0].url, "ann%2F1", "fay?kind=vote:up");
-        browser.wait_for_text("#history-words", "1 like since");
-        browser.wait_for_text("#fresh", "show 1 new like");
+        browser.wait_for_text("#history-words", "1 vote since");
+        browser.wait_for_text("#fresh", "show 1 new");
         browser.click("#fresh");
         wait_for_list(browser, &["bob vote:up", "carl vote:up", "dora vote:down", "fay vote:up"]);
 
         // With one kind in the address, the large button gives that kind.
-        browser.open(&site.page(&format!("{POST}&kind=%2B1")));
+        browser.open(&site.page("post.html?post=ann%2F1&kind=%2B1"));
         browser.wait_for_number(&at("count"), 0);
         unfold(browser);
         browser.fill(&at("user"), "gus");
@@ -161,7 +163,7 @@ fn kinds_stay_text() {
     let site = || Site::start(1, &[]);
     browse("kinds_stay_text", site, |browser, site| {
         write(site, &kinds.map(|kind| ("ann/1", "bob", kind)));
-        for page in ["", "user.html?user=bob", POST] {
+        for page in ["?kind=*", "user.html?user=bob", POST] {
             browser.open(&site.page(page));
             let newest_first = [kinds[3], kinds[2], kinds[1], kinds[0]];
             wait_for_all(browser, "ol .kind", "one.textContent", &newest_first);
@@ -234,43 +236,38 @@ fn a_user_page_lists_all_kinds_and_takes_a_prefix() {
 }
 
 #[test]
-fn the_dashboard_of_a_single_node_begins_with_likes_of_all_kinds() {
+fn the_dashboard_narrows_all_its_parts_by_kind_and_prefix() {
     let site = || start(&[]);
-    browse(
-        "the_dashboard_of_a_single_node_begins_with_likes_of_all_kinds",
-        site,
-        |browser, site| {
-            let url = &site.nodes[0].url;
-            browser.open(&site.page(""));
-            browser.wait_for_text("#history-words", "no likes since");
-            browser.wait_for_text("#latest li", "carl +1 eve/1");
-            accessibility::check_shift(browser);
-            choose_period(browser, "all");
-            wait_for_top(browser, &["ann/1 3", "ann/2 2", "eve/1 2"]);
-            accessibility::check(browser, "the dashboard of a single node");
-            screenshots::take(browser, "dashboard-single");
-            browser.wait_for_text(&at("total"), "on 3 posts");
-            assert!(browser.is_visible("#members").unwrap(), "the members are hidden");
+    browse("the_dashboard_narrows_all_its_parts_by_kind_and_prefix", site, |browser, site| {
+        let url = &site.nodes[0].url;
+        browser.open(&site.page("?kind=*"));
+        browser.wait_for_text("#history-words", "no likes, reactions and votes since");
+        browser.wait_for_text("#latest li", "+1 from user carl");
+        accessibility::check_shift(browser);
+        choose_period(browser, "all");
+        wait_for_top(browser, &["ann/1 2", "ann/2 2", "eve/1 2"]);
+        accessibility::check(browser, "the dashboard of a single node");
+        screenshots::take(browser, "dashboard-single");
+        browser.wait_for_text(&at("total"), "on 3 posts");
 
-            browser.fill(&at("find"), "ann/");
-            browser.wait_for_text(&at("total"), "5 likes and 1 downvote on 2 posts");
-            browser.wait_for_text("#latest-title", "likes received by ann/");
-            select(browser, "🎉");
-            wait_for_top(browser, &["ann/2 2", "ann/1 1"]);
-            select(browser, "vote:");
-            browser.wait_for_text(&at("total"), "2 likes and 1 downvote on 1 post");
-            let [dora, carl] = ["dora vote:down ann/1", "carl vote:up ann/1"];
-            wait_for_latest(browser, &[dora, carl, "bob vote:up ann/1"]);
-            like(url, "eve%2F1", "bob?kind=vote:down");
-            like(url, "ann%2F1", "bob?kind=vote:down");
-            wait_for_latest(browser, &["bob vote:down ann/1", dora, carl]);
-            reset(url, "users/bob/likes");
-            wait_for_latest(browser, &[dora, carl]);
-            browser.click("[data-test=top] a");
-            browser.wait_for_text("h1", "ann/1");
-            browser.wait_for_number(&at("count"), 1);
-        },
-    );
+        browser.fill(&at("find"), "ann/");
+        browser.wait_for_text(&at("total"), "6 on 2 posts");
+        browser.wait_for_text("#latest-title", "of ann/");
+        select(browser, "🎉");
+        wait_for_top(browser, &["ann/2 2", "ann/1 1"]);
+        select(browser, "vote:");
+        browser.wait_for_text(&at("total"), "3 on 1 post");
+        let [dora, carl] = ["ann/1: Downvote from user dora", "ann/1: Upvote from user carl"];
+        wait_for_latest(browser, &[dora, carl, "ann/1: Upvote from user bob"]);
+        like(url, "eve%2F1", "bob?kind=vote:down");
+        like(url, "ann%2F1", "bob?kind=vote:down");
+        wait_for_latest(browser, &["ann/1: Downvote from user bob", dora, carl]);
+        reset(url, "users/bob/likes");
+        wait_for_latest(browser, &[dora, carl]);
+        browser.click("[data-test=top] a");
+        browser.wait_for_text("#title", "ann/1");
+        browser.wait_for_number(&at("count"), 2);
+    });
 }
 
 #[test]
@@ -295,10 +292,10 @@ fn a_token_that_only_reads_changes_no_vote() {
         browser.console.expect("status of 401");
         browser.console.expect("status of 403");
         browser.open(&site.page(POST));
-        browser.wait_for_text(&at("connection"), "token required");
+        wait_for_login_form(browser);
         browser.fill(&at("token"), reader.trim());
         browser.press(ENTER);
-        browser.wait_for_number(&at("count"), 1);
+        browser.wait_for_number(&at("count"), 2);
         unfold(browser);
         browser.fill(&at("user"), "bob");
         browser.press(TAB);

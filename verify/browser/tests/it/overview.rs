@@ -1,6 +1,6 @@
-//! The numbers that the owner of a site sees: one period, no downvotes among the likes, and the times of imported likes.
+//! The numbers that the owner of a site sees: one period and its change, one meaning of "likes", and the times of imported likes.
 
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::json;
@@ -11,11 +11,8 @@ use crate::page::at;
 use crate::screenshots::{self, PHONE};
 use crate::site::{Site, like, like_earlier, write};
 
-/// One more than the downvoted posts that the dashboard gets with one request.
-const DOWNVOTED: usize = 1_001;
-
 /// Lines of a bulk write, in which so many users have given a kind to a post some hours ago.
-fn given(post: &str, kind: &str, users: usize, hours: u64) -> String {
+pub(crate) fn given(post: &str, kind: &str, users: usize, hours: u64) -> String {
     let at = SystemTime::now() - Duration::from_secs(hours * 3_600);
     let at = humantime::format_rfc3339_seconds(at).to_string();
     let line = |user| {
@@ -25,7 +22,7 @@ fn given(post: &str, kind: &str, users: usize, hours: u64) -> String {
     (0..users).map(line).collect()
 }
 
-fn site_with(lines: &[String]) -> Site {
+pub(crate) fn site_with(lines: &[String]) -> Site {
     let site = Site::start(1, &[]);
     write(&site.nodes[0].url, &lines.concat());
     site
@@ -52,7 +49,7 @@ fn the_figure_the_chart_and_the_ranking_have_one_period() {
         let ages = [("today", 1), ("week", 72), ("month", 480), ("year", 4_800), ("old", 20_000)];
         let lines = (1..).zip(ages).map(|(users, (post, hours))| given(post, "like", users, hours));
         // This like is just older than the first bar of the 24 hours.
-        site_with(&Vec::from_iter(lines.chain([given("week", "👍", 1, 24)])))
+        site_with(&Vec::from_iter(lines.chain([given("week", "like", 1, 24)])))
     };
     browse("the_figure_the_chart_and_the_ranking_have_one_period", site, |browser, site| {
         browser.open(&site.page(""));
@@ -70,11 +67,12 @@ fn the_figure_the_chart_and_the_ranking_have_one_period() {
             wait_for_chart(browser, likes);
             wait_for_top(browser, &posts[first..]);
         }
-        let click = "document.querySelector('[data-test=period] [value=\"7d\"]').click();
+        let click = "const menu = document.querySelector('[data-test=period]');
+                     menu.value = '7d';
+                     menu.dispatchEvent(new Event('change'));
                      return document.querySelector('#history-title').textContent";
         assert_eq!(browser.script(click, vec![]).unwrap(), "Loading …");
         browser.wait_for_text("#history-title", "last 7 days");
-        assert_eq!(browser.attributes("[aria-label=Period]", "role").unwrap().len(), 1);
         let bottom =
             "return document.querySelector('[data-test=top] li').getBoundingClientRect().bottom";
         browser.resize(PHONE);
@@ -84,82 +82,58 @@ fn the_figure_the_chart_and_the_ranking_have_one_period() {
 }
 
 #[test]
-fn downvotes_are_no_likes_on_any_page() {
+fn the_word_likes_counts_only_the_kind_like() {
     let site = || {
-        // By the sum of all kinds, these posts fill the ranking.
-        let hated = (0..12).map(|number| given(&format!("hated-{number}"), "vote:down", 20, 2));
-        let others = [
-            given("liked", "like", 5, 2),
-            given("disputed", "vote:up", 2, 2),
-            given("disputed", "🎉", 1, 2),
-            given("disputed", "vote:down", 30, 2),
-            given("disputed", "vote:down", 7, 2_400),
-        ];
-        site_with(&Vec::from_iter(hated.chain(others)))
+        let kinds = [("like", 5), ("🎉", 7), ("vote:up", 2), ("vote:down", 3)];
+        site_with(&kinds.map(|(kind, users)| given("bread", kind, users, 2)))
     };
-    browse("downvotes_are_no_likes_on_any_page", site, |browser, site| {
+    browse("the_word_likes_counts_only_the_kind_like", site, |browser, site| {
         browser.open(&site.page(""));
-        for (period, downvotes) in [("30d", "270 downvotes"), ("all", "277 downvotes")] {
-            choose_period(browser, period);
-            browser.wait_for_text(&at("downvotes"), downvotes);
-            browser.wait_for_number(&at("figure"), 8);
-            wait_for_chart(browser, 8);
-            wait_for_top(browser, &["liked 5", "disputed 3"]);
+        browser.wait_for_number(&at("figure"), 5);
+        wait_for_top(browser, &["bread 5"]);
+        let kinds = ["🎉 7", "Likes 5", "Downvotes 3", "Upvotes 2"];
+        wait_for_all(browser, "[data-test=total-kinds] li", "one.textContent", &kinds);
+        for (kind, title, figure) in [
+            ("vote:", "Votes", 5),
+            ("vote:down", "Downvotes", 3),
+            ("🎉", "“🎉” reactions", 7),
+            ("*", "Likes, reactions and votes", 17),
+        ] {
+            select(browser, kind);
+            let title = format!("{title} in the last 30 days");
+            wait_for_all(browser, "#history-title", "one.textContent", &[&title]);
+            assert_eq!(browser.number(&at("figure")).unwrap(), figure, "{kind}");
+            wait_for_chart(browser, figure);
         }
-        browser.wait_for_text(&at("total"), "8 likes and 277 downvotes on 14 posts");
-        select(browser, "vote:");
-        wait_for_top(browser, &["disputed 2"]);
-        select(browser, "vote:down");
-        browser.wait_for_text("#history-title", "downvotes of all time");
-        browser.wait_for_number(&at("figure"), 277);
 
-        browser.open(&site.page("post.html?post=disputed"));
-        browser.wait_for_number(&at("count"), 3);
-        browser.wait_for_text("#unit", "likes and 37 downvotes");
-        wait_for_all(browser, "[data-test=tally] li", "one.textContent", &["vote:up 2", "🎉 1"]);
-        wait_for_chart(browser, 3);
+        browser.open(&site.page("post.html?post=bread"));
+        browser.wait_for_number(&at("count"), 5);
+        assert_eq!(browser.text("#unit").unwrap(), "likes");
+        let others = ["🎉 7", "Downvotes 3", "Upvotes 2"];
+        wait_for_all(browser, "[data-test=tally] li", "one.textContent", &others);
         assert!(!browser.is_visible(&at("like")).unwrap(), "the controls are not folded away");
         browser.fill("#asked", "vote:down-2-0");
         browser.press(ENTER);
         browser.wait_for_text("#answer", "has downvoted this");
-
-        like(&site.nodes[0].url, "liked", "vote:down-2-0");
-        browser.open(&site.page("user.html?user=vote:down-2-0"));
-        browser.wait_for_text("#unit", "like and 13 downvotes");
-        browser.wait_for_number(&at("count"), 1);
     });
 }
 
 #[test]
-fn the_ranking_is_right_when_very_many_posts_have_downvotes() {
+fn the_change_compares_two_periods_of_the_same_length() {
     let site = || {
-        let hated = (0..DOWNVOTED).map(|number| given(&format!("p-{number}"), "vote:down", 3, 2));
-        let others = [
-            given("liked", "like", 3, 2),
-            given("disputed", "like", 2, 2),
-            given("disputed", "vote:down", 2, 2),
-            given("disputed", "vote:down", 1, 2_400),
-        ];
-        site_with(&Vec::from_iter(hated.chain(others)))
+        // A week ago, the period before had reached the same time of its last day. It lacks the likes after that.
+        let ages = [(30, 1), (10, 7 * 24 + 1), (10, 10 * 24), (500, 7 * 24 - 1), (500, 15 * 24)];
+        site_with(&ages.map(|(users, hours)| given("bread", "like", users, hours)))
     };
-    browse("the_ranking_is_right_when_very_many_posts_have_downvotes", site, |browser, site| {
-        browser.open(&site.page(""));
-        wait_for_top(browser, &["liked 3", "disputed 2"]);
-        assert!(!browser.is_visible("#nothing-new").unwrap(), "the search has given up");
-    });
-}
-
-#[test]
-fn upvotes_are_ranked_right_behind_very_many_posts_with_more_downvotes() {
-    let site = || {
-        let hated = (0..DOWNVOTED + 100).map(|post| given(&format!("p-{post}"), "vote:down", 3, 2));
-        site_with(&Vec::from_iter(hated.chain([given("liked", "vote:up", 2, 2)])))
-    };
-    let name = "upvotes_are_ranked_right_behind_very_many_posts_with_more_downvotes";
-    browse(name, site, |browser, site| {
-        browser.open(&site.page(""));
-        wait_for_top(browser, &["liked 2"]);
-        assert!(!browser.is_visible("#nothing-new").unwrap(), "the search has given up");
+    browse("the_change_compares_two_periods_of_the_same_length", site, |browser, site| {
+        // In this zone, it is about noon now. The names of these zones have the opposite sign.
+        let hour = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs() / 3_600 % 24;
+        let zone = format!("Etc/GMT{:+}", hour.cast_signed() - 12);
+        browser.command("Emulation.setTimezoneOverride", &json!({ "timezoneId": zone }));
+        browser.open(&site.page("?period=7d"));
+        browser.wait_for_text(&at("change"), "up 50% from 20 in the 7 days before");
+        choose_period(browser, "30d");
+        browser.wait_for_text(&at("change"), "none in the 30 days before");
     });
 }
 
@@ -170,7 +144,7 @@ fn imported_likes_keep_their_times_among_the_latest_likes() {
         let url = &site.nodes[0].url;
         browser.open(&site.page(""));
         like(url, "hello", "ann");
-        wait_for_latest(browser, &["ann likes hello"]);
+        wait_for_latest(browser, &["hello: Like from user ann"]);
         // Without its list, the page has only the stream to learn of the import.
         browser.console.expect("ERR_BLOCKED_BY_CLIENT");
         browser.command("Network.enable", &json!({}));

@@ -1,4 +1,4 @@
-//! The owner of a post selects a period in its chart, and removes the likes of that period.
+//! The owner of a post zooms into its chart, or selects a period there and removes the likes of that period.
 
 use serde_json::json;
 
@@ -46,7 +46,15 @@ fn the_likes_of_a_period_are_counted_and_then_removed() {
         let url = &site.nodes[0].url;
         browser.resize(PHONE);
         browser.open(&site.page("post.html?post=hello"));
-        browser.wait_for_text("#cleanup", "drag across the chart");
+        browser.wait_for_text("#history-words", "1,202 likes since");
+        swipe(browser, 0.55, 0.4);
+        browser.wait_for_text("#history-title", "likes by hour");
+        browser.wait_for_text("#history-words", "1,200 likes from");
+        assert!(!browser.is_visible(&at("remove-period")).unwrap(), "a drag offers a removal");
+        browser.click("#zoom-out");
+        browser.wait_for_text("#history-title", "likes in the last 30 days");
+
+        browser.click(&at("cleanup"));
         swipe(browser, 0.7, 0.3);
         browser.wait_for_text(&at("remove-period"), "remove 1,200 likes");
         screenshots::take(browser, "period");
@@ -62,9 +70,8 @@ fn the_likes_of_a_period_are_counted_and_then_removed() {
         assert!(likes(url, "other", "bot-1").unwrap().0, "another post has lost a like");
 
         // The last step is today. A like that arrives after the question was not counted, so it stays.
-        like(url, "hello", "carl?kind=vote:up");
+        like(url, "hello", "carl");
         browser.wait_for_text("#history-words", "3 likes since");
-        browser.click(&format!("{} [value=\"30d\"]", at("period")));
         tab_to(browser, "first-step");
         browser.press(END);
         browser.wait_for_text(&at("remove-period"), "remove 1 like");

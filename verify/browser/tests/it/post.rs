@@ -60,7 +60,7 @@ fn an_open_post_page_counts_new_likes() {
             }
             browser.wait_for_number(&at("count"), 1 + GROWTH);
             assert!(!browser.text(&at("likes")).unwrap().contains("remote"), "the list has moved");
-            browser.wait_for_text("#fresh", &format!("show {GROWTH} new likes"));
+            browser.wait_for_text("#fresh", &format!("show {GROWTH} new"));
             browser.click("#fresh");
             browser.wait_for_text(&at("likes"), &format!("remote-{}", GROWTH - 1));
             browser.wait_for_text("#copies", "the same on all 2 nodes");
@@ -122,7 +122,7 @@ fn a_post_page_lists_the_newest_likes_first() {
         // The stream does not send so many changes at once.
         let crowd: Vec<String> = (0..CROWD).map(|number| format!("crowd-{number:03}")).collect();
         like_earlier(&site.nodes[0].url, crowd.iter().map(|user| ("hello", user.as_str(), 0)));
-        browser.wait_for_text("#likes-note", &format!("of {} likes", PAGE + 7 + CROWD));
+        browser.wait_for_text("#likes-note", &format!("of {}", PAGE + 7 + CROWD));
         show_new(browser);
         wait_for_ids(browser, 2 * PAGE, "crowd-");
     });
@@ -149,6 +149,7 @@ fn a_post_page_shows_the_history_of_the_post() {
         let bars = format!("{} rect:not([height=\"0\"])", at("history"));
         for (period, words, others, unit) in [
             ("30d", "3 likes since", "2 more are outside", "day"),
+            ("7d", "2 likes since", "3 more are outside", "day"),
             ("24h", "2 likes since", "3 more are outside", "hour"),
             ("52w", "4 likes since", "1 more is outside", "week"),
         ] {
@@ -170,7 +171,7 @@ fn a_post_page_shows_the_history_of_the_post() {
         browser.open(&site.page("post.html?post=other"));
         browser.wait_for_text("#history-words", "no likes since");
         assert!(!browser.is_visible(&at("history")).unwrap(), "an empty plot is shown");
-        browser.wait_for_text("#empty", "no likes yet");
+        browser.wait_for_text("#empty", "nobody yet");
     });
 }
 
@@ -221,13 +222,15 @@ fn a_post_page_answers_for_a_user_and_deletes_the_post() {
     browse("a_post_page_answers_for_a_user_and_deletes_the_post", site, |browser, site| {
         browser.open(&site.page("post.html?post=hello"));
         browser.wait_for_number(&at("count"), 1);
-        for (user, answer) in [("ann", "yes, ann likes this since"), ("bob", "no, bob doesn")] {
+        for (user, answer) in
+            [("ann", "yes, user ann likes this since"), ("bob", "no, user bob doesn")]
+        {
             browser.fill("#asked", user);
             browser.press(ENTER);
             browser.wait_for_text("#answer", answer);
         }
         browser.click("#remove");
-        browser.wait_for_text("#removal-question", "delete hello with all its likes?");
+        browser.wait_for_text("#removal-question", "delete the post “hello” with all its likes?");
         browser.click("#removal-no");
         assert_eq!(likes(&site.nodes[0].url, "hello", "ann").unwrap(), (true, 1));
         browser.click("#remove");

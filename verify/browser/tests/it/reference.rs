@@ -12,6 +12,9 @@ use crate::{accessibility, screenshots};
 /// sorts. This number covers the navigation, the index and the first route.
 const LINKS_VISITED: usize = 140;
 
+/// The most that the page may measure on a phone, in pixels, before the reader opens a part.
+const PHONE_HEIGHT_MAX: u64 = 10_000;
+
 fn script(browser: &Browser, body: &str) -> Value {
     browser.script(body, vec![]).unwrap()
 }
@@ -41,6 +44,15 @@ fn the_reference_is_readable() {
         let scrolls = "return [...document.querySelectorAll('pre')].filter((pre) => pre.scrollWidth > pre.clientWidth).length";
         assert_eq!(script(browser, scrolls), 0);
 
+        let height = script(browser, "return document.documentElement.scrollHeight");
+        assert!(height.as_u64().unwrap() < PHONE_HEIGHT_MAX, "the page is {height} pixels high");
+        let example = "section:has(#like-post) .example";
+        assert!(!browser.is_visible(example).unwrap(), "the routes are not folded");
+        browser.click("#like-post button");
+        assert!(browser.is_visible(example).unwrap(), "the heading does not open its route");
+        browser.open(&site.page("reference.html#problem-object"));
+        assert!(browser.is_visible("#problem-object").unwrap(), "a link does not open its part");
+
         let skip = "for (const link of [...document.querySelectorAll('a, button')].slice(arguments[0])) link.tabIndex = -1";
         browser.script(skip, vec![json!(LINKS_VISITED)]).unwrap();
         accessibility::check(browser, "the API reference");
@@ -65,7 +77,7 @@ fn the_reference_finds_a_route_and_its_example_calls_this_node() {
         browser.wait_for_text("#matches", "No route matches");
         filter("Post /v1/query");
         browser.wait_for_text("#matches", "1 of ");
-        browser.wait_for_text("nav a:not([hidden])", "Query posts");
+        browser.wait_for_text(".contents a:not([hidden])", "Query posts");
 
         let request = "section:not([hidden]) .request pre";
         browser.wait_for_text(request, &site.page("").replace("/ui/", "/v1/query"));
@@ -80,6 +92,6 @@ fn the_reference_finds_a_route_and_its_example_calls_this_node() {
 
         // A link to a hidden place ends the filter.
         browser.click("section:not([hidden]) a[href='#consistency']");
-        browser.wait_for_text("nav a[aria-current]", "Consistency");
+        browser.wait_for_text(".contents a[aria-current]", "Consistency");
     });
 }

@@ -30,12 +30,18 @@ fn the_pages_label_the_sample_as_made_up() {
         browser.wait_for_text("#sample", "made up");
         browser.wait_for_text(&at("top"), "blog/how-to-bake-bread");
         browser.wait_for_attribute(&at("verdict"), "data-sync", "in-sync");
+        assert_eq!(browser.text(&at("verdict")).unwrap(), "All 3 nodes are in sync.");
+        browser.wait_for_text(&at("change"), "in the 30 days before");
         let bars = format!("{} rect:not([height=\"0\"])", at("history"));
         let days = browser.attributes(&bars, "height").unwrap().len();
         assert!(days >= 28, "only {days} days have likes");
         accessibility::check_shift(browser);
-        screenshots::take_window(browser, "sample", (1_200, 702));
+        screenshots::take_window(browser, "sample", (1_120, 900));
         accessibility::check(browser, "the dashboard with the sample");
+
+        browser.click("#status");
+        browser.wait_for_text("[data-question=backup] .badge", "note");
+        assert!(!browser.is_visible(".questions .warn").unwrap(), "the demo has a problem to mend");
 
         let newest = get(&format!("{url}/v1/likes?limit=1")).unwrap();
         let user = newest["likes"][0]["user"].as_str().unwrap();

@@ -1,4 +1,4 @@
-//! The dashboard's panel with the check of the setup, behind a proxy that blocks the metrics.
+//! The check of the setup, the backup and the load, behind a proxy that blocks the metrics.
 
 use likewise_harness::binary::run;
 
@@ -9,9 +9,9 @@ use crate::site::{Site, like};
 use crate::{accessibility, screenshots};
 
 #[test]
-fn the_dashboard_shows_likes_and_findings_without_the_metrics() {
+fn the_pages_show_the_backup_and_the_load_without_the_metrics() {
     browse(
-        "the_dashboard_shows_likes_and_findings_without_the_metrics",
+        "the_pages_show_the_backup_and_the_load_without_the_metrics",
         || Site::start(1, &[]),
         |browser, site| {
             let node = &site.nodes[0].url;
@@ -19,13 +19,17 @@ fn the_dashboard_shows_likes_and_findings_without_the_metrics() {
             browser.console.expect("status of 403");
             browser.open(&format!("{}/ui/", Relay::to(node).url));
             browser.wait_for_number(&at("figure"), 1);
+            browser.wait_for_text(&at("verdict"), "no recent backup");
+            browser.click("#status");
+            browser.wait_for_number("[data-test=likes] .figure", 1);
+            browser.wait_for_text(&at("pace"), "1 in the last hour");
+            browser.wait_for_text("[data-test=answer] .figure", "s");
             assert!(browser.is_visible(&at("no-metrics")).unwrap());
 
-            let backup = "[data-question=backup]";
+            let backup = "#backup [data-question=backup]";
             browser.wait_for_attribute(backup, "data-state", "finding");
             browser.wait_for_text(backup, "likewise backup --follow");
-            assert!(browser.is_visible(&at("findings")).unwrap());
-            accessibility::check(browser, "the dashboard with a finding");
+            accessibility::check(browser, "the server with a finding");
             screenshots::take(browser, "setup");
             run(&["backup", "-", "--url", node]);
             browser.wait_for_attribute(backup, "data-state", "ok");

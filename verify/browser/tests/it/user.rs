@@ -29,7 +29,7 @@ fn a_user_page_lists_what_the_user_likes() {
     browse("a_user_page_lists_what_the_user_likes", site, |browser, site| {
         // Links lead from the post to the user and back.
         browser.open(&site.page("post.html"));
-        browser.wait_for_text("h1", "no post selected");
+        browser.wait_for_text("#title", "no post selected");
         browser
             .script(
                 "location.search = new URLSearchParams({ post: arguments[0] })",
@@ -38,20 +38,23 @@ fn a_user_page_lists_what_the_user_likes() {
             .unwrap();
         browser.wait_for_number(&at("count"), 2);
         browser.click(&format!("{} li:last-child a", at("likes")));
-        browser.wait_for_text("h1", USER);
+        browser.wait_for_text("#title", USER);
         browser.wait_for_number(&at("count"), 2);
         wait_for_posts(browser, &[POST, "older"]);
         browser.wait_for_text(&format!("{} li:last-child", at("likes")), "2 days ago");
+        browser.wait_for_number(&at("recent"), 2);
+        browser.wait_for_text(&at("oldest"), "2 days ago");
+        browser.wait_for_text(&at("newest"), "3 hours ago");
 
         like_earlier(&site.nodes[0].url, [("newer", USER, 0)]);
         browser.wait_for_number(&at("count"), 3);
-        browser.wait_for_text("#fresh", "show 1 new like");
+        browser.wait_for_text("#fresh", "show 1 new");
         browser.click("#fresh");
         wait_for_posts(browser, &["newer", POST, "older"]);
         accessibility::check(browser, "the page of a user");
         screenshots::take(browser, "user");
         browser.click(&format!("{} li:nth-child(2) a", at("likes")));
-        browser.wait_for_text("h1", POST);
+        browser.wait_for_text("#title", POST);
         browser.wait_for_number(&at("count"), 2);
 
         browser.open(&site.page("user.html?user=nobody"));
@@ -70,7 +73,7 @@ fn the_dashboard_finds_a_user_by_id() {
         browser.wait_for_number(&at("figure"), 2);
         browser.fill("#user", USER);
         browser.press(ENTER);
-        browser.wait_for_text("h1", USER);
+        browser.wait_for_text("#title", USER);
         wait_for_posts(browser, &[POST]);
     });
 }

@@ -1,0 +1,173 @@
+//! The top posts: their scores, last month's, the search, the links to the site, and the spreadsheet.
+
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
+use serde_json::json;
+
+use crate::browser::{Browser, ENTER, browse};
+use crate::kinds::{select, wait_for_all, wait_for_top};
+use crate::overview::{choose_period, given, site_with};
+use crate::page::at;
+use crate::site::{Site, write};
+use crate::{accessibility, screenshots};
+
+/// One more than the top posts within whose ids the page searches.
+const MANY: usize = 1_001;
+
+fn site_with_votes() -> Site {
+    site_with(&[
+        given("disputed", "vote:up", 9, 2),
+        given("disputed", "vote:down", 20, 2),
+        given("good", "vote:up", 3, 2),
+        given("good", "vote:down", 1, 2),
+        given("hated", "vote:down", 30, 2),
+    ])
+}
+
+/// Presses the button for the spreadsheet, and returns the file that the browser saves.
+fn download(browser: &Browser, name: &str) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    let behavior = json!({ "behavior": "allow", "downloadPath": folder.path() });
+    browser.command("Browser.setDownloadBehavior", &behavior);
+    browser.click("#csv");
+    wait_until(&format!("{name} is saved"), TIMEOUT, || {
+        let text = std::fs::read_to_string(folder.path().join(name)).unwrap_or_default();
+        check(text.ends_with('\n'), || text.clone()).map(|()| text)
+    })
+}
+
+#[test]
+fn votes_are_ranked_by_score() {
+    browse("votes_are_ranked_by_score", site_with_votes, |browser, site| {
+        browser.open(&site.page(""));
+        wait_for_top(browser, &["good 2", "disputed -11"]);
+        browser.wait_for_text("#top-measure", "score");
+        assert_eq!(
+            download(browser, "top-posts-in-the-last-30-days.csv"),
+            "\u{feff}\"Post\",\"Upvotes\",\"Downvotes\",\"Score\"\r\n\"good\",3,1,2\r\n\"disputed\",9,20,-11\r\n"
+        );
+        select(browser, "vote:down");
+        wait_for_top(browser, &["hated 30", "disputed 20", "good 1"]);
+    });
+}
+
+#[test]
+fn the_ranking_is_plain_while_a_node_has_no_scores() {
+    browse("the_ranking_is_plain_while_a_node_has_no_scores", site_with_votes, |browser, site| {
+        let problem =
+            |status, name| json!({ "status": status, "type": format!("/problems/{name}") });
+        // These stand for a node of release 0.7.0, and for a shard of such nodes.
+        for answer in [
+            problem(400, "invalid-parameter"),
+            problem(503, "shard-unreachable"),
+            json!({ "posts": [{ "post": "hated", "likes": 30 }] }),
+        ] {
+            browser.open(&site.page(""));
+            wait_for_top(browser, &["good 2", "disputed -11"]);
+            let answer_instead = "const [answer] = arguments, fetched = window.fetch;
+                window.fetch = async (url, options) =>
+                  String(url).includes('minus=') ? Response.json(answer, { status: answer.status }) : fetched(url, options);";
+            browser.script(answer_instead, vec![answer]).unwrap();
+            choose_period(browser, "7d");
+            wait_for_top(browser, &["disputed 9", "good 3"]);
+            browser.wait_for_text("#ranking-note", "downvotes are not subtracted");
+        }
+    });
+}
+
+#[test]
+fn last_month_has_neither_earlier_nor_later_likes() {
+    let site = || Site::start(1, &[]);
+    browse("last_month_has_neither_earlier_nor_later_likes", site, |browser, site| {
+        let starts = "const now = new Date();
+            return [2, 1, 0].map((months) => new Date(now.getFullYear(), now.getMonth() - months).toISOString());";
+        let starts = browser.script(starts, vec![]).unwrap();
+        let mut lines = String::new();
+        for (post, kind, counts) in [
+            ("early", "vote:up", [9, 1, 0]),
+            ("best", "vote:up", [0, 4, 1]),
+            ("best", "vote:down", [0, 1, 5]),
+            ("late", "vote:up", [0, 2, 9]),
+            ("new", "vote:up", [0, 0, 7]),
+        ] {
+            for (month, users) in counts.into_iter().enumerate() {
+                for user in (0..users).map(|user| format!("{kind}-{month}-{user}")) {
+                    let like =
+                        json!({ "post": post, "user": user, "kind": kind, "at": starts[month] });
+                    lines += &format!("{like}\n");
+                }
+            }
+        }
+        write(&site.nodes[0].url, &lines);
+        browser.open(&site.page("?period=last-month"));
+        wait_for_top(browser, &["best 3", "late 2", "early 1"]);
+        browser.wait_for_number(&at("figure"), 8);
+        browser.wait_for_text(&at("change"), "down 11% from 9");
+        browser.click("[data-test=top] a");
+        browser.wait_for_text("#history-words", "5 votes from");
+    });
+}
+
+#[test]
+fn a_search_finds_a_word_and_says_what_it_has_searched() {
+    let site = || site_with(&[given("blog/Bread", "like", 3, 1), given("rye-bread", "like", 1, 1)]);
+    browse("a_search_finds_a_word_and_says_what_it_has_searched", site, |browser, site| {
+        browser.open(&site.page(""));
+        wait_for_top(browser, &["blog/Bread 3", "rye-bread 1"]);
+        browser.fill(&at("find"), "cake");
+        wait_for_top(browser, &[]);
+        browser
+            .wait_for_text("#ranking-note", "“cake” in the ids of the 2 posts with likes in the");
+        browser.fill(&at("find"), "bread");
+        wait_for_top(browser, &["blog/Bread 3", "rye-bread 1"]);
+
+        let others = (0..MANY).map(|number| given(&format!("p-{number}"), "like", 2, 1));
+        write(&site.nodes[0].url, &others.collect::<String>());
+        wait_for_top(browser, &["blog/Bread 3"]);
+        browser.wait_for_text("#ranking-note", "within the ids of the top 1,000 posts");
+        browser.fill(&at("find"), "rye");
+        wait_for_top(browser, &["rye-bread 1"]);
+        browser.press(ENTER);
+        browser.wait_for_text("#title", "rye-bread");
+    });
+}
+
+#[test]
+fn an_id_stays_text_in_the_spreadsheet() {
+    let ids = ["=1+1", "+1", "-1", "@a", "a,\"b\"", "café"];
+    let site = || site_with(&ids.map(|id| given(id, "like", 1, 1)));
+    browse("an_id_stays_text_in_the_spreadsheet", site, |browser, site| {
+        browser.open(&site.page("?period=all"));
+        browser.wait_for_number(&at("figure"), 6);
+        let file = download(browser, "top-posts-of-all-time.csv");
+        let cells = ["'+1", "'-1", "'=1+1", "'@a", "a,\"\"b\"\"", "café"];
+        assert_eq!(Vec::from_iter(file.lines().skip(1)), cells.map(|cell| format!("\"{cell}\",1")));
+    });
+}
+
+#[test]
+fn a_pattern_links_each_post_to_the_site() {
+    let ids = [("blog/a b?c#d/é", 3), ("blog/../admin", 2), ("other", 1)];
+    let site = || site_with(&ids.map(|(id, users)| given(id, "like", users, 1)));
+    browse("a_pattern_links_each_post_to_the_site", site, |browser, site| {
+        let wait_for_links = |links: &[&str]| wait_for_all(browser, ".visit", "one.href", links);
+        browser.open(&site.page(""));
+        wait_for_links(&["", "", ""]);
+        browser.click("#link");
+        for wrong in ["javascript:alert({id})", "https://{id}/", "https://blog.example{id}"] {
+            browser.fill("#link-pattern", wrong);
+            browser.press(ENTER);
+            browser.wait_for_text("#link-preview.problem", "no web address");
+        }
+        browser.fill("#link-pattern", "https://blog.example/posts/{id}");
+        browser.fill("#link-prefix", "blog/");
+        screenshots::take(browser, "link-pattern");
+        browser.press(ENTER);
+        let link = "https://blog.example/posts/a%20b%3Fc%23d/%C3%A9";
+        wait_for_links(&[link, "", ""]);
+        accessibility::check(browser, "the top posts with links");
+        assert!(download(browser, "top-posts-in-the-last-30-days.csv").contains(link));
+
+        browser.click("[data-test=top] a");
+        browser.wait_for_attribute("#visit", "href", link);
+    });
+}

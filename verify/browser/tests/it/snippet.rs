@@ -1,0 +1,110 @@
+//! The snippets of an empty node and of the page "Add to your site", pasted into a page of another origin.
+
+use likewise_harness::binary::run;
+use likewise_harness::client::get;
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
+
+use crate::browser::{Browser, browse};
+use crate::dashboard::node_with_token;
+use crate::page::at;
+use crate::site::{Site, like, serve_page_with_policy};
+use crate::{accessibility, screenshots};
+
+fn choose(browser: &Browser, question: &str, answer: &str) {
+    browser.click(&format!("{} [value={answer}]", at(question)));
+}
+
+/// The settings that the open page names.
+fn flags(browser: &Browser) -> String {
+    let all = "return [...document.querySelectorAll('.settings dt')].map((flag) => flag.textContent).join(' ')";
+    browser.script(all, vec![]).unwrap().as_str().unwrap().to_owned()
+}
+
+/// Pastes the snippet of the open page into a site, starts a node with the flags that the page names, and clicks there.
+fn assert_that_the_snippet_works(browser: &Browser, site: &Site, tag: &str) {
+    let snippet = browser.text("#snippet").unwrap();
+    assert!(snippet.contains(&format!("{tag} {{ display:")), "no room is reserved: {snippet}");
+    let folder = tempfile::tempdir().unwrap();
+    let secret = folder.path().join("anonymous.key").display().to_string();
+    run(&["keygen", &secret]);
+    let flags =
+        flags(browser).replace("https://example.com", "*").replace("anonymous.key", &secret);
+    let restarted = Site::start_without_waiting(1, &Vec::from_iter(flags.split_whitespace()));
+    let node = &restarted.nodes[0];
+    node.wait_until_ready();
+    let snippet = snippet.replace(&site.nodes[0].url, &node.url);
+    let html = format!("<!doctype html><html lang=en><title>A site</title>{snippet}");
+    browser.open(&format!("{}hello", serve_page_with_policy(&html, "script-src *")));
+    let has_count = "return /\\d/.test(document.querySelector(arguments[0]).shadowRoot?.querySelector('[part=count]')?.textContent)";
+    wait_until("the element shows a count", TIMEOUT, || {
+        check(browser.script(has_count, vec![tag.into()])? == true, String::new)
+    });
+    browser.click_within(tag, "button");
+    wait_until("the node has the like", TIMEOUT, || {
+        let post = get(&format!("{}/v1/posts/site%2Fhello?kind=*", node.url))?;
+        check(post["likes"] == 1, || post.to_string())
+    });
+    // The page would report that the node has stopped.
+    browser.open("about:blank");
+}
+
+#[test]
+fn an_empty_node_leads_to_a_working_button() {
+    let site = || Site::start(1, &[]);
+    browse("an_empty_node_leads_to_a_working_button", site, |browser, site| {
+        browser.open(&site.page(""));
+        browser.wait_for_attribute("main", "data-likes", "none");
+        assert!(!browser.is_visible("#history").unwrap(), "an empty chart is shown");
+        accessibility::check(browser, "an empty node");
+        screenshots::take(browser, "empty");
+        assert_that_the_snippet_works(browser, site, "like-button");
+
+        browser.open(&site.page(""));
+        browser.wait_for_attribute("main", "data-likes", "none");
+        like(&site.nodes[0].url, "hello", "ann?kind=vote:up");
+        browser.wait_for_number(&at("figure"), 1);
+        assert!(!browser.is_visible("#welcome").unwrap(), "the page still waits for a like");
+    });
+}
+
+#[test]
+fn the_choices_give_a_snippet_and_the_settings_that_it_needs() {
+    let name = "the_choices_give_a_snippet_and_the_settings_that_it_needs";
+    let site = || node_with_token("admin");
+    browse(name, site, |browser, (site, _, _)| {
+        browser.console.expect("status of 401");
+        browser.console.expect("Likewise:");
+        browser.open(&site.page("button.html"));
+        browser.wait_for_text("#snippet", "anonymous");
+        assert!(!browser.is_visible("#only-me").unwrap(), "this node would refuse that snippet");
+        choose(browser, "readers", "members");
+        browser.wait_for_text("#snippet", "tokenUrl");
+        browser.fill("#site", "shop.example/cart");
+        assert_eq!(
+            flags(browser),
+            "--cors-origins https://shop.example --public counts --jwks-file jwks.json"
+        );
+        browser.fill("#site", "https://a;b");
+        browser.wait_for_text("#site-hint", "no web address");
+
+        choose(browser, "readers", "anyone");
+        choose(browser, "element", "votes");
+        assert_that_the_snippet_works(browser, site, "like-reactions");
+    });
+}
+
+#[test]
+fn the_message_for_a_guest_moves_no_card() {
+    let site = || Site::start(1, &[]);
+    browse("the_message_for_a_guest_moves_no_card", site, |browser, site| {
+        browser.open(&site.page("button.html"));
+        browser.wait_for_attribute("#guest", "state", "idle");
+        let measure =
+            "return [...document.querySelectorAll('.people li, .people like-button, .foot')]
+            .map((one) => [one.offsetLeft, one.offsetTop, one.offsetWidth, one.offsetHeight])";
+        let before = browser.script(measure, vec![]).unwrap();
+        browser.click_within("#guest", "[part=button]");
+        browser.wait_for_text("#log", "like-login");
+        assert_eq!(browser.script(measure, vec![]).unwrap(), before);
+    });
+}
