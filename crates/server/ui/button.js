@@ -4,7 +4,7 @@ import { base, get, isDenied, token } from "./api.js";
 import { choice } from "./choice.js";
 import { connection } from "./connection.js";
 import { byId, find, h, say } from "./dom.js";
-import { firstTry, offerCopy, settingsOf, snippetOf } from "./snippet.js";
+import { firstTry, offerCopy, settingsOf, showSettings, snippetOf } from "./snippet.js";
 import { LikeButton } from "../like-button.js";
 
 /** Events on the page. Older ones are removed. */
@@ -54,7 +54,7 @@ function showSnippet() {
   const settings = settingsOf(choices);
   say(byId("snippet"), snippetOf(choices));
   say(byId("copied"), "");
-  find("settings").replaceChildren(...settings.flatMap(({ flag, why }) => [h("dt", {}, h("code", { text: flag })), h("dd", { text: why })]));
+  showSettings(settings);
   say(byId("lines"), settings.map(({ line }) => line).join("\n"));
   byId("settings").hidden = settings.length === 0;
   say(byId("readers-hint"), HINTS[choices.readers]);

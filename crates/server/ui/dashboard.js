@@ -8,7 +8,7 @@ import { isDemo, loadMetrics, lookOf, verdictOf, warningsOf } from "./health.js"
 import { latestLikes } from "./latest.js";
 import { overview } from "./overview.js";
 import { poll } from "./poll.js";
-import { firstTry, offerCopy, settingsOf, snippetOf } from "./snippet.js";
+import { firstTry, offerCopy, settingsOf, showSettings, snippetOf } from "./snippet.js";
 import { pageOf } from "./subject.js";
 
 /** @typedef {import("./health.js").Cluster} Cluster */
@@ -76,7 +76,7 @@ user.form?.addEventListener("submit", (event) => {
 // This page shows nothing of a node with access control until the owner has entered a token.
 const choices = firstTry(!token());
 say(byId("snippet"), snippetOf(choices));
-say(byId("needs"), settingsOf(choices).map(({ flag }) => flag).join(" "));
+showSettings(settingsOf(choices));
 byId("first-try").hidden = choices.readers !== "me";
 offerCopy();
 

@@ -1,7 +1,7 @@
 // The HTML that puts a button on the owner's site, and the settings that this node needs for it.
 
 import { base } from "./api.js";
-import { byId, copy, say } from "./dom.js";
+import { byId, copy, find, h, say } from "./dom.js";
 
 /**
  * @typedef {object} Choices
@@ -12,7 +12,13 @@ import { byId, copy, say } from "./dom.js";
  * @property {string} origin the origin of the site, or "" if it is unknown
  */
 
-/** @typedef {{ flag: string, line: string, why: string }} Setting As a flag, and as a line of a settings file. */
+/**
+ * @typedef {object} Setting
+ * @property {string} flag
+ * @property {string} line the same for a settings file
+ * @property {string} why
+ * @property {string} [first] the command that makes the file which the setting names
+ */
 
 /** What the ids of pages begin with. links.js offers to leave it out of their addresses. */
 const PAGES = "site/";
@@ -47,8 +53,16 @@ export function snippetOf({ element, readers, post }) {
   return ["<style>", `  ${room}`, "</style>", ...script, "", `<${tag} ${all.join(" ")}></${tag}>`].join("\n");
 }
 
-/** @type {(name: string, value: string, why: string) => Setting} */
-const setting = (name, value, why) => ({ flag: `--${name} ${value}`, line: `${name} = "${value}"`, why });
+/** @type {(name: string, value: string, why: string, first?: string) => Setting} */
+const setting = (name, value, why, first) => ({ flag: `--${name} ${value}`, line: `${name} = "${value}"`, why, first });
+
+const FOR_ANYONE = [
+  { flag: "--anonymous", line: "anonymous = true", why: "Lets readers click without an account." },
+  setting("anonymous-secret-file", "anonymous.key",
+    "Recognizes those readers. Skip this if the node has --anonymous already, because a new secret gives all readers new ids.",
+    "likewise keygen anonymous.key"),
+];
+const FOR_MEMBERS = [setting("jwks-file", "jwks.json", "Checks the JWTs, which your site signs with the same file.", "likewise keygen --jwt jwks.json")];
 
 /** @param {Choices} choices */
 export function settingsOf({ readers, isOpen, origin }) {
@@ -60,12 +74,20 @@ export function settingsOf({ readers, isOpen, origin }) {
   }
   if (readers === "me") return settings;
   settings.push(setting("public", "counts", "Lets everyone see the counts."));
-  if (readers === "anyone") settings.push({ flag: "--anonymous", line: "anonymous = true", why: "Lets readers click without an account." });
-  else settings.push(setting("jwks-file", "jwks.json", "Lets the node check your site’s tokens. Make the file with “likewise keygen --jwt jwks.json”."));
+  settings.push(...(readers === "anyone" ? FOR_ANYONE : FOR_MEMBERS));
   if (isOpen) {
-    settings.push(setting("tokens-file", "tokens", "Keeps this dashboard open to you. First make your token with “likewise token admin --add-to tokens”."));
+    const why = "Lets you log in here, because the settings above turn on access control.";
+    settings.push(setting("tokens-file", "tokens", why, "likewise token admin --add-to tokens"));
   }
   return settings;
+}
+
+/** Lists the settings in the element of the page for them. @param {Setting[]} settings */
+export function showSettings(settings) {
+  find("settings").replaceChildren(...settings.flatMap(({ flag, why, first }) => [
+    h("dt", {}, h("code", { text: flag })),
+    h("dd", {}, why, ...(first ? [" Make the file with ", h("code", { text: first }), "."] : [])),
+  ]));
 }
 
 /** Lets the button "Copy" of the page copy its snippet. */
