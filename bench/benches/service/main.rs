@@ -5,6 +5,7 @@
 //! - `comparison`: throughput and memory next to Valkey and PostgreSQL. Missing servers are skipped with a message.
 //! - `more_nodes`: how many likes and counts more nodes and more shards serve.
 //! - `scaling`: what each request costs at ten times the data.
+//! - `scores`: the ranking by score next to the plain ranking; see [`scores`].
 //! - `growth`: a node with a hundred times the data; see [`growth`].
 //! - `recovery`: start, backup, restore, join and return next to Valkey.
 //! - `own_backup`: the start of a node with `--backup`, on an empty folder and on its own.
@@ -49,6 +50,7 @@ mod competitors;
 mod comparison;
 mod more_nodes;
 mod scaling;
+mod scores;
 mod growth;
 mod recovery;
 mod import;
@@ -124,10 +126,11 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Benchmark); 15] = [
+const PARTS: [(&str, Benchmark); 16] = [
     ("comparison", comparison::run),
     ("more_nodes", more_nodes::run),
     ("scaling", scaling::run),
+    ("scores", scores::run),
     ("growth", growth::run),
     ("recovery", recovery::run),
     ("own_backup", recovery::own_backup::run),
