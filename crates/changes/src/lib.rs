@@ -15,6 +15,9 @@
 //! There is no way from a position in one journal to one in another. The consumer may hold a like that was lost with its node,
 //! or one that the next node never held and so never removes. Only a sweep finds these.
 //!
+//! A consumer must save a page and its cursor in one transaction. Suppose that a consumer without transactions crashes between
+//! the two, and the node loses its latest changes at the same moment. The consumer can then keep changes that no node has.
+//!
 //! The crate is pure: the caller brings the time, random numbers, the [`log`] and the network.
 
 pub mod request;

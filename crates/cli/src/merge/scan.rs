@@ -5,7 +5,8 @@
 //! that the merge leaves alone. So even the likes of one huge post are spread over all buckets.
 //!
 //! The copy of a vote would replace a later vote that the backup lacks. So a merge with votes moves a few buckets in each
-//! *step*, and adds the latest [`Changes`] to the remaining buckets before each step.
+//! *step*, and adds the latest [`Changes`] to the remaining buckets before each step. A vote that arrives during a
+//! step, or that the node has not received yet, can still be replaced.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;

@@ -1,7 +1,8 @@
 //! Conditions of a write with a given time: whether it may add a like, and which times it may replace.
 //!
 //! The replica checks them when it merges the write, so no other write of this node comes between. Other nodes don't
-//! check them.
+//! check them. If the node turns out to have missed a click, it checks them a second time. The second check does not undo
+//! what the node has already written.
 
 use likewise_state::value::{Time, Value};
 

@@ -1,4 +1,4 @@
-//! Users who click without `seen`, each time at another node, and the promise of docs/building/clicks.md: an acknowledged
+//! Users who click without `seen`, each time at another node, and the promise of docs/concepts.md: an acknowledged
 //! click stands until the user's next click, a clear or a deletion.
 //!
 //! The clicks of one user on one post are a *story*. A story goes in [steps](step::Step), and a step begins when the last one

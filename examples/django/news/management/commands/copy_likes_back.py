@@ -1,4 +1,8 @@
-"""The way back from Likewise to the table."""
+"""The way back from Likewise to the table.
+
+The command makes one request for each row that it corrects. For millions of likes, fill the table from an
+export first.
+"""
 
 from django.contrib.auth.models import User
 from django.core.management.base import BaseCommand
