@@ -235,7 +235,7 @@ tests:
             exp_annotations:
               summary: "cut:8080 is unsure: it is in touch with too few other nodes, so its answers may be old"
               description: >-
-                The node keeps answering. Run `likewise members` with the URL of this node, and start or reconnect the
+                The node keeps answering. Run `likewise check` with the URL of this node, and start or reconnect the
                 members that are unreachable. See docs/operating/alerts.md#nodes-cant-reach-each-other
 
   - name: a damaged snapshot is reported from the first scrape on, and for a day
@@ -326,7 +326,7 @@ tests:
               summary: stuck has had no restore point for five minutes
               description: &backup-old >-
                 The backup lacks the latest likes. During a restore, or a first full backup without errors, just wait.
-                For a node with --backup, `likewise check` or `likewise health` names the cause and the remedy.
+                For a node with --backup, `likewise check` names the cause and the remedy.
                 Otherwise read the log of `likewise backup --follow`. See docs/operating/alerts.md#the-backup-has-stopped
           - exp_labels: {severity: critical, target: gone}
             exp_annotations:

@@ -126,7 +126,7 @@ groups:
             {{ $labels.instance }} is unsure: it is in touch with too few other nodes, so its answers may be
             old
           description: >-
-            The node keeps answering. Run `likewise members` with the URL of this node, and start or reconnect the
+            The node keeps answering. Run `likewise check` with the URL of this node, and start or reconnect the
             members that are unreachable. See docs/operating/alerts.md#nodes-cant-reach-each-other
 
       - alert: LikewiseNodeRestarts
@@ -480,7 +480,7 @@ groups:
           summary: "{{ $labels.target }} has had no restore point for five minutes"
           description: >-
             The backup lacks the latest likes. During a restore, or a first full backup without errors, just wait.
-            For a node with --backup, `likewise check` or `likewise health` names the cause and the remedy.
+            For a node with --backup, `likewise check` names the cause and the remedy.
             Otherwise read the log of `likewise backup --follow`. See docs/operating/alerts.md#the-backup-has-stopped
 
       - alert: LikewiseBackupFails
