@@ -162,6 +162,8 @@ function onEvent(type, data) {
   if (!isExplained) stale.add(loadCounts).add(counts.loadOwn).add(likers.load);
 }
 
+const reveal = () => byId("history").removeAttribute("aria-busy");
+
 /** Loads the current state and then opens the stream. */
 async function begin() {
   // The counts decide which kind the list shows.
@@ -176,7 +178,11 @@ async function begin() {
   });
   refreshing = poll(sparing(refresh), {
     interval: REFRESH_INTERVAL,
-    onLost: showFailure,
+    onLive: reveal,
+    onLost(problem) {
+      showFailure(problem);
+      reveal();
+    },
   });
   const copies = poll(showCopies, {
     interval: COPIES_INTERVAL,

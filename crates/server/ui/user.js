@@ -8,7 +8,7 @@ import { byId, find, say } from "./dom.js";
 import { capitalized, count, sentence } from "./format.js";
 import { kindMenu, nounOf } from "./kinds.js";
 import { likes } from "./likes.js";
-import { poll } from "./poll.js";
+import { poll, sparing } from "./poll.js";
 import { removal } from "./removal.js";
 import { parameter, query, remember, subject } from "./subject.js";
 
@@ -46,6 +46,7 @@ async function loadCount() {
   liked.total(prefix ? null : all.likes);
   say(byId("empty"), prefix ? "This user likes no post that begins like this." : "This user likes no posts.");
   await loadTimes(kind, noun).catch((error) => say(byId("history-words"), sentence(error.message)));
+  byId("history").removeAttribute("aria-busy");
 }
 
 /** Shows when the user has given likes of this kind. @type {(kind: string, noun: string) => Promise<void>} */
@@ -74,7 +75,7 @@ byId("narrow").addEventListener("submit", (event) => {
   restart();
 });
 
-const polling = user ? poll(load, {
+const polling = user ? poll(sparing(load), {
   interval: INTERVAL,
   onLive: connected.live,
   onLost(error, milliseconds) {

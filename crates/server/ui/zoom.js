@@ -32,7 +32,7 @@ export function followDrags({ onStart, onDrag, onEnd, onCancel }) {
   /** @type {(listener: typeof onDrag, event: PointerEvent) => void} */
   const report = (listener, event) => listener?.(Math.min(from, stepAt(event)), Math.max(from, stepAt(event)));
   chart.addEventListener("pointerdown", (event) => {
-    if (event.button !== 0) return;
+    if (event.button !== 0 || !chart.querySelector("rect")) return;
     chart.setPointerCapture(event.pointerId);
     from = stepAt(event);
     report(onStart, event);

@@ -163,10 +163,12 @@ impl Browser {
         self.wait(selector, element.click()).unwrap();
     }
 
-    /// Replaces the text of a field.
+    /// Replaces the text of a field as soon as the field is shown.
     pub(crate) fn fill(&self, selector: &str, text: &str) {
-        let element = self.find(selector).unwrap();
-        self.wait(selector, element.clear()).unwrap();
+        let element = wait_until(&format!("{selector} can be filled"), TIMEOUT, || {
+            let element = self.find(selector)?;
+            self.wait(selector, element.clear()).map(|()| element)
+        });
         self.wait(selector, element.send_keys(text)).unwrap();
     }
 

@@ -133,13 +133,13 @@ fn a_search_finds_a_word_and_says_what_it_has_searched() {
 
 #[test]
 fn an_id_stays_text_in_the_spreadsheet() {
-    let ids = ["=1+1", "+1", "-1", "@a", "a,\"b\"", "café"];
+    let ids = ["\ta", "\ra", "=1+1", "+1", "-1", "@a", "a,\"b\"", "café"];
     let site = || site_with(&ids.map(|id| given(id, "like", 1, 1)));
     browse("an_id_stays_text_in_the_spreadsheet", site, |browser, site| {
         browser.open(&site.page("?period=all"));
-        browser.wait_for_number(&at("figure"), 6);
+        browser.wait_for_number(&at("figure"), 8);
         let file = download(browser, "top-posts-of-all-time.csv");
-        let cells = ["'+1", "'-1", "'=1+1", "'@a", "a,\"\"b\"\"", "café"];
+        let cells = ["'\ta", "'\ra", "'+1", "'-1", "'=1+1", "'@a", "a,\"\"b\"\"", "café"];
         assert_eq!(Vec::from_iter(file.lines().skip(1)), cells.map(|cell| format!("\"{cell}\",1")));
     });
 }

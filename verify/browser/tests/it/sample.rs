@@ -11,7 +11,7 @@ use crate::site::{Site, serve_page_with_policy, write};
 use crate::{accessibility, screenshots};
 
 /// The size of the picture of the buttons, in CSS pixels.
-const BUTTONS: (u32, u32) = (600, 190);
+const BUTTONS: (u32, u32) = (600, 226);
 
 /// A demo with the sample, and the URL of its first node.
 fn demo() -> (Demo, String) {
@@ -36,7 +36,7 @@ fn the_pages_label_the_sample_as_made_up() {
         let days = browser.attributes(&bars, "height").unwrap().len();
         assert!(days >= 28, "only {days} days have likes");
         accessibility::check_shift(browser);
-        screenshots::take_window(browser, "sample", (1_120, 900));
+        screenshots::take_window(browser, "sample", (1_120, 890));
         accessibility::check(browser, "the dashboard with the sample");
 
         browser.click("#status");
@@ -52,7 +52,7 @@ fn the_pages_label_the_sample_as_made_up() {
     });
 }
 
-/// A short post on another site, with the elements as the README has them.
+/// A short post on another site, with the elements as the manual has them.
 fn blog(node: &str) -> String {
     let html = format!(
         "<!doctype html><html lang=en><title>A blog</title>
@@ -60,7 +60,8 @@ fn blog(node: &str) -> String {
            body {{ margin: 0; padding: 26px 30px; font: 16px/1.5 system-ui, sans-serif; color: #161a21 }}
            h1 {{ margin: 0; font-size: 22px }}
            p {{ margin: 6px 0 14px; color: #566072 }}
-           like-button {{ margin-right: 16px }}
+           like-button {{ display: inline-flex; vertical-align: middle; min-width: 5em; min-height: 2.25em; margin-block: .125em }}
+           like-reactions {{ display: flex; min-height: 2.25em; margin-block: .125em }}
          </style>
          <h1>How to bake bread</h1>
          <p>Flour, water, salt and a night of patience. The oven does the rest, and the kitchen smells of it all day.</p>

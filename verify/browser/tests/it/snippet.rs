@@ -39,7 +39,7 @@ fn assert_that_the_snippet_works(browser: &Browser, site: &Site, tag: &str) {
     wait_until("the element shows a count", TIMEOUT, || {
         check(browser.script(has_count, vec![tag.into()])? == true, String::new)
     });
-    browser.click_within(tag, "button");
+    browser.click_within(tag, "[aria-pressed]");
     wait_until("the node has the like", TIMEOUT, || {
         let post = get(&format!("{}/v1/posts/site%2Fhello?kind=*", node.url))?;
         check(post["likes"] == 1, || post.to_string())
