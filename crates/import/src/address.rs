@@ -21,8 +21,10 @@ pub(crate) struct Address {
     pub(crate) host: Option<String>,
     /// The end of the id.
     pub(crate) path: String,
-    /// Whether text follows a `?` or a `#`. The id ignores that text.
-    pub(crate) has_query_or_fragment: bool,
+    /// Whether text follows a `?`. The id ignores that text.
+    has_query: bool,
+    /// The text after a `#`, which the id ignores too.
+    fragment: String,
 }
 
 impl Address {
@@ -38,12 +40,21 @@ impl Address {
         Ok(Self {
             host: url.host_str().filter(|_| url.host() != base.host()).map(str::to_owned),
             path: path.to_owned(),
-            has_query_or_fragment: url
-                .query()
-                .into_iter()
-                .chain(url.fragment())
-                .any(|part| !part.is_empty()),
+            has_query: url.query().is_some_and(|query| !query.is_empty()),
+            fragment: url.fragment().unwrap_or_default().to_owned(),
         })
+    }
+
+    /// Whether nothing follows the path.
+    pub(crate) const fn is_whole_page(&self) -> bool {
+        !self.has_query && self.fragment.is_empty()
+    }
+
+    /// Whether the text after the path may select one of several pages, as in `/?p=7` and `/app#/bread`. An anchor such as
+    /// `/about#now` does not. But on the home page, a route can look like an anchor.
+    pub(crate) fn may_select_page(&self) -> bool {
+        let may_be_route = self.path.is_empty() || self.fragment.contains(['/', '!', '?', '=']);
+        self.has_query || (may_be_route && !self.fragment.is_empty())
     }
 }
 

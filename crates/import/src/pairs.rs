@@ -73,7 +73,7 @@ pub struct Pair {
 /// If the file is too large or has no pairs, a row is no pair, or an id can be read in two ways.
 pub fn read(source: &Source, reading: &PairsReading) -> Result<Vec<Pair>, Fault> {
     check_text(source, reading)?;
-    let header = find_header(source, reading, HEADERS)?;
+    let header = find_header(source, reading)?;
     let header_lines = header.as_ref().map_or(0, |(table, _)| table.header_lines);
     let table = header.map_or_else(|| without_header(source, reading), Ok);
     let pairs = match table.and_then(|(table, columns)| read_rows(source, reading, &table, columns))
@@ -175,13 +175,12 @@ pub(crate) fn check_text(source: &Source, reading: &PairsReading) -> Result<(), 
     Ok(())
 }
 
-/// The form of the table, and the columns of the old and the new id, if the table has one of these headers.
-pub(crate) fn find_header(
+/// The form of the table, and the columns of the old and the new id, if the table has one of the [`HEADERS`].
+fn find_header(
     source: &Source,
     reading: &PairsReading,
-    headers: &[[&str; 2]],
 ) -> Result<Option<(Table, [usize; 2])>, Fault> {
-    for &[old, new] in headers {
+    for &[old, new] in HEADERS {
         let Ok(table) = with_columns(source, reading, [old, new]) else { continue };
         let mut names = Names::new(&table.names);
         let columns = [names.given(old).map_err(Fault)?, names.given(new).map_err(Fault)?];
@@ -212,7 +211,11 @@ fn with_columns(source: &Source, reading: &PairsReading, names: [&str; 2]) -> Re
     Table::of(source, &Reading { post, user, ..reading.into() })
 }
 
-fn without_doubts(table: Table, columns: [usize; 2]) -> Result<(Table, [usize; 2]), Fault> {
+/// The table with its two columns, unless one of those columns can be read in two ways.
+pub(crate) fn without_doubts(
+    table: Table,
+    columns: [usize; 2],
+) -> Result<(Table, [usize; 2]), Fault> {
     match table.doubts.iter().find(|(column, _)| columns.contains(column)) {
         Some((_, doubt)) => Err(undecided(doubt)),
         None => Ok((table, columns)),

@@ -9,7 +9,7 @@
 //! Only a redirect that moves one page for good gives a pair. Skipping the others is safe, because their likes stay where
 //! they are. A line that is no redirect refuses the whole file, because the lines around it may be misread too.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use likewise_api::wording::{counted, listed};
 
@@ -17,12 +17,13 @@ use crate::Fault;
 use crate::address::Address;
 use crate::doubt::excerpt;
 use crate::pairs::{self, Pair, PairsReading};
-use crate::redirects::rule::{Redirect, Skip};
+use crate::redirects::rule::{Redirect, Skip, check_end};
 use crate::source::{Line, Source};
 
 mod rule;
 mod line;
 mod columns;
+mod setting;
 
 /// The unreadable lines that a refusal describes. Further ones are only counted.
 const PROBLEMS_SHOWN_MAX: usize = 20;
@@ -38,8 +39,14 @@ pub struct Redirects {
     pub pairs: Vec<Pair>,
     /// The lines of the other redirects, by the reason.
     skipped: BTreeMap<Skip, Vec<Option<u64>>>,
-    /// For the old and for the new addresses of the pairs: the lines with each host.
-    hosts: [BTreeMap<Option<String>, Vec<u64>>; 2],
+    /// The paths of the pages that have a skipped redirect. A server follows the first redirect of a page.
+    held: HashSet<String>,
+    /// The lines of the pairs, by the host of the old address.
+    hosts: BTreeMap<Option<String>, Vec<u64>>,
+    /// Whether the server also redirects the pages below the old address of some pair.
+    covers_subpages: bool,
+    /// The columns whose values were not read.
+    unread: Vec<String>,
     /// The first lines that can't be read, and the number of all.
     problems: Vec<String>,
     problem_count: u64,
@@ -53,9 +60,11 @@ impl Redirects {
     pub fn of_file(source: &Source, reading: &PairsReading, prefix: &str) -> Result<Self, Fault> {
         pairs::check_text(source, reading)?;
         let mut all = Self { prefix: prefix.to_owned(), ..Self::default() };
-        match pairs::find_header(source, reading, &[pairs::HEADERS, columns::HEADERS].concat())? {
+        match columns::find(source, reading)? {
             Some((table, columns)) => {
-                columns::read(source, &table, columns, |number, read| all.add_line(number, read))?;
+                let add =
+                    |number, read: Result<Redirect<'_>, _>| all.add_line(number, read.map(Some));
+                all.unread = columns::read(source, &table, columns, add)?;
             }
             None => all.add_lines(source)?,
         }
@@ -83,9 +92,9 @@ impl Redirects {
         Ok(all)
     }
 
-    /// A line of text for each reason for which redirects were skipped.
+    /// A line of text for each reason for which redirects were skipped, and for all else that moves no likes.
     pub fn notes(&self) -> impl Iterator<Item = String> {
-        self.skipped.iter().map(|(skip, lines)| {
+        let skipped = self.skipped.iter().map(|(skip, lines)| {
             let numbers = Vec::from_iter(lines.iter().flatten().copied());
             let place = if numbers.is_empty() {
                 String::new()
@@ -93,7 +102,17 @@ impl Redirects {
                 format!(" in {}", lines_named(&numbers))
             };
             format!("skipped {}{place}: {}", counted(lines.len() as u64, "redirect"), skip.reason())
-        })
+        });
+        let subpages = self.covers_subpages.then(|| {
+            "Apache also redirects the pages below each old address, but their likes stay; to move those likes, list each page"
+                .to_owned()
+        });
+        let unread = (!self.unread.is_empty()).then(|| {
+            let names = Vec::from_iter(self.unread.iter().map(|name| excerpt(name)));
+            let amount = counted(names.len() as u64, "column");
+            format!("did not read {amount}: {}", names.join(", "))
+        });
+        skipped.chain(subpages).chain(unread)
     }
 
     fn add_lines(&mut self, source: &Source) -> Result<(), Fault> {
@@ -122,44 +141,45 @@ impl Redirects {
     }
 
     fn add(&mut self, line: Option<u64>, redirect: Redirect<'_>) -> Result<(), String> {
-        let skip = match redirect {
-            Redirect::Skipped(skip) => skip,
-            Redirect::Move { new: "", .. } => return Err("it has no new address".to_owned()),
-            Redirect::Move { old, new } => {
-                let (old, new) = (Address::parse(old)?, Address::parse(new)?);
-                if old.path == new.path {
-                    Skip::SameId
-                } else if old.has_query_or_fragment {
-                    Skip::PartOfPage
-                } else {
-                    self.add_pair(line, [old, new]);
-                    return Ok(());
-                }
-            }
-        };
-        self.skipped.entry(skip).or_default().push(line);
+        if let Some(skip) = redirect.skip {
+            self.skip(line, Address::parse(redirect.old).ok(), skip);
+            return Ok(());
+        }
+        if redirect.new.is_empty() {
+            return Err("it has no new address".to_owned());
+        }
+        let parse = |text| check_end(text).and_then(|()| Address::parse(text));
+        let (old, new) = (parse(redirect.old)?, parse(redirect.new)?);
+        let overruled = self.held.contains(&old.path).then_some(Skip::Overruled);
+        if let Some(skip) = Skip::between(&old, &new).or(overruled) {
+            self.skip(line, Some(old), skip);
+            return Ok(());
+        }
+        let id = |address: &Address| format!("{}{}", self.prefix, address.path);
+        self.pairs.push(Pair { old: id(&old), new: id(&new), line });
+        self.hosts.entry(old.host).or_default().extend(line);
+        self.covers_subpages |= redirect.covers_subpages;
         Ok(())
     }
 
-    fn add_pair(&mut self, line: Option<u64>, addresses: [Address; 2]) {
-        let [old, new] =
-            addresses.each_ref().map(|address| format!("{}{}", self.prefix, address.path));
-        self.pairs.push(Pair { old, new, line });
-        for (hosts, address) in self.hosts.iter_mut().zip(addresses) {
-            hosts.entry(address.host).or_default().extend(line);
-        }
+    fn skip(&mut self, line: Option<u64>, old: Option<Address>, skip: Skip) {
+        // After `/a` to `/a/`, a visitor still follows the redirect of `/a/`.
+        let page = old.filter(|old| old.is_whole_page() && skip != Skip::SameId);
+        self.held.extend(page.map(|page| page.path));
+        self.skipped.entry(skip).or_default().push(line);
     }
 
-    /// An id has no host. So a redirect to the home page of another site would give its likes to the home page of this one.
+    /// An id has no host. So a redirect from the home page of another site would move the likes of the home page of this one.
     fn check_sites(&self) -> Result<(), Fault> {
-        let mut sides = ["old", "new"].into_iter().zip(&self.hosts);
-        let Some((side, hosts)) = sides.find(|(_, hosts)| hosts.len() > 1) else { return Ok(()) };
-        let described = hosts.iter().map(|(host, lines)| {
+        if self.hosts.len() <= 1 {
+            return Ok(());
+        }
+        let described = self.hosts.iter().map(|(host, lines)| {
             let site = host.as_deref().map_or_else(|| "no host".to_owned(), excerpt);
             format!("  {site} in {}\n", lines_named(lines))
         });
         Err(Fault(format!(
-            "the {side} addresses may belong to different sites:\n{}\
+            "the old addresses may belong to different sites:\n{}\
              remove the lines about other sites, and write the addresses of your own site as paths",
             String::from_iter(described)
         )))

@@ -49,6 +49,17 @@ impl Table {
         Ok(table)
     }
 
+    /// Like [`Self::of`], but `choose` gives the index of the header among the first rows. `None` if it finds no header.
+    pub(crate) fn with_chosen_header(
+        source: &Source,
+        reading: &Reading,
+        choose: impl Fn(&[&Row]) -> Option<usize>,
+    ) -> Result<Option<Self>, Fault> {
+        let Some(mut table) = header::chosen(source, reading, choose)? else { return Ok(None) };
+        quoting::decide(&mut table, source, reading.quoting)?;
+        Ok(Some(table))
+    }
+
     fn without_header(dialect: Dialect, columns: usize) -> Self {
         Self {
             dialect,

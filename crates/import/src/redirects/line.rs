@@ -8,7 +8,9 @@
 //! ```
 
 use crate::address::begins_address;
-use crate::redirects::rule::{Redirect, Skip, is_permanent, no_status};
+use crate::doubt::excerpt;
+use crate::redirects::rule::{Redirect, Skip, check_unquoted, is_permanent};
+use crate::row::{Cell, Form};
 use crate::words::is_any;
 
 const QUOTES: [char; 2] = ['"', '\''];
@@ -23,34 +25,49 @@ const WITH_PATTERN: &[&str] = &["RedirectMatch", "RewriteRule", "rewrite"];
 /// The redirect in a line. `None` for a blank line, a comment, or a line of the [frame](FRAME).
 pub(super) fn read(line: &str) -> Result<Option<Redirect<'_>>, String> {
     // Each of several joined files can begin with a byte order mark.
-    let fields = fields(without_ending(line.trim_start_matches('\u{feff}')))?;
+    let cells = fields(without_ending(line.trim_start_matches('\u{feff}')))?;
+    let fields = Vec::from_iter(cells.iter().map(|cell| cell.text));
     let is = |word: &str, directive: &str| word.eq_ignore_ascii_case(directive);
     let is_status = |word: &str| is_permanent(word).is_some();
     let redirect = match fields[..] {
         [] | ["map", .., "{"] => return Ok(None),
         [first, ..] if is_any(first, FRAME) => return Ok(None),
-        [first, ..] if is_any(first, WITH_PATTERN) => Redirect::Skipped(Skip::Pattern),
-        [first, ..] if is(first, "RedirectTemp") => Redirect::Skipped(Skip::NotPermanent),
+        [first, ..] if is_any(first, WITH_PATTERN) => Redirect::skipped("", Skip::Pattern),
         [first, status, ref rest @ ..] if is(first, "Redirect") && is_status(status) => {
-            match is_permanent(status) {
-                Some(true) => of_fields(rest)?,
-                _ => Redirect::Skipped(Skip::NotPermanent),
-            }
+            of_apache(rest, (is_permanent(status) == Some(false)).then_some(Skip::NotPermanent))?
         }
-        [first, ref rest @ ..] if is_any(first, &["Redirect", "RedirectPermanent"]) => {
-            of_fields(rest)?
+        [first, ref rest @ ..] if is(first, "Redirect") => {
+            of_apache(rest, Some(Skip::NoStatusInApache))?
         }
+        [first, ref rest @ ..] if is(first, "RedirectTemp") => {
+            of_apache(rest, Some(Skip::NotPermanent))?
+        }
+        [first, ref rest @ ..] if is(first, "RedirectPermanent") => of_apache(rest, None)?,
         _ => of_fields(&fields)?,
     };
+    if redirect.skip.is_none() {
+        let addresses = cells.iter().filter(|cell| begins_address(cell.text));
+        addresses
+            .filter(|cell| cell.form == Form::Bare)
+            .try_for_each(|cell| check_unquoted(cell.text))?;
+    }
     Ok(Some(redirect))
 }
 
-/// A text without a comment and a semicolon at its end. A `#` within an address begins no comment.
+/// A text without a comment and semicolons at its end. A `#` within an address begins no comment.
 pub(super) fn without_ending(text: &str) -> &str {
-    let begins_comment = |&at: &usize| at == 0 || text[..at].ends_with([' ', '\t']);
+    const BETWEEN: [char; 3] = [' ', '\t', ';'];
+    let begins_comment = |&at: &usize| at == 0 || text[..at].ends_with(BETWEEN);
     let comment = text.match_indices('#').map(|(at, _)| at).find(begins_comment);
-    let text = text[..comment.unwrap_or(text.len())].trim_ascii();
-    text.strip_suffix(';').unwrap_or(text).trim_ascii_end()
+    text[..comment.unwrap_or(text.len())].trim_ascii().trim_end_matches(BETWEEN)
+}
+
+/// The redirect in the fields after a directive of Apache and its status, which may give a reason to `skip` it.
+fn of_apache<'a>(fields: &[&'a str], skip: Option<Skip>) -> Result<Redirect<'a>, String> {
+    match skip {
+        Some(skip) => Ok(Redirect::skipped(fields.first().copied().unwrap_or_default(), skip)),
+        None => Ok(Redirect { covers_subpages: true, ..of_fields(fields)? }),
+    }
 }
 
 /// The redirect in two addresses, which a status and conditions such as `Country=de` may follow.
@@ -58,27 +75,33 @@ fn of_fields<'a>(fields: &[&'a str]) -> Result<Redirect<'a>, String> {
     let [old, ref rest @ ..] = *fields else { return Err("it has no address".to_owned()) };
     let new = rest.first().copied().unwrap_or_default();
     let redirect = Redirect::of(old, new);
-    if !begins_address(old) || matches!(redirect, Redirect::Skipped(_)) {
+    if !begins_address(old) || redirect.skip.is_some() {
         return Ok(redirect);
     }
     if rest.iter().any(|field| is_permanent(field) == Some(false)) {
-        return Ok(Redirect::Skipped(Skip::NotPermanent));
+        return Ok(Redirect::skipped(old, Skip::NotPermanent));
     }
     if rest.iter().any(|field| field.contains('=') && !begins_address(field)) {
-        return Ok(Redirect::Skipped(Skip::Condition));
+        return Ok(Redirect::skipped(old, Skip::Condition));
     }
-    match rest.iter().skip(1).find(|field| is_permanent(field).is_none()) {
-        Some(field) => Err(no_status(field)),
-        None => Ok(redirect),
-    }
+    let (field, expected) = match rest.iter().skip(1).find(|field| is_permanent(field).is_none()) {
+        None => return Ok(redirect),
+        Some(field) if begins_address(new) => (*field, "status such as 301"),
+        Some(_) => (new, "address"),
+    };
+    Err(format!(
+        "its field {} is no {expected}; if it belongs to the address before it, put that address in quotes",
+        excerpt(field)
+    ))
 }
 
 /// The fields of a line that are not empty, without their quotes.
-fn fields(line: &str) -> Result<Vec<&str>, String> {
+fn fields(line: &str) -> Result<Vec<Cell<'_>>, String> {
     let separators = separators(line);
     let mut fields = Vec::new();
     let mut rest = line;
     while !rest.is_empty() {
+        let form = if rest.starts_with(QUOTES) { Form::Quoted } else { Form::Bare };
         let field;
         (field, rest) = match rest.chars().next().filter(|first| QUOTES.contains(first)) {
             Some(quote) => {
@@ -90,7 +113,8 @@ fn fields(line: &str) -> Result<Vec<&str>, String> {
         if rest.starts_with(QUOTES) && line[..line.len() - rest.len()].ends_with(QUOTES) {
             return Err("it has a quote within a field; write that quote as %22 or %27".to_owned());
         }
-        fields.extend(Some(field.trim_ascii()).filter(|field| !field.is_empty()));
+        let text = field.trim_ascii();
+        fields.extend((!text.is_empty()).then_some(Cell { form, text }));
         rest = rest.trim_ascii_start();
     }
     Ok(fields)

@@ -29,9 +29,8 @@ const QUOTED_ROWS: &str =
 /// The table as its beginning shows it. Whether it really has quotes is not known yet.
 pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
     let text = source.text()?;
-    let first = text.head.split(|&byte| byte == b'\n').next().unwrap_or_default().trim_ascii();
-    let has_single_quotes = first.starts_with(b"'") && reading.quoting != Some(Quoting::None);
-    let quote = Some(if has_single_quotes && first.ends_with(b"'") { "'" } else { "\"" });
+    let first = first_line(&text.head);
+    let quote = quote_of(first, reading);
     let by_number = names::are_numbers(reading);
     if !by_number
         && let Some(query_lines) = lines_of_query(&String::from_utf8_lossy(&text.head))
@@ -80,6 +79,34 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
             "{problem}; without a header, give the numbers of the columns, as in --post 1 --user 2"
         ))),
     }
+}
+
+/// The table whose header `choose` finds among the first rows, with the first separator for which it finds one.
+pub(super) fn chosen(
+    source: &Source,
+    reading: &Reading,
+    choose: impl Fn(&[&Row]) -> Option<usize>,
+) -> Result<Option<Table>, Fault> {
+    let quote = quote_of(first_line(&source.text()?.head), reading);
+    for separator in SEPARATORS {
+        let dialect = Dialect { separator, quote, has_escapes: false };
+        let (rows, _) = first_rows(source, dialect)?;
+        if let Some(index) = choose(&Vec::from_iter(rows.iter().map(|(row, _)| row))) {
+            let (header, end) = &rows[index];
+            return Ok(Some(Table::with_header(dialect, header, *end)));
+        }
+    }
+    Ok(None)
+}
+
+fn first_line(head: &[u8]) -> &[u8] {
+    head.split(|&byte| byte == b'\n').next().unwrap_or_default().trim_ascii()
+}
+
+/// The quote of a table that has this first line.
+fn quote_of(first: &[u8], reading: &Reading) -> Option<&'static str> {
+    let has_single_quotes = first.starts_with(b"'") && reading.quoting != Some(Quoting::None);
+    Some(if has_single_quotes && first.ends_with(b"'") { "'" } else { "\"" })
 }
 
 /// The table whose header is the first row below a query of this many lines, if that row is a header.

@@ -3,6 +3,7 @@
 use serde::Deserialize;
 
 use super::pairs::READING;
+use crate::address::Address;
 use crate::redirects::Redirects;
 use crate::source::Source;
 
@@ -25,8 +26,8 @@ fn an_address_gets_the_id_that_the_elements_give_it() {
         serde_json::from_str(include_str!("../../../../clients/page-ids.json")).unwrap();
     assert!(!cases.is_empty());
     for Case { address, id } in cases {
-        let found = Redirects::of_addresses("/elsewhere", &address, "blog/");
-        assert_eq!(found.ok().map(|all| all.pairs[0].new.clone()), id, "{address}");
+        let found = Address::parse(&address).map(|found| format!("blog/{}", found.path));
+        assert_eq!(found.ok(), id, "{address}");
     }
 }
 
@@ -35,14 +36,19 @@ fn the_lists_of_servers_and_plugins_have_the_same_pairs() {
     for file in [
         "# Moved in May, 2025\n/a.html   /b/   301!\n\n  /c\t/d#top  # for now\r\n",
         "map $uri $new {\n    default \"\";\n    /a.html /b/;\n    \"/c\" '/d' ; # moved\n}\n",
-        "<IfModule mod_alias.c>\nRedirect 301 /a.html /b/\nredirect permanent \"/c\" \"/d\"\n</IfModule>\n",
-        "Redirect /a.html https://example.com/b/\nRedirectPermanent /c https://example.com/d\n",
-        "http://old.example/a.html,https://new.example/b/,308\nhttp://old.example/c, https://new.example/d\n",
+        "http://example.com/a.html,https://example.com/b/,308\nhttp://example.com/c, /d\n",
+        "/a.html /b;#moved\n/c /d;# moved\n",
+        "/a.html,/b;;\n/c,/d,301;;\n",
+        "# new,old\n/a.html,/b\n/c,/d\n",
+        "# source, destination\n/a.html /b 301\n# from, to\n/c /d\n",
+        "# old\tnew\n/a.html /b\n/c /d # x,old,new\n",
+        "# old,new\n# see /about\nnew,old\n/b,/a.html\n/d,/c\n",
+        "sep=;\nold;new;\n/a.html;/b;\n/c;/d;\n",
         "# moved\n\"/a.html\";\"/b\";\n;;\n/c;/d;;\n",
         "/a.html,/b;\n/c,/d; # moved\n",
         "old,new\n# moved, in May\n/a.html,/b # moved\n/c,/d;\n",
-        "source,target,regex,code,hits,title\n/a.html,/b/,0,301,404,\"Two\nlines\"\n/c,/d,0,301,7,\n",
-        "id,destination,source,type\n1,https://example.com/b,/a.html,301\n2,https://example.com/d,/c,301\n",
+        "source,target,regex,http code,enabled\n/a.html,/b/,0,301.0,true\n/c,/d,,,1\n",
+        "destination,source,type,matching,status\n/b,/a.html,301,exact,active\n/d,/c,308,,\n",
         "Redirect from;Redirect to\n/a.html;/b\n/c;/d",
     ] {
         assert_eq!(read(file).unwrap(), ["blog/a.html>blog/b", "blog/c>blog/d"], "{file:?}");
@@ -50,12 +56,61 @@ fn the_lists_of_servers_and_plugins_have_the_same_pairs() {
 }
 
 #[test]
-fn an_address_can_contain_the_separators_of_other_forms() {
+fn a_row_of_addresses_is_never_a_header() {
+    assert_eq!(read("/old,/new,301\n").unwrap(), ["blog/old>blog/new"]);
+    assert_eq!(read("/new/,/old/\n/a,/b\n").unwrap(), ["blog/new>blog/old", "blog/a>blog/b"]);
+    assert_eq!(read("/a,/b\n/from,/to\n").unwrap(), ["blog/a>blog/b", "blog/from>blog/to"]);
+}
+
+#[test]
+fn the_notes_name_subpages_and_the_columns_that_were_not_read() {
+    let apache = "<IfModule mod_alias.c>\nRedirect 301 /a /b/\nredirect permanent \"/c\" \"/d\"\n\
+        RedirectPermanent /e /f\n</IfModule>\n";
+    let found = read(apache).unwrap();
+    assert_eq!(found[..3], ["blog/a>blog/b", "blog/c>blog/d", "blog/e>blog/f"]);
+    assert!(found[3].starts_with("Apache also redirects the pages below"), "{found:?}");
+    let found = read("source,target,hits,title,note\n/a,/b,404,\"Two\nlines\",\n").unwrap();
+    assert_eq!(found, ["blog/a>blog/b", "did not read 2 columns: \"hits\", \"title\""]);
+}
+
+#[test]
+fn a_row_moves_likes_only_if_its_settings_are_known_to_be_harmless() {
+    for (column, harmless, other) in [
+        ("http code", "301", "302"),
+        ("action_code", "308", "302 Found"),
+        ("status", "active", "disabled"),
+        ("permanent", "true", "false"),
+        ("enabled", "1", ""),
+        ("is_inactive", "no", "yes"),
+        ("regex", "0", "1"),
+        ("Format", "plain", "regex"),
+        ("matching", "exact", "start"),
+    ] {
+        let found = read(&format!("old,new,{column}\n/a,/b,{harmless}\n/c,/d,{other}\n")).unwrap();
+        let note = format!("skipped 1 redirect in line 3: the value in column \"{column}\"");
+        assert!(found[0] == "blog/a>blog/b" && found[1].starts_with(&note), "{found:?}");
+    }
+}
+
+#[test]
+fn the_first_redirect_of_a_page_counts() {
+    for first in ["/a /z 302", "Redirect /a/ /z", "/a https://example.org/", "/a /z Country=de"] {
+        let found = read(&format!("{first}\n/a /y 301\n")).unwrap();
+        assert!(found[1].starts_with("skipped 1 redirect in line 2: an earlier"), "{found:?}");
+    }
+    for file in ["/a /y\n/a /z 302\n", "/a /a/\n/a/ /y\n", "/a?p=1 /z\n/a /y\n"] {
+        assert_eq!(read(file).unwrap()[0], "blog/a>blog/y", "{file:?}");
+    }
+}
+
+#[test]
+fn an_address_can_contain_separators_in_quotes_or_as_escapes() {
     for (file, pair) in [
-        ("/a,b /c;d 301\n", "blog/a,b>blog/c;d"),
-        ("/a b,/c d\n", "blog/a b>blog/c d"),
+        ("'/a,b' /c%3Bd 301\n", "blog/a,b>blog/c;d"),
+        ("\"/a b\"\t\"/c d\"\n", "blog/a b>blog/c d"),
+        ("old,new\n\"/a b\",\"/c;\"\n", "blog/a b>blog/c;"),
         ("\"/a,b\",/it's\n", "blog/a,b>blog/it's"),
-        ("/a%2A /b?from=*\n", "blog/a*>blog/b"),
+        ("/a%2A /b#*\n", "blog/a*>blog/b"),
     ] {
         assert_eq!(read(file).unwrap(), [pair], "{file:?}");
     }
@@ -75,6 +130,13 @@ fn a_redirect_that_does_not_move_one_page_for_good_is_skipped_and_named() {
         ("/shop,,410", "the status"),
         ("Redirect gone /shop", "the status"),
         ("RedirectTemp /shop /closed", "the status"),
+        ("Redirect /shop /closed", "without a status"),
+        ("/cv https://example.org/about 301", "the new address may be on another site"),
+        ("https://example.com/cv //example.org/", "the new address may be on another site"),
+        ("/bread /?p=12", "the new address has a ?"),
+        ("/bread /#bread", "the new address has a ?"),
+        ("/bread /app#/bread", "the new address has a ?"),
+        ("/bread /app#!bread", "the new address has a ?"),
         ("/ /de 301 Language=de", "a condition"),
         ("/shop id=7 /bread 301", "a condition"),
         ("/?p=7 /bread", "the old address has a ? or a #"),
@@ -85,11 +147,6 @@ fn a_redirect_that_does_not_move_one_page_for_good_is_skipped_and_named() {
         let note = format!("skipped 1 redirect in line 2: {reason}");
         assert!(found.len() == 2 && found[1].starts_with(&note), "{line}: {found:?}");
     }
-    let table =
-        "source,target,code,status\n/a,,410.0,active\n/b,/c,301,disabled\n/d,/e,301,active\n";
-    let found = read(table).unwrap();
-    assert_eq!(found[0], "blog/d>blog/e");
-    assert!(found[1].starts_with("skipped 2 redirects in lines 2 and 3: the status"), "{found:?}");
 }
 
 #[test]
@@ -106,12 +163,14 @@ fn a_refusal_names_each_line_and_its_cause() {
         ("map $uri $new { /a /b; }\n", "line 1: "),
         ("\"/a /b\n", "a quote that is not closed"),
         ("/a,\"/b\"\"c\"\n", "a quote within a field"),
-        ("old,new,code\n/a,/b,302 Found\n", "its field \"302 Found\" is no status"),
+        ("/a,/z 301\n", "\"/z 301\" has a space, a comma or a semicolon"),
+        ("/a /z,301\n", "\"/z,301\" has a space, a comma or a semicolon"),
+        ("old,new\n/a,/z 302\n", "\"/z 302\" has a space, a comma or a semicolon"),
+        ("/a,/z\u{a0}\n", "ends with the invisible character U+00A0"),
+        ("old,new\n\"/a\u{200b}\",/z\n", "ends with the invisible character U+200B"),
+        ("/my page\t/new page\n", "\"page\" is no address; if it belongs to the address before it"),
+        ("/a,/b\nnew,old\n/d,/c\n", "line 2: \"new\" begins neither"),
         ("/a https://\n", "is no URL"),
-        (
-            "/a /b\n/code https://example.org/\n",
-            "new addresses may belong to different sites:\n  no host in line 1\n  \"example.org\" in line 2\n",
-        ),
         (
             "https://example.com/a /b\nhttps://shop.example.com/ /shop\n",
             "the old addresses may belong to different sites",
