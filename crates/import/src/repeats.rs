@@ -16,7 +16,7 @@ use crate::plan::Plan;
 use crate::row::Row;
 use crate::rows::Rows;
 use crate::source::Source;
-use crate::survey::KEYS;
+use crate::survey::{KEYS, Survey};
 use crate::words::is_digits;
 
 /// The user that WordPress and many forums give to every guest.
@@ -52,9 +52,8 @@ pub(crate) fn compare(analysis: &mut Analysis, source: &Source) -> Result<(), Fa
         summary.displaced += u64::from(!is_repeat);
         let changed = (0..columns.len()).filter(|&at| before[at] != last[at]).map(|at| columns[at]);
         let telling = changed.filter(|&column| line.user == GUEST || !is_key(column));
-        let differing = telling.map(|column| names.typed(column));
         let doubt = match is_repeat {
-            true => merged(&line, &Vec::from_iter(differing), plan, &names),
+            true => merged(&line, &Vec::from_iter(telling), plan, &names, survey),
             false => displaced(&line, plan, &names),
         };
         Some(doubt.filter(|_| line.liked)?.about(layout.unit(), row.number))
@@ -68,7 +67,14 @@ pub(crate) fn compare(analysis: &mut Analysis, source: &Source) -> Result<(), Fa
 }
 
 /// The doubt about a row that repeats a like, if it differs from the earlier row in any columns.
-fn merged(line: &Line<'_>, columns: &[String], plan: &Plan, names: &Names<'_>) -> Option<Doubt> {
+fn merged(
+    line: &Line<'_>,
+    differing: &[usize],
+    plan: &Plan,
+    names: &Names<'_>,
+    survey: &Survey,
+) -> Option<Doubt> {
+    let columns = Vec::from_iter(differing.iter().map(|&column| names.typed(column)));
     let (column, all, user) = (columns.last()?, columns.join(","), names.flag(&plan.user));
     let like = format!("post {} by {user} {}", excerpt(&line.post), excerpt(&line.user));
     let problem = format!("it would repeat the like of {like}, although it differs in {all}");
@@ -78,8 +84,13 @@ fn merged(line: &Line<'_>, columns: &[String], plan: &Plan, names: &Names<'_>) -
     if line.user == GUEST && plan.user.is_column() {
         doubt = doubt.remedy("to leave out guests", [("--deleted", format!("{user}={GUEST}"))]);
     }
+    doubt = doubt.remedy("if they are one like", [("--ignore", all)]);
+    for (&index, name) in differing.iter().zip(&columns).filter(|_| plan.liked.is_none()) {
+        if let Some(yes) = survey.columns[index].words_for_yes() {
+            doubt = doubt.remedy("if only a yes is a like", [("--liked", format!("{name}={yes}"))]);
+        }
+    }
     let doubt = doubt
-        .remedy("if they are one like", [("--ignore", all)])
         .remedy("if they are different posts", [("--post", names.prefixed(column, &plan.post))])
         .remedy("if they are different users", [("--user", names.prefixed(column, &plan.user))])
         .remedy("if they are different reactions", [("--kind", column.clone())]);

@@ -19,23 +19,30 @@ use crate::row::{Cell, Form, Row};
 use crate::rows::Rows;
 use crate::survey::Survey;
 
-/// The likes with a skipped row that are remembered. Together they take about 30 MB. Further ones are not checked.
+/// The likes with a skipped row that are remembered. Together they take about 40 MB. Further ones are not checked.
 const LIKES_MAX: usize = 400_000;
 
-/// The likes that have a skipped row, by their [hash](History::hash).
+/// The latest skipped row of each like and choice.
 #[derive(Debug, Default)]
 pub(crate) struct Skipped {
-    likes: HashMap<u64, Entry>,
+    /// By the [hash](History::hash) of the like, and the digest of the kind. A row without a kind takes back any choice.
+    rows: HashMap<(u64, Option<u32>), SkippedRow>,
     has_more: bool,
 }
 
 #[derive(Debug)]
-struct Entry {
-    /// The latest skipped row, and the column because of which it is skipped.
-    skipped: Place,
+struct SkippedRow {
+    place: Place,
+    /// The column because of which the row is skipped.
     column: usize,
-    /// The latest row that is not skipped, and whether it is a like.
-    kept: Option<(Place, bool)>,
+}
+
+/// The latest row of a like that is not skipped.
+#[derive(Clone, Copy)]
+struct KeptRow {
+    place: Place,
+    /// The digest of the kind, if the row is a like.
+    liked: Option<u32>,
 }
 
 /// Where a row stands in the history of its like.
@@ -63,21 +70,29 @@ impl Skipped {
     /// Notes a row that the plan leaves out, in the first pass.
     pub(crate) fn note(&mut self, row: &Row, plan: &Plan, history: &History, now: Timestamp) {
         let Some((column, line)) = plan.read_as_unlike(row, now) else { return };
-        let (hash, place) = (history.hash(&line), Place::of(row, &line));
-        let is_full = self.likes.len() == LIKES_MAX;
-        match self.likes.get(&hash) {
-            Some(known) if known.skipped.is_after(place) => {}
+        let choice = (!line.is_abstention()).then(|| history.digest(line.kind()));
+        let (key, place) = ((history.hash(&line), choice), Place::of(row, &line));
+        let is_full = self.rows.len() == LIKES_MAX;
+        match self.rows.get(&key) {
+            Some(known) if known.place.is_after(place) => {}
             None if is_full => self.has_more = true,
             _ => {
-                self.likes.insert(hash, Entry { skipped: place, column, kept: None });
+                self.rows.insert(key, SkippedRow { place, column });
             }
         }
+    }
+
+    /// The first skipped row that would have removed the like of a kept row.
+    fn remover(&self, hash: u64, kept: KeptRow) -> Option<&SkippedRow> {
+        let choices = [Some(kept.liked?), None];
+        let rows = choices.into_iter().filter_map(|choice| self.rows.get(&(hash, choice)));
+        rows.filter(|row| row.place.is_after(kept.place)).min_by_key(|row| row.place.number)
     }
 
     /// The warning, if a skipped row would have removed a like. This takes one more pass over the file if any row was
     /// noted.
     pub(crate) fn doubt(
-        mut self,
+        self,
         mut rows: Rows<'_>,
         plan: &Plan,
         survey: &Survey,
@@ -85,20 +100,21 @@ impl Skipped {
         now: Timestamp,
     ) -> Result<Option<(u64, Doubt)>, Fault> {
         let mut row = Row::default();
-        while !self.likes.is_empty() && rows.read(&mut row)? {
+        let mut kept: HashMap<u64, Option<KeptRow>> =
+            self.rows.keys().map(|&(hash, _)| (hash, None)).collect();
+        while !kept.is_empty() && rows.read(&mut row)? {
             // Few rows belong to such a like, so the others are spared the reading of their time.
             let Ok(Some(line)) = plan.read_undated(&row) else { continue };
-            let Some(entry) = self.likes.get_mut(&history.hash(&line)) else { continue };
+            let Some(latest) = kept.get_mut(&history.hash(&line)) else { continue };
             let Ok(Some(line)) = plan.read(&row, now) else { continue };
             let place = Place::of(&row, &line);
-            if entry.kept.is_none_or(|(latest, _)| place.is_after(latest)) {
-                entry.kept = Some((place, line.liked));
+            if latest.is_none_or(|latest| place.is_after(latest.place)) {
+                *latest =
+                    Some(KeptRow { place, liked: line.liked.then(|| history.digest(line.kind())) });
             }
         }
-        self.likes.retain(|_, entry| {
-            entry.kept.is_some_and(|(latest, liked)| liked && entry.skipped.is_after(latest))
-        });
-        let Some(first) = self.likes.values().min_by_key(|entry| entry.skipped.number) else {
+        let removers = || kept.iter().filter_map(|(&hash, &latest)| self.remover(hash, latest?));
+        let Some(first) = removers().min_by_key(|row| row.place.number) else {
             return Ok(None);
         };
         let column = Names::new(rows.names()).typed(first.column);
@@ -106,14 +122,14 @@ impl Skipped {
             "this row is skipped because of column {column}, so an earlier like of the same user stays; the import keeps \
              {}{} that such a row would remove with --liked",
             if self.has_more { "at least " } else { "" },
-            counted(self.likes.len() as u64, "like"),
+            counted(removers().count() as u64, "like"),
         );
         let mut doubt = Doubt::new(problem).with_strength(Strength::Weak);
         if let Some(flag) = liked_flag(plan, survey, first.column, &column) {
             let when = "if those rows take a like back, don't skip them, and use";
             doubt = doubt.remedy(when, [flag]);
         }
-        Ok(Some((first.skipped.number, doubt)))
+        Ok(Some((first.place.number, doubt)))
     }
 }
 

@@ -199,6 +199,14 @@ impl Profile {
         self.values.iter().any(|value| test(value))
     }
 
+    /// The words for yes with commas between them, if the column has both yes and no, and nothing else.
+    pub(crate) fn words_for_yes(&self) -> Option<String> {
+        let is_yes = |value: &&str| words::flag(value) == Some(true);
+        let yes = Vec::from_iter(self.values.iter().map(String::as_str).filter(is_yes));
+        let has_both = !yes.is_empty() && yes.len() < self.values.len();
+        (has_both && self.has_only(|value| words::flag(value).is_some())).then(|| yes.join(","))
+    }
+
     /// Whether the column has different values.
     pub(crate) const fn varies(&self) -> bool {
         self.values.len() > 1 || self.has_more

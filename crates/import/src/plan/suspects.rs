@@ -11,9 +11,9 @@ use crate::doubt::{Doubt, Flag, Strength};
 use crate::like::is_removal;
 use crate::names::POST;
 use crate::plan::vocabulary::{
-    ACTION_PARTS, AGAINST, CLEARLY_AGAINST, COMMENT, DISLIKE, ENDED, FOR, HARMLESS_PARTS, HIDDEN,
-    NO_POINTS, POINTS, RATING, REACTION, REMOVAL_PARTS, REMOVAL_TIME_PARTS, STATE, TABLE_ENDS,
-    THINGS, TIME_ENDS, TIME_PARTS, TYPE_ENDS, VOTE,
+    ACTION_PARTS, AGAINST, ANSWER, CLEARLY_AGAINST, COMMENT, DISLIKE, ENDED, FOR, HARMLESS_PARTS,
+    HIDDEN, NO_POINTS, POINTS, RATING, REACTION, REMOVAL_PARTS, REMOVAL_TIME_PARTS, STATE,
+    TABLE_ENDS, THINGS, TIME_ENDS, TIME_PARTS, TYPE_ENDS, VOTE,
 };
 use crate::plan::{Plan, Planner};
 use crate::reading::Reading;
@@ -49,7 +49,8 @@ impl Planner<'_> {
                 [Self::vote, Self::state, Self::removal, Self::thing, Self::comment, Self::time];
             let doubt = rules.iter().find_map(|rule| rule(self, &column));
             let doubt = doubt.or_else(|| self.reaction(&column).filter(|_| reading.kind.is_none()));
-            let Some(doubt) = doubt.or_else(|| column.zero_points()) else { continue };
+            let doubt = doubt.or_else(|| column.zero_points());
+            let Some(doubt) = doubt.or_else(|| self.answer(&column)) else { continue };
             let ignore = [("--ignore", column.typed)];
             self.doubts.add(doubt.remedy("if the column does not matter", ignore));
         }
@@ -142,6 +143,16 @@ impl Planner<'_> {
             flags.push(("--deleted", column.with_values(is_left_out)));
         }
         Some(column.doubt("so some rows may be no likes").remedy("to import only the likes", flags))
+    }
+
+    /// A column such as `answer` with yes and no.
+    fn answer(&self, column: &Suspect<'_>) -> Option<Doubt> {
+        let yes = column.values.words_for_yes()?;
+        (ANSWER.has(column.name) && self.is_open("--liked")).then(|| {
+            let doubt = column.doubt("but the rows that say no count as likes too");
+            let liked = [("--liked", format!("{}={yes}", column.typed))];
+            doubt.with_strength(Strength::Weak).remedy("if only a yes is a like", liked)
+        })
     }
 
     /// A second column of times that is mostly empty, or a column such as `hidden`. Beside a clear mark, it only describes

@@ -38,6 +38,11 @@ pub(super) const STATE: Forms = Forms(
 );
 pub(super) const HIDDEN: Forms =
     Forms("hidden archived inactive expired expires validto validuntil", AROUND_MARK);
+/// Names of a yes or no that may be the like itself. Most other flags, such as `notified`, only describe a like.
+pub(super) const ANSWER: Forms = Forms(
+    "answer response choice decision verdict flag fav fave faved saved bookmarked recommend recommended",
+    "is my user value",
+);
 pub(super) const COMMENT: Words = Words("commentid replyid answerid iscomment isreply");
 /// Parts of names of a mark of removal, and of times that are known to be none.
 pub(super) const REMOVAL_PARTS: Words =

@@ -123,6 +123,36 @@ fn a_skipped_row_that_would_remove_a_like_gets_a_warning() {
 }
 
 #[test]
+fn a_skipped_row_gets_the_warning_only_if_it_is_about_the_vote_that_stays() {
+    let is_warned = |rows: &[&str]| {
+        let log = format!("post,user,kind,answer,at\np,ann,vote:{}\n", rows.join("\np,ann,vote:"));
+        warnings(&log, "--deleted answer=no").contains("keeps 1 like")
+    };
+    assert!(!is_warned(&["up,yes,2024-01-02", "down,yes,2024-01-01", "down,no,2024-01-03"]));
+    assert!(is_warned(&["up,yes,2024-01-01", "up,no,2024-01-02", "down,no,2024-01-03"]));
+}
+
+#[test]
+fn an_unused_column_of_yes_and_no_gets_the_offer_of_liked() {
+    for (column, yes, no) in [
+        ("answer", "yes", "no"),
+        ("response", "Y", "N"),
+        ("flag", "true", "false"),
+        ("is_fav", "1", "0"),
+    ] {
+        let single = format!("post,user,{column}\np,ann,{yes}\np,bob,{no}\n");
+        assert_eq!(likes(&single, ""), ["p<ann", "p<bob"]);
+        assert_eq!(as_warned(&single, "", "rows that say no"), ["p<ann"]);
+        assert_eq!(as_warned(&log_of(column, yes, no), "", "rows that say no"), APPLIED_LOG);
+    }
+    // Under any other name, only a like with both values raises a doubt.
+    assert_eq!(warnings("post,user,notified\np,ann,yes\np,bob,no\n", ""), "");
+    let text = warnings(&log_of("antwort", "yes", "no"), "");
+    assert!(text.contains("if only a yes is a like: --liked antwort=yes\n"), "{text}");
+    assert_eq!(warnings("post,user,liked,flag\np,ann,1,yes\np,bob,1,no\n", ""), "");
+}
+
+#[test]
 fn only_a_skipped_row_after_the_last_like_gets_the_warning() {
     let is_warned = |rows: &[&str], flags: &str| {
         let log = format!("post,user,at,action\np,bob,,like\np,ann,{}\n", rows.join("\np,ann,"));
