@@ -4,7 +4,9 @@ import { base, get, isDenied, token } from "./api.js";
 import { choice } from "./choice.js";
 import { connection } from "./connection.js";
 import { byId, find, h, say } from "./dom.js";
-import { firstTry, offerCopy, settingsOf, showSettings, snippetOf } from "./snippet.js";
+import { PAGES, PLACE, keepSite, rule, siteOrigin } from "./links.js";
+import { loadAbilities, showSettings } from "./settings.js";
+import { firstReaders, offerCopy, snippetOf } from "./snippet.js";
 import { LikeButton } from "../like-button.js";
 
 /** Events on the page. Older ones are removed. */
@@ -26,19 +28,37 @@ document.addEventListener("like-error", (event) => {
 
 /* The snippet. */
 
-/** What each choice means. @type {Record<string, string>} */
+/** What each choice of readers means. @type {Record<string, string>} */
 const HINTS = {
   anyone: "Readers need no account. Each browser gets an id at its first click.",
   members: "Replace USER_ID with the id of the reader. Your site needs a route /like-token, which returns a JWT for that reader.",
-  me: "Every click counts for the user “me”. This works only on a node without access control, so keep that node private.",
-  page: "The same snippet works on every page. The page /posts/hello gets the id site/posts/hello.",
-  id: "Replace POST_ID with the id that your site has for the post, such as post/42.",
+  me: "Every click counts for the user “me”. This works only on a server without access control, so keep that server private.",
 };
 
 const [element, readers, post] = ["element", "readers", "post"].map((name) => choice(find(name), showSnippet));
-let isOpen = true;
+/** What the node allows, once the page knows that. @type {import("./settings.js").Abilities | null} */
+let node = null;
+/** The id of a post that has likes already, or "". */
+let example = "";
+
+/** Whether the owner's links say that an id is the path of its page, after a prefix. Then a snippet can make the same ids. */
+const areIdsPaths = [PLACE, `${PLACE}/`].some((end) => rule.pattern === `${siteOrigin()}/${end}`);
+const prefix = () => (areIdsPaths && example && !example.startsWith(PAGES) ? rule.prefix : PAGES);
+
+/** Whether ids from the address would differ from those that the posts have so far. */
+const wouldSplitCounts = () => Boolean(example) && !example.startsWith(prefix());
+
+/** @param {boolean} isByAddress */
+function hintOnPosts(isByAddress) {
+  if (!isByAddress) return `Replace POST_ID with the id of each post, such as ${example || "post/42"}.`;
+  const naming = `The same snippet works on every page. The page /posts/hello gets the id ${prefix()}posts/hello.`;
+  if (wouldSplitCounts()) return `${naming} Your posts have ids such as ${example}, so their pages would start again at 0.`;
+  return prefix() ? naming : `${naming} The home page has no such id.`;
+}
+
 /** @type {HTMLInputElement} */
 const site = byId("site");
+site.value = siteOrigin();
 
 /** The origin of the address that the owner has typed, or "". A host alone stands for its HTTPS address. */
 function typedOrigin() {
@@ -50,34 +70,41 @@ function typedOrigin() {
 }
 
 function showSnippet() {
-  const choices = { element: element.value(), readers: readers.value(), post: post.value(), isOpen, origin: typedOrigin() };
-  const settings = settingsOf(choices);
+  const isByAddress = post.value() === "page";
+  const choices = { element: element.value(), readers: readers.value(), page: isByAddress ? prefix() : null, origin: typedOrigin() };
   say(byId("snippet"), snippetOf(choices));
   say(byId("copied"), "");
-  showSettings(settings);
-  say(byId("lines"), settings.map(({ line }) => line).join("\n"));
-  byId("settings").hidden = settings.length === 0;
+  if (node) showSettings(choices, node);
   say(byId("readers-hint"), HINTS[choices.readers]);
-  say(byId("post-hint"), HINTS[choices.post]);
+  say(byId("post-hint"), hintOnPosts(isByAddress));
+  byId("post-hint").classList.toggle("problem", isByAddress && wouldSplitCounts());
   const isWrong = Boolean(site.value.trim()) && !choices.origin;
-  say(byId("site-hint"), isWrong ? `“${site.value}” is no web address. Write it like ${site.placeholder}.` : "Browsers let a page call the node only if the node names the site.");
+  say(byId("site-hint"), isWrong ? `“${site.value}” is no web address. Write it like ${site.placeholder}.` : "The server must allow buttons on your site.");
   byId("site-hint").classList.toggle("problem", isWrong);
   for (const preview of document.querySelectorAll("[data-element]")) {
     preview.toggleAttribute("hidden", preview.getAttribute("data-element") !== choices.element);
   }
 }
 site.addEventListener("input", showSnippet);
+site.addEventListener("change", () => keepSite(typedOrigin()));
 byId("local").hidden = !/^(localhost|127\.[\d.]+|\[::1\])$/.test(base.hostname);
 offerCopy();
 
-/** Offers only the choices that can work on this node. @param {boolean} open */
-function fitToNode(open) {
-  isOpen = open;
-  byId("only-me").hidden = !open;
-  readers.choose(firstTry(open).readers);
+/** Presses the choices that work on this node, and that keep the counts of its posts. */
+async function fitToNode() {
+  /** A guest can't list the posts. @type {Promise<{ posts: { post: string }[] }>} */
+  const top = get("v1/top?kind=*&limit=2").catch(() => ({ posts: [] }));
+  node = await loadAbilities();
+  example = (await top).posts.find(({ post }) => post !== "button-example")?.post ?? "";
+  byId("only-me").hidden = !node.isOpen;
+  if (!hasChosen || (readers.value() === "me" && !node.isOpen)) readers.choose(firstReaders(node.isOpen));
+  if (!hasChosen && wouldSplitCounts()) post.choose("id");
+  showSnippet();
 }
-fitToNode(!token());
-if (isOpen) get("v1/cluster").catch((error) => isDenied(error) && fitToNode(false));
+let hasChosen = false;
+for (const name of ["readers", "post"]) find(name).addEventListener("click", () => (hasChosen = true));
+readers.choose(firstReaders(!token()));
+fitToNode().catch(() => say(byId("settings-title"), "Can’t reach the server. Reload this page."));
 
 /* The examples. */
 

@@ -1,6 +1,6 @@
 // The periods that an owner can choose, and their steps: the likes of each hour, day or week, from the history routes.
 
-import { get } from "./api.js";
+import { get, keep } from "./api.js";
 import { h } from "./dom.js";
 import { parameter, query, remember } from "./subject.js";
 
@@ -42,6 +42,7 @@ const RECENT = new Map([
 
 export const LAST_MONTH = "last-month";
 const DEFAULT = "30d";
+const KEY = "likewise-period";
 
 /** The steps that the chart of all time has at least. */
 const STEPS_MIN = 13;
@@ -62,7 +63,7 @@ export function during(period) {
 export const nameBefore = (period) => (period === LAST_MONTH ? nameOfMonth(2) : `the ${RECENT.get(period)?.name} before`);
 
 /**
- * Controls the menu of periods, which keeps its choice in the address of the page.
+ * Controls the menu of periods, which keeps its choice in the address of the page, and for the other pages of this tab.
  * @param {HTMLSelectElement} menu
  * @param {() => void} onChange
  */
@@ -70,10 +71,12 @@ export function periodMenu(menu, onChange) {
   const recent = [...RECENT].map(([period, { name }]) => [period, `Last ${name}`]);
   const periods = [...recent.slice(0, 3), [LAST_MONTH, `Last month (${nameOfMonth(1)})`], ...recent.slice(3), ["all", "All time"]];
   menu.append(...periods.map(([value, text]) => h("option", { value, text })));
-  menu.value = parameter("period");
+  menu.value = parameter("period") || (keep("sessionStorage", KEY) ?? "");
   menu.value ||= DEFAULT;
+  keep("sessionStorage", KEY, menu.value);
   menu.addEventListener("change", () => {
     remember("period", menu.value === DEFAULT ? "" : menu.value);
+    keep("sessionStorage", KEY, menu.value);
     onChange();
   });
   return { value: () => menu.value };

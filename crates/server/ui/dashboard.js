@@ -1,6 +1,6 @@
 // The page "Likes": how the site is doing, and one line about the server.
 
-import { get, isDenied, token } from "./api.js";
+import { get, isDenied } from "./api.js";
 import { connection, labelSample } from "./connection.js";
 import { byId, find, mark, say } from "./dom.js";
 import { counted } from "./format.js";
@@ -8,7 +8,6 @@ import { isDemo, loadMetrics, lookOf, verdictOf, warningsOf } from "./health.js"
 import { latestLikes } from "./latest.js";
 import { overview } from "./overview.js";
 import { poll } from "./poll.js";
-import { firstTry, offerCopy, settingsOf, showSettings, snippetOf } from "./snippet.js";
 import { pageOf } from "./subject.js";
 
 /** @typedef {import("./health.js").Cluster} Cluster */
@@ -17,7 +16,7 @@ import { pageOf } from "./subject.js";
 const INTERVAL = 5_000;
 
 /** Up to release 0.7.0, this page also had these parts, which are now on the page "Server". */
-const MOVED = /^#(setup|members|shards|tiles|activity|plot|events|digest|repair|whose|switch)(-|$)/;
+const MOVED = /^#(setup|members|shards|tiles|activity|plot|events|digest|repair|whose|switch|facts|version)(-|$)/;
 
 function followOldAddress() {
   if (MOVED.test(location.hash)) location.replace(`server.html${location.search}${location.hash}`);
@@ -46,7 +45,7 @@ function statusOf(cluster, warnings, findings) {
   if (warnings.length) return ["warn", warnings[0]];
   if (findings.length === 0) return [look, verdict];
   if (findings.length === 1 && findings[0].name === "no-backup") return ["warn", `${verdict} There is no recent backup.`];
-  return ["warn", `${verdict} The check has found ${counted(findings.length, "problem")}.`];
+  return ["warn", `${verdict} Whoever runs it has ${counted(findings.length, "thing")} to check.`];
 }
 
 /** @type {(sync: string, look: string, words: string) => void} */
@@ -72,13 +71,6 @@ user.form?.addEventListener("submit", (event) => {
   event.preventDefault();
   location.href = pageOf("user", user.value);
 });
-
-// This page shows nothing of a node with access control until the owner has entered a token.
-const choices = firstTry(!token());
-say(byId("snippet"), snippetOf(choices));
-showSettings(settingsOf(choices));
-byId("first-try").hidden = choices.readers !== "me";
-offerCopy();
 
 const connected = connection({ badge: find("connection"), place: byId("notices"), retry: () => polling.now() });
 const polling = poll(

@@ -44,7 +44,7 @@ function point(number) {
 picture.addEventListener("pointermove", (event) => point(stepAt(event)));
 picture.addEventListener("pointerleave", () => point(-1));
 
-/** Shows the steps. `all` is the count that the page shows beside them. @type {(steps: Step[], all: number, selector: string) => void} */
+/** Shows the steps. `all` is the count of the period, with the likes that have no known time. @type {(steps: Step[], all: number, selector: string) => void} */
 export function showSteps(steps, all, selector) {
   drawn = { steps, selector };
   const filled = steps.filter(({ likes }) => likes > 0).reverse();
@@ -74,7 +74,7 @@ export function showFailure({ type, message }) {
 /** @param {Step[]} steps */
 export const busiestOf = (steps) => steps.reduce((a, b) => (b.likes > a.likes ? b : a));
 
-/** The plot in words. Likes that are outside the period or have no known time are in no bar. @param {number} all */
+/** The plot in words. Likes without a known time are in no bar. @param {number} all */
 function words(all) {
   const { steps, selector } = drawn;
   const [sum, most, last] = [sumOf(steps), busiestOf(steps), steps[steps.length - 1]];
@@ -83,7 +83,7 @@ function words(all) {
   return [
     `${sum ? amountOf(sum, selector) : `No ${nounOf(selector)}`} ${when}.`,
     sum && `Most in one ${most.unit}: ${count(most.likes)} (${most.name}).`,
-    others > 0 && `${count(others)} more ${others === 1 ? "is outside this period or has" : "are outside this period or have"} no known time.`,
+    others > 0 && `${count(others)} more ${others === 1 ? "was" : "were"} stored without a date.`,
   ].filter(Boolean).join(" ");
 }
 

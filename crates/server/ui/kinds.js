@@ -41,7 +41,8 @@ export const amountOf = (n, selector) => `${count(n)} ${nounOf(selector, n)}`;
 export function labelOf(selector, n = 0) {
   if (selector === "*") return "All kinds";
   if (NOUNS.has(selector)) return capitalized(nounOf(selector, n));
-  return isSeveral(selector) ? `${selector} (any choice)` : selector;
+  if (isSeveral(selector)) return `${selector} (any choice)`;
+  return n === 1 ? selector : `${selector} reactions`;
 }
 
 /** A kind as text that can't turn or push aside its neighbours. @param {string} kind */

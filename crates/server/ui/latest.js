@@ -7,7 +7,7 @@ import { sentence } from "./format.js";
 import { chip, nounOf, selects } from "./kinds.js";
 import { poll, sparing } from "./poll.js";
 import { open } from "./stream.js";
-import { nameOfPost, pageOf, query } from "./subject.js";
+import { nameOfPost, nameOfUser, pageOf, query } from "./subject.js";
 
 /** Likes in the list. The rows stay where they are, and only their texts move. */
 const ROWS = 7;
@@ -87,13 +87,14 @@ function show(likes) {
   list(byId("latest"), likes.slice(0, ROWS).map((like, row) => ({ ...like, row })), {
     key: ({ row }) => String(row),
     // An id can be a number, which would read as a count without the word "user".
-    make: () => h("li", {}, h("p", { class: "what" }, link()), h("p", { class: "who" }, h("span"), " from user ", link()), h("time")),
+    make: () => h("li", {}, h("p", { class: "what" }, link()), h("p", { class: "who" }, h("span"), link()), h("time")),
     fill(row, { user, post, kind, at }) {
       const [what, who] = row.querySelectorAll("a");
       [what.href, who.href] = [pageOf("post", post), pageOf("user", user)];
       if (what.textContent !== post) what.replaceChildren(nameOfPost(post));
-      say(who.firstChild, user);
-      row.querySelector("span").replaceChildren(chip(kind));
+      const [role, name] = nameOfUser(user);
+      say(who.firstChild, name);
+      row.querySelector("span").replaceChildren(chip(kind), ` from ${role} `);
       showAgo(row.lastChild, at);
     },
   });

@@ -3,10 +3,10 @@
 import { showAgo } from "./ago.js";
 import { choice } from "./choice.js";
 import { byId, find, h, list, say } from "./dom.js";
-import { count, sentence } from "./format.js";
+import { capitalized, count, sentence } from "./format.js";
 import { chip, isSeveral } from "./kinds.js";
 import { showLink } from "./links.js";
-import { nameOfPost, pageOf } from "./subject.js";
+import { nameOfPost, nameOfUser, pageOf } from "./subject.js";
 
 /** Likes in the list at first, and how many more are added at a time. */
 const PAGE = 30;
@@ -16,6 +16,12 @@ const LIKES_MAX = 300;
 
 /** Milliseconds between two updates of the ages. */
 const INTERVAL = 10_000;
+
+/** @param {string} user */
+function userParts(user) {
+  const [role, name] = nameOfUser(user);
+  return [h("span", { class: "muted", text: `${capitalized(role)} ` }), h("bdi", { text: name })];
+}
 
 /**
  * Controls the list. New likes wait behind a button, so that the list does not move while the visitor reads it.
@@ -117,7 +123,7 @@ export function likes({ type, selector, request }) {
     list(find("likes"), [...shown], {
       key: ([key]) => key,
       make: ([, { id, kind, isNew }]) => h("li", { class: isNew ? "new" : null, "data-id": id, "data-kind": kind },
-        h("a", { class: "id", title: id }, ...(type === "post" ? [nameOfPost(id)] : [h("span", { class: "muted", text: "User " }), h("bdi", { text: id })])),
+        h("a", { class: "id", title: id }, ...(type === "post" ? [nameOfPost(id)] : userParts(id))),
         type === "post" ? h("a", { class: "visit", text: "↗\uFE0E" }) : "", chip(kind), h("time")),
       fill(element, [, { id, at }]) {
         element.firstChild.href = pageOf(type, id);

@@ -56,9 +56,8 @@ function showSummary({ steps, total, figure, before }, { period, kind, prefix })
   say(find("figure"), count(figure));
   find("change").replaceChildren(...changeOf(figure, before, nameBefore(period)));
   const best = busiestOf(steps);
-  say(byId("best-title"), `Best ${best.unit}`);
+  say(byId("best-title"), `Best ${best.unit}${best.likes ? `: ${best.name}` : ""}`);
   say(find("best"), best.likes ? count(best.likes) : "–");
-  say(byId("best-when"), best.likes ? best.name : "");
   say(byId("ever"), count(total.likes));
   say(byId("ever-posts"), `on ${counted(total.posts, "post")}`);
   showSteps(steps, figure, kind);
@@ -79,7 +78,7 @@ function showKinds(kinds, onChoose) {
 /** The likes of the other shards would look like all. After any other problem, the last answer stays. */
 function forgetFigures() {
   for (const figure of [find("figure"), find("best"), byId("ever")]) say(figure, "–");
-  for (const words of [find("change"), byId("best-when"), byId("ever-posts")]) say(words, "");
+  for (const words of [find("change"), byId("ever-posts")]) say(words, "");
   byId("kinds").hidden = true;
 }
 
@@ -117,6 +116,7 @@ export function overview(onScope) {
     const showTop = await top.load({ ...selected, minus: minusOf(selected.kind, all.kinds), since: summary.since, until: summary.until });
     // The user may have selected something else meanwhile.
     if (key !== query(selected) || key !== query(scope()) || wish !== top.wish()) return load();
+    if (!all.likes) await (await import("./welcome.js")).welcome();
     showSummary(summary, selected);
     showKinds(selected.prefix ? [] : ranked(all.kinds), (kind) => {
       menu.choose(kind);

@@ -5,11 +5,11 @@ import { during, loadPeriod, periodMenu, sumOf } from "./calendar.js";
 import { connection, labelSample } from "./connection.js";
 import { counter } from "./counter.js";
 import { byId, find, h, say } from "./dom.js";
-import { capitalized, dayAndTime, sentence } from "./format.js";
+import { capitalized, count, dayAndTime, sentence } from "./format.js";
 import { showFailure, showSteps } from "./history.js";
 import { DOWNVOTE, chip, kindMenu, nounOf, selects } from "./kinds.js";
 import { likes } from "./likes.js";
-import { askForPattern, hasPattern, showLink } from "./links.js";
+import { hasPattern, showLink } from "./links.js";
 import { periodRemoval } from "./period.js";
 import { poll, sparing } from "./poll.js";
 import { removal } from "./removal.js";
@@ -109,8 +109,13 @@ async function loadPlot() {
   // The user may have selected something else meanwhile.
   if (kind !== menu.value() || span !== periods.value() || part !== range) return loadPlot();
   steps = loaded;
-  say(byId("history-title"), `${capitalized(nounOf(kind))} ${part ? `by ${steps[0].unit}` : during(span)}`);
-  showSteps(steps, all, kind);
+  const noun = capitalized(nounOf(kind));
+  // Likes without a time are in no step.
+  const figure = span === "all" && !part ? all : sumOf(steps);
+  say(byId("figure-title"), `${noun} ${part ? "in the zoomed chart" : during(span)}`);
+  say(find("figure"), count(figure));
+  say(byId("history-title"), `${noun} by ${steps[0].unit}`);
+  showSteps(steps, figure, kind);
   byId("history-plot").hidden = sumOf(steps) === 0;
   period.show(steps);
 }
@@ -219,10 +224,10 @@ byId("ask").addEventListener("submit", async (event) => {
 
 function showSite() {
   showLink(byId("visit"), post);
-  say(byId("link"), hasPattern() ? "Change link" : "Link to your site");
+  say(byId("link"), hasPattern() ? "Change links" : "Set up links");
   byId("link").classList.toggle("quiet", hasPattern());
 }
-byId("link").addEventListener("click", () => askForPattern(post, showSite));
+byId("link").addEventListener("click", async () => (await import("./pattern.js")).askForPattern(post, showSite));
 showSite();
 
 /* The other nodes, and deletion. */

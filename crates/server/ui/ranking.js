@@ -1,11 +1,11 @@
 // The panel of the top posts: their list, the search, the links to the site, and the spreadsheet.
 
+import { get, segment } from "./api.js";
 import { during } from "./calendar.js";
-import { download } from "./csv.js";
 import { byId, find, h, list, mark, say } from "./dom.js";
 import { count, counted, sentence } from "./format.js";
 import { DOWNVOTE, labelOf, nounOf } from "./kinds.js";
-import { askForPattern, hasPattern, linkOf, showLink } from "./links.js";
+import { hasPattern, linkOf, showLink } from "./links.js";
 import { nameOfPost, pageOf } from "./subject.js";
 import { POSTS_MAX, loadTop, searchTop, valueOf } from "./top.js";
 
@@ -69,19 +69,22 @@ function showLinks() {
     mark(page, { href: pageOf("post", page.title) });
     showLink(site, page.title);
   }
-  say(byId("link"), hasPattern() ? "Change links" : "Link to your site");
+  say(byId("link"), hasPattern() ? "Change links" : "Set up links");
 }
 
 /** @type {(result: Result, scope: Scope, text: string, limit: number) => void} */
 function show(result, scope, text, limit) {
   const { posts, hasMore, caveat } = result;
-  say(byId("top-title"), scope.kind === DOWNVOTE ? "Most downvoted posts" : "Top posts");
+  say(byId("top-title"), `${scope.kind === DOWNVOTE ? "Most downvoted posts" : "Top posts"} ${during(scope.period)}`);
   say(byId("top-measure"), hasScores(posts) ? "Score (downvotes subtracted)" : scope.minus && scope.kind === "vote:" ? "Upvotes" : labelOf(scope.kind));
   const note = [noteOn(result, scope, text.trim()), caveat].filter(Boolean).join(" ");
-  const anyway = text && !posts.length ? [" ", h("a", { href: pageOf("post", text), text: `Open the post “${text}”` })] : [];
+  const anyway = field.value ? [" ", h("a", { href: pageOf("post", field.value), text: `Open the post with the id “${field.value}”` })] : [];
   showPosts(posts.slice(0, limit), note, ...anyway);
   byId("more").hidden = limit >= POSTS_MAX || !(hasMore || posts.length > limit);
 }
+
+/** The day of a moment in the browser's time zone, as in 2026-03-01. @param {number} moment */
+const dateOf = (moment) => new Date(moment - new Date(moment).getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
 
 /** Saves the posts of the list, also those that it does not show yet. @param {Scope} scope */
 async function saveTable(scope) {
@@ -90,18 +93,21 @@ async function saveTable(scope) {
   const counts = hasScores(posts) ? [kind === "*" ? "Likes, reactions and upvotes" : labelOf(kind), "Downvotes", "Score"] : [labelOf(kind)];
   const rows = posts.map(({ post, likes, score }) =>
     [post, likes, ...(score === undefined ? [] : [likes - score, score]), ...(hasPattern() ? [linkOf(post) ?? ""] : [])]);
-  const name = `top posts ${during(scope.period)}`.toLowerCase().replaceAll(" ", "-");
+  const { download } = await import("./csv.js");
+  const last = scope.until ? Date.parse(scope.until) - 1 : Date.now();
+  const name = `top-posts-${scope.since ? dateOf(Date.parse(scope.since)) : "all-time"}-to-${dateOf(last)}`;
   download(`${name}.csv`, [["Post", ...counts, ...(hasPattern() ? ["Link"] : [])], ...rows]);
   return `Saved ${hasMore ? "the top " : ""}${counted(posts.length, "post")} as ${name}.csv.`;
 }
 
-/** Opens the post that was typed, or the only one that the search finds. @param {Scope} scope */
+/** Opens the post whose id was typed. Never opens another post: if only others are found, the first gets the focus. @param {Scope} scope */
 async function openTyped(scope) {
-  const text = typedSearch();
-  if (!text) return;
-  const { posts } = await load(scope, text, POSTS_MAX);
-  const isExact = posts.length === 0 || posts.some(({ post }) => post === text);
-  if (isExact || posts.length === 1) location.href = pageOf("post", isExact ? text : posts[0].post);
+  const id = field.value;
+  if (!id) return;
+  const { likes } = await get(`v1/posts/${segment(id)}?kind=*&consistency=local`).catch(() => ({ likes: 0 }));
+  const { posts } = likes ? { posts: [] } : await load({ ...scope, prefix: typedPrefix() }, typedSearch(), 1);
+  if (posts.length === 0 || posts.some(({ post }) => post === id)) location.href = pageOf("post", id);
+  else [...find("top").querySelectorAll("a")].find(({ title }) => title === posts[0].post)?.focus();
 }
 
 /** Controls the panel. `onChange()` is called when the user wants other posts. @param {() => void} onChange */
@@ -115,14 +121,17 @@ export function ranking(onChange) {
   field.addEventListener("input", onChange);
   field.form?.addEventListener("submit", (event) => {
     event.preventDefault();
-    if (shown) openTyped({ ...shown, prefix: "" }).catch(tellProblem);
+    if (shown) openTyped(shown).catch(tellProblem);
   });
   byId("more").addEventListener("click", () => {
     limit = Math.min(limit + POSTS_MORE, POSTS_MAX);
     onChange();
   });
   byId("csv").addEventListener("click", () => shown && saveTable(shown).then(tell, tellProblem));
-  byId("link").addEventListener("click", () => askForPattern(find("top").querySelector("a")?.title ?? "hello", showLinks));
+  byId("link").addEventListener("click", async () => {
+    const { askForPattern } = await import("./pattern.js");
+    await askForPattern(find("top").querySelector("a")?.title ?? "hello", showLinks);
+  });
 
   return {
     /** A text that changes whenever the user wants other posts. */

@@ -228,8 +228,8 @@ function begin(cluster) {
 
 /** Shows the page once the check has its height, so that nothing jumps. */
 function reveal() {
-  if (byId("main").classList.contains("checked")) return;
-  byId("main").classList.add("checked");
+  if (byId("main").dataset.checked === "true") return;
+  byId("main").dataset.checked = "true";
   document.getElementById(location.hash.slice(1))?.scrollIntoView();
 }
 

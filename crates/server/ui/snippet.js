@@ -1,32 +1,18 @@
-// The HTML that puts a button on the owner's site, and the settings that this node needs for it.
+// The HTML that puts a button on the owner's site.
 
 import { base } from "./api.js";
-import { byId, copy, find, h, say } from "./dom.js";
+import { byId, copy, say } from "./dom.js";
 
 /**
  * @typedef {object} Choices
  * @property {string} element "button", "reactions" or "votes"
  * @property {string} readers who can click: "me" in a first try, "anyone", or "members" with a login
- * @property {string} post "page" if the address of each page gives the id, or "id"
- * @property {boolean} isOpen whether the node has no access control
+ * @property {string | null} page what the ids of pages begin with, or null if the site gives each post an id
  * @property {string} origin the origin of the site, or "" if it is unknown
  */
 
-/**
- * @typedef {object} Setting
- * @property {string} flag
- * @property {string} line the same for a settings file
- * @property {string} why
- * @property {string} [first] the command that makes the file which the setting names
- */
-
-/** What the ids of pages begin with. links.js offers to leave it out of their addresses. */
-const PAGES = "site/";
-
-/** The fewest settings that give a working button. Only an open node lets a page name its user. @type {(isOpen: boolean) => Choices} */
-export const firstTry = (isOpen) => ({ element: "button", readers: isOpen ? "me" : "anyone", post: "page", isOpen, origin: "" });
-
-const EXAMPLE_ORIGIN = "https://example.com";
+/** The readers who need the fewest settings. Only an open node lets a page name its user. @param {boolean} isOpen */
+export const firstReaders = (isOpen) => (isOpen ? "me" : "anyone");
 
 /** These rules reserve the room of an element, so that the page does not jump when the script arrives. */
 const BUTTON_ROOM = "like-button { display: inline-flex; vertical-align: middle; min-width: 5em; min-height: 2.25em; margin-block: .125em }";
@@ -42,52 +28,18 @@ const ELEMENTS = {
 /** @type {Record<string, string>} */
 const USERS = { me: 'user="me"', anyone: "anonymous", members: 'user="USER_ID"' };
 
+/** @param {string} text */
+const escaped = (text) => text.replace(/[&"<]/g, (mark) => `&#${mark.charCodeAt(0)};`);
+
 /** @param {Choices} choices */
-export function snippetOf({ element, readers, post }) {
+export function snippetOf({ element, readers, page }) {
   const { tag, room, attributes } = ELEMENTS[element];
   const module = new URL("like-button.js", base).href;
   const script = readers === "members"
     ? ['<script type="module" async>', `  import { LikeButton } from "${module}";`, '  LikeButton.tokenUrl = "/like-token";', "</script>"]
     : [`<script type="module" async src="${module}"></script>`];
-  const all = [post === "page" ? `page="${PAGES}"` : 'post="POST_ID"', USERS[readers], ...attributes];
+  const all = [page === null ? 'post="POST_ID"' : `page="${escaped(page)}"`, USERS[readers], ...attributes];
   return ["<style>", `  ${room}`, "</style>", ...script, "", `<${tag} ${all.join(" ")}></${tag}>`].join("\n");
-}
-
-/** @type {(name: string, value: string, why: string, first?: string) => Setting} */
-const setting = (name, value, why, first) => ({ flag: `--${name} ${value}`, line: `${name} = "${value}"`, why, first });
-
-const FOR_ANYONE = [
-  { flag: "--anonymous", line: "anonymous = true", why: "Lets readers click without an account." },
-  setting("anonymous-secret-file", "anonymous.key",
-    "Recognizes those readers. Skip this if the node has --anonymous already, because a new secret gives all readers new ids.",
-    "likewise keygen anonymous.key"),
-];
-const FOR_MEMBERS = [setting("jwks-file", "jwks.json", "Checks the JWTs, which your site signs with the same file.", "likewise keygen --jwt jwks.json")];
-
-/** @param {Choices} choices */
-export function settingsOf({ readers, isOpen, origin }) {
-  /** @type {Setting[]} */
-  const settings = [];
-  const site = origin || EXAMPLE_ORIGIN;
-  if (site !== base.origin) {
-    settings.push({ flag: `--cors-origins ${site}`, line: `cors-origins = ["${site}"]`, why: "Lets the pages of your site call this node." });
-  }
-  if (readers === "me") return settings;
-  settings.push(setting("public", "counts", "Lets everyone see the counts."));
-  settings.push(...(readers === "anyone" ? FOR_ANYONE : FOR_MEMBERS));
-  if (isOpen) {
-    const why = "Lets you log in here, because the settings above turn on access control.";
-    settings.push(setting("tokens-file", "tokens", why, "likewise token admin --add-to tokens"));
-  }
-  return settings;
-}
-
-/** Lists the settings in the element of the page for them. @param {Setting[]} settings */
-export function showSettings(settings) {
-  find("settings").replaceChildren(...settings.flatMap(({ flag, why, first }) => [
-    h("dt", {}, h("code", { text: flag })),
-    h("dd", {}, why, ...(first ? [" Make the file with ", h("code", { text: first }), "."] : [])),
-  ]));
 }
 
 /** Lets the button "Copy" of the page copy its snippet. */

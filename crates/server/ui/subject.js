@@ -22,6 +22,9 @@ export const pageOf = (type, id) => `${type}.html${query({ [type]: id, kind: par
 /** The id of a post as text that can't turn its neighbours. @param {string} post */
 export const nameOfPost = (post) => h("bdi", { class: /^\d+$/.test(post) && "numeric", text: post });
 
+/** What to call a user, and the id to show after that word. The node gives visitors ids that begin with "anon:". @param {string} user */
+export const nameOfUser = (user) => (user.startsWith("anon:") ? ["visitor", user.slice("anon:".length)] : ["user", user]);
+
 /** Returns the id of the post or user that the address names, and shows it in the titles of the page. */
 export function subject(type) {
   const id = parameter(type);

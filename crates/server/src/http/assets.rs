@@ -85,6 +85,7 @@ assets! {
     "metrics.js"
     "overview.js"
     "own.js"
+    "pattern.js"
     "period.js"
     "playground.css"
     "playground.html"
@@ -102,6 +103,7 @@ assets! {
     "server.css"
     "server.html"
     "server.js"
+    "settings.js"
     "shards.js"
     "snippet.js"
     "stage.js"
@@ -113,6 +115,7 @@ assets! {
     "top.js"
     "user.html"
     "user.js"
+    "welcome.js"
     "zoom.js"
 }
 

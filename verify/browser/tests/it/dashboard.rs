@@ -109,6 +109,7 @@ fn the_owner_logs_out_on_any_page() {
     let start = || node_with_token("admin");
     browse("the_owner_logs_out_on_any_page", start, |browser, (site, _, token)| {
         browser.console.expect("status of 401");
+        browser.console.expect("v1/visitors");
         for page in ["post.html?post=hello", "user.html?user=ann", "server.html", ""] {
             browser.open(&site.page(page));
             log_in(browser, token);
@@ -127,6 +128,7 @@ fn the_dashboard_asks_for_a_token_if_required() {
         || node_with_token("read"),
         |browser, (site, _, token)| {
             browser.console.expect("status of 401");
+            browser.console.expect("v1/visitors");
             browser.open(&site.page(""));
             wait_for_login_form(browser);
             accessibility::check(browser, "the dashboard that asks for a token");

@@ -91,7 +91,7 @@ fn the_word_likes_counts_only_the_kind_like() {
         browser.open(&site.page(""));
         browser.wait_for_number(&at("figure"), 5);
         wait_for_top(browser, &["bread 5"]);
-        let kinds = ["🎉 7", "Likes 5", "Downvotes 3", "Upvotes 2"];
+        let kinds = ["🎉 reactions 7", "Likes 5", "Downvotes 3", "Upvotes 2"];
         wait_for_all(browser, "[data-test=total-kinds] li", "one.textContent", &kinds);
         for (kind, title, figure) in [
             ("vote:", "Votes", 5),
@@ -109,7 +109,7 @@ fn the_word_likes_counts_only_the_kind_like() {
         browser.open(&site.page("post.html?post=bread"));
         browser.wait_for_number(&at("count"), 5);
         assert_eq!(browser.text("#unit").unwrap(), "likes");
-        let others = ["🎉 7", "Downvotes 3", "Upvotes 2"];
+        let others = ["🎉 reactions 7", "Downvotes 3", "Upvotes 2"];
         wait_for_all(browser, "[data-test=tally] li", "one.textContent", &others);
         assert!(!browser.is_visible(&at("like")).unwrap(), "the controls are not folded away");
         browser.fill("#asked", "vote:down-2-0");

@@ -52,7 +52,7 @@ fn the_likes_of_a_period_are_counted_and_then_removed() {
         browser.wait_for_text("#history-words", "1,200 likes from");
         assert!(!browser.is_visible(&at("remove-period")).unwrap(), "a drag offers a removal");
         browser.click("#zoom-out");
-        browser.wait_for_text("#history-title", "likes in the last 30 days");
+        browser.wait_for_text("#history-title", "likes by day");
 
         browser.click(&at("cleanup"));
         swipe(browser, 0.7, 0.3);

@@ -147,15 +147,12 @@ fn a_post_page_shows_the_history_of_the_post() {
     browse("a_post_page_shows_the_history_of_the_post", site, |browser, site| {
         browser.open(&site.page("post.html?post=hello"));
         let bars = format!("{} rect:not([height=\"0\"])", at("history"));
-        for (period, words, others, unit) in [
-            ("30d", "3 likes since", "2 more are outside", "day"),
-            ("7d", "2 likes since", "3 more are outside", "day"),
-            ("24h", "2 likes since", "3 more are outside", "hour"),
-            ("52w", "4 likes since", "1 more is outside", "week"),
-        ] {
+        for (period, likes, unit) in
+            [("30d", 3, "day"), ("7d", 2, "day"), ("24h", 2, "hour"), ("52w", 4, "week")]
+        {
             browser.click(&format!("{} [value=\"{period}\"]", at("period")));
-            browser.wait_for_text("#history-words", words);
-            browser.wait_for_text("#history-words", others);
+            browser.wait_for_text("#history-words", &format!("{likes} likes since"));
+            browser.wait_for_number(&at("figure"), likes);
             browser.wait_for_attribute(&at("history"), "aria-label", &format!("Likes by {unit}"));
             let shown = browser.attributes(&bars, "height").unwrap();
             let rows = browser.attributes("#numbers tbody tr", "data-key").unwrap();

@@ -24,13 +24,15 @@ fn site_with_votes() -> Site {
 }
 
 /// Presses the button for the spreadsheet, and returns the file that the browser saves.
-fn download(browser: &Browser, name: &str) -> String {
+fn download(browser: &Browser) -> String {
     let folder = tempfile::tempdir().unwrap();
     let behavior = json!({ "behavior": "allow", "downloadPath": folder.path() });
     browser.command("Browser.setDownloadBehavior", &behavior);
     browser.click("#csv");
-    wait_until(&format!("{name} is saved"), TIMEOUT, || {
-        let text = std::fs::read_to_string(folder.path().join(name)).unwrap_or_default();
+    wait_until("the file is saved", TIMEOUT, || {
+        let mut files = std::fs::read_dir(folder.path()).unwrap().map(|file| file.unwrap().path());
+        let file = files.find(|file| file.extension().is_some_and(|extension| extension == "csv"));
+        let text = std::fs::read_to_string(file.ok_or("there is no file")?).unwrap();
         check(text.ends_with('\n'), || text.clone()).map(|()| text)
     })
 }
@@ -42,7 +44,7 @@ fn votes_are_ranked_by_score() {
         wait_for_top(browser, &["good 2", "disputed -11"]);
         browser.wait_for_text("#top-measure", "score");
         assert_eq!(
-            download(browser, "top-posts-in-the-last-30-days.csv"),
+            download(browser),
             "\u{feff}\"Post\",\"Upvotes\",\"Downvotes\",\"Score\"\r\n\"good\",3,1,2\r\n\"disputed\",9,20,-11\r\n"
         );
         select(browser, "vote:down");
@@ -104,6 +106,9 @@ fn last_month_has_neither_earlier_nor_later_likes() {
         browser.wait_for_text(&at("change"), "down 11% from 9");
         browser.click("[data-test=top] a");
         browser.wait_for_text("#history-words", "5 votes from");
+        browser.wait_for_number(&at("figure"), 5);
+        browser.click(".frame nav a");
+        wait_for_top(browser, &["best 3", "late 2", "early 1"]);
     });
 }
 
@@ -126,46 +131,77 @@ fn a_search_finds_a_word_and_says_what_it_has_searched() {
         browser.wait_for_text("#ranking-note", "within the ids of the top 1,000 posts");
         browser.fill(&at("find"), "rye");
         wait_for_top(browser, &["rye-bread 1"]);
-        browser.press(ENTER);
-        browser.wait_for_text("#title", "rye-bread");
+    });
+}
+
+#[test]
+fn enter_opens_the_typed_id_and_no_other_post() {
+    let posts = [("77", 9_000), ("1775", 1), ("blog/", 9_000), ("blog/a", 1)];
+    let site = || site_with(&posts.map(|(post, hours)| given(post, "like", 1, hours)));
+    browse("enter_opens_the_typed_id_and_no_other_post", site, |browser, site| {
+        for (typed, found) in [("77", "1775 1"), ("blog/", "blog/a 1"), ("177", "1775 1")] {
+            browser.open(&site.page(""));
+            browser.fill(&at("find"), typed);
+            wait_for_top(browser, &[found]);
+            browser.press(ENTER);
+            match typed {
+                "177" => browser.wait_for_text("[data-test=top] a:focus", "1775"),
+                _ => wait_for_all(browser, "#title", "one.textContent", &[typed]),
+            }
+        }
     });
 }
 
 #[test]
 fn an_id_stays_text_in_the_spreadsheet() {
-    let ids = ["\ta", "\ra", "=1+1", "+1", "-1", "@a", "a,\"b\"", "café"];
-    let site = || site_with(&ids.map(|id| given(id, "like", 1, 1)));
+    let formulas = ["\ta", "\ra", "=1+1", "+1", "-1", "@a"];
+    let values = ["00123", "12345678901234567890", "1e5", "1/2", "dec-7", "10:30 pm", "TRUE"];
+    let plain = ["42", "a,\"b\"", "café", "2026/12/bread", "post/3"];
+    let risky = [&formulas[..], &values].concat();
+    let site =
+        || site_with(&Vec::from_iter(risky.iter().chain(&plain).map(|id| given(id, "like", 1, 1))));
     browse("an_id_stays_text_in_the_spreadsheet", site, |browser, site| {
-        browser.open(&site.page("?period=all"));
-        browser.wait_for_number(&at("figure"), 8);
-        let file = download(browser, "top-posts-of-all-time.csv");
-        let cells = ["'\ta", "'\ra", "'+1", "'-1", "'=1+1", "'@a", "a,\"\"b\"\"", "café"];
-        assert_eq!(Vec::from_iter(file.lines().skip(1)), cells.map(|cell| format!("\"{cell}\",1")));
+        browser.open(&site.page(""));
+        browser.wait_for_number(&at("figure"), (risky.len() + plain.len()) as u64);
+        let file = download(browser);
+        let cells = risky.iter().map(|id| format!("'{id}"));
+        for cell in cells.chain(plain.map(|id| id.replace('"', "\"\""))) {
+            assert!(file.contains(&format!("\n\"{cell}\",1\r\n")), "{cell:?} is missing: {file:?}");
+        }
     });
 }
 
 #[test]
 fn a_pattern_links_each_post_to_the_site() {
-    let ids = [("blog/a b?c#d/é", 3), ("blog/../admin", 2), ("other", 1)];
+    let ids = [("blog/a b?c#d/é", 3), ("blog/../admin", 2), ("other", 1), ("site/new", 1)];
     let site = || site_with(&ids.map(|(id, users)| given(id, "like", users, 1)));
     browse("a_pattern_links_each_post_to_the_site", site, |browser, site| {
         let wait_for_links = |links: &[&str]| wait_for_all(browser, ".visit", "one.href", links);
         browser.open(&site.page(""));
-        wait_for_links(&["", "", ""]);
+        wait_for_links(&["", "", "", ""]);
         browser.click("#link");
         for wrong in ["javascript:alert({id})", "https://{id}/", "https://blog.example{id}"] {
             browser.fill("#link-pattern", wrong);
             browser.press(ENTER);
             browser.wait_for_text("#link-preview.problem", "no web address");
         }
-        browser.fill("#link-pattern", "https://blog.example/posts/{id}");
-        browser.fill("#link-prefix", "blog/");
+        for (typed, outcome) in [
+            ("https://blog.example", "example/blog/a%20b"),
+            ("https://blog.example/blog/not-liked-yet", "example/blog/a%20b"),
+            ("https://blog.example/blog/{id}.html", "example/blog/a%20b%3Fc%23d/%C3%A9.html"),
+            ("https://blog.example/?p=other", "example/?p=blog/a%20b"),
+            ("https://blog.example/about", "the id of no liked post"),
+            ("https://blog.example/posts/a%20b%3Fc%23d/é", "example/posts/a%20b"),
+        ] {
+            browser.fill("#link-pattern", typed);
+            browser.wait_for_text("#link-preview", outcome);
+        }
         screenshots::take(browser, "link-pattern");
         browser.press(ENTER);
         let link = "https://blog.example/posts/a%20b%3Fc%23d/%C3%A9";
-        wait_for_links(&[link, "", ""]);
+        wait_for_links(&[link, "", "https://blog.example/posts/other", "https://blog.example/new"]);
         accessibility::check(browser, "the top posts with links");
-        assert!(download(browser, "top-posts-in-the-last-30-days.csv").contains(link));
+        assert!(download(browser).contains(link));
 
         browser.click("[data-test=top] a");
         browser.wait_for_attribute("#visit", "href", link);

@@ -182,6 +182,7 @@ fn both_pages_reconnect_to_their_node() {
     let site = || Site::start(1, &[]);
     browse("both_pages_reconnect_to_their_node", site, |browser, site| {
         STOPPED.iter().for_each(|part| browser.console.expect(part));
+        like(&site.nodes[0].url, "hello", "ann");
         for page in ["", PAGE] {
             browser.open(&site.page(page));
             browser.wait_for_attribute(&at("connection"), "data-state", "live");

@@ -4,7 +4,7 @@ use likewise_harness::binary::run;
 use likewise_harness::client::get;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
-use crate::browser::{Browser, browse};
+use crate::browser::{Browser, ENTER, browse};
 use crate::dashboard::node_with_token;
 use crate::page::at;
 use crate::site::{Site, like, serve_page_with_policy};
@@ -16,7 +16,7 @@ fn choose(browser: &Browser, question: &str, answer: &str) {
 
 /// The settings that the open page names.
 fn flags(browser: &Browser) -> String {
-    let all = "return [...document.querySelectorAll('.settings dt')].map((flag) => flag.textContent).join(' ')";
+    let all = "return [...document.querySelectorAll('.settings > dl dt')].map((flag) => flag.textContent).join(' ')";
     browser.script(all, vec![]).unwrap().as_str().unwrap().to_owned()
 }
 
@@ -74,22 +74,57 @@ fn the_choices_give_a_snippet_and_the_settings_that_it_needs() {
     browse(name, site, |browser, (site, _, _)| {
         browser.console.expect("status of 401");
         browser.console.expect("Likewise:");
+        browser.console.expect("v1/visitors");
         browser.open(&site.page("button.html"));
-        browser.wait_for_text("#snippet", "anonymous");
+        browser.wait_for_text("#settings", "for whoever runs the server");
         assert!(!browser.is_visible("#only-me").unwrap(), "this node would refuse that snippet");
         choose(browser, "readers", "members");
         browser.wait_for_text("#snippet", "tokenUrl");
         browser.fill("#site", "shop.example/cart");
-        assert_eq!(
-            flags(browser),
-            "--cors-origins https://shop.example --public counts --jwks-file jwks.json"
-        );
+        assert_eq!(flags(browser), "--cors-origins https://shop.example --public counts");
         browser.fill("#site", "https://a;b");
         browser.wait_for_text("#site-hint", "no web address");
 
         choose(browser, "readers", "anyone");
         choose(browser, "element", "votes");
         assert_that_the_snippet_works(browser, site, "like-reactions");
+    });
+}
+
+#[test]
+fn a_node_that_has_the_settings_needs_no_restart() {
+    let folder = tempfile::tempdir().unwrap();
+    let secret = folder.path().join("anonymous.key").display().to_string();
+    run(&["keygen", &secret]);
+    let flags = ["--public", "counts", "--anonymous", "--anonymous-secret-file", &secret];
+    let flags = [&flags[..], &["--cors-origins", "https://shop.example"]].concat();
+    let site = || Site::start_without_waiting(1, &flags);
+    browse("a_node_that_has_the_settings_needs_no_restart", site, |browser, site| {
+        browser.console.expect("status of 401");
+        site.nodes[0].wait_until_ready();
+        browser.open(&site.page("button.html"));
+        browser.wait_for_text("#settings", "already set up");
+    });
+}
+
+#[test]
+fn a_snippet_keeps_the_counts_of_posts_that_have_likes() {
+    let site = || Site::start(1, &[]);
+    browse("a_snippet_keeps_the_counts_of_posts_that_have_likes", site, |browser, site| {
+        like(&site.nodes[0].url, "blog%2Fbread", "ann");
+        browser.open(&site.page("button.html"));
+        browser.wait_for_text("#snippet", "POST_ID");
+        choose(browser, "post", "page");
+        browser.wait_for_text("#post-hint", "would start again at 0");
+
+        browser.open(&site.page("post.html?post=blog/bread"));
+        browser.click("#link");
+        browser.fill("#link-pattern", "https://blog.example/bread/");
+        browser.press(ENTER);
+        browser.wait_for_attribute("#visit", "href", "https://blog.example/bread/");
+        browser.open(&site.page("button.html"));
+        browser.wait_for_text("#snippet", "page=\"blog/\"");
+        assert_eq!(flags(browser), "--cors-origins https://blog.example");
     });
 }
 
