@@ -19,7 +19,7 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::merge::mover::Progress;
 use crate::merge::plan::Plan;
-use crate::output::{joined_lines, print_and_go_on};
+use crate::output::{joined_lines, note, print_and_go_on};
 
 mod conflicts;
 mod plan;
@@ -44,9 +44,9 @@ pub(crate) fn run(args: &MergeArgs) -> Result<(), ClientError> {
     if args.dry_run {
         let pairs = plan.pairs.iter().zip(&counts);
         let lines = pairs.map(|(pair, likes)| format!("{likes:>10}  {} -> {}", pair.old, pair.new));
-        return print_and_go_on(
-            joined_lines(lines) + &summary("would move", likes, args, &plan, &counts),
-        );
+        print_and_go_on(joined_lines(lines) + &summary("would move", likes, &plan, &counts))?;
+        hint_at_page(args, &counts);
+        return Ok(());
     }
 
     let progress = Progress::new(progress_bar(likes));
@@ -55,7 +55,8 @@ pub(crate) fn run(args: &MergeArgs) -> Result<(), ClientError> {
     result.map_err(|cause| {
         cause.after(format!("the merge has moved {}", counted(tally.moved, "like")))
     })?;
-    print_and_go_on(summary("moved", tally.moved, args, &plan, &counts))?;
+    print_and_go_on(summary("moved", tally.moved, &plan, &counts))?;
+    hint_at_page(args, &counts);
 
     // A copy also fails if its user was erased meanwhile. Such a like is gone from the old id too, and is no error.
     let remaining: u64 = survey::count_old_ids(&client, &plan)?.iter().sum();
@@ -74,7 +75,7 @@ pub(crate) fn run(args: &MergeArgs) -> Result<(), ClientError> {
 }
 
 /// Says how many likes move, and which pairs have nothing to move. An old id without likes may be a typo.
-fn summary(verb: &str, likes: u64, args: &MergeArgs, plan: &Plan, counts: &[u64]) -> String {
+fn summary(verb: &str, likes: u64, plan: &Plan, counts: &[u64]) -> String {
     let ids = |count: usize| counted(count as u64, plan.side.noun());
     let empty: Vec<_> = plan.pairs.iter().zip(counts).filter(|(_, likes)| **likes == 0).collect();
     let mut lines =
@@ -84,18 +85,21 @@ fn summary(verb: &str, likes: u64, args: &MergeArgs, plan: &Plan, counts: &[u64]
         lines.push(format!("skipped {} without likes: {names}", ids(empty.len())));
     }
     lines.extend(plan.notes.iter().cloned());
-    if plan.side == Side::Post && !empty.is_empty() && empty.len() == counts.len() {
-        let hint = match args.page {
+    joined_lines(lines)
+}
+
+/// Names `--page` if no old post has likes. The hint goes to standard error, because scripts read the summary.
+fn hint_at_page(args: &MergeArgs, counts: &[u64]) {
+    if args.side == Side::Post && !counts.is_empty() && counts.iter().all(|&likes| likes == 0) {
+        note(match args.page {
             Some(_) => {
                 "if you expected likes, compare --page with the attribute `page` of your buttons"
             }
             None => {
                 "if these are addresses of pages, add --page with the attribute `page` of your buttons, as in --page blog/"
             }
-        };
-        lines.push(hint.to_owned());
+        });
     }
-    joined_lines(lines)
 }
 
 /// A bar on standard error, which is invisible if that is not a terminal.

@@ -76,36 +76,38 @@ pub fn read(source: &Source, reading: &PairsReading) -> Result<Vec<Pair>, Fault>
     let header = find_header(source, reading)?;
     let header_lines = header.as_ref().map_or(0, |(table, _)| table.header_lines);
     let table = header.map_or_else(|| without_header(source, reading), Ok);
-    let pairs = match table.and_then(|(table, columns)| read_rows(source, reading, &table, columns))
-    {
-        Ok(pairs) => pairs,
-        Err(fault) => return Err(Slips::of(source, header_lines)?.cause().unwrap_or(fault)),
-    };
-    // With tabs or a header, such a file is a valid table whose last ids all end with a semicolon.
-    if reading.ids != Some(Ids::Exact)
-        && pairs.iter().all(|pair| pair.old.ends_with(';') || pair.new.ends_with(';'))
-        && let slips = Slips::of(source, header_lines)?
-        && slips.has_only_ended_lines()
-        && let Some(Fault(cause)) = slips.cause()
-    {
-        return Err(Fault(format!(
-            "{cause}; if the semicolons belong to the ids, add --ids exact"
-        )));
+    match table.and_then(|(table, columns)| read_rows(source, reading, &table, columns)) {
+        Ok(pairs) => Ok(pairs),
+        Err(fault) => Err(Slips::of(source, header_lines)?.cause().unwrap_or(fault)),
     }
-    Ok(pairs)
 }
 
-/// The warning about ids that may end with a comment. They are valid ids, so they are used as they are.
+/// The warning about ids that may end with a comment, or with the semicolon of their line. They are valid ids, so they are
+/// used as they are.
 #[must_use]
 pub fn warning(pairs: &[Pair], reading: &PairsReading) -> Option<String> {
-    let pair = pairs.iter().find(|pair| pair.new.contains(" # ") && !pair.old.contains('#'))?;
-    let (id, line) = (excerpt(&pair.new), pair.line?);
-    reading.ids.is_none().then(|| {
-        format!(
-            "warning: line {line}: the new id is all of {id}, because a file of ids has no comments; \
-             remove the comment, or add --ids exact if the id is right"
+    let has_comment = |pair: &&Pair| pair.new.contains(" # ") && !pair.old.contains('#');
+    let has_semicolon = |pair: &Pair| pair.old.ends_with(';') != pair.new.ends_with(';');
+    let (pair, problem) = if let Some(pair) = pairs.iter().find(has_comment) {
+        let id = excerpt(&pair.new);
+        (
+            pair,
+            format!(
+                "the new id is all of {id}, because a file of ids has no comments; remove the comment"
+            ),
         )
-    })
+    } else {
+        let pair = pairs.first().filter(|_| pairs.iter().all(has_semicolon))?;
+        let id = excerpt(if pair.new.ends_with(';') { &pair.new } else { &pair.old });
+        (
+            pair,
+            format!(
+                "the lines end with a semicolon, which becomes part of the id {id}; remove the semicolons"
+            ),
+        )
+    };
+    let line = pair.line.filter(|_| reading.ids.is_none())?;
+    Some(format!("warning: line {line}: {problem}, or add --ids exact if the id is right"))
 }
 
 fn read_rows(

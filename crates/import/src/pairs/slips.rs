@@ -51,11 +51,6 @@ impl Slips {
         }
     }
 
-    /// Whether each line ends with a semicolon that separates no fields.
-    pub(super) const fn has_only_ended_lines(&self) -> bool {
-        self.ended == self.lines
-    }
-
     /// Why the file is no table of ids, if one of the habits is the cause.
     pub(super) fn cause(&self) -> Option<Fault> {
         let is_usual = |count: u64| 2 * count > self.lines;

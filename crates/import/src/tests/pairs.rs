@@ -71,8 +71,6 @@ fn a_list_of_redirects_is_refused_for_its_spaces_comments_and_semicolons() {
         ("/a\t/b\n#moved\n/c\t/d\n", "line 2 is a comment"),
         ("old,new\n/a,/b\n# moved, in May\n", "line 3 is a comment"),
         ("/a,/b;\n/c,/d;\n", semicolon),
-        ("/a\t/b;\n/c\t/d;\n", semicolon),
-        ("old,new;\n/a,/b;\n", semicolon),
         ("map $uri $new {\n /a /b;\n /c /d;\n /e /f;\n}\n", &format!("{spaces}, and {semicolon}")),
     ] {
         let problem = read(file.as_bytes()).unwrap_err();
@@ -87,18 +85,18 @@ fn ids_keep_their_spaces_number_signs_and_semicolons() {
         ("#tag,#topic\na,b # 5\n", &["#tag>#topic", "a>b # 5"]),
         ("a;b;\nc;d;\n", &["a>b", "c>d"]),
         ("old,new\na,caf&eacute;\n", &["a>caf&eacute;"]),
+        ("a\tb;\n", &["a>b;"]),
+        ("old,new;\na,b;\n", &["a>b;"]),
         ("a;\tb;\n", &["a;>b;"]),
         ("a\tb;\nc\td\n", &["a>b;", "c>d"]),
         ("/a/,/b/index.html\n", &["/a/>/b/index.html"]),
     ] {
         assert_eq!(read(file.as_bytes()).unwrap(), pairs, "{file:?}");
     }
-    let exact = PairsReading { ids: Some(Ids::Exact), ..READING };
-    assert_eq!(pairs::read(&Source::of_bytes(b"a\tb;\n", None), &exact).unwrap()[0].new, "b;");
 }
 
 #[test]
-fn an_id_that_may_end_with_a_comment_gets_a_warning() {
+fn an_id_that_may_end_with_a_comment_or_a_semicolon_gets_a_warning() {
     let warning = |file: &[u8]| {
         pairs::warning(&pairs::read(&Source::of_bytes(file, None), &READING).unwrap(), &READING)
     };
@@ -108,6 +106,14 @@ fn an_id_that_may_end_with_a_comment_gets_a_warning() {
             .contains("line 2: the new id is all of \"d # moved\"")
     );
     assert_eq!(warning(b"a,b#top\nsong # 5,piece # 5\n"), None);
+    for file in ["a\tb;\nc\td;\n", "old,new\na,b;\n", "new,old;\na,b;\n"] {
+        let text = warning(file.as_bytes()).unwrap();
+        assert!(text.contains("a semicolon, which becomes part of the id \"b;\""), "{text}");
+    }
+    assert_eq!(warning(b"a\tb;\nc\td\n"), None);
+    let exact = PairsReading { ids: Some(Ids::Exact), ..READING };
+    let pairs = pairs::read(&Source::of_bytes(b"a\tb;\n", None), &exact).unwrap();
+    assert_eq!(pairs::warning(&pairs, &exact), None);
 }
 
 #[test]

@@ -42,12 +42,11 @@ fn a_run_that_moves_no_post_succeeds_and_names_the_flag_for_addresses() {
         ("user /bob /ben", None),
         ("post blog/bread.html blog/bread", None),
     ] {
-        let printed =
-            output(&node.url, &Vec::from_iter(["merge"].into_iter().chain(arguments.split(' '))));
-        assert!(
-            hint.map_or(!printed.contains("--page"), |hint| printed.contains(hint)),
-            "{printed}"
-        );
+        let ended =
+            run(&node.url, &Vec::from_iter(["merge"].into_iter().chain(arguments.split(' '))));
+        assert!(ended.code == Some(0) && !ended.stdout.contains("--page"), "{ended:?}");
+        let stderr = &ended.stderr;
+        assert!(hint.map_or(!stderr.contains("--page"), |hint| stderr.contains(hint)), "{ended:?}");
     }
     let ended = run(&node.url, &["merge", "user", "/ann", "/bob", "--page", "blog/"]);
     assert!(ended.code == Some(1) && ended.stderr.contains("ids of posts"), "{ended:?}");
