@@ -1,6 +1,6 @@
-// Neither the text of a page nor a button moves: not when the script arrives, and not when a count or a message does.
+// The script moves no text when it arrives, and neither a count nor a message moves a button from under the pointer.
 
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 
@@ -16,6 +16,8 @@ const PHONE = { viewport: { width: 360, height: 640 } };
 const LAPTOP = { viewport: { width: 1280, height: 720 } };
 const ROW = `<like-button post="p" user="ann"></like-button> <like-button post="p" kind="🎉"></like-button>
   <like-reactions post="p" user="ann" kinds="like 🎉 vote:up"></like-reactions> <a href="/">Share</a>`;
+const GUEST = '<like-button post="p"></like-button>';
+const REACTION = '<like-reactions post="p" kinds="🎉"></like-reactions>';
 const PICKER = '<like-reactions post="p" user="ann" kinds="👍 🎉 🚀" picker></like-reactions>';
 
 /** The blocks of HTML in the README and the manual that load the script and have an element. */
@@ -112,10 +114,11 @@ const LAYOUTS: [string, string, BrowserContextOptions][] = [
 ];
 
 for (const [name, style, device] of LAYOUTS) {
-  test(`counts, clicks and messages move no button of a row ${name}`, async (t) => {
+  test(`counts and clicks move no button under the pointer in a row ${name}`, async (t) => {
     const { likes, page, release } = await start(t, `<div style="${style}">${ROW}</div>`, device);
-    const before = await boxesOf(page, "button, a, p");
-    const expectStill = async (event: string) => deepEqual(await boxesOf(page, "button, a, p"), before, `after ${event}`);
+    await page.getByRole("button", { name: "Like" }).nth(2).hover();
+    const before = await boxesOf(page, "like-reactions button");
+    const expectStill = async (event: string) => deepEqual(await boxesOf(page, "like-reactions button"), before, `after ${event}`);
 
     for (const count of ["7", "1200", "999000"]) {
       await page.locator("like-button").first().evaluate((button, count) => button.setAttribute("count", count), count);
@@ -130,11 +133,21 @@ for (const [name, style, device] of LAYOUTS) {
     await shows(page, "like-reactions", "[Like: 100] 🎉: 0 Upvote: 0");
     await expectStill("a click that adds a digit");
 
+    await page.mouse.move(300, 400);
+    const [[, , width]] = await boxesOf(page, "like-reactions button");
+    ok(width > before[0][2], "the count takes its room once the pointer has left");
+  });
+
+  test(`messages move no button of a row ${name}`, async (t) => {
+    const { page, release } = await start(t, `<div style="${style}">${ROW}</div>`, device);
+    release();
+    await countsHaveArrived(page);
+    const before = await boxesOf(page, "button");
     await click(page, "[kind=🎉]", "Like");
     await click(page, "like-reactions", "Upvote");
     await logs(page, /was not saved: .*--kinds/);
     deepEqual(await page.getByRole("alert").allTextContents(), ["Log in to like this", "Not saved. Likes are unavailable."]);
-    await expectStill("the messages");
+    deepEqual(await boxesOf(page, "button"), before);
     for (const [x, y, width] of await boxesOf(page, "[part=message]")) {
       ok(x >= 0 && y >= 0 && x + width <= Number(device.viewport?.width), `a message of ${width} pixels is at ${x}, ${y}`);
     }
@@ -142,8 +155,8 @@ for (const [name, style, device] of LAYOUTS) {
   });
 }
 
-test("Escape and a click on the page remove a message", async (t) => {
-  const { page } = await start(t, '<like-button post="p"></like-button>');
+test("Escape and a click on the page remove a floating message", async (t) => {
+  const { page } = await start(t, `<p style="text-align: center">${GUEST}</p>`);
   for (const dismiss of [() => page.keyboard.press("Escape"), () => page.mouse.click(600, 400)]) {
     await click(page, "like-button", "Like");
     await page.keyboard.press("Shift");
@@ -151,6 +164,101 @@ test("Escape and a click on the page remove a message", async (t) => {
     await dismiss();
     equal(await page.getByRole("alert").count(), 0);
   }
+});
+
+/** Opens a page with a site's own style, and with one element in a card. The element's counts have arrived. */
+async function startStyled(t: TestContext, style: string, element: string): Promise<Page> {
+  const card = `<style>body { margin: 60px; font: 16px sans-serif } ${style}</style><div class="card">${element}</div>`;
+  const { page, release } = await start(t, card);
+  release();
+  await countsHaveArrived(page);
+  return page;
+}
+
+async function edgesOf(page: Page, selector: string) {
+  const [[left, top, width, height]] = await boxesOf(page, selector);
+  return { left, top, width, right: left + width, bottom: top + height, middle: left + width / 2 };
+}
+
+/** Clicks as a guest, expects that the button stays, and returns the edges of the button and of the message. */
+async function askForMessage(page: Page) {
+  const button = await edgesOf(page, "button");
+  await click(page, "like-button", "Like");
+  deepEqual(await edgesOf(page, "button"), button);
+  return { button, message: await edgesOf(page, "[part=message]") };
+}
+
+function near(actual: number, expected: number) {
+  ok(Math.abs(actual - expected) <= 1, `${actual} is not within a pixel of ${expected}`);
+}
+
+// A message stays beside a button at the left, and floats above a button in the middle.
+for (const alignment of ["left", "center"]) {
+  const card = `.card { text-align: ${alignment} }`;
+
+  test(`a message on a dark page takes the site's colors (${alignment})`, async (t) => {
+    const dark = `${card} html { color-scheme: light; background: #111; color: #eee }`;
+    const cases: [string, string, RegExp][] = [
+      ["", "rgb(238, 238, 238)", /\/ 0\.1\)$/],
+      ["color: #fff", "rgb(255, 255, 255)", /\/ 0\.1\)$/],
+      ["background: #222", "rgb(238, 238, 238)", /^rgb\(34, 34, 34\)$/],
+    ];
+    for (const [rule, color, background] of cases) {
+      const page = await startStyled(t, `${dark} ::part(message) { ${rule} }`, GUEST);
+      await askForMessage(page);
+      equal(await page.getByRole("alert").evaluate((message) => getComputedStyle(message).color), color);
+      match(await page.getByRole("alert").evaluate((message) => getComputedStyle(message).backgroundColor), background);
+    }
+  });
+
+  test(`a site can put the message below the button (${alignment})`, async (t) => {
+    const style = "like-button { position: relative } ::part(message) { position: absolute; top: 100%; left: 0 }";
+    const { button, message } = await askForMessage(await startStyled(t, `${card} ${style}`, GUEST));
+    deepEqual([message.left, message.top], [button.left, button.bottom]);
+  });
+
+  test(`a site can put the message into a corner of the window (${alignment})`, async (t) => {
+    const page = await startStyled(t, `${card} ::part(message) { position: fixed; bottom: 10px; right: 10px }`, GUEST);
+    const { message } = await askForMessage(page);
+    near(message.right, 630);
+    near(message.bottom, 470);
+  });
+
+  for (const clipping of ["transform: translateY(0); overflow: hidden", "content-visibility: auto"]) {
+    test(`a message shows, and leaves the button free, in a card with ${clipping} (${alignment})`, async (t) => {
+      // Without pointer events, elementFromPoint would miss a floating message.
+      const page = await startStyled(t, `${card} .card { ${clipping} } ::part(message) { pointer-events: auto }`, GUEST);
+      const { button, message } = await askForMessage(page);
+      ok(alignment === "left" ? message.left > button.right : message.bottom <= button.top, JSON.stringify({ button, message }));
+      const shown = await page.evaluate(({ middle, top }) => document.elementFromPoint(middle, top + 2)?.localName, message);
+      equal(shown, "like-button");
+    });
+  }
+}
+
+test("a reaction without a count has its icon in the middle", async (t) => {
+  const page = await startStyled(t, "::part(count) { display: none }", REACTION);
+  near((await edgesOf(page, "[part=icon]")).middle, (await edgesOf(page, "button")).middle);
+});
+
+test("a site's padding is the same on both sides of a reaction", async (t) => {
+  const page = await startStyled(t, "::part(button) { padding-inline: 1rem }", REACTION);
+  const [button, icon, count] = await Promise.all(["button", "[part=icon]", "[part=count]"].map((part) => edgesOf(page, part)));
+  near(icon.left - button.left, 17);
+  near(button.right - count.right, 17);
+  ok(count.width < 10, `one digit takes ${count.width} pixels`);
+});
+
+test("a count below its button is no wider than the button", async (t) => {
+  const page = await startStyled(t, "like-button { flex-direction: column }", GUEST);
+  const [button, count] = [await edgesOf(page, "button"), await edgesOf(page, "[part=count]")];
+  ok(count.left > button.left + 5 && count.right < button.right - 5, JSON.stringify({ button, count }));
+});
+
+test("a count can be a small badge", async (t) => {
+  const page = await startStyled(t, "::part(count) { position: absolute; padding: 0 4px; font-family: monospace }", GUEST);
+  const { width } = await edgesOf(page, "[part=count]");
+  ok(width <= 31, `the badge takes ${width} pixels`);
 });
 
 test("a picker closes only when the pointer has left it, so a second click hits the same kind", async (t) => {

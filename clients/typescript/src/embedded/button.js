@@ -10,8 +10,8 @@ button { display: grid; place-items: center; inline-size: var(--_size); block-si
 svg { inline-size: 60% }
 ::slotted(*) { inline-size: 50% }
 [aria-pressed=true] svg { fill: currentcolor }
-[part=count] { text-align: start }
-[part=count]:empty { visibility: hidden }
+[part=count] { min-inline-size: 2.5ch }
+[part=count]:empty { display: none }
 @media (prefers-reduced-motion: no-preference) {
   :host([state=saving]) [aria-pressed=true] svg { animation: pop .3s }
   @keyframes pop { 40% { scale: 1.3 } }

@@ -11,7 +11,7 @@ import { checkPage, followPage, unfollowPage, warnOfOtherLink, warnOfRoute } fro
 import { dependsOnPage, flawOf, postOf } from "./post.js";
 import { joinSubscription, leaveSubscription, onVisitorChange, retryTokens, scheduleSubscriptions } from "./schedule.js";
 import { Session } from "./session.js";
-import { SHARED_STYLE, sheetOf } from "./style.js";
+import { SHARED_STYLE, clearMessage, followPointer, holdCounts, releaseCounts, sheetOf, showMessage } from "./style.js";
 import { TokenError, UserToken } from "./token.js";
 import { onStorage, visitorEvents } from "./visitor.js";
 
@@ -95,10 +95,10 @@ export class LikeElement extends BaseElement {
   #onPage = () => this.#attach();
   #onVisitor = () => {
     for (const choice of this.#choices) choice.followUser();
-    this.render();
+    holdCounts(this, () => this.render());
   };
   #dismissMessage = (/** @type {Event} */ event) => {
-    if (this.#message.textContent && dismissesMessages(event)) this.#message.textContent = "";
+    if (this.#message.popover && dismissesMessages(event)) clearMessage(this.#message);
   };
 
   /** @param {string} style */
@@ -108,6 +108,7 @@ export class LikeElement extends BaseElement {
     // jsdom, in which applications test their components, may lack this property.
     if (root.adoptedStyleSheets) root.adoptedStyleSheets = [sheetOf(SHARED_STYLE), sheetOf(style)];
     root.append(this.#status, this.#message);
+    followPointer(this);
   }
 
   /** The element's own token. */
@@ -154,6 +155,9 @@ export class LikeElement extends BaseElement {
     connectedElements.delete(this);
     visitorEvents.removeEventListener("change", this.#onVisitor);
     for (const type of DISMISSING_EVENTS) document.removeEventListener(type, this.#dismissMessage, { capture: true });
+    // Browsers close a popover that is removed, and send no event if an element is removed from under the pointer.
+    if (this.#message.popover) clearMessage(this.#message);
+    releaseCounts(this);
     unfollowPage(this.#onPage);
     this.#choices.forEach(leaveSubscription);
   }
@@ -245,7 +249,7 @@ export class LikeElement extends BaseElement {
     if (dependsOnPage(this) && !this.hasAttribute("href")) warnOfOtherLink();
     if (dependsOnPage(this)) warnOfRoute(this.getAttribute("href"));
     const choice = this.choiceOf(kind);
-    this.#message.textContent = "";
+    clearMessage(this.#message);
     if (choice?.session.mayWrite) {
       this.onState("saving");
       void choice.set(kind, liked === undefined ? choice.chosen !== kind : liked);
@@ -272,7 +276,7 @@ export class LikeElement extends BaseElement {
    * @param {string} kind
    */
   #askForLogin(choice, kind) {
-    if (this.#dispatch("login", choice, kind)) this.#message.textContent = this.#loginLabel;
+    if (this.#dispatch("login", choice, kind)) showMessage(this.#message, this.#loginLabel, connectedElements);
   }
 
   /**
@@ -305,7 +309,7 @@ export class LikeElement extends BaseElement {
       if (flaw) logError(flaw);
       this.#keepCounts(base, post);
       this.#choices = post && !flaw ? byGroup(kinds).map((group) => this.#newChoice(session, post, group)) : [];
-      this.#message.textContent = "";
+      clearMessage(this.#message);
       this.onState("idle");
     }
     for (const choice of this.#choices) {
@@ -345,11 +349,11 @@ export class LikeElement extends BaseElement {
    * @param {Notice} notice
    */
   #onNotice(choice, notice) {
-    this.render();
+    holdCounts(this, () => this.render());
     if (notice.type === "change") this.#dispatch("change", choice, notice.kind, { source: notice.source });
     if (notice.type === "saved") {
       // A click that has failed can turn out to have arrived.
-      if (choice === this.#failedChoice) this.#message.textContent = "";
+      if (choice === this.#failedChoice) clearMessage(this.#message);
       this.onState("idle");
       this.#status.textContent = this.describe(notice.kind);
       retryTokens();
@@ -362,7 +366,7 @@ export class LikeElement extends BaseElement {
       const { status, problem } = error instanceof LikewiseError ? error : { status: 0, problem: null };
       this.onState("error");
       this.#failedChoice = choice;
-      this.#message.textContent = this.#labelOfError(error);
+      showMessage(this.#message, this.#labelOfError(error), connectedElements);
       logError(`a click on ${JSON.stringify(choice.post)} was not saved: ${error.message}`);
       this.#dispatch("error", choice, notice.kind, { status, problem, message: error.message });
     }
@@ -406,8 +410,8 @@ export function defineElements(classes) {
 }
 
 /**
- * A message covers a bit of the page, so Escape and a click on the page remove it. A click on another element's button
- * leaves the message, because the reader may not have seen yet that the earlier click was not saved.
+ * A floating message covers a bit of the page, so Escape and a click on the page remove it. A click on another element's
+ * button leaves the message, because the reader may not have seen yet that the earlier click was not saved.
  * @param {Event} event
  */
 function dismissesMessages(event) {

@@ -18,14 +18,14 @@ const WORDS = new Map([
 const REACTIONS_STYLE = `
 :host { gap: .25em .75em; max-inline-size: 100%; --_ring: var(--_accent); --_fill: var(--_tint) }
 [role=toolbar] { display: flex; flex-wrap: wrap; gap: var(--like-gap, .375em); min-inline-size: 0 }
-button { display: inline-flex; align-items: center; justify-content: center; max-inline-size: 100%;
-  min-block-size: max(24px, var(--_size)); padding-inline: .625em .125em; line-height: 1.25; white-space: nowrap }
+button { display: inline-flex; align-items: center; justify-content: center; gap: .375em; max-inline-size: 100%;
+  min-block-size: max(24px, var(--_size)); padding-inline: .625em; line-height: 1.25; white-space: nowrap }
 [part=add] { padding: 0; min-inline-size: max(24px, var(--_size)) }
 [part=icon] { display: block; overflow: hidden; text-overflow: ellipsis }
 .emoji { font-family: "Apple Color Emoji", "Segoe UI Emoji", "Noto Color Emoji", sans-serif }
 svg, ::slotted(svg), ::slotted(img) { display: block; block-size: 1.25em; inline-size: auto }
 [aria-pressed=true] svg { fill: var(--_accent); stroke: var(--_accent) }
-[part=count] { flex: none; margin-inline: .125em; text-align: center }`;
+[part=count] { min-inline-size: 1ch }`;
 
 /** @typedef {{ button: HTMLButtonElement, icon: HTMLElement, slot: HTMLSlotElement, count: HTMLElement }} Reaction */
 

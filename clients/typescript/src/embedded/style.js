@@ -1,7 +1,8 @@
-// The style that <like-button> and <like-reactions> share, and one style sheet for all elements with the same style.
+// The style that <like-button> and <like-reactions> share, and the exceptions to it that keep their buttons still.
+//
+// Sites style the elements, so no fixed room for a count and no fixed place for a message suits them all. Instead, each change
+// takes the room that the page's style gives it, and gives that room up only if it has moved a button.
 
-// No button may move while a reader aims at it. So each count has room for "999K" from the start, and the message floats
-// above the buttons. A browser without anchor positioning shows the message beside them.
 export const SHARED_STYLE = `
 :host { display: inline-flex; flex-wrap: wrap; align-items: center; vertical-align: middle; margin-block: .125em;
   --_accent: var(--like-color, #e0245e); --_size: var(--like-size, 2.25em);
@@ -19,19 +20,18 @@ button { all: unset; box-sizing: border-box; cursor: pointer; user-select: none;
 svg { fill: none; stroke: currentcolor; stroke-width: 1.75; stroke-linejoin: round; stroke-linecap: round }
 button:focus-visible { outline: 2px solid; outline-offset: 1px }
 button:disabled { opacity: .5; cursor: default }
-[part=count] { min-inline-size: 2.625em; font-variant-numeric: tabular-nums }
+[part=count] { font-variant-numeric: tabular-nums }
 [part=count], [part=message] { font-size: .875em }
 [part=message] { padding: .125em .625em; border-radius: .375em; background: color-mix(in srgb, currentcolor 10%, transparent) }
-@supports (position-area: block-start) {
-  :host > :first-child { anchor-name: --buttons }
-  [part=message] { position: fixed; position-anchor: --buttons; position-area: block-start; position-try-fallbacks: flip-block;
-    z-index: 10; margin: .25em; max-inline-size: 20em; white-space: normal; pointer-events: none;
-    color: CanvasText; background: Canvas; border: 1px solid GrayText }
-}
+:host > :first-child { anchor-name: --buttons }
+[popover] { position: fixed !important; inset: auto !important; margin: .25em !important;
+  position-anchor: --buttons; position-area: block-start; position-try-fallbacks: flip-block;
+  max-inline-size: 20em; white-space: normal; pointer-events: none; color: inherit; border: none; backdrop-filter: blur(1em) }
 [role=status] { position: absolute; inline-size: 1px; block-size: 1px; overflow: hidden; clip-path: inset(50%) }
 @media (forced-colors: active) {
-  button { position: relative; border-color: ButtonText }
-  [aria-pressed=true]::after { content: ""; position: absolute; inset: -1px; border: 3px solid Highlight; border-radius: inherit }
+  button { border-color: ButtonText }
+  [popover] { background: Canvas; border: 1px solid }
+  [aria-pressed=true] { border: 3px solid Highlight }
 }`;
 
 /** @type {Map<string, CSSStyleSheet>} */
@@ -46,4 +46,87 @@ export function sheetOf(style) {
     sheets.set(style, sheet);
   }
   return sheet;
+}
+
+/** @type {Element | null} */
+let elementUnderPointer = null;
+/**
+ * The counts that keep their earlier room until the pointer leaves.
+ * @type {Set<HTMLElement>}
+ */
+const heldCounts = new Set();
+
+/** @param {Element} element */
+export function followPointer(element) {
+  element.addEventListener("pointerenter", () => (elementUnderPointer = element));
+  element.addEventListener("pointerleave", () => releaseCounts(element));
+}
+
+/** @param {Element} element an element that is no longer under the pointer */
+export function releaseCounts(element) {
+  if (element !== elementUnderPointer) return;
+  elementUnderPointer = null;
+  for (const count of heldCounts) count.style.removeProperty("margin-inline-end");
+  heldCounts.clear();
+}
+
+/**
+ * Renders an element. If that moves the buttons under the pointer, the margins of the counts make up for the change of width.
+ * @param {Element} element
+ * @param {() => void} render
+ */
+export function holdCounts(element, render) {
+  if (!elementUnderPointer) return render();
+  const widthAround = (/** @type {Element} */ count) => parseFloat(getComputedStyle(count.parentElement ?? element).inlineSize);
+  const widths = new Map(partsOf(element, "[part=count]").map((count) => [count, widthAround(count)]));
+  if (!movesButtons([elementUnderPointer], render)) return;
+  for (const [count, width] of widths) {
+    const growth = widthAround(count) - width;
+    // The growth of a hidden button is not a number.
+    if (!growth) continue;
+    const margin = parseFloat(getComputedStyle(count).marginInlineEnd);
+    count.style.setProperty("margin-inline-end", `${margin - growth}px`, "important");
+    heldCounts.add(count);
+  }
+}
+
+/**
+ * Shows a message in its usual place. If that moves a button, the message floats. As a popover, it escapes a box that clips.
+ * @param {HTMLElement} message
+ * @param {string} text
+ * @param {Iterable<Element>} elements all elements of the page
+ */
+export function showMessage(message, text, elements) {
+  clearMessage(message);
+  const hasMoved = movesButtons([...elements], () => (message.textContent = text));
+  if (!hasMoved || !CSS.supports("position-area: block-start")) return;
+  message.popover = "manual";
+  message.showPopover();
+}
+
+/** @param {HTMLElement} message */
+export function clearMessage(message) {
+  message.textContent = "";
+  message.removeAttribute("popover");
+}
+
+/**
+ * Makes a change, and returns whether it has moved or resized a button of these elements.
+ * @param {Element[]} elements
+ * @param {() => void} change
+ */
+function movesButtons(elements, change) {
+  const buttons = elements.flatMap((element) => partsOf(element, "button"));
+  const measure = () => JSON.stringify(buttons.map((button) => button.getBoundingClientRect()));
+  const before = measure();
+  change();
+  return measure() !== before;
+}
+
+/**
+ * @param {Element} element
+ * @param {string} selector
+ */
+function partsOf(element, selector) {
+  return /** @type {HTMLElement[]} */ ([...(element.shadowRoot?.querySelectorAll(selector) ?? [])]);
 }
