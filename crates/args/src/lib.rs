@@ -83,8 +83,9 @@ pub enum Command {
     Bench(BenchArgs),
     /// Check whether a node or a cluster is set up safely, and say what to mend
     ///
-    /// The command asks one node, which answers for the whole cluster. It exits with code 0 if there are no findings, and
-    /// with code 1 otherwise. If the node requires a token, the token needs the permission `admin`.
+    /// The command asks one node, which answers for the whole cluster. It exits with code 0 if there are no findings, with
+    /// code 1 if there are any, and with code 3 if it can't reach the node. If the node requires a token, the token needs the
+    /// permission `admin`.
     Check(CheckArgs),
     /// Check whether a node is ready for requests, and exit with code 0 if it is
     Health(NodeArgs),

@@ -18,7 +18,7 @@ use crate::presence::Presence;
 parameters!(ToClear: POST, KIND.about("The kind of like, `like` by default, or a group such as `vote:`"), CONSISTENCY, TIMEOUT);
 parameters!(ToChange: POST, CONSISTENCY, TIMEOUT);
 
-/// Removes all likes of a post.
+/// Removes the likes of one kind or one group from a post.
 ///
 /// New likes are welcome at once. The likes from before stay gone on all nodes, whatever lagging node, late request or
 /// old backup brings them again. Retrying is safe, but also removes the likes that were given in between.
