@@ -33,7 +33,7 @@ export function details(place, source, onAct) {
     const reach = sees ? `, sees ${sees} of ${view.nodes.length} nodes` : "";
     say(find("digest", place), digest ? `digest ${digest.slice(0, 8)}${reach}` : state);
     const link = find("dashboard", place);
-    mark(link, { href: url ? `../${url}ui/` : null });
+    mark(link, { href: url ? `../${url}ui/server.html` : null });
     link.hidden = !url;
 
     const fits = { pause: state === "running", resume: state === "paused", kill: state !== "killed", restart: state === "killed", isolate: true };

@@ -44,17 +44,23 @@ const SHIFT_MAX: f64 = 0.1;
 /// If they moved.
 pub(crate) fn check_shift(browser: &Browser) {
     let measure = "window.shifted ??= (() => {
-            const seen = { sum: 0 };
+            const seen = { sum: 0, moves: [] };
             new PerformanceObserver((list) => {
-                for (const entry of list.getEntries()) if (!entry.hadRecentInput) seen.sum += entry.value;
+                for (const { value, sources } of list.getEntries().filter((entry) => !entry.hadRecentInput)) {
+                    seen.sum += value;
+                    const describe = ({ node, previousRect, currentRect }) =>
+                        `${node?.id || node?.className || node?.nodeName} from ${previousRect.y} to ${currentRect.y}`;
+                    seen.moves.push([value, ...sources.map(describe)]);
+                }
             }).observe({ type: 'layout-shift', buffered: true });
             return seen;
         })();
-        return window.shifted.sum;";
+        return window.shifted;";
     browser.script(measure, vec![]).unwrap();
     // The observer gets the earlier entries after this script.
-    let sum = browser.script(measure, vec![]).unwrap().as_f64().unwrap();
-    assert!(sum < SHIFT_MAX, "parts of the page have moved by {sum:.3}");
+    let seen = browser.script(measure, vec![]).unwrap();
+    let sum = seen["sum"].as_f64().unwrap();
+    assert!(sum < SHIFT_MAX, "parts of the page have moved by {sum:.3}: {}", seen["moves"]);
 }
 
 /// Checks the open page. Leaves it in the light theme and the default size.

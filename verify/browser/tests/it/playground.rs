@@ -160,7 +160,7 @@ fn the_playground_pauses_and_kills_nodes_without_loss() {
             accessibility::check(browser, "the playground");
 
             // The playground also serves the dashboard of each node.
-            browser.open(&format!("{}nodes/node-2/ui/", playground.url));
+            browser.open(&format!("{}nodes/node-2/ui/server.html", playground.url));
             browser.wait_for_attribute(&at("verdict"), "data-sync", "in-sync");
             browser.wait_for_attribute("[data-member=node-3]", "data-state", "alive");
         },
