@@ -11,7 +11,8 @@ import { checkPage, followPage, unfollowPage, warnOfOtherLink, warnOfRoute } fro
 import { dependsOnPage, flawOf, postOf } from "./post.js";
 import { joinSubscription, leaveSubscription, onVisitorChange, retryTokens, scheduleSubscriptions } from "./schedule.js";
 import { Session } from "./session.js";
-import { SHARED_STYLE, clearMessage, followPointer, holdCounts, releaseCounts, sheetOf, showMessage } from "./style.js";
+import { clearMessage, followPointer, holdCounts, releaseCounts, showMessage } from "./still.js";
+import { SHARED_STYLE, sheetOf } from "./style.js";
 import { TokenError, UserToken } from "./token.js";
 import { onStorage, visitorEvents } from "./visitor.js";
 

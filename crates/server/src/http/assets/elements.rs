@@ -58,6 +58,7 @@ modules! {
     "subscription.js"
     "schedule.js"
     "style.js"
+    "still.js"
     "element.js"
     "button.js"
     "reactions.js"
