@@ -159,7 +159,7 @@ impl State {
         // A search by score that starts again may read all posts, so the estimate has to foresee that.
         let lasts = |board: &Arc<Board>| {
             let search = || Search::new(&self.store, ranking, ranking.limit, board);
-            ranking.minus.is_none() || search().is_enough(board)
+            ranking.minus.is_none() || search().finds_enough_on(board)
         };
         let board = board.filter(lasts).unwrap_or_default();
         // Even the shortest search locks each slot.

@@ -59,7 +59,7 @@ impl<'a> Search<'a> {
     }
 
     /// Whether enough posts on a board are still better than its cut, so that no search has to start again.
-    pub(super) fn is_enough(mut self, board: &Board) -> bool {
+    pub(super) fn finds_enough_on(mut self, board: &Board) -> bool {
         let limit = self.ranking.limit;
         self.best.has(limit)
             || board.posts.iter().any(|&post| {
