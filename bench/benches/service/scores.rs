@@ -46,7 +46,7 @@ fn even(number: u32, votes: u32) -> (u32, bool) {
 
 /// Each post has five upvotes and five downvotes.
 fn balanced(number: u32, _: u32) -> (u32, bool) {
-    (number / 10, number % 2 == 0)
+    (number / 10, number.is_multiple_of(2))
 }
 
 const fn kind(is_down: bool) -> &'static str {

@@ -114,7 +114,7 @@ fn a_demo_with_shards_shows_which_part_each_node_holds() {
 }
 
 #[test]
-fn a_demo_with_the_sample_has_a_month_of_made_up_likes() {
+fn a_demo_with_the_sample_has_three_months_of_made_up_likes() {
     for arguments in [&["--sample"][..], &["--sample", "--shards", "2"]] {
         let mut running = RunningDemo { demo: Demo::start(2, arguments), children: Vec::new() };
         let lines = running.lines();

@@ -46,7 +46,10 @@ fn a_run_that_moves_no_post_succeeds_and_names_the_flag_for_addresses() {
             run(&node.url, &Vec::from_iter(["merge"].into_iter().chain(arguments.split(' '))));
         assert!(ended.code == Some(0) && !ended.stdout.contains("--page"), "{ended:?}");
         let stderr = &ended.stderr;
-        assert!(hint.map_or(!stderr.contains("--page"), |hint| stderr.contains(hint)), "{ended:?}");
+        assert!(
+            hint.map_or_else(|| !stderr.contains("--page"), |hint| stderr.contains(hint)),
+            "{ended:?}"
+        );
     }
     let ended = run(&node.url, &["merge", "user", "/ann", "/bob", "--page", "blog/"]);
     assert!(ended.code == Some(1) && ended.stderr.contains("ids of posts"), "{ended:?}");

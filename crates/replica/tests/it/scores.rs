@@ -86,7 +86,7 @@ impl Site {
     /// The states that have a post. As in the middle of a move, the second shard also has some posts of the first one.
     fn holders(&self, post: PostId<'_>) -> impl Iterator<Item = &State> + use<'_> {
         let slot = self.shards[0].0.slot(post);
-        let holds = move |slots: &Slots| slots.contains(slot) || slot % 8 == 0;
+        let holds = move |slots: &Slots| slots.contains(slot) || slot.is_multiple_of(8);
         self.shards.iter().filter(move |(_, slots)| holds(slots)).map(|(state, _)| state)
     }
 
