@@ -45,6 +45,11 @@ impl Address {
         })
     }
 
+    /// The host without `www.`, which most sites have in both forms.
+    pub(crate) fn site(&self) -> Option<&str> {
+        self.host.as_deref().map(|host| host.strip_prefix("www.").unwrap_or(host))
+    }
+
     /// Whether nothing follows the path.
     pub(crate) const fn is_whole_page(&self) -> bool {
         !self.has_query && self.fragment.is_empty()
@@ -64,6 +69,12 @@ pub(crate) fn begins_address(text: &str) -> bool {
         text.get(..start.len()).is_some_and(|found| found.eq_ignore_ascii_case(start))
     };
     ["/", "http://", "https://"].iter().any(begins_with)
+}
+
+/// The part of a URL before its path, as it is written.
+pub(crate) fn before_path(url: &str) -> &str {
+    let host = url.find("//").map_or(0, |at| at + "//".len());
+    url[host..].find(['/', '?', '#']).map_or(url, |length| &url[..host + length])
 }
 
 /// Decodes each run of escapes as a whole. A run that is not UTF-8 stays, in capital letters.

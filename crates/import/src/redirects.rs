@@ -8,19 +8,24 @@
 //!
 //! Only a redirect that moves one page for good gives a pair. Skipping the others is safe, because their likes stay where
 //! they are. A line that is no redirect refuses the whole file, because the lines around it may be misread too.
+//! What a line means can depend on later lines, so all lines are read before the first one is judged.
 
 use std::collections::{BTreeMap, HashSet};
 
 use likewise_api::wording::{counted, listed};
 
 use crate::Fault;
-use crate::address::Address;
+use crate::address::{Address, before_path};
 use crate::doubt::excerpt;
 use crate::pairs::{self, Pair, PairsReading};
+use crate::redirects::effect::Effect;
+use crate::redirects::prefixes::Prefixes;
 use crate::redirects::rule::{Redirect, Skip, check_end};
 use crate::source::{Line, Source};
 
 mod rule;
+mod effect;
+mod prefixes;
 mod line;
 mod columns;
 mod setting;
@@ -34,22 +39,40 @@ const FORMS: &str = "mend or remove such lines. A line needs the old and the new
 /// The pairs of ids that a list of redirects gives.
 #[derive(Debug, Default)]
 pub struct Redirects {
-    prefix: String,
     /// A pair for each redirect that moves a page.
     pub pairs: Vec<Pair>,
     /// The lines of the other redirects, by the reason.
     skipped: BTreeMap<Skip, Vec<Option<u64>>>,
-    /// The paths of the pages that have a skipped redirect. A server follows the first redirect of a page.
-    held: HashSet<String>,
-    /// The lines of the pairs, by the host of the old address.
-    hosts: BTreeMap<Option<String>, Vec<u64>>,
+    /// The lines of the pairs, by the site of the old address.
+    old_sites: BTreeMap<Option<String>, Vec<u64>>,
+    /// The sites of the new addresses of the pairs.
+    new_sites: HashSet<String>,
     /// Whether the server also redirects the pages below the old address of some pair.
     covers_subpages: bool,
     /// The columns whose values were not read.
     unread: Vec<String>,
+}
+
+/// All redirects as they were read.
+#[derive(Default)]
+struct List {
+    entries: Vec<Entry>,
+    prefixes: Prefixes,
+    /// The sites of all old addresses. Only the owner of a site can redirect its pages.
+    own_sites: HashSet<String>,
     /// The first lines that can't be read, and the number of all.
     problems: Vec<String>,
     problem_count: u64,
+}
+
+/// A redirect whose addresses are parsed.
+struct Entry {
+    line: Option<u64>,
+    /// `None` if the redirect is skipped, and does not keep a later line for the same page from counting.
+    old: Option<Address>,
+    /// The new address with the text before its path, or the reason to skip the redirect.
+    new: Result<(Address, String), Skip>,
+    covers_subpages: bool,
 }
 
 impl Redirects {
@@ -59,22 +82,24 @@ impl Redirects {
     /// If the file is too large or has no redirects, a line is no redirect, or the redirects are about several sites.
     pub fn of_file(source: &Source, reading: &PairsReading, prefix: &str) -> Result<Self, Fault> {
         pairs::check_text(source, reading)?;
-        let mut all = Self { prefix: prefix.to_owned(), ..Self::default() };
+        let mut list = List::default();
+        let mut unread = Vec::new();
         match columns::find(source, reading)? {
             Some((table, columns)) => {
                 let add =
-                    |number, read: Result<Redirect<'_>, _>| all.add_line(number, read.map(Some));
-                all.unread = columns::read(source, &table, columns, add)?;
+                    |number, read: Result<Redirect<'_>, _>| list.add_line(number, read.map(Some));
+                unread = columns::read(source, &table, columns, add)?;
             }
-            None => all.add_lines(source)?,
+            None => list.add_lines(source)?,
         }
-        if all.problem_count > 0 {
-            let amount = counted(all.problem_count, "line");
+        if list.problem_count > 0 {
+            let amount = counted(list.problem_count, "line");
             return Err(Fault(format!(
                 "{amount} can't be read:\n{}{FORMS}",
-                all.problems.concat()
+                list.problems.concat()
             )));
         }
+        let all = Self { unread, ..Self::of_list(list, prefix) };
         if all.pairs.is_empty() && all.skipped.is_empty() {
             return Err("it has no redirects".into());
         }
@@ -82,14 +107,16 @@ impl Redirects {
         Ok(all)
     }
 
-    /// Takes two addresses from the command line.
+    /// Takes two addresses from the command line. Whoever types an address means it, whatever its host is.
     ///
     /// # Errors
     /// If one of them is no address.
     pub fn of_addresses(old: &str, new: &str, prefix: &str) -> Result<Self, String> {
-        let mut all = Self { prefix: prefix.to_owned(), ..Self::default() };
-        all.add(None, Redirect::of(old, new))?;
-        Ok(all)
+        let mut list = List::default();
+        list.add(None, Redirect::of(old, new))?;
+        list.own_sites
+            .extend(Address::parse(new).ok().and_then(|new| new.site().map(str::to_owned)));
+        Ok(Self::of_list(list, prefix))
     }
 
     /// A line of text for each reason for which redirects were skipped, and for all else that moves no likes.
@@ -115,6 +142,65 @@ impl Redirects {
         skipped.chain(subpages).chain(unread)
     }
 
+    fn of_list(mut list: List, prefix: &str) -> Self {
+        let mut all = Self::default();
+        // The paths of the pages that have a skipped redirect. A server follows the first redirect of a page.
+        let mut held = HashSet::new();
+        for Entry { line, old, new, covers_subpages } in std::mem::take(&mut list.entries) {
+            let skip = match (&old, new) {
+                (_, Err(skip)) => skip,
+                (None, Ok(_)) => unreachable!("a redirect that is not skipped has both addresses"),
+                (Some(old), Ok((new, start))) => {
+                    let skip = Skip::between(old, &new)
+                        .or_else(|| list.other_site(&new, start))
+                        .or_else(|| held.contains(&old.path).then_some(Skip::Overruled))
+                        .or_else(|| list.covered(line?, old, &new));
+                    let Some(skip) = skip else {
+                        let id = |address: &Address| format!("{prefix}{}", address.path);
+                        all.pairs.push(Pair { old: id(old), new: id(&new), line });
+                        all.old_sites
+                            .entry(old.site().map(str::to_owned))
+                            .or_default()
+                            .extend(line);
+                        all.new_sites.extend(new.site().map(str::to_owned));
+                        all.covers_subpages |= covers_subpages;
+                        continue;
+                    };
+                    skip
+                }
+            };
+            // After `/a` to `/a/`, a visitor still follows the redirect of `/a/`.
+            let page = old.filter(|old| old.is_whole_page() && skip != Skip::SameId);
+            held.extend(page.map(|page| page.path));
+            all.skipped.entry(skip).or_default().push(line);
+        }
+        all
+    }
+
+    /// An id has no host. So a redirect from the home page of another site would move the likes of the home page of this one.
+    fn check_sites(&self) -> Result<(), Fault> {
+        // Beside paths, a host that only old addresses have may be a second domain.
+        let is_one_site = match Vec::from_iter(self.old_sites.keys())[..] {
+            [] | [_] => true,
+            [None, Some(site)] => self.new_sites.contains(site),
+            _ => false,
+        };
+        if is_one_site {
+            return Ok(());
+        }
+        let described = self.old_sites.iter().map(|(host, lines)| {
+            let site = host.as_deref().map_or_else(|| "no host".to_owned(), excerpt);
+            format!("  {site} in {}\n", lines_named(lines))
+        });
+        Err(Fault(format!(
+            "the old addresses may belong to different sites:\n{}\
+             remove the lines about other sites, and write the addresses of your own site as paths",
+            String::from_iter(described)
+        )))
+    }
+}
+
+impl List {
     fn add_lines(&mut self, source: &Source) -> Result<(), Fault> {
         let mut text = source.text()?;
         loop {
@@ -141,48 +227,34 @@ impl Redirects {
     }
 
     fn add(&mut self, line: Option<u64>, redirect: Redirect<'_>) -> Result<(), String> {
-        if let Some(skip) = redirect.skip {
-            self.skip(line, Address::parse(redirect.old).ok(), skip);
-            return Ok(());
+        if let Some(line) = line {
+            self.prefixes.add(line, &redirect);
         }
-        if redirect.new.is_empty() {
-            return Err("it has no new address".to_owned());
-        }
-        let parse = |text| check_end(text).and_then(|()| Address::parse(text));
-        let (old, new) = (parse(redirect.old)?, parse(redirect.new)?);
-        let overruled = self.held.contains(&old.path).then_some(Skip::Overruled);
-        if let Some(skip) = Skip::between(&old, &new).or(overruled) {
-            self.skip(line, Some(old), skip);
-            return Ok(());
-        }
-        let id = |address: &Address| format!("{}{}", self.prefix, address.path);
-        self.pairs.push(Pair { old: id(&old), new: id(&new), line });
-        self.hosts.entry(old.host).or_default().extend(line);
-        self.covers_subpages |= redirect.covers_subpages;
+        let (old, new) = match redirect.skip {
+            Some(skip) => (Address::parse(redirect.old).ok(), Err(skip)),
+            None if redirect.new.is_empty() => return Err("it has no new address".to_owned()),
+            None => {
+                let parse = |text| check_end(text).and_then(|()| Address::parse(text));
+                let (old, new) = (parse(redirect.old)?, parse(redirect.new)?);
+                (Some(old), Ok((new, before_path(redirect.new).to_owned())))
+            }
+        };
+        self.own_sites.extend(old.as_ref().and_then(Address::site).map(str::to_owned));
+        let old = old.filter(|_| redirect.effect != Effect::Inactive);
+        self.entries.push(Entry { line, old, new, covers_subpages: redirect.covers_subpages });
         Ok(())
     }
 
-    fn skip(&mut self, line: Option<u64>, old: Option<Address>, skip: Skip) {
-        // After `/a` to `/a/`, a visitor still follows the redirect of `/a/`.
-        let page = old.filter(|old| old.is_whole_page() && skip != Skip::SameId);
-        self.held.extend(page.map(|page| page.path));
-        self.skipped.entry(skip).or_default().push(line);
+    /// An id has no host, so the likes would go to the page of the owner's site that has the same path.
+    fn other_site(&self, new: &Address, start: String) -> Option<Skip> {
+        let host = new.site().filter(|site| !self.own_sites.contains(*site))?.to_owned();
+        Some(Skip::OtherSite { host, start })
     }
 
-    /// An id has no host. So a redirect from the home page of another site would move the likes of the home page of this one.
-    fn check_sites(&self) -> Result<(), Fault> {
-        if self.hosts.len() <= 1 {
-            return Ok(());
-        }
-        let described = self.hosts.iter().map(|(host, lines)| {
-            let site = host.as_deref().map_or_else(|| "no host".to_owned(), excerpt);
-            format!("  {site} in {}\n", lines_named(lines))
-        });
-        Err(Fault(format!(
-            "the old addresses may belong to different sites:\n{}\
-             remove the lines about other sites, and write the addresses of your own site as paths",
-            String::from_iter(described)
-        )))
+    /// The reason to skip a redirect that a prefix in another line gives.
+    fn covered(&self, line: u64, old: &Address, new: &Address) -> Option<Skip> {
+        let overruled = self.prefixes.overruling(line, old, new).map(Skip::OverruledByPrefix);
+        overruled.or_else(|| self.prefixes.leading_on(new).map(Skip::RedirectedAgain))
     }
 }
 

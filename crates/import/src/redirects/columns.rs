@@ -4,13 +4,14 @@ use crate::Fault;
 use crate::address::begins_address;
 use crate::names::Names;
 use crate::pairs::{self, PairsReading};
+use crate::redirects::effect::Effect;
 use crate::redirects::line::without_ending;
 use crate::redirects::rule::{Redirect, Skip, check_unquoted};
 use crate::redirects::setting::Setting;
 use crate::row::{Form, Row};
 use crate::source::Source;
 use crate::table::Table;
-use crate::words::simplified;
+use crate::words::{is_null, simplified};
 
 /// The names of the two columns, besides those that a file of ids can have.
 const HEADERS: &[[&str; 2]] = &[
@@ -23,7 +24,7 @@ const HEADERS: &[[&str; 2]] = &[
 
 /// The table and its columns of the old and the new address, if the file has a header.
 ///
-/// A header is no comment, has no address, and stands above all addresses.
+/// A header is no comment, has no address, and stands above all addresses. But its first name may be `#`.
 pub(super) fn find(
     source: &Source,
     reading: &PairsReading,
@@ -32,9 +33,10 @@ pub(super) fn find(
         |row: &Row| row.cells().flat_map(|cell| cell.text.split_whitespace()).any(begins_address);
     let choose = |rows: &[&Row]| {
         let mut above_addresses =
-            rows.iter().take_while(|row| is_comment(row) || !has_address(row));
+            rows.iter().take_while(|row| begins_with_hash(row) || !has_address(row));
         above_addresses.position(|row| {
-            !is_comment(row) && address_columns(row.cells().map(|cell| cell.text)).is_some()
+            let is_comment = begins_with_hash(row) && row.cell(0).text.trim_ascii() != "#";
+            !is_comment && address_columns(row.cells().map(|cell| cell.text)).is_some()
         })
     };
     let Some(table) = Table::with_chosen_header(source, &reading.into(), choose)? else {
@@ -59,43 +61,82 @@ pub(super) fn read(
 ) -> Result<Vec<String>, Fault> {
     let names = Names::new(&table.names);
     let (mut settings, mut unread) = (Vec::new(), Vec::new());
-    for column in (0..table.names.len()).filter(|column| !addresses.contains(column)) {
-        match Setting::named(&names.plain[column]) {
+    for (column, values) in survey(source, table)?.into_iter().enumerate() {
+        if addresses.contains(&column) {
+            continue;
+        }
+        let is_status = values.has_redirect_status && !values.has_other_text;
+        match Setting::named(&names.plain[column]).or_else(|| is_status.then_some(Setting::Sort)) {
             Some(setting) => settings.push((column, setting)),
-            None => unread.push((column, false)),
+            None if values.has_any => unread.push(names.typed(column)),
+            None => {}
         }
     }
     let mut text = source.text()?;
     let mut row = Row::default();
     while table.read(&mut text, &mut row)? {
-        if is_comment(&row) {
+        if begins_with_hash(&row) {
+            // Nothing tells a title such as `#1 tip` from a row that somebody has turned into a comment.
+            if row.cells().any(|cell| begins_address(cell.text.trim_ascii())) {
+                visit(row.number, Ok(Redirect::skipped(Skip::MayBeComment)));
+            }
             continue;
         }
-        for (column, has_values) in &mut unread {
-            *has_values |= row.cell(*column).value().is_some();
-        }
-        let against =
-            settings.iter().find(|(column, setting)| !setting.allows(field(&row, *column)));
-        let skip = against.map(|(column, _)| Skip::Setting(table.names[*column].clone()));
-        visit(row.number, redirect_in(&row, addresses, skip));
+        let effects =
+            settings.iter().map(|&(column, setting)| (setting.effect(field(&row, column)), column));
+        let against = effects.max().filter(|(effect, _)| *effect != Effect::Permanent);
+        let against = against.map(|(effect, column)| {
+            let value = field(&row, column).to_owned();
+            (effect, Skip::Setting { column: names.typed(column), value })
+        });
+        visit(row.number, redirect_in(&row, addresses, against));
     }
-    unread.retain(|(_, has_values)| *has_values);
-    Ok(unread.into_iter().map(|(column, _)| names.typed(column)).collect())
+    Ok(unread)
 }
 
+/// Which sorts of values a column has.
+#[derive(Clone, Copy, Default)]
+struct Values {
+    has_any: bool,
+    /// Whether some value is a status such as 301 or 302.
+    has_redirect_status: bool,
+    /// Whether some value is no status at all.
+    has_other_text: bool,
+}
+
+fn survey(source: &Source, table: &Table) -> Result<Vec<Values>, Fault> {
+    let mut columns = vec![Values::default(); table.names.len()];
+    let mut text = source.text()?;
+    let mut row = Row::default();
+    while table.read(&mut text, &mut row)? {
+        if begins_with_hash(&row) {
+            continue;
+        }
+        for (column, values) in columns.iter_mut().enumerate() {
+            let value = field(&row, column);
+            let status = Effect::of_status(value);
+            values.has_any |= row.cell(column).value().is_some();
+            values.has_redirect_status |= status.is_some_and(Effect::redirects);
+            values.has_other_text |= status.is_none() && !is_null(value);
+        }
+    }
+    Ok(columns)
+}
+
+/// `against` has the effect of a setting that keeps the row from moving likes, and the reason.
 fn redirect_in(
     row: &Row,
     addresses: [usize; 2],
-    skip: Option<Skip>,
+    against: Option<(Effect, Skip)>,
 ) -> Result<Redirect<'_>, String> {
     if let Some(problem) = &row.problem {
         return Err(problem.clone());
     }
     let [old, new] = addresses.map(|column| field(row, column));
-    if let Some(skip) = skip {
-        return Ok(Redirect::skipped(old, skip));
-    }
     let redirect = Redirect::of(old, new);
+    if let Some((effect, skip)) = against {
+        return Ok(redirect.with_effect(effect, skip));
+    }
     for column in addresses {
         match row.cell(column).form {
             Form::Broken => return Err("an address has a stray quote or backslash".to_owned()),
@@ -106,7 +147,7 @@ fn redirect_in(
     Ok(redirect)
 }
 
-fn is_comment(row: &Row) -> bool {
+fn begins_with_hash(row: &Row) -> bool {
     let first = row.cell(0);
     first.form == Form::Bare
         && first.text.trim_start_matches([' ', '\t', '\u{feff}']).starts_with('#')

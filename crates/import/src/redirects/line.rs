@@ -9,7 +9,8 @@
 
 use crate::address::begins_address;
 use crate::doubt::excerpt;
-use crate::redirects::rule::{Redirect, Skip, check_unquoted, is_permanent};
+use crate::redirects::effect::Effect;
+use crate::redirects::rule::{Redirect, Skip, check_unquoted};
 use crate::row::{Cell, Form};
 use crate::words::is_any;
 
@@ -28,21 +29,22 @@ pub(super) fn read(line: &str) -> Result<Option<Redirect<'_>>, String> {
     let cells = fields(without_ending(line.trim_start_matches('\u{feff}')))?;
     let fields = Vec::from_iter(cells.iter().map(|cell| cell.text));
     let is = |word: &str, directive: &str| word.eq_ignore_ascii_case(directive);
-    let is_status = |word: &str| is_permanent(word).is_some();
     let redirect = match fields[..] {
         [] | ["map", .., "{"] => return Ok(None),
         [first, ..] if is_any(first, FRAME) => return Ok(None),
-        [first, ..] if is_any(first, WITH_PATTERN) => Redirect::skipped("", Skip::Pattern),
-        [first, status, ref rest @ ..] if is(first, "Redirect") && is_status(status) => {
-            of_apache(rest, (is_permanent(status) == Some(false)).then_some(Skip::NotPermanent))?
-        }
+        [first, ..] if is_any(first, WITH_PATTERN) => Redirect::skipped(Skip::Pattern),
         [first, ref rest @ ..] if is(first, "Redirect") => {
-            of_apache(rest, Some(Skip::NoStatusInApache))?
+            match rest.first().copied().and_then(Effect::of_status) {
+                Some(effect) => of_apache(&rest[1..], effect, Skip::NotPermanent)?,
+                None => of_apache(rest, Effect::Temporary, Skip::NoStatusInApache)?,
+            }
         }
         [first, ref rest @ ..] if is(first, "RedirectTemp") => {
-            of_apache(rest, Some(Skip::NotPermanent))?
+            of_apache(rest, Effect::Temporary, Skip::NotPermanent)?
         }
-        [first, ref rest @ ..] if is(first, "RedirectPermanent") => of_apache(rest, None)?,
+        [first, ref rest @ ..] if is(first, "RedirectPermanent") => {
+            of_apache(rest, Effect::Permanent, Skip::NotPermanent)?
+        }
         _ => of_fields(&fields)?,
     };
     if redirect.skip.is_none() {
@@ -62,12 +64,15 @@ pub(super) fn without_ending(text: &str) -> &str {
     text[..comment.unwrap_or(text.len())].trim_ascii().trim_end_matches(BETWEEN)
 }
 
-/// The redirect in the fields after a directive of Apache and its status, which may give a reason to `skip` it.
-fn of_apache<'a>(fields: &[&'a str], skip: Option<Skip>) -> Result<Redirect<'a>, String> {
-    match skip {
-        Some(skip) => Ok(Redirect::skipped(fields.first().copied().unwrap_or_default(), skip)),
-        None => Ok(Redirect { covers_subpages: true, ..of_fields(fields)? }),
-    }
+/// The redirect in the fields after a directive of Apache and its status. `skip` is the reason if it is not permanent.
+fn of_apache<'a>(fields: &[&'a str], effect: Effect, skip: Skip) -> Result<Redirect<'a>, String> {
+    let redirect = if effect == Effect::Permanent {
+        of_fields(fields)?
+    } else {
+        let [old, new] = [0, 1].map(|at| fields.get(at).copied().unwrap_or_default());
+        Redirect::of(old, new).with_effect(effect, skip)
+    };
+    Ok(Redirect { covers_subpages: true, ..redirect })
 }
 
 /// The redirect in two addresses, which a status and conditions such as `Country=de` may follow.
@@ -75,16 +80,19 @@ fn of_fields<'a>(fields: &[&'a str]) -> Result<Redirect<'a>, String> {
     let [old, ref rest @ ..] = *fields else { return Err("it has no address".to_owned()) };
     let new = rest.first().copied().unwrap_or_default();
     let redirect = Redirect::of(old, new);
-    if !begins_address(old) || redirect.skip.is_some() {
+    if !begins_address(old) {
         return Ok(redirect);
     }
-    if rest.iter().any(|field| is_permanent(field) == Some(false)) {
-        return Ok(Redirect::skipped(old, Skip::NotPermanent));
-    }
     if rest.iter().any(|field| field.contains('=') && !begins_address(field)) {
-        return Ok(Redirect::skipped(old, Skip::Condition));
+        return Ok(redirect.with_effect(Effect::Inactive, Skip::Condition));
     }
-    let (field, expected) = match rest.iter().skip(1).find(|field| is_permanent(field).is_none()) {
+    let effect = rest.iter().copied().filter_map(Effect::of_status).max();
+    let redirect = redirect.with_effect(effect.unwrap_or(Effect::Permanent), Skip::NotPermanent);
+    if redirect.skip.is_some() {
+        return Ok(redirect);
+    }
+    let unknown = rest.iter().skip(1).find(|field| Effect::of_status(field).is_none());
+    let (field, expected) = match unknown {
         None => return Ok(redirect),
         Some(field) if begins_address(new) => (*field, "status such as 301"),
         Some(_) => (new, "address"),

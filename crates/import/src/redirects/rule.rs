@@ -4,13 +4,14 @@ use std::ops::RangeInclusive;
 
 use crate::address::{Address, begins_address};
 use crate::doubt::excerpt;
-use crate::words::{is_any, is_digits};
+use crate::redirects::effect::Effect;
 
 /// What a line or a row says. A line that is skipped may lack its addresses.
 #[derive(Debug)]
 pub(super) struct Redirect<'a> {
     pub(super) old: &'a str,
     pub(super) new: &'a str,
+    pub(super) effect: Effect,
     pub(super) skip: Option<Skip>,
     /// Whether the server also redirects the pages below the old address.
     pub(super) covers_subpages: bool,
@@ -22,13 +23,24 @@ pub(super) enum Skip {
     Pattern,
     NotPermanent,
     NoStatusInApache,
-    /// The value in the column of this name.
-    Setting(String),
+    Setting {
+        column: String,
+        value: String,
+    },
     Condition,
-    OtherSite,
+    MayBeComment,
+    /// The host of the new address, and all that stands before its path.
+    OtherSite {
+        host: String,
+        start: String,
+    },
     FromPartOfPage,
     ToPartOfPage,
     Overruled,
+    /// The line of a prefix that covers the old address.
+    OverruledByPrefix(u64),
+    /// The line of a prefix that covers the new address.
+    RedirectedAgain(u64),
     SameId,
 }
 
@@ -36,12 +48,25 @@ impl<'a> Redirect<'a> {
     /// The redirect between two addresses, each of which may be a pattern.
     pub(super) fn of(old: &'a str, new: &'a str) -> Self {
         let has_pattern = is_pattern(old) || (begins_address(old) && is_pattern(new));
-        Self { old, new, skip: has_pattern.then_some(Skip::Pattern), covers_subpages: false }
+        let skip = has_pattern.then_some(Skip::Pattern);
+        Self { old, new, effect: Effect::Permanent, skip, covers_subpages: false }
     }
 
-    /// A redirect that is skipped whatever its new address is.
-    pub(super) const fn skipped(old: &'a str, skip: Skip) -> Self {
-        Self { old, new: "", skip: Some(skip), covers_subpages: false }
+    /// This redirect with another effect. `skip` is the reason to skip it, unless it is permanent or has a reason already.
+    pub(super) fn with_effect(self, effect: Effect, skip: Skip) -> Self {
+        let skip = self.skip.or_else(|| (effect != Effect::Permanent).then_some(skip));
+        Self { effect, skip, ..self }
+    }
+
+    /// A line that is skipped, and that says nothing about any page.
+    pub(super) const fn skipped(skip: Skip) -> Self {
+        Self {
+            old: "",
+            new: "",
+            effect: Effect::Inactive,
+            skip: Some(skip),
+            covers_subpages: false,
+        }
     }
 }
 
@@ -52,9 +77,6 @@ impl Skip {
             Some(Self::SameId)
         } else if !old.is_whole_page() {
             Some(Self::FromPartOfPage)
-        } else if new.host.is_some() && new.host != old.host {
-            // An id has no host, so the likes would go to the page of this site that has the same path.
-            Some(Self::OtherSite)
         } else {
             new.may_select_page().then_some(Self::ToPartOfPage)
         }
@@ -69,15 +91,21 @@ impl Skip {
             Self::NoStatusInApache => {
                 "without a status, Apache redirects only for now; to move those likes, write `Redirect 301`"
             }
-            Self::Setting(column) => &format!(
-                "the value in column {} may mean a temporary or disabled redirect, or a pattern; \
+            Self::Setting { column, value } => &format!(
+                "the value {} in column {} may mean a temporary or disabled redirect, or a pattern; \
                  to move those likes, list those pages in a file without that column",
+                excerpt(value),
                 excerpt(column)
             ),
             Self::Condition => "a condition limits the redirect to some visitors",
-            Self::OtherSite => {
-                "the new address may be on another site; if it is on yours, write it as a path"
+            Self::MayBeComment => {
+                "the row begins with #, so it may be a comment; to move those likes, remove the #"
             }
+            Self::OtherSite { host, start } => &format!(
+                "the new address may be on another site; if {} is your site, remove {} from the new addresses",
+                excerpt(host),
+                excerpt(start)
+            ),
             Self::FromPartOfPage => {
                 "the old address has a ? or a #, so its id is also that of a page that stays"
             }
@@ -88,6 +116,14 @@ impl Skip {
             Self::Overruled => {
                 "an earlier line for the same old address was skipped, and the first line counts"
             }
+            Self::OverruledByPrefix(line) => &format!(
+                "line {line} also covers the old address, and the first line counts; \
+                 if the later line is right, move it above line {line}"
+            ),
+            Self::RedirectedAgain(line) => &format!(
+                "line {line} redirects the new address again; write the address at which visitors arrive, \
+                 or remove line {line} if it does not apply to that page"
+            ),
             Self::SameId => "both addresses give the same id",
         };
         reason.to_owned()
@@ -119,23 +155,9 @@ pub(super) fn check_end(address: &str) -> Result<(), String> {
     })
 }
 
-/// Whether a status says that the page has moved for good. `None` if the word is no status.
-pub(super) fn is_permanent(word: &str) -> Option<bool> {
-    // Netlify marks a forced redirect with an exclamation mark.
-    let word = word.strip_suffix('!').unwrap_or(word);
-    // A tool that takes the column for floats writes `301.0`.
-    let word = word.strip_suffix(".0").unwrap_or(word);
-    if is_any(word, &["301", "308", "permanent"]) {
-        return Some(true);
-    }
-    let is_code = word.len() == 3 && is_digits(word);
-    (is_code || is_any(word, &["temp", "temporary", "seeother", "gone", "disabled", "inactive"]))
-        .then_some(false)
-}
-
 /// Whether an address has a wildcard, a variable or a placeholder such as `:slug`, or is a regular expression. A page that
 /// really has such a character can be named with its escape, such as `%2A`.
-fn is_pattern(address: &str) -> bool {
+pub(super) fn is_pattern(address: &str) -> bool {
     let path = address.split(['?', '#']).next().unwrap_or_default();
     path.starts_with(['~', '^']) || path.contains(['*', '$', '{']) || path.contains("/:")
 }

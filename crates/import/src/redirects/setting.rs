@@ -3,7 +3,7 @@
 //! Each plugin has its own words. So a part of the name is enough to find such a column, and a row moves likes only if
 //! its value there is known to be harmless.
 
-use crate::redirects::rule::is_permanent;
+use crate::redirects::effect::Effect;
 use crate::words::{flag, is_any, is_null};
 
 /// What a column says about its row.
@@ -11,16 +11,22 @@ use crate::words::{flag, is_any, is_null};
 pub(super) enum Setting {
     /// A flag that must not be set, such as `regex`.
     Off,
-    /// A flag that must be set, such as `enabled`.
+    /// A flag that must be set, such as `permanent`.
     On,
+    /// A flag that switches the row off.
+    Disabled,
+    /// A flag that switches the row on.
+    Enabled,
     /// A code or a word, such as `301` or `exact`. It may be empty.
     Sort,
 }
 
 /// The parts of the names of each setting. The first match counts, because `inactive` contains `active`.
-const NAMES: [(Setting, &[&str]); 3] = [
-    (Setting::Off, &["regex", "wildcard", "temporary", "disabled", "inactive", "deleted"]),
-    (Setting::On, &["permanent", "enabled", "active", "published"]),
+const NAMES: [(Setting, &[&str]); 5] = [
+    (Setting::Off, &["regex", "wildcard", "temporary"]),
+    (Setting::Disabled, &["disabled", "inactive", "deleted"]),
+    (Setting::On, &["permanent"]),
+    (Setting::Enabled, &["enabled", "active", "published"]),
     (Setting::Sort, &["status", "state", "code", "http", "response", "type", "format", "match"]),
 ];
 
@@ -34,14 +40,18 @@ impl Setting {
         found.map(|(setting, _)| *setting)
     }
 
-    /// Whether a row with this value may move likes.
-    pub(super) fn allows(self, value: &str) -> bool {
-        let says_yes =
-            flag(value).or_else(|| is_permanent(value)) == Some(true) || is_any(value, HARMLESS);
+    /// The effect of a row with this value. An unknown value counts as a temporary redirect, which moves no likes.
+    pub(super) fn effect(self, value: &str) -> Effect {
+        let says_yes = flag(value) == Some(true) || is_any(value, HARMLESS);
+        let says_no = flag(value) == Some(false);
         match self {
-            Self::Off => is_null(value) || flag(value) == Some(false),
-            Self::On => says_yes,
-            Self::Sort => is_null(value) || says_yes,
+            Self::Off | Self::Disabled if says_no || is_null(value) => Effect::Permanent,
+            Self::Disabled if flag(value) == Some(true) => Effect::Inactive,
+            Self::Off | Self::Disabled => Effect::Temporary,
+            Self::Enabled if says_no => Effect::Inactive,
+            Self::Sort if is_null(value) => Effect::Permanent,
+            _ if says_yes => Effect::Permanent,
+            _ => Effect::of_status(value).unwrap_or(Effect::Temporary),
         }
     }
 }

@@ -79,6 +79,11 @@ fn a_row_moves_likes_only_if_its_settings_are_known_to_be_harmless() {
         ("http code", "301", "302"),
         ("action_code", "308", "302 Found"),
         ("status", "active", "disabled"),
+        ("status", "301 Moved Permanently", "301 later"),
+        ("status", "Moved Permanently", "Found"),
+        ("Typ", "301", "302"),
+        ("Art", "301", "302 Moved Temporarily"),
+        ("301/302", "301 - Permanent", "410"),
         ("permanent", "true", "false"),
         ("enabled", "1", ""),
         ("is_inactive", "no", "yes"),
@@ -87,20 +92,93 @@ fn a_row_moves_likes_only_if_its_settings_are_known_to_be_harmless() {
         ("matching", "exact", "start"),
     ] {
         let found = read(&format!("old,new,{column}\n/a,/b,{harmless}\n/c,/d,{other}\n")).unwrap();
-        let note = format!("skipped 1 redirect in line 3: the value in column \"{column}\"");
+        let note =
+            format!("skipped 1 redirect in line 3: the value {other:?} in column {column:?}");
         assert!(found[0] == "blog/a>blog/b" && found[1].starts_with(&note), "{found:?}");
     }
 }
 
 #[test]
 fn the_first_redirect_of_a_page_counts() {
-    for first in ["/a /z 302", "Redirect /a/ /z", "/a https://example.org/", "/a /z Country=de"] {
+    for first in ["/a /z 302", "Redirect /a/ /z", "/a https://example.org/"] {
         let found = read(&format!("{first}\n/a /y 301\n")).unwrap();
         assert!(found[1].starts_with("skipped 1 redirect in line 2: an earlier"), "{found:?}");
     }
-    for file in ["/a /y\n/a /z 302\n", "/a /a/\n/a/ /y\n", "/a?p=1 /z\n/a /y\n"] {
+    for file in [
+        "/a /y\n/a /z 302\n",
+        "/a /a/\n/a/ /y\n",
+        "/a?p=1 /z\n/a /y\n",
+        "/a /de/z 302 Language=de\n/a /y 301\n",
+        "/a,/z,disabled\n/a,/y\n",
+        "old,new,status\n/a,/z,disabled\n/a,/y,active\n",
+        "old,new,enabled,code\n/a,/z,0,302\n/a,/y,1,301\n",
+    ] {
         assert_eq!(read(file).unwrap()[0], "blog/a>blog/y", "{file:?}");
     }
+}
+
+#[test]
+fn a_row_that_begins_with_a_hash_is_named() {
+    let found = read("Title,Old URL,New URL\n#1 tip,/b,/y\n\"#2 tip\",/a,/z\n# the end\n").unwrap();
+    assert_eq!(found[0], "blog/a>blog/z");
+    assert!(
+        found[1].starts_with("skipped 1 redirect in line 2: the row begins with #"),
+        "{found:?}"
+    );
+    assert_eq!(read("#,Old URL,New URL\n1,/a,/z\n").unwrap()[0], "blog/a>blog/z");
+}
+
+#[test]
+fn a_prefix_overrules_later_lines_and_leads_on_from_new_addresses() {
+    for (file, note) in [
+        ("Redirect 301 /docs /manual\nRedirect 301 /docs/x /z\n", "in line 2: line 1 also covers"),
+        (
+            "Redirect /docs/ /manual/\nRedirect 301 /docs/x /manual/x\n",
+            "in line 2: line 1 also covers",
+        ),
+        ("/docs/* /manual/:splat\n/docs/x/y /z\n", "in line 2: line 1 also covers"),
+        ("/* /index.html 200\n/a /z\n", "in line 2: line 1 also covers"),
+        ("/docs/* /manual/:splat\n/a /docs/x\n", "in line 2: line 1 redirects the new address"),
+        ("/a /docs/\n/docs/* /manual/:splat 302\n", "in line 1: line 2 redirects the new address"),
+        (
+            "Redirect 301 /a /docs/x\nRedirect 301 /docs /manual\n",
+            "in line 1: line 2 redirects the new address",
+        ),
+    ] {
+        let found = read(file).unwrap();
+        assert!(found.iter().any(|line| line.contains(note)), "{file:?}: {found:?}");
+    }
+    for file in [
+        "/docs/x /manual/x\n/docs/* /other/:splat\n",
+        "/docs/* /manual/:splat\n/docs/x /manual/x\n",
+        "/doc/* /other/:splat\n/docs/x /manual/x\n",
+        "/docs/* /de/:splat 302 Language=de\n/docs/x /manual/x\n",
+        "https://old.example/* https://example.com/:splat 301!\n/docs/x /manual/x\n",
+        "/docs/x /manual/x\n/* /index.html 200\n",
+        "/docs/x /manual/x\n/manual/* /404.html 404\n",
+        "/docs/x /manual/x\n/* / 301\n",
+    ] {
+        assert_eq!(read(file).unwrap()[0], "blog/docs/x>blog/manual/x", "{file:?}");
+    }
+}
+
+#[test]
+fn the_hosts_of_old_addresses_and_of_arguments_are_the_owners() {
+    for file in [
+        "http://example.com/a,https://www.example.com/b\nhttps://www.example.com/c,/d\n",
+        "/a,https://example.com/b\nhttps://www.example.com/c,/d\n",
+    ] {
+        assert_eq!(read(file).unwrap(), ["blog/a>blog/b", "blog/c>blog/d"], "{file:?}");
+    }
+    for old in ["/a", "https://old.example/a"] {
+        let typed = Redirects::of_addresses(old, "https://example.com/z", "blog/").unwrap();
+        assert_eq!(typed.pairs[0].new, "blog/z");
+    }
+    let found = read("Redirect 301 /a https://www.example.com/z\n").unwrap();
+    let remedy = "if \"example.com\" is your site, remove \"https://www.example.com\" from the new addresses";
+    assert!(found[0].ends_with(remedy), "{found:?}");
+    let problem = read("https://shop.example.com/ /shop\n/a /b\n").unwrap_err();
+    assert!(problem.contains("different sites"), "{problem}");
 }
 
 #[test]
