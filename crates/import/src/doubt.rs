@@ -34,7 +34,7 @@ pub(crate) struct Doubt {
     problem: String,
     strength: Strength,
     /// When each choice is right, and its flags. The most likely one comes first.
-    remedies: Vec<(&'static str, Vec<Flag>)>,
+    remedies: Vec<(String, Vec<Flag>)>,
     /// Whether the first remedy is very likely right, so that a refusal may propose it as a command.
     has_favorite: bool,
 }
@@ -96,8 +96,8 @@ impl Doubt {
         Self { strength, ..self }
     }
 
-    pub(crate) fn remedy(mut self, when: &'static str, flags: impl Into<Vec<Flag>>) -> Self {
-        self.remedies.push((when, flags.into()));
+    pub(crate) fn remedy(mut self, when: &str, flags: impl Into<Vec<Flag>>) -> Self {
+        self.remedies.push((when.to_owned(), flags.into()));
         self
     }
 

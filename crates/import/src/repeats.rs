@@ -87,7 +87,8 @@ fn merged(
     doubt = doubt.remedy("if they are one like", [("--ignore", all)]);
     for (&index, name) in differing.iter().zip(&columns).filter(|_| plan.liked.is_none()) {
         if let Some(yes) = survey.columns[index].words_for_yes() {
-            doubt = doubt.remedy("if only a yes is a like", [("--liked", format!("{name}={yes}"))]);
+            let condition = survey.columns[index].condition_for_liked(name);
+            doubt = doubt.remedy(&condition, [("--liked", format!("{name}={yes}"))]);
         }
     }
     let doubt = doubt

@@ -207,6 +207,13 @@ impl Profile {
         (has_both && self.has_only(|value| words::flag(value).is_some())).then(|| yes.join(","))
     }
 
+    /// The condition under which a column of yes and no with this name is right for `--liked`.
+    pub(crate) fn condition_for_liked(&self, name: &str) -> String {
+        let no = self.values.iter().find(|value| words::flag(value) == Some(false));
+        let no = excerpt(no.map_or("no", String::as_str));
+        format!("only if {no} in column {name} means that the user does not like the post")
+    }
+
     /// Whether the column has different values.
     pub(crate) const fn varies(&self) -> bool {
         self.values.len() > 1 || self.has_more

@@ -151,7 +151,8 @@ impl Planner<'_> {
         (ANSWER.has(column.name) && self.is_open("--liked")).then(|| {
             let doubt = column.doubt("but the rows that say no count as likes too");
             let liked = [("--liked", format!("{}={yes}", column.typed))];
-            doubt.with_strength(Strength::Weak).remedy("if only a yes is a like", liked)
+            let condition = column.values.condition_for_liked(&column.typed);
+            doubt.with_strength(Strength::Weak).remedy(&condition, liked)
         })
     }
 

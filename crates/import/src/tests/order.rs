@@ -148,7 +148,8 @@ fn an_unused_column_of_yes_and_no_gets_the_offer_of_liked() {
     // Under any other name, only a like with both values raises a doubt.
     assert_eq!(warnings("post,user,notified\np,ann,yes\np,bob,no\n", ""), "");
     let text = warnings(&log_of("antwort", "yes", "no"), "");
-    assert!(text.contains("if only a yes is a like: --liked antwort=yes\n"), "{text}");
+    let offer = "only if \"no\" in column antwort means that the user does not like the post: --liked antwort=yes\n";
+    assert!(text.contains(offer), "{text}");
     assert_eq!(warnings("post,user,liked,flag\np,ann,1,yes\np,bob,1,no\n", ""), "");
 }
 
