@@ -53,7 +53,7 @@ function hintOnPosts(isByAddress) {
   if (!isByAddress) return `Replace POST_ID with the id of each post, such as ${example || "post/42"}.`;
   const naming = `The same snippet works on every page. The page /posts/hello gets the id ${prefix()}posts/hello.`;
   if (wouldSplitCounts()) return `${naming} Your posts have ids such as ${example}, so their pages would start again at 0.`;
-  return prefix() ? naming : `${naming} The home page has no such id.`;
+  return prefix() ? naming : `${naming} A button on the home page won’t work, because its id would be empty.`;
 }
 
 /** @type {HTMLInputElement} */
@@ -79,7 +79,7 @@ function showSnippet() {
   say(byId("post-hint"), hintOnPosts(isByAddress));
   byId("post-hint").classList.toggle("problem", isByAddress && wouldSplitCounts());
   const isWrong = Boolean(site.value.trim()) && !choices.origin;
-  say(byId("site-hint"), isWrong ? `“${site.value}” is no web address. Write it like ${site.placeholder}.` : "The server must allow buttons on your site.");
+  say(byId("site-hint"), isWrong ? `“${site.value}” is no web address. Write it like ${site.placeholder}.` : "Step 3 uses this address, and says if anything is left to do.");
   byId("site-hint").classList.toggle("problem", isWrong);
   for (const preview of document.querySelectorAll("[data-element]")) {
     preview.toggleAttribute("hidden", preview.getAttribute("data-element") !== choices.element);

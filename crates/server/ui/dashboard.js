@@ -38,13 +38,22 @@ async function loadFindings() {
   }
 }
 
+/** The findings of the check that can cost likes, in an owner's words. */
+const RISKS = new Map([
+  ["in-memory", "they are kept only in memory"],
+  ["folder-not-lasting", "their folder may not last"],
+  ["no-backup", "there is no recent backup"],
+  ["backup-stopped", "the backup has stopped"],
+]);
+
 /** The look and the words of the line. @type {(cluster: Cluster, warnings: string[], findings: { name: string }[]) => string[]} */
 function statusOf(cluster, warnings, findings) {
   const [look, verdict] = [lookOf(cluster), verdictOf(cluster)];
   if (look === "bad" || look === "warn") return [look, verdict];
   if (warnings.length) return ["warn", warnings[0]];
   if (findings.length === 0) return [look, verdict];
-  if (findings.length === 1 && findings[0].name === "no-backup") return ["warn", `${verdict} There is no recent backup.`];
+  const risks = new Set(findings.flatMap(({ name }) => RISKS.get(name) ?? []));
+  if (risks.size) return ["warn", `${verdict} Your likes are at risk: ${[...risks].join(", and ")}.`];
   return ["warn", `${verdict} Whoever runs it has ${counted(findings.length, "thing")} to check.`];
 }
 
@@ -62,7 +71,7 @@ let hasBegun = false;
 /** Starts after the first answer, which shows whether a token is needed. */
 function begin() {
   hasBegun = true;
-  overview(latestLikes());
+  const updateSoon = overview(latestLikes(() => updateSoon()));
 }
 
 /** @type {HTMLInputElement} */

@@ -5,6 +5,7 @@ import { get } from "./api.js";
 import { byId, h, list, say } from "./dom.js";
 import { sentence } from "./format.js";
 import { chip, nounOf, selects } from "./kinds.js";
+import { showLink, siteLink } from "./links.js";
 import { poll, sparing } from "./poll.js";
 import { open } from "./stream.js";
 import { nameOfPost, nameOfUser, pageOf, query } from "./subject.js";
@@ -18,8 +19,12 @@ const INTERVAL = 500;
 /** Milliseconds between two requests for the list. The stream leaves out bursts, clears, erasures and its own breaks. */
 const REFRESH_INTERVAL = 5_000;
 
-/** Starts the list. Returns `narrow({prefix, kind})`, which selects its likes, and must be called first. The prefix is empty or ends in "/". */
-export function latestLikes() {
+/**
+ * Starts the list. Returns `narrow({prefix, kind})`, which selects its likes, and must be called first. The prefix is
+ * empty or ends in "/". `onChange()` is called for each change of the selected likes.
+ * @param {() => void} onChange
+ */
+export function latestLikes(onChange) {
   let scope = { prefix: "", kind: "" };
   /** @type {any[]} */
   let likes = [];
@@ -63,6 +68,7 @@ export function latestLikes() {
       if (type !== "change" || !change.post.startsWith(scope.prefix) || !selects(scope.kind, change.kind)) return;
       late?.push(change);
       apply(change);
+      onChange();
       if (isScheduled) return;
       isScheduled = true;
       setTimeout(() => {
@@ -87,11 +93,12 @@ function show(likes) {
   list(byId("latest"), likes.slice(0, ROWS).map((like, row) => ({ ...like, row })), {
     key: ({ row }) => String(row),
     // An id can be a number, which would read as a count without the word "user".
-    make: () => h("li", {}, h("p", { class: "what" }, link()), h("p", { class: "who" }, h("span"), link()), h("time")),
+    make: () => h("li", {}, h("p", { class: "what" }, link()), siteLink(), h("p", { class: "who" }, h("span"), link()), h("time")),
     fill(row, { user, post, kind, at }) {
-      const [what, who] = row.querySelectorAll("a");
+      const [what, site, who] = row.querySelectorAll("a");
       [what.href, who.href] = [pageOf("post", post), pageOf("user", user)];
       if (what.textContent !== post) what.replaceChildren(nameOfPost(post));
+      showLink(site, post);
       const [role, name] = nameOfUser(user);
       say(who.firstChild, name);
       row.querySelector("span").replaceChildren(chip(kind), ` from ${role} `);

@@ -5,7 +5,7 @@ import { choice } from "./choice.js";
 import { byId, find, h, list, say } from "./dom.js";
 import { capitalized, count, sentence } from "./format.js";
 import { chip, isSeveral } from "./kinds.js";
-import { showLink } from "./links.js";
+import { showLink, siteLink } from "./links.js";
 import { nameOfPost, nameOfUser, pageOf } from "./subject.js";
 
 /** Likes in the list at first, and how many more are added at a time. */
@@ -124,7 +124,7 @@ export function likes({ type, selector, request }) {
       key: ([key]) => key,
       make: ([, { id, kind, isNew }]) => h("li", { class: isNew ? "new" : null, "data-id": id, "data-kind": kind },
         h("a", { class: "id", title: id }, ...(type === "post" ? [nameOfPost(id)] : userParts(id))),
-        type === "post" ? h("a", { class: "visit", text: "↗\uFE0E" }) : "", chip(kind), h("time")),
+        type === "post" ? siteLink() : "", chip(kind), h("time")),
       fill(element, [, { id, at }]) {
         element.firstChild.href = pageOf(type, id);
         if (type === "post") showLink(element.children[1], id);

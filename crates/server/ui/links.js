@@ -1,7 +1,7 @@
 // Links from posts to their pages on the owner's site. The node knows only ids, so the browser keeps the rule.
 
 import { keep } from "./api.js";
-import { mark } from "./dom.js";
+import { byId, h, mark } from "./dom.js";
 
 /** @typedef {{ pattern: string, prefix: string }} Rule The address has the id in place of {id}, without the prefix. */
 
@@ -46,9 +46,20 @@ export function linkOf(post, given = rule) {
   return pattern.split(PLACE).join(parts.map(encodeURIComponent).join("/"));
 }
 
+/** The link beside a post in a list, for `showLink`. */
+export const siteLink = () => h("a", { class: "visit", text: "Open ↗\uFE0E" });
+
 /** Lets a link lead to the page of a post on the site, or hides the link. @type {(link: HTMLElement, post: string) => void} */
 export function showLink(link, post) {
   const href = linkOf(post);
   mark(link, { href, target: "_blank", rel: "noopener", title: href, "aria-label": `Open on your site: ${post}` });
   link.hidden = !href;
+}
+
+/** Lets the button of the page open the dialog for the rule. @type {(example: () => string, onSaved: () => void) => void} */
+export function offerSetup(example, onSaved) {
+  const load = () => import("./pattern.js");
+  // The dialog loads before the click, so that it gets the first letters that the owner types.
+  for (const type of ["pointerenter", "focus"]) byId("link").addEventListener(type, load);
+  byId("link").addEventListener("click", async () => (await load()).askForPattern(example(), onSaved));
 }

@@ -14,8 +14,9 @@ import { minusOf } from "./top.js";
 /** Kinds in the list of all time. The menu has more. */
 const KINDS_SHOWN = 6;
 
-/** Milliseconds between two updates. */
-const INTERVAL = 5_000;
+/** Milliseconds between two updates: at least while likes arrive, and at most while the node is fast. */
+const INTERVAL_MIN = 1_000;
+const INTERVAL_MAX = 5_000;
 
 /** Above this factor, a change in percent says less than the earlier number. */
 const GROWTH_MAX = 10;
@@ -58,6 +59,8 @@ function showSummary({ steps, total, figure, before }, { period, kind, prefix })
   const best = busiestOf(steps);
   say(byId("best-title"), `Best ${best.unit}${best.likes ? `: ${best.name}` : ""}`);
   say(find("best"), best.likes ? count(best.likes) : "–");
+  const ties = steps.filter(({ likes }) => likes === best.likes).length - 1;
+  say(byId("ties"), best.likes && ties ? `tied with ${counted(ties, `other ${best.unit}`)}` : "");
   say(byId("ever"), count(total.likes));
   say(byId("ever-posts"), `on ${counted(total.posts, "post")}`);
   showSteps(steps, figure, kind);
@@ -78,11 +81,14 @@ function showKinds(kinds, onChoose) {
 /** The likes of the other shards would look like all. After any other problem, the last answer stays. */
 function forgetFigures() {
   for (const figure of [find("figure"), find("best"), byId("ever")]) say(figure, "–");
-  for (const words of [find("change"), byId("ever-posts")]) say(words, "");
+  for (const words of [find("change"), byId("ties"), byId("ever-posts")]) say(words, "");
   byId("kinds").hidden = true;
 }
 
-/** Starts to show the likes. `onScope` gets what is selected. @param {(scope: Scope) => void} onScope */
+/**
+ * Starts to show the likes. `onScope` gets what is selected. Returns a function that asks for an early update.
+ * @param {(scope: Scope) => void} onScope
+ */
 export function overview(onScope) {
   const periods = periodMenu(find("period"), select);
   const menu = kindMenu(find("kind"), select);
@@ -91,9 +97,11 @@ export function overview(onScope) {
   /** The summary of a scope, which a search for a post does not load again. @type {{ key: string, summary: Summary, all: any } | null} */
   let kept = null;
   let mayReuse = false;
+  /** The time of the next update. */
+  let due = 0;
 
   function select() {
-    mayReuse = true;
+    [mayReuse, due] = [true, 0];
     // The numbers on the page are still those of the earlier selection.
     if (kept?.key !== query(scope())) say(byId("history-title"), "Loading …");
     polling.now();
@@ -123,12 +131,20 @@ export function overview(onScope) {
       scrollTo(0, 0);
     });
     showTop();
+    byId("only-likes").hidden = selected.kind !== "like" || ranked(all.kinds).every(([kind]) => kind === "like");
     byId("main").dataset.likes = all.likes ? "some" : "none";
   }
 
-  const polling = poll(sparing(load), {
-    interval: INTERVAL,
+  async function loadIfDue() {
+    if (performance.now() < due) return 0;
+    due = performance.now() + INTERVAL_MAX;
+    return sparing(load)();
+  }
+
+  const polling = poll(loadIfDue, {
+    interval: INTERVAL_MIN,
     onLost(problem) {
+      due = 0;
       showFailure(problem);
       byId("history-words").classList.remove("unseen");
       if (byId("main").dataset.likes === "unknown") byId("main").dataset.likes = "some";
@@ -138,4 +154,7 @@ export function overview(onScope) {
       top.fail(problem.message);
     },
   });
+  return () => {
+    due = 0;
+  };
 }

@@ -60,11 +60,22 @@ function previewOf(found, post) {
   return link ? `The post “${post}” will open ${link}` : `The post “${post}” gets no link, because a browser would change its id.`;
 }
 
-/** Asks for an address, and shows what follows for the post `example`. @type {(example: string, onSaved: () => void) => Promise<void>} */
-export async function askForPattern(example, onSaved) {
-  /** Without the list, the example is the only known id. @type {{ posts: { post: string }[] }} */
+/** The ids of the top posts, or none if the node does not list them. */
+async function loadIds() {
+  /** @type {{ posts: { post: string }[] }} */
   const { posts } = await get(`v1/top?kind=*&limit=${POSTS_MAX}`).catch(() => ({ posts: [] }));
-  const ids = [example, ...posts.map(({ post }) => post)];
+  return posts.map(({ post }) => post);
+}
+
+/** Asks for an address, and shows what follows for the post `example`. @type {(example: string, onSaved: () => void) => void} */
+export function askForPattern(example, onSaved) {
+  // A second click may have come while this script was loading.
+  if (document.querySelector("dialog")) return;
+  const ids = [example];
+  const loading = loadIds().then((more) => {
+    ids.push(...more);
+    preview();
+  });
   const field = h("input", {
     id: "link-pattern", value: rule.pattern || siteOrigin(), placeholder: "https://example.com/posts/hello", inputmode: "url",
     autocomplete: "off", autocapitalize: "off", spellcheck: "false", oninput: preview,
@@ -73,10 +84,11 @@ export async function askForPattern(example, onSaved) {
   const typed = () => ruleOf(field.value.trim(), ids);
   const dialog = h("dialog", { "aria-labelledby": "link-title", onclose: () => dialog.remove() },
     h("form", { class: "stack", onsubmit: save },
-      h("h2", { id: "link-title", text: "Set up links to your site" }),
+      h("h2", { id: "link-title", text: "Open posts on your site" }),
+      h("p", { text: "Give the address once, and each post gets a link. Only this browser keeps the setting." }),
       h("div", { class: "field" }, h("label", { for: field.id, text: "Paste the address of any post, or of your site" }), field),
       outcome,
-      h("p", { class: "small muted", text: `You can also write a pattern, such as https://example.com/posts/${PLACE}. Only this browser keeps the setting.` }),
+      h("p", { class: "small muted", text: `You can also write a pattern, such as https://example.com/posts/${PLACE}.` }),
       h("div", { class: "row" },
         h("button", { type: "button", text: "Cancel", onclick: () => dialog.close() }),
         h("button", { class: "main", text: "Save" }))));
@@ -87,8 +99,10 @@ export async function askForPattern(example, onSaved) {
   }
 
   /** @param {Event} event */
-  function save(event) {
+  async function save(event) {
     event.preventDefault();
+    await loading;
+    if (!dialog.open) return;
     const found = typed();
     if (typeof found === "string") return outcome.classList.add("problem");
     keepRule(found);
@@ -96,9 +110,8 @@ export async function askForPattern(example, onSaved) {
     onSaved();
   }
 
-  // A second click may have opened the dialog meanwhile.
-  if (document.querySelector("dialog")) return;
   preview();
   byId("main").append(dialog);
   dialog.showModal();
+  field.select();
 }

@@ -9,7 +9,7 @@ import { capitalized, count, dayAndTime, sentence } from "./format.js";
 import { showFailure, showSteps } from "./history.js";
 import { DOWNVOTE, chip, kindMenu, nounOf, selects } from "./kinds.js";
 import { likes } from "./likes.js";
-import { hasPattern, showLink } from "./links.js";
+import { hasPattern, offerSetup, showLink } from "./links.js";
 import { periodRemoval } from "./period.js";
 import { poll, sparing } from "./poll.js";
 import { removal } from "./removal.js";
@@ -224,10 +224,11 @@ byId("ask").addEventListener("submit", async (event) => {
 
 function showSite() {
   showLink(byId("visit"), post);
-  say(byId("link"), hasPattern() ? "Change links" : "Set up links");
-  byId("link").classList.toggle("quiet", hasPattern());
+  const isSetUp = hasPattern() || !byId("visit").hidden;
+  say(byId("link"), isSetUp ? "Change links" : "Open on your site …");
+  byId("link").classList.toggle("quiet", isSetUp);
 }
-byId("link").addEventListener("click", async () => (await import("./pattern.js")).askForPattern(post, showSite));
+offerSetup(() => post, showSite);
 showSite();
 
 /* The other nodes, and deletion. */

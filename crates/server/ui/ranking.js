@@ -5,7 +5,7 @@ import { during } from "./calendar.js";
 import { byId, find, h, list, mark, say } from "./dom.js";
 import { count, counted, sentence } from "./format.js";
 import { DOWNVOTE, labelOf, nounOf } from "./kinds.js";
-import { hasPattern, linkOf, showLink } from "./links.js";
+import { hasPattern, linkOf, offerSetup, showLink, siteLink } from "./links.js";
 import { nameOfPost, pageOf } from "./subject.js";
 import { POSTS_MAX, loadTop, searchTop, valueOf } from "./top.js";
 
@@ -49,7 +49,7 @@ function showPosts(posts, ...note) {
     key: ({ post }) => post,
     make: ({ post }) => h("li", { "data-post": post },
       h("a", { title: post }, nameOfPost(post)),
-      h("a", { class: "visit", text: "↗\uFE0E" }),
+      siteLink(),
       h("span", { class: "likes" })),
     fill(row, post) {
       say(row.lastChild, count(valueOf(post)));
@@ -69,7 +69,7 @@ function showLinks() {
     mark(page, { href: pageOf("post", page.title) });
     showLink(site, page.title);
   }
-  say(byId("link"), hasPattern() ? "Change links" : "Set up links");
+  say(byId("link"), hasPattern() ? "Change links" : "Open on your site …");
 }
 
 /** @type {(result: Result, scope: Scope, text: string, limit: number) => void} */
@@ -128,10 +128,7 @@ export function ranking(onChange) {
     onChange();
   });
   byId("csv").addEventListener("click", () => shown && saveTable(shown).then(tell, tellProblem));
-  byId("link").addEventListener("click", async () => {
-    const { askForPattern } = await import("./pattern.js");
-    await askForPattern(find("top").querySelector("a")?.title ?? "hello", showLinks);
-  });
+  offerSetup(() => find("top").querySelector("a")?.title ?? "hello", showLinks);
 
   return {
     /** A text that changes whenever the user wants other posts. */

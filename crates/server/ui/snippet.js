@@ -38,7 +38,9 @@ export function snippetOf({ element, readers, page }) {
   const script = readers === "members"
     ? ['<script type="module" async>', `  import { LikeButton } from "${module}";`, '  LikeButton.tokenUrl = "/like-token";', "</script>"]
     : [`<script type="module" async src="${module}"></script>`];
-  const all = [page === null ? 'post="POST_ID"' : `page="${escaped(page)}"`, USERS[readers], ...attributes];
+  // An empty value would look like a blank to fill in.
+  const byAddress = page ? `page="${escaped(page)}"` : "page";
+  const all = [page === null ? 'post="POST_ID"' : byAddress, USERS[readers], ...attributes];
   return ["<style>", `  ${room}`, "</style>", ...script, "", `<${tag} ${all.join(" ")}></${tag}>`].join("\n");
 }
 

@@ -71,7 +71,7 @@ pub(crate) fn wait_for_top(browser: &Browser, wanted: &[&str]) {
 }
 
 pub(crate) fn wait_for_latest(browser: &Browser, wanted: &[&str]) {
-    let describe = "`${one.children[0].textContent}: ${one.children[1].textContent}`";
+    let describe = "`${one.children[0].textContent}: ${one.querySelector('.who').textContent}`";
     wait_for_all(browser, "#latest li", describe, wanted);
 }
 

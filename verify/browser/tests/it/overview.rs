@@ -91,6 +91,7 @@ fn the_word_likes_counts_only_the_kind_like() {
         browser.open(&site.page(""));
         browser.wait_for_number(&at("figure"), 5);
         wait_for_top(browser, &["bread 5"]);
+        browser.wait_for_text("#only-likes", "all kinds");
         let kinds = ["🎉 reactions 7", "Likes 5", "Downvotes 3", "Upvotes 2"];
         wait_for_all(browser, "[data-test=total-kinds] li", "one.textContent", &kinds);
         for (kind, title, figure) in [
@@ -134,6 +135,16 @@ fn the_change_compares_two_periods_of_the_same_length() {
         browser.wait_for_text(&at("change"), "up 50% from 20 in the 7 days before");
         choose_period(browser, "30d");
         browser.wait_for_text(&at("change"), "none in the 30 days before");
+    });
+}
+
+#[test]
+fn the_best_day_names_a_tie() {
+    let days = [(2, 48), (1, 96), (2, 144)];
+    let site = || site_with(&days.map(|(users, hours)| given("bread", "like", users, hours)));
+    browse("the_best_day_names_a_tie", site, |browser, site| {
+        browser.open(&site.page(""));
+        browser.wait_for_text("#ties", "tied with 1 other day");
     });
 }
 

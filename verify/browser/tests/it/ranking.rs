@@ -172,11 +172,26 @@ fn an_id_stays_text_in_the_spreadsheet() {
 }
 
 #[test]
+fn the_dialog_for_links_takes_letters_before_the_node_answers() {
+    let site = || site_with(&[given("bread", "like", 1, 1)]);
+    browse("the_dialog_for_links_takes_letters_before_the_node_answers", site, |browser, site| {
+        browser.open(&site.page(""));
+        wait_for_top(browser, &["bread 1"]);
+        browser.script("window.fetch = () => new Promise(() => {})", vec![]).unwrap();
+        browser.click("#link");
+        browser.wait_for_attribute("#link-pattern:focus", "id", "link-pattern");
+        browser.press("https://blog.example/bread");
+        browser.wait_for_text("#link-preview", "will open https://blog.example/bread");
+    });
+}
+
+#[test]
 fn a_pattern_links_each_post_to_the_site() {
     let ids = [("blog/a b?c#d/é", 3), ("blog/../admin", 2), ("other", 1), ("site/new", 1)];
     let site = || site_with(&ids.map(|(id, users)| given(id, "like", users, 1)));
     browse("a_pattern_links_each_post_to_the_site", site, |browser, site| {
-        let wait_for_links = |links: &[&str]| wait_for_all(browser, ".visit", "one.href", links);
+        let wait_for_links =
+            |links: &[&str]| wait_for_all(browser, ".rows .visit", "one.href", links);
         browser.open(&site.page(""));
         wait_for_links(&["", "", "", ""]);
         browser.click("#link");
@@ -200,6 +215,11 @@ fn a_pattern_links_each_post_to_the_site() {
         browser.press(ENTER);
         let link = "https://blog.example/posts/a%20b%3Fc%23d/%C3%A9";
         wait_for_links(&[link, "", "https://blog.example/posts/other", "https://blog.example/new"]);
+        browser.wait_for_attribute(
+            "#latest .visit[href*=other]",
+            "title",
+            "https://blog.example/posts/other",
+        );
         accessibility::check(browser, "the top posts with links");
         assert!(download(browser).contains(link));
 

@@ -19,7 +19,7 @@ fn the_pages_show_the_backup_and_the_load_without_the_metrics() {
             browser.console.expect("status of 403");
             browser.open(&format!("{}/ui/", Relay::to(node).url));
             browser.wait_for_number(&at("figure"), 1);
-            browser.wait_for_text(&at("verdict"), "no recent backup");
+            browser.wait_for_text(&at("verdict"), "at risk: there is no recent backup");
             browser.click("#status");
             browser.wait_for_number("[data-test=likes] .figure", 1);
             browser.wait_for_text(&at("pace"), "1 in the last hour");
