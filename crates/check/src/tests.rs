@@ -123,6 +123,7 @@ fn an_answer_with_a_weakness_is_a_note_and_no_finding() {
     assert_eq!(notes(&cluster(3)), [""; 0]);
     let mut single = cluster(1);
     single.members[0].copies.as_mut().unwrap().min_copies = 1;
+    facts(&mut single.members[0]).setup.expect_nodes = 1;
     assert_eq!(notes(&single), ["failover"]);
     let backup = OwnBackup { stored: Some(0), is_on_data_disk: true, ..OwnBackup::default() };
     facts(&mut single.members[0]).setup.own_backup = Some(backup);
