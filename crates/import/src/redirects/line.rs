@@ -56,6 +56,28 @@ pub(super) fn read(line: &str) -> Result<Option<Redirect<'_>>, String> {
     Ok(Some(redirect))
 }
 
+/// The variable by which a map of nginx chooses its line, if this line begins a map.
+pub(super) fn key_of_map(line: &str) -> Option<&str> {
+    let mut words = line.trim_start_matches('\u{feff}').split_whitespace();
+    (words.next() == Some("map")).then(|| words.next()).flatten()
+}
+
+/// Refuses a map that may not have the permanent redirects. Its use and its status are in another part of nginx's settings.
+pub(super) fn check_map(key: &str, is_first: bool) -> Result<(), String> {
+    if !key.contains("uri") && !key.contains("path") {
+        return Err(format!(
+            "this map looks at {}, and not at the address of a page; remove the whole map",
+            excerpt(key)
+        ));
+    }
+    if !is_first {
+        return Err("it begins a further map, and the file does not say which maps are permanent redirects; \
+            remove the other maps, and join those that are"
+            .to_owned());
+    }
+    Ok(())
+}
+
 /// A text without a comment and semicolons at its end. A `#` within an address begins no comment.
 pub(super) fn without_ending(text: &str) -> &str {
     const BETWEEN: [char; 3] = [' ', '\t', ';'];

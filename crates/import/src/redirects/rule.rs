@@ -92,7 +92,7 @@ impl Skip {
                 "without a status, Apache redirects only for now; to move those likes, write `Redirect 301`"
             }
             Self::Setting { column, value } => &format!(
-                "the value {} in column {} may mean a temporary or disabled redirect, or a pattern; \
+                "the value {} in column {} may mean a temporary, disabled or conditional redirect, or a pattern; \
                  to move those likes, list those pages in a file without that column",
                 excerpt(value),
                 excerpt(column)

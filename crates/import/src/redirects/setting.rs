@@ -17,21 +17,27 @@ pub(super) enum Setting {
     Disabled,
     /// A flag that switches the row on.
     Enabled,
+    /// A value that limits the row to some visitors, such as a host or a language. It may be empty.
+    Condition,
     /// A code or a word, such as `301` or `exact`. It may be empty.
     Sort,
 }
 
 /// The parts of the names of each setting. The first match counts, because `inactive` contains `active`.
-const NAMES: [(Setting, &[&str]); 5] = [
+const NAMES: [(Setting, &[&str]); 6] = [
     (Setting::Off, &["regex", "wildcard", "temporary"]),
     (Setting::Disabled, &["disabled", "inactive", "deleted"]),
     (Setting::On, &["permanent"]),
     (Setting::Enabled, &["enabled", "active", "published"]),
+    (Setting::Condition, &["host", "domain", "language", "locale", "country", "condition"]),
     (Setting::Sort, &["status", "state", "code", "http", "response", "type", "format", "match"]),
 ];
 
 /// The words for a redirect that is switched on, or that is about one page.
 const HARMLESS: &[&str] = &["active", "enabled", "publish", "published", "plain", "exact", "url"];
+
+/// The conditions that hold for all visitors. `und` is the code for an undetermined language.
+const UNLIMITED: &[&str] = &["*", "all", "any", "und"];
 
 impl Setting {
     /// The setting in a column of this [simplified](crate::words::simplified) name.
@@ -49,6 +55,8 @@ impl Setting {
             Self::Disabled if flag(value) == Some(true) => Effect::Inactive,
             Self::Off | Self::Disabled => Effect::Temporary,
             Self::Enabled if says_no => Effect::Inactive,
+            Self::Condition if is_null(value) || is_any(value, UNLIMITED) => Effect::Permanent,
+            Self::Condition => Effect::Inactive,
             Self::Sort if is_null(value) => Effect::Permanent,
             _ if says_yes => Effect::Permanent,
             _ => Effect::of_status(value).unwrap_or(Effect::Temporary),

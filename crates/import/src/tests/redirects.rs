@@ -90,6 +90,9 @@ fn a_row_moves_likes_only_if_its_settings_are_known_to_be_harmless() {
         ("regex", "0", "1"),
         ("Format", "plain", "regex"),
         ("matching", "exact", "start"),
+        ("source_host", "*", "shop.example"),
+        ("Domain", "", "shop.example"),
+        ("language", "und", "de"),
     ] {
         let found = read(&format!("old,new,{column}\n/a,/b,{harmless}\n/c,/d,{other}\n")).unwrap();
         let note =
@@ -239,6 +242,8 @@ fn a_refusal_names_each_line_and_its_cause() {
         ("Goes to,Page\n/b,/a\n", "line 1: \"Goes\" begins neither"),
         ("/a /b; /c /d;\n", "its field \"/c\" is no status"),
         ("map $uri $new { /a /b; }\n", "line 1: "),
+        ("map $http_referer $new {\n/a /b;\n}\n", "line 1: this map looks at \"$http_referer\""),
+        ("map $uri $old {\n/a /b;\n}\nmap $uri $new {\n/c /d;\n}\n", "line 4: it begins a further"),
         ("\"/a /b\n", "a quote that is not closed"),
         ("/a,\"/b\"\"c\"\n", "a quote within a field"),
         ("/a,/z 301\n", "\"/z 301\" has a space, a comma or a semicolon"),
