@@ -30,9 +30,16 @@ const load = (scope, text, limit) => (text.trim() ? searchTop(scope, text.trim()
 /** @param {Post[]} posts */
 const hasScores = (posts) => posts[0]?.score !== undefined;
 
+/** What a post needs to be in the list. A ranking by score leaves out the posts that have only downvotes. @param {Scope} scope */
+function listedBy({ kind, minus }) {
+  if (!minus) return nounOf(kind);
+  return kind === "*" ? "likes, reactions or upvotes" : "upvotes";
+}
+
 /** Says what was searched, or why the list is empty. @type {(result: Result, scope: Scope, text: string) => string} */
-function noteOn({ posts, searched, isAll }, { kind, period, prefix }, text) {
-  const likes = period === "all" ? nounOf(kind) : `${nounOf(kind)} ${during(period)}`;
+function noteOn({ posts, searched, isAll }, scope, text) {
+  const { period, prefix } = scope;
+  const likes = period === "all" ? listedBy(scope) : `${listedBy(scope)} ${during(period)}`;
   if (searched === undefined) {
     if (prefix) return `${posts.length ? "The page shows only" : `No ${likes} for`} the posts whose ids begin with “${prefix}”.`;
     return posts.length ? "" : `No ${likes}.`;

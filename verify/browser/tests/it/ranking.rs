@@ -47,6 +47,10 @@ fn votes_are_ranked_by_score() {
             download(browser),
             "\u{feff}\"Post\",\"Upvotes\",\"Downvotes\",\"Score\"\r\n\"good\",3,1,2\r\n\"disputed\",9,20,-11\r\n"
         );
+        browser.fill(&at("find"), "hated");
+        browser.wait_for_text("#ranking-note", "“hated” in the ids of the 2 posts with upvotes");
+        browser.open(&site.page(""));
+        wait_for_top(browser, &["good 2", "disputed -11"]);
         select(browser, "vote:down");
         wait_for_top(browser, &["hated 30", "disputed 20", "good 1"]);
     });
