@@ -1,5 +1,6 @@
 // <like-button post="…" user="…">: a button and a count for one kind.
-import { LikeElement, formatCount, make, makeIcon } from "./element.js";
+import { LikeElement } from "./element.js";
+import { formatCount, make, makeIcon } from "./render.js";
 
 export const HEART = "M12 20.3 4.2 12.5a4.9 4.9 0 0 1 7-6.9l.8.8.8-.8a4.9 4.9 0 0 1 7 6.9Z";
 

@@ -9,6 +9,7 @@ import { isWorthRetrying, logError, logMistake } from "./errors.js";
 import { groupOf } from "./kind.js";
 import { checkPage, followPage, unfollowPage, warnOfOtherLink, warnOfRoute } from "./page.js";
 import { dependsOnPage, flawOf, postOf } from "./post.js";
+import { make } from "./render.js";
 import { joinSubscription, leaveSubscription, onVisitorChange, retryTokens, scheduleSubscriptions } from "./schedule.js";
 import { Session } from "./session.js";
 import { clearMessage, followPointer, holdCounts, releaseCounts, showMessage } from "./still.js";
@@ -435,46 +436,6 @@ function checkCopy() {
  */
 export function isSwitchedOn(element, name) {
   return (element.getAttribute(name) ?? "false") !== "false";
-}
-
-/**
- * @template {keyof HTMLElementTagNameMap} Name
- * @param {Name} name
- * @param {Record<string, string>} attributes
- */
-export function make(name, attributes) {
-  const element = document.createElement(name);
-  for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value);
-  return element;
-}
-
-/**
- * An icon of 24 by 24 units. Not from markup, which a page with Trusted Types would refuse.
- * @param {string} outline the data of its path
- */
-export function makeIcon(outline) {
-  const namespace = "http://www.w3.org/2000/svg";
-  const icon = document.createElementNS(namespace, "svg");
-  icon.setAttribute("viewBox", "0 0 24 24");
-  icon.setAttribute("aria-hidden", "true");
-  icon.appendChild(document.createElementNS(namespace, "path")).setAttribute("d", outline);
-  return icon;
-}
-
-/**
- * A count in the language of an element, or nothing if the count is unknown.
- * @param {Element} element
- * @param {number | undefined} count
- * @param {"standard" | "compact"} notation
- */
-export function formatCount(element, count, notation) {
-  // Pages also write "en_US", or an invalid tag.
-  const language = element.closest("[lang]")?.getAttribute("lang")?.replaceAll("_", "-") || undefined;
-  try {
-    return count?.toLocaleString(language, { notation }) ?? "";
-  } catch {
-    return count?.toLocaleString(undefined, { notation }) ?? "";
-  }
 }
 
 /**

@@ -1,7 +1,8 @@
 // <like-reactions post="…" user="…" kinds="👍 ❤️ 🎉">: a toolbar with a toggle button and a count for each kind.
 import { HEART } from "./button.js";
-import { LikeElement, formatCount, isSwitchedOn, make, makeIcon } from "./element.js";
+import { LikeElement, isSwitchedOn } from "./element.js";
 import { groupOf, plainKind } from "./kind.js";
+import { formatCount, make, makeIcon } from "./render.js";
 
 /** Kinds of one element. Further ones are left out. */
 const KINDS_MAX = 100;

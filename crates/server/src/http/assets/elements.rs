@@ -59,6 +59,7 @@ modules! {
     "schedule.js"
     "style.js"
     "still.js"
+    "render.js"
     "element.js"
     "button.js"
     "reactions.js"
