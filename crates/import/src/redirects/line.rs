@@ -17,8 +17,19 @@ use crate::words::is_any;
 const QUOTES: [char; 2] = ['"', '\''];
 
 /// The first words of the lines that nginx and Apache need around their redirects.
-const FRAME: &[&str] =
-    &["}", "default", "<IfModule", "</IfModule>", "RewriteEngine", "RewriteBase", "RewriteCond"];
+const FRAME: &[&str] = &[
+    "default",
+    "map_hash_bucket_size",
+    "map_hash_max_size",
+    "<IfModule",
+    "</IfModule>",
+    "RewriteEngine",
+    "RewriteBase",
+    "RewriteCond",
+];
+
+/// The variables of nginx that have the path of the requested page.
+const PATH_VARIABLES: &[&str] = &["$uri", "$request_uri", "$document_uri"];
 
 /// The directives that take a regular expression.
 const WITH_PATTERN: &[&str] = &["RedirectMatch", "RewriteRule", "rewrite"];
@@ -30,7 +41,7 @@ pub(super) fn read(line: &str) -> Result<Option<Redirect<'_>>, String> {
     let fields = Vec::from_iter(cells.iter().map(|cell| cell.text));
     let is = |word: &str, directive: &str| word.eq_ignore_ascii_case(directive);
     let redirect = match fields[..] {
-        [] | ["map", .., "{"] => return Ok(None),
+        [] | ["map", .., "{"] | ["}"] => return Ok(None),
         [first, ..] if is_any(first, FRAME) => return Ok(None),
         [first, ..] if is_any(first, WITH_PATTERN) => Redirect::skipped(Skip::Pattern),
         [first, ref rest @ ..] if is(first, "Redirect") => {
@@ -64,9 +75,10 @@ pub(super) fn key_of_map(line: &str) -> Option<&str> {
 
 /// Refuses a map that may not have the permanent redirects. Its use and its status are in another part of nginx's settings.
 pub(super) fn check_map(key: &str, is_first: bool) -> Result<(), String> {
-    if !key.contains("uri") && !key.contains("path") {
+    if !is_any(&key.replace(['"', '\'', '{', '}'], ""), PATH_VARIABLES) {
         return Err(format!(
-            "this map looks at {}, and not at the address of a page; remove the whole map",
+            "this map looks at {}, which may not be the path of a page; \
+             if its lines are about your pages, write them as paths, and $uri in place of that variable; otherwise remove the map",
             excerpt(key)
         ));
     }

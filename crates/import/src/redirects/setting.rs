@@ -29,7 +29,7 @@ const NAMES: [(Setting, &[&str]); 6] = [
     (Setting::Disabled, &["disabled", "inactive", "deleted"]),
     (Setting::On, &["permanent"]),
     (Setting::Enabled, &["enabled", "active", "published"]),
-    (Setting::Condition, &["host", "domain", "language", "locale", "country", "condition"]),
+    (Setting::Condition, &["host", "domain", "site", "lang", "locale", "country", "condition"]),
     (Setting::Sort, &["status", "state", "code", "http", "response", "type", "format", "match"]),
 ];
 

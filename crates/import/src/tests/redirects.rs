@@ -36,6 +36,7 @@ fn the_lists_of_servers_and_plugins_have_the_same_pairs() {
     for file in [
         "# Moved in May, 2025\n/a.html   /b/   301!\n\n  /c\t/d#top  # for now\r\n",
         "map $uri $new {\n    default \"\";\n    /a.html /b/;\n    \"/c\" '/d' ; # moved\n}\n",
+        "map_hash_bucket_size 128;\nmap \"${request_uri}\" $new {\n/a.html /b;\n/c /d;\n} # end\n",
         "http://example.com/a.html,https://example.com/b/,308\nhttp://example.com/c, /d\n",
         "/a.html /b;#moved\n/c /d;# moved\n",
         "/a.html,/b;;\n/c,/d,301;;\n",
@@ -93,6 +94,7 @@ fn a_row_moves_likes_only_if_its_settings_are_known_to_be_harmless() {
         ("source_host", "*", "shop.example"),
         ("Domain", "", "shop.example"),
         ("language", "und", "de"),
+        ("lang", "all", "de"),
     ] {
         let found = read(&format!("old,new,{column}\n/a,/b,{harmless}\n/c,/d,{other}\n")).unwrap();
         let note =
@@ -243,6 +245,9 @@ fn a_refusal_names_each_line_and_its_cause() {
         ("/a /b; /c /d;\n", "its field \"/c\" is no status"),
         ("map $uri $new { /a /b; }\n", "line 1: "),
         ("map $http_referer $new {\n/a /b;\n}\n", "line 1: this map looks at \"$http_referer\""),
+        ("map $arg_redirect_uri $new {\n/a /b;\n}\n", "line 1: this map looks at"),
+        ("map $host$uri $new {\nexample.com/a /b;\n}\n", "write them as paths"),
+        ("map $uri $new {\n/a /b;\n} map $http_referer $x {\n/c /d;\n}\n", "line 3: "),
         ("map $uri $old {\n/a /b;\n}\nmap $uri $new {\n/c /d;\n}\n", "line 4: it begins a further"),
         ("\"/a /b\n", "a quote that is not closed"),
         ("/a,\"/b\"\"c\"\n", "a quote within a field"),
