@@ -245,7 +245,7 @@ mod tests {
                 }
             }
         }
-        let top = best.finish(3, 0).0.into_iter().map(|scored| (scored.post, scored.likes));
+        let top = best.first(3).into_iter().map(|scored| (scored.post, scored.likes));
         (top.collect(), read)
     }
 

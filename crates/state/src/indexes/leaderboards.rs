@@ -80,16 +80,23 @@ impl Best {
     }
 
     /// Whether a post with this score and this id is better than the cut.
+    #[inline]
     pub(crate) fn takes(&self, score: i64, id: &str) -> bool {
         self.cut.as_ref().is_none_or(|(least, last)| (Reverse(score), id) < (*least, last))
     }
 
+    /// Selects a post if it is better than the cut. Most posts are not, so only that comparison is inlined.
+    #[inline]
     pub(crate) fn offer(&mut self, likes: u64, score: i64, id: &str, post: PostRef) {
         if self.takes(score, id) {
-            self.posts.push(((Reverse(score), id.to_owned()), post, likes));
-            if self.posts.len() > self.len_max {
-                self.cut = self.posts.pop().map(|(place, ..)| place);
-            }
+            self.take(likes, score, id, post);
+        }
+    }
+
+    fn take(&mut self, likes: u64, score: i64, id: &str, post: PostRef) {
+        self.posts.push(((Reverse(score), id.to_owned()), post, likes));
+        if self.posts.len() > self.len_max {
+            self.cut = self.posts.pop().map(|(place, ..)| place);
         }
     }
 
@@ -98,12 +105,23 @@ impl Best {
         self.posts.len() >= limit || self.cut.is_none()
     }
 
-    /// The first `limit` posts, and the board of all that were selected.
-    pub(crate) fn finish(self, limit: usize, epoch: u64) -> (Vec<Scored>, Board) {
+    /// The board of all posts that were selected.
+    pub(crate) fn board(&self, epoch: u64) -> Board {
         let mut posts: Vec<PostRef> = self.posts.iter().map(|&(_, post, _)| post).collect();
         posts.sort_unstable();
-        let first = self.posts.into_sorted_vec().into_iter().take(limit);
-        let first = first.map(|((Reverse(score), post), _, likes)| Scored { post, likes, score });
-        (first.collect(), Board { epoch, posts, cut: self.cut })
+        Board { epoch, posts, cut: self.cut.clone() }
+    }
+
+    /// The first `limit` posts, in their order.
+    pub(crate) fn first(self, limit: usize) -> Vec<Scored> {
+        let mut posts = self.posts.into_vec();
+        // A board has several times the posts of an answer, and their order doesn't matter.
+        if posts.len() > limit {
+            posts.select_nth_unstable_by(limit, |one, other| one.0.cmp(&other.0));
+            posts.truncate(limit);
+        }
+        posts.sort_unstable();
+        let scored = |((Reverse(score), post), _, likes)| Scored { post, likes, score };
+        posts.into_iter().map(scored).collect()
     }
 }

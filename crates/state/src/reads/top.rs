@@ -121,28 +121,28 @@ impl State {
         let limit = ranking.limit;
         let search = |len, board: &Board| Search::new(&self.store, ranking, len, board);
         if let Some(few) = self.posts_in(ranking.scope.prefix, FEW_POSTS) {
-            return search(limit, &Board::default()).in_scope(&few).finish(limit, 0).0;
+            return search(limit, &Board::default()).in_scope(&few).first(limit);
         }
         if let Some(times) = &ranking.times {
-            return self.best_of_period(ranking, times).finish(limit, 0).0;
+            return self.best_of_period(ranking, times).first(limit);
         }
         let update = |len, board: &Board| {
             search(len, board).in_slots(board, self.candidates_beside(ranking, board))
         };
-        let first = |len| match self.candidates_of(ranking, || self.totals().posts) {
+        let start_anew = |len| match self.candidates_of(ranking, || self.totals().posts) {
             Some(posts) => search(len, &Board::default()).in_scope(&posts),
             None => update(len, &Board::default()),
         };
-        let Some(key) = ranking.board_key() else { return first(limit).finish(limit, 0).0 };
+        let Some(key) = ranking.board_key() else { return start_anew(limit).first(limit) };
         let (.., len) = key;
         let epoch = self.store.epoch.begin_next();
         let updated = leaderboards.get(&key).map(|board| update(len, &board));
         // If posts on the board have lost likes, a post below its cut may belong to the answer. Then the search starts again.
-        let best = updated.filter(|best| best.has(limit)).unwrap_or_else(|| first(len));
-        let (top, board) = best.finish(limit, epoch);
+        let best = updated.filter(|best| best.has(limit)).unwrap_or_else(|| start_anew(len));
+        let board = best.board(epoch);
         let bytes = size_of_val(board.posts.as_slice());
         leaderboards.put(key, Arc::new(board), epoch, bytes);
-        top
+        best.first(limit)
     }
 
     /// The work of [`Self::top_by_score`]. O(a 64th of it).

@@ -1,7 +1,7 @@
 //! One pass over the candidates of a ranking: it counts their likes, and keeps the best posts.
 
 use super::ScoreRanking;
-use crate::algebra::id::Kind;
+use crate::algebra::id::{Kind, PostId};
 use crate::indexes::bounds::Bound;
 use crate::indexes::leaderboards::{Best, Board};
 use crate::storage::likers::{Likers, Taken};
@@ -86,7 +86,10 @@ impl<'a> Search<'a> {
                 for post in range.map(|post| PostRef::new(number, post)) {
                     let record = match candidates {
                         Candidates::Records(_) => Some(post),
-                        Candidates::Posts(_) => self.ranked_record(&slot.posts, post),
+                        Candidates::Posts(_) => match slot.posts.get(post.number) {
+                            Some((Name::Post(..), _)) => self.ranked_record(&slot.posts, post),
+                            _ => None,
+                        },
                     };
                     if let Some(record) = record
                         && board.posts.binary_search(&record).is_err()
@@ -123,10 +126,9 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// The record by which a post is ranked: that of the wanted kind, or for several kinds, that of the default kind. `None`
-    /// unless `post` is the default kind of a post that has such a record.
+    /// The record by which a post is ranked, if the post has one: that of the wanted kind, or for several kinds, that of the
+    /// default kind. The post is given by its default kind.
     fn ranked_record(&self, posts: &Posts, post: PostRef) -> Option<PostRef> {
-        let (Name::Post(..), _) = posts.get(post.number)? else { return None };
         let Some(kind) = self.kind else { return Some(post) };
         let number = posts.find_kind(&self.store.ids, post.number, kind).number?;
         Some(PostRef::new(post.slot(), number))
@@ -260,6 +262,8 @@ fn id_in_scope<'a>(
     post: PostRef,
     buffer: &'a mut Vec<u8>,
 ) -> Option<&'a str> {
-    let (id, _) = posts.ids(&store.ids, post.number, buffer)?;
+    buffer.clear();
+    posts.append_id(&store.ids, post.number, buffer)?;
+    let id = PostId::new(std::str::from_utf8(buffer).ok()?).ok()?;
     Some(id.as_str()).filter(|id| id.starts_with(ranking.scope.prefix))
 }
