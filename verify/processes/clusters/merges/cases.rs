@@ -46,7 +46,9 @@ fn refusals_dry_runs_and_equal_ids_change_nothing() {
         assert!(ended.code == Some(1) && ended.stderr.contains(cause), "{ended:?}");
     }
     assert!(output(&node.url, &["merge", "post", "old", "old"]).contains("1 pair of equal ids"));
-    assert!(output(&node.url, &["merge", "post", "odl", "new"]).contains("without likes: \"odl\""));
+    let typo = run(&node.url, &["merge", "post", "odl", "new"]);
+    assert!(typo.code == Some(0) && typo.stdout.contains("without likes: \"odl\""), "{typo:?}");
+    assert!(typo.stderr.contains("add --page"), "{typo:?}");
     let dry_run = run_with_input(
         &node.url,
         &["merge", "post", "--file", "-", "--dry-run"],

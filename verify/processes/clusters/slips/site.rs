@@ -44,7 +44,7 @@ impl Site {
             site.add(&format!("n{number}"), shards.get(number / 3).copied());
         }
         site.add("last", site.last_shard());
-        site.expect(&["no-backup"], "run `likewise backup FILE`");
+        site.expect(&["no-backup"], "`likewise backup --follow TARGET` running");
         site.back_up();
         site.expect_none();
         site
