@@ -163,8 +163,8 @@ impl Cluster {
             Event::Arrival { node, link, purpose, message } => {
                 let input = Input::Received { link, message };
                 match purpose {
-                    // A status is only for operators. An acknowledgement makes room for one of 32 frames, which is not
-                    // urgent.
+                    // A status only informs operators, or slows long jobs down. An acknowledgement makes room for one of
+                    // 32 frames, which is not urgent.
                     Purpose::Status | Purpose::Acknowledgement => {
                         self.nodes[node].deferred.push(input);
                     }

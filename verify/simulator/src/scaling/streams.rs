@@ -62,7 +62,7 @@ impl Streams {
                 Purpose::Replication
             }
             Message::Ack { .. } | Message::Newer { .. } => Purpose::Acknowledgement,
-            Message::Heartbeat { .. } | Message::CatchUp(_) => Purpose::Status,
+            Message::Heartbeat { .. } | Message::CatchUp(_) | Message::Clicks => Purpose::Status,
             Message::Forward { .. } | Message::Forwarded { .. } => Purpose::Forwarding,
             message if message.is_repair() => Purpose::Repair,
             message => unreachable!("unexpected message: {}", message.name()),

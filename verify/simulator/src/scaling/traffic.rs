@@ -14,7 +14,7 @@ pub enum Purpose {
     Forwarding,
     /// Comparing states.
     Repair,
-    /// The digest of the state each second, and keep-alives.
+    /// The digest of the state each second, the notice that users click, and keep-alives.
     Status,
     /// Packets of the membership.
     Gossip,
