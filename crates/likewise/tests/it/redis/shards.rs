@@ -1,6 +1,7 @@
 //! Every node of a cluster with shards gives the replies of a single node that has all posts.
 
 use std::collections::BTreeSet;
+use std::time::UNIX_EPOCH;
 
 use likewise_harness::client::metric;
 use likewise_harness::cluster::wait_until_formed;
@@ -66,6 +67,10 @@ fn compare(whole: &mut Client, clients: &mut [Client], line: &str) {
     }
 }
 
+fn this_second() -> u64 {
+    UNIX_EPOCH.elapsed().unwrap().as_secs()
+}
+
 /// All pages of a scan, each read at the next node.
 fn scan(clients: &mut [Client], arguments: &[&str]) -> Vec<String> {
     let (mut cursor, mut found) = ("0".to_owned(), Vec::new());
@@ -100,11 +105,18 @@ fn random_commands_have_the_replies_of_a_single_node() {
         match arguments[0] {
             "SADD" | "SREM" | "ZADD" | "ZREM" | "DEL" | "UNLINK" => {
                 let client = &mut clients[rng.random_range(0..2)];
+                let began = this_second();
                 assert_eq!(
                     reply(client, &arguments),
                     reply(&mut whole, &arguments),
                     "{round}: {arguments:?}"
                 );
+                // `SADD` stores the present second, which may have changed between the two servers. Then both clear the post.
+                if let ["SADD", post, ..] = arguments[..]
+                    && this_second() != began
+                {
+                    assert_eq!(reply(client, &["DEL", post]), reply(&mut whole, &["DEL", post]));
+                }
             }
             "SCAN" | "SELECT" => continue,
             name if name.starts_with(['S', 'Z', 'T', 'E', 'D']) && !is_random => {
