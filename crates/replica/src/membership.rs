@@ -317,8 +317,10 @@ impl Membership {
                 if let Some(known) = self.roster.find_mut(identity.node) {
                     known.hear_goodbye(identity.incarnation);
                 }
+                // This node does not pass the news on. Gossip can only say "down", and could reach another peer before the
+                // goodbye does. The leaving member itself starts the gossip, a moment after its goodbye.
                 let gone = foca::Member::down(identity);
-                let _ = self.foca.apply_many([gone].into_iter(), true, &mut self.runtime);
+                let _ = self.foca.apply_many([gone].into_iter(), false, &mut self.runtime);
             }
             Notice::Leaving(_) => {}
             Notice::MemberNames { receiver, members } => self.inherit(receiver, members),

@@ -1,5 +1,7 @@
 //! Nodes that leave the cluster.
 
+use likewise_replica::limits::LEAVE_INTERVAL;
+
 use super::*;
 
 #[test]
@@ -16,6 +18,38 @@ fn a_member_that_leaves_is_not_marked_down() {
     assert!(!world.events(1).contains(&(EventKind::Down, 5)));
     world.start(5, 2, address(5));
     world.run_until("joined again", |world| world.all_see_active(4));
+}
+
+#[test]
+fn a_peer_whose_link_is_slower_does_not_mark_a_leaving_member_down() {
+    // The start time decides whether the faster peer sends gossip before the slower peer has the goodbye.
+    for wait in 0..50 {
+        let mut world = World::formed(3);
+        world.run_for(wait * Duration::from_millis(10));
+        world.nodes.get_mut(&3).unwrap().membership.leave(world.now);
+        world.turn(3);
+        let (_, goodbye) = world.notices.pop().unwrap();
+        world.notify(1, &goodbye);
+        world.run_for(LEAVE_INTERVAL / 2);
+        world.notify(2, &goodbye);
+        world.run_until("done", |world| world.nodes[&3].membership.has_left());
+        let events = world.events(2);
+        assert!(events.contains(&(EventKind::Left, 3)), "after {wait}: {events:?}");
+        assert!(!events.contains(&(EventKind::Down, 3)), "after {wait}: {events:?}");
+    }
+}
+
+#[test]
+fn a_peer_that_misses_the_goodbye_still_learns_soon_that_the_member_is_gone() {
+    for count in [3, 5, 20] {
+        let mut world = World::formed(count);
+        world.nodes.get_mut(&count).unwrap().membership.leave(world.now);
+        world.turn(count);
+        let (_, goodbye) = world.notices.pop().unwrap();
+        (2..count).for_each(|number| world.notify(number, &goodbye));
+        let took = world.run_until("gone", |world| !world.state(1, count).unwrap().is_active());
+        assert!(took < Duration::from_secs(2), "{took:?} with {count} nodes");
+    }
 }
 
 #[test]
