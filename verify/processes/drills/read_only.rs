@@ -28,7 +28,12 @@ fn read_only(tally: &mut Tally) -> Result<(), String> {
         tally.rounds += 1;
         let refusal = pair.refused();
         assert_eq!((refusal.status, &*refusal.problem), (503, "/problems/read-only"));
-        for word in ["Read-only file system", "check the disk", "restart the node", "reads go on"] {
+        // ext4 gives another error to a sync that is already waiting for the disk at that moment.
+        let is_sync = refusal.detail.contains("can't sync");
+        let names_cause = refusal.detail.contains("Read-only file system")
+            || is_sync && refusal.detail.contains("Input/output error");
+        assert!(names_cause, "{refusal:?} does not name the error of the disk");
+        for word in ["check the disk", "restart the node", "reads go on"] {
             assert!(refusal.detail.contains(word), "{refusal:?} does not contain {word:?}");
         }
         tally.note(format!("refused with {}", refusal.status));
