@@ -66,7 +66,7 @@ pub use target::{LinkTarget, LinkTargets};
 use identity::Bytes;
 use notice::Notice;
 use roster::{Roster, compare_one};
-use timing::config;
+use timing::{config, config_for_leaving};
 
 /// One node's view of the cluster.
 pub struct Membership {
@@ -586,6 +586,10 @@ impl Membership {
         let step = leaving.steps;
         leaving.steps += 1;
         leaving.next = self.now + LEAVE_INTERVAL;
+        if step > 0 {
+            // It refuses only a change of the probe interval.
+            let _ = self.foca.set_config(config_for_leaving());
+        }
         // Packets get lost, so gossip says it more than once. An error would change nothing any more.
         let _ = match step {
             0 => {

@@ -5,7 +5,7 @@ use std::num::{NonZeroU8, NonZeroUsize};
 use foca::{Config, PeriodicParams};
 
 use crate::limits::{
-    GOSSIP_BYTES_MAX, GOSSIP_INTERVAL, PROBE_INTERVAL, PROBE_TIMEOUT, SEEDS_INTERVAL,
+    GOSSIP_BYTES_MAX, GOSSIP_INTERVAL, PEERS_MAX, PROBE_INTERVAL, PROBE_TIMEOUT, SEEDS_INTERVAL,
     SUSPICION_TIMEOUT, TRANSMISSIONS,
 };
 
@@ -34,5 +34,15 @@ pub(super) fn config(members: usize) -> Config {
             frequency: GOSSIP_INTERVAL,
             num_members: nonzero(3),
         }),
+    }
+}
+
+/// The configuration of a node that leaves. The peers that have its goodbye pass nothing on, so its own gossip must reach
+/// each peer that has missed the goodbye. foca sends a round of gossip to `num_indirect_probes` members.
+pub(super) fn config_for_leaving() -> Config {
+    Config {
+        num_indirect_probes: NonZeroUsize::new(PEERS_MAX).expect("it is not zero"),
+        max_transmissions: NonZeroU8::MAX,
+        ..config(1)
     }
 }

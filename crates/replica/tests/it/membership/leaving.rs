@@ -42,13 +42,17 @@ fn a_peer_whose_link_is_slower_does_not_mark_a_leaving_member_down() {
 #[test]
 fn a_peer_that_misses_the_goodbye_still_learns_soon_that_the_member_is_gone() {
     for count in [3, 5, 20] {
-        let mut world = World::formed(count);
-        world.nodes.get_mut(&count).unwrap().membership.leave(world.now);
-        world.turn(count);
-        let (_, goodbye) = world.notices.pop().unwrap();
-        (2..count).for_each(|number| world.notify(number, &goodbye));
-        let took = world.run_until("gone", |world| !world.state(1, count).unwrap().is_active());
-        assert!(took < Duration::from_secs(2), "{took:?} with {count} nodes");
+        for unlinked in 1..count {
+            let mut world = World::formed(count);
+            world.nodes.get_mut(&count).unwrap().membership.leave(world.now);
+            world.turn(count);
+            let (_, goodbye) = world.notices.pop().unwrap();
+            let linked = (1..count).filter(|&number| number != unlinked);
+            linked.for_each(|number| world.notify(number, &goodbye));
+            let is_gone = |world: &World| !world.state(unlinked, count).unwrap().is_active();
+            let took = world.run_until("gone", is_gone);
+            assert!(took < 2 * LEAVE_INTERVAL, "{took:?} at node {unlinked} of {count}");
+        }
     }
 }
 
