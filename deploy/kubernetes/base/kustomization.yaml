@@ -37,4 +37,4 @@ secretGenerator:
 
 images:
   - name: likewise
-    newTag: 0.8.0
+    newTag: 0.9.0
