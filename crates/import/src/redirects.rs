@@ -207,12 +207,7 @@ impl List {
         loop {
             let number = text.number + 1;
             match text.line()? {
-                Some(Line::Whole(line)) => {
-                    let key = line::key_of_map(line);
-                    let checked = key.map_or(Ok(()), |key| line::check_map(key, !has_map));
-                    has_map |= key.is_some() && checked.is_ok();
-                    self.add_line(number, checked.and_then(|()| line::read(line)));
-                }
+                Some(Line::Whole(line)) => self.add_line(number, line::read(line, &mut has_map)),
                 Some(Line::TooLong) => self.add_line(number, Err("it is too long".to_owned())),
                 None => return Ok(()),
             }

@@ -35,13 +35,20 @@ const PATH_VARIABLES: &[&str] = &["$uri", "$request_uri", "$document_uri"];
 const WITH_PATTERN: &[&str] = &["RedirectMatch", "RewriteRule", "rewrite"];
 
 /// The redirect in a line. `None` for a blank line, a comment, or a line of the [frame](FRAME).
-pub(super) fn read(line: &str) -> Result<Option<Redirect<'_>>, String> {
+///
+/// `has_map` says whether an earlier line has begun a map of nginx. A line that begins one sets it.
+pub(super) fn read<'a>(line: &'a str, has_map: &mut bool) -> Result<Option<Redirect<'a>>, String> {
     // Each of several joined files can begin with a byte order mark.
     let cells = fields(without_ending(line.trim_start_matches('\u{feff}')))?;
     let fields = Vec::from_iter(cells.iter().map(|cell| cell.text));
     let is = |word: &str, directive: &str| word.eq_ignore_ascii_case(directive);
     let redirect = match fields[..] {
-        [] | ["map", .., "{"] | ["}"] => return Ok(None),
+        [] | ["}"] => return Ok(None),
+        ["map", key, .., "{"] => {
+            check_map(key, !*has_map)?;
+            *has_map = true;
+            return Ok(None);
+        }
         [first, ..] if is_any(first, FRAME) => return Ok(None),
         [first, ..] if is_any(first, WITH_PATTERN) => Redirect::skipped(Skip::Pattern),
         [first, ref rest @ ..] if is(first, "Redirect") => {
@@ -67,15 +74,9 @@ pub(super) fn read(line: &str) -> Result<Option<Redirect<'_>>, String> {
     Ok(Some(redirect))
 }
 
-/// The variable by which a map of nginx chooses its line, if this line begins a map.
-pub(super) fn key_of_map(line: &str) -> Option<&str> {
-    let mut words = line.trim_start_matches('\u{feff}').split_whitespace();
-    (words.next() == Some("map")).then(|| words.next()).flatten()
-}
-
 /// Refuses a map that may not have the permanent redirects. Its use and its status are in another part of nginx's settings.
-pub(super) fn check_map(key: &str, is_first: bool) -> Result<(), String> {
-    if !is_any(&key.replace(['"', '\'', '{', '}'], ""), PATH_VARIABLES) {
+fn check_map(key: &str, is_first: bool) -> Result<(), String> {
+    if !is_any(&key.replace(['{', '}'], ""), PATH_VARIABLES) {
         return Err(format!(
             "this map looks at {}, which may not be the path of a page; \
              if its lines are about your pages, write them as paths, and $uri in place of that variable; otherwise remove the map",
