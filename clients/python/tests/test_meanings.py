@@ -109,6 +109,15 @@ class RetryAfter(Simulation):
                         if isinstance(answer, int):
                             self.assertGreaterEqual(after, before + answer)
 
+    def test_a_dead_node_does_not_shorten_the_time_for_which_busy_nodes_are_asked(self) -> None:
+        for retry_after, dead_place in product([1, 3, 5], range(3)):
+            with self.subTest(retry_after=retry_after, dead_place=dead_place):
+                nodes: list[Outcome] = [problem("read-only", retry_after)] * 3
+                nodes[dead_place] = DEAD
+                self.assertRaises(Unavailable, self.simulated_client(*nodes, retry_for=20).like, "p", "ann")
+                last_asked_at = max(at for place, at in self.log if place != dead_place)
+                self.assertGreaterEqual(last_asked_at, 20 - retry_after)
+
     def test_the_wait_of_a_rate_limit_holds_for_all_nodes(self) -> None:
         self.simulated_client(in_turn(Response(429, {"Retry-After": "3"}), HEALTHY), HEALTHY).count("p")
         self.assertEqual(self.log, [(0, 0), (0, 3)])

@@ -8,8 +8,8 @@ export interface ClientOptions {
   /** Milliseconds for one attempt; 10,000 by default. */
   timeout?: number;
   /**
-   * Attempts for one request; by default 6, or one for each URL if that is more. If they have skipped a node because of
-   * its `Retry-After`, that node gets one further attempt.
+   * Attempts for one request; by default 6, or one for each URL if that is more. If some nodes ask for a wait with
+   * `Retry-After` while other nodes are down, a few further rounds of attempts follow.
    */
   attempts?: number;
   /**

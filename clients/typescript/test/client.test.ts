@@ -168,7 +168,7 @@ test("bad input is refused before it is sent", async (t) => {
   deepEqual(proxy.requests, []);
 });
 
-test("each POST has the type of JSON, also without a body", async (t) => {
+test("each POST is valid JSON with that type, also if its route takes no body", async (t) => {
   const { likes, proxy } = await start(t, "--public", "counts", "--anonymous");
   const { token } = await likes.createVisitor();
   await likes.request("post", "v1/visitors");

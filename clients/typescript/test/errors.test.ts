@@ -51,7 +51,7 @@ test("a click from an origin that the node does not allow fails without retries"
   equal(proxy.preflights.filter((path) => path === "/v1/visitors").length, 1);
 });
 
-test("each POST of an element has the type of JSON, also the one for a new visitor", async (t) => {
+test("each POST of an element is valid JSON with that type, also the one for a new visitor", async (t) => {
   const { likes, proxy, page } = await start(t, BUTTON);
   await click(page, "like-button", "Like");
   await eventually(async () => equal((await likes.count("blog/hello")).likes, 1));

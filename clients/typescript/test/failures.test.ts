@@ -84,7 +84,30 @@ for (const [name, call] of Object.entries(CALLS)) {
     });
   }
 
-  test(`each skipped node gets only one further attempt: ${name}`, async (t) => {
+  test(`a dead node does not shorten the time for which busy nodes are asked: ${name}`, async (t) => {
+    t.mock.method(Math, "random", () => 0);
+    const world = simulate(t);
+    // With three busy nodes, the pauses take 1 + 2 + 4 seconds, or 5 + 8 + 8 seconds.
+    for (const [retryAfter, troubleMs] of [[1, 7000], [5, 21_000]]) {
+      const busy = () => (world.now < troubleMs ? problem("read-only", retryAfter) : json({}, { status: 410 }));
+      for (world.nodes of [[dead, busy, busy], [busy, dead, busy], [busy, busy, dead], [dead, busy, dead], [dead, busy]]) {
+        world.now = 0;
+        await rejects(world.finish(call(new Likewise(URLS.slice(0, world.nodes.length)))), { status: 410 });
+      }
+    }
+  });
+
+  test(`the further rounds reach a node that has come back, and they end: ${name}`, async (t) => {
+    const busy = () => problem("read-only", 5);
+    const world = simulate(t, dead, busy, busy);
+    await rejects(world.finish(call(new Likewise(URLS))), { type: "read-only" });
+    ok(world.now < 25_000 && world.requests <= 14, `${world.requests} requests in ${world.now} ms`);
+    world.now = 0;
+    world.nodes[0] = (request, url) => (world.now < 12_000 ? dead : proxyError(410))(request, url);
+    await rejects(world.finish(call(new Likewise(URLS))), { status: 410 });
+  });
+
+  test(`each skipped node gets only one further attempt after a long wait: ${name}`, async (t) => {
     const busy = () => problem("overloaded", 25);
     const world = simulate(t, busy, busy, dead);
     await rejects(world.finish(call(new Likewise(URLS))), { isTemporary: true });
@@ -146,6 +169,11 @@ test("a call does not wait for a node whose wait ends after the deadline", async
   const world = simulate(t, () => problem("read-only", 25), dead);
   await rejects(world.finish(new Likewise(TWO_URLS, { deadline: 20_000 }).count("p")), /no answer from/);
   ok(world.now < 8000, `${world.now} ms`);
+});
+
+test("a call beside a dead node uses its deadline to ask a busy node again", async (t) => {
+  const world = simulate(t, dead, (request, url) => (world.now < 9000 ? problem("read-only", 5) : healthy(request, url)));
+  equal((await world.finish(new Likewise(TWO_URLS, { deadline: 12_000 }).count("p"))).likes, 1);
 });
 
 test("a follower keeps asking a dead node while another node asks for a wait", async (t) => {

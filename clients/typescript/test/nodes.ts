@@ -113,6 +113,9 @@ export async function startProxy(t: TestContext, target: string): Promise<Proxy>
     if (method === "OPTIONS") proxy.preflights.push(`${path}`);
     else proxy.requests.push(line);
     if (method === "POST") proxy.postTypes.push(headers["content-type"]);
+    // Gateways that parse JSON, such as Fastify, refuse an empty body with that type.
+    const hasBody = Number(headers["content-length"]) > 0 || "transfer-encoding" in headers;
+    if (headers["content-type"] === "application/json" && !hasBody) return void outgoing.writeHead(400).end();
     const fault = method !== "OPTIONS" && proxy.faulty.test(line) ? proxy.faults.shift() : undefined;
     if (fault === "hang") return;
     if (typeof fault === "number") {

@@ -126,7 +126,7 @@ export class Connection {
    * @param {boolean} [options.needsBudget]
    * @param {Refusals} [options.refusals]
    * @param {(latest: Promise<T>, node: number) => Promise<T>} [options.settle] waits for the outcome of each attempt
-   * @param {() => number} [options.timeLeft] the milliseconds for which the last round may wait for a skipped node
+   * @param {() => number} [options.timeLeft] the milliseconds for which the last round may wait for a busy node
    * @returns {Promise<T>}
    */
   async retry(attempt, signal, { needsBudget = true, refusals = new Refusals(this), settle = (latest) => latest, timeLeft = () => Infinity } = {}) {
@@ -143,7 +143,7 @@ export class Connection {
         const delay =
           failures < this.attempts
             ? this.retryDelay(refusals, failures, error, RETRY_MS_MIN, RETRY_MS_MAX)
-            : refusals.lastRoundDelay(Math.min(RETRY_AFTER_MS_MAX, timeLeft()));
+            : this.lastRoundDelay(refusals, timeLeft());
         if (delay === null) throw error;
         await pause(delay, signal);
       } finally {
@@ -164,6 +164,19 @@ export class Connection {
     const backoff = this.backoff(failures, error, Math.max(least, shortestRetryAfter), most);
     const untilFirstNode = withJitter(Math.min(...waits));
     return Math.max(backoff, untilFirstNode);
+  }
+
+  /**
+   * The wait before the next attempt of a request that has used its usual attempts, or null if the request has failed.
+   * @param {Refusals} refusals
+   * @param {number} [timeLeft]
+   */
+  lastRoundDelay(refusals, timeLeft = Infinity) {
+    // The first attempt at each node needs no pause.
+    const length = Math.max(0, this.attempts - this.size);
+    const pausesAfter = (/** @type {number} */ retryAfter) =>
+      Array.from({ length }, (_, doublings) => Math.min(RETRY_MS_MAX, retryAfter * 2 ** doublings));
+    return refusals.lastRoundDelay(Math.min(RETRY_AFTER_MS_MAX, timeLeft), pausesAfter);
   }
 
   /**
@@ -208,13 +221,15 @@ export class Connection {
    * @param {AbortSignal} signal
    */
   async send(request, signal) {
-    const { method, path, query, body, keepalive, cache = CACHE_MODE } = request;
+    const { method, path, query, keepalive, cache = CACHE_MODE } = request;
     const headers = new Headers(request.headers);
     const token = await resolveToken(this.#token, signal);
     if (token) headers.set("Authorization", `Bearer ${token}`);
-    // A node accepts a POST from any origin only with such a type, because a browser then sends a preflight first.
+    // A node accepts a POST from any origin only with the type of JSON, because a browser then sends a preflight first.
+    // A gateway that parses JSON refuses that type without a body. Routes that take no body ignore the empty object.
     const lacksType = method.toUpperCase() === "POST" && !headers.has("Content-Type");
-    if (body !== undefined || lacksType) headers.set("Content-Type", "application/json");
+    const body = request.body === undefined && lacksType ? {} : request.body;
+    if (body !== undefined) headers.set("Content-Type", "application/json");
     const node = request.node ?? this.rotation.inUse;
     // The `URL` of React Native refuses many hosts in a base that is a string.
     const base = new URL(this.#urls[node] ?? "");

@@ -1,7 +1,7 @@
 // Server-Sent Events over fetch, because EventSource can't send a token.
 /** @import { StreamEvent } from "../api.js" */
 /** @import { Connection, Request } from "./connection.js" */
-import { Deadline, LikewiseError, RETRY_AFTER_MS_MAX, pause } from "./connection.js";
+import { Deadline, LikewiseError, pause } from "./connection.js";
 import { Refusals } from "./nodes.js";
 import { readRecords } from "./records.js";
 
@@ -47,7 +47,7 @@ export async function* streamEvents(connection, { after, onBreak, mustConnect = 
     failures++;
     const isLastRound = mustConnect && !wasOpen && failures >= connection.attempts;
     const delay = isLastRound
-      ? refusals.lastRoundDelay(RETRY_AFTER_MS_MAX)
+      ? connection.lastRoundDelay(refusals)
       : connection.retryDelay(refusals, failures, error, RECONNECT_MS_MIN, RECONNECT_MS_MAX);
     if (delay === null) throw error;
     onBreak(error);

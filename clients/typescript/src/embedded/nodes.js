@@ -94,6 +94,9 @@ export class Budget {
  * Keeps one request away from each node until the `Retry-After` of that node has passed. The request goes on at the other
  * nodes, and skips the node that waits. Dead nodes could use up all attempts in that way. So the request ends with a last
  * round, in which each skipped node gets one attempt.
+ *
+ * Dead nodes also use up the attempts quickly, because the pauses between those attempts are short. So the last round is
+ * repeated, with all nodes, at the times at which the request would have made its attempts if every node had asked for a wait.
  */
 export class Refusals {
   #rotation;
@@ -116,6 +119,13 @@ export class Refusals {
    * @type {number[] | null}
    */
   #lastRound = null;
+  /**
+   * The time of the request's first `Retry-After`.
+   * @type {number | null}
+   */
+  #firstWaitAt = null;
+  /** The time for which the last round was most recently repeated. */
+  #repeatedAt = 0;
   /**
    * The error of the attempt that has failed last.
    * @type {Error | undefined}
@@ -160,18 +170,48 @@ export class Refusals {
   }
 
   /**
-   * Begins or continues the last round. Returns the milliseconds until its next attempt, or null if the request has failed.
+   * Begins, continues or repeats the last round. Returns the milliseconds until its next attempt, or null if the request has failed.
    * @param {number} waitMax the round leaves out the nodes that need a longer wait
+   * @param {(retryAfter: number) => number[]} pausesAfter the pauses of a request if every node asks for this wait
    */
-  lastRoundDelay(waitMax) {
-    const { waits } = this;
-    const delayOf = (/** @type {number} */ node) => (waits[node] ? waits[node] + TIMER_MARGIN_MS : 0);
-    const nodes = this.#lastRound ?? [...this.#skipped];
-    this.#lastRound = nodes.filter((node) => delayOf(node) <= waitMax);
-    this.#lastRound.sort((first, second) => delayOf(first) - delayOf(second));
+  lastRoundDelay(waitMax, pausesAfter) {
+    const delays = this.waits.map((wait) => (wait ? wait + TIMER_MARGIN_MS : 0));
+    const delayOf = (/** @type {number} */ node) => delays[node] ?? 0;
+    const inOrder = (/** @type {Iterable<number>} */ nodes) =>
+      [...nodes].filter((node) => delayOf(node) <= waitMax).sort((first, second) => delayOf(first) - delayOf(second));
+    this.#lastRound = inOrder(this.#lastRound ?? this.#skipped);
     const [next] = this.#lastRound;
     if (next !== undefined) return delayOf(next);
-    this.#endRequest();
+
+    const nodes = inOrder(delays.keys());
+    const busy = nodes.filter((node) => this.#retryAfters[node]);
+    const others = nodes.filter((node) => !busy.includes(node));
+    const repeatAt = others.length > 0 ? this.#nextRepetition(busy, pausesAfter) : null;
+    if (repeatAt === null) {
+      this.#endRequest();
+      return null;
+    }
+    this.#repeatedAt = repeatAt;
+    // The busy nodes come last, because the error of a node says more than a refused connection.
+    this.#lastRound = [...others, ...busy];
+    const untilRepetition = repeatAt - performance.now();
+    // If the deadline comes first, the round is repeated as soon as a busy node may be asked.
+    return untilRepetition < waitMax ? untilRepetition : Math.min(...busy.map(delayOf));
+  }
+
+  /**
+   * The next time at which the request would make an attempt if all nodes were busy, or null if it would have failed by now.
+   * @param {number[]} busy the nodes that have asked for a wait
+   * @param {(retryAfter: number) => number[]} pausesAfter
+   */
+  #nextRepetition(busy, pausesAfter) {
+    if (busy.length === 0 || this.#firstWaitAt === null) return null;
+    const retryAfter = Math.min(...busy.map((node) => this.#retryAfters[node] ?? 0));
+    let attemptAt = this.#firstWaitAt;
+    for (const pause of pausesAfter(retryAfter)) {
+      attemptAt += pause;
+      if (attemptAt > Math.max(performance.now(), this.#repeatedAt)) return attemptAt;
+    }
     return null;
   }
 
@@ -210,6 +250,7 @@ export class Refusals {
     this.#errors[node] = error;
     if (error?.status === 429) this.rateLimit = error;
     const retryAfter = error?.retryAfter ?? 0;
+    if (retryAfter > 0) this.#firstWaitAt ??= performance.now();
     // If the request must not change its node, the wait holds for all nodes.
     const isForAll = !error?.meaning?.changeNode;
     for (const [other, due] of this.#dueAt.entries()) {
@@ -223,6 +264,8 @@ export class Refusals {
   #endRequest() {
     this.#skipped.clear();
     this.#lastRound = null;
+    this.#firstWaitAt = null;
+    this.#repeatedAt = 0;
   }
 
   /** @param {number} node */
