@@ -1,9 +1,7 @@
 // The recipes of docs/building/moderation.md as they are written, on a node with tokens.
 
 import { deepEqual, equal, match, rejects, throws } from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 
@@ -14,6 +12,7 @@ import { click, documentOf, open, serveSite, shows } from "./browser.js";
 import { jwtOf, writeKeys } from "./jwt.js";
 import { codeOf } from "./manual.js";
 import { serve, startNode } from "./nodes.js";
+import { openShell } from "./shell.js";
 
 const blocksOf = codeOf("building/moderation.md");
 const FLAGS = ["--public", "counts", "--anonymous", "--cors-origins", "*"];
@@ -31,11 +30,7 @@ const LIKES_OF_ANN = [
 ];
 
 async function start(t: TestContext, settings = "") {
-  const folder = mkdtempSync(join(tmpdir(), "likewise-owner-"));
-  t.after(() => rmSync(folder, { recursive: true }));
-  symlinkSync(String(process.env.LIKEWISE_BINARY), join(folder, "likewise"));
-  const env = { PATH: `${folder}:${process.env.PATH}` };
-  const bash = (commands: string) => execFileSync("bash", ["-euc", commands], { cwd: folder, env, encoding: "utf8", stdio: "pipe" });
+  const { folder, bash } = openShell(t);
   const token = bash("likewise token write --add-to tokens | tee owner.token").trim();
   const config = join(folder, "likewise.toml");
   writeFileSync(config, settings);
@@ -72,6 +67,17 @@ test("a wave of bots is removed, and a reader who was taken for a bot gets her l
   deepEqual(stored(), withoutAnn);
   for (const bot of bots) await rejects(owner.like("blog/0", bot), { status: 410 });
   shell(rescue.replace(/before-\S+/, "before-*") + blocksOf("Restore")[0]);
+  deepEqual(stored(), real);
+});
+
+test("a bot can't get a reader erased by ending its id with a NUL and the reader's id", async (t) => {
+  const { shell, stored, owner } = await start(t);
+  await owner.write(LIKES_OF_ANN);
+  const real = stored();
+  await owner.write(postsUpTo(120).map((post) => ({ post, user: "bot\0ann", at: hoursAgo(51) })));
+  const [list, choose, erase] = blocksOf("Find and remove");
+  shell(list + choose + erase);
+  await owner.eraseUser("bot\0ann");
   deepEqual(stored(), real);
 });
 
