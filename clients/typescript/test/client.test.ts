@@ -179,6 +179,12 @@ test("each POST is valid JSON with that type, also if its route takes no body", 
   deepEqual(proxy.postTypes, Array(5).fill("application/json"));
 });
 
+test("a bulk write without a body writes nothing, and succeeds", async (t) => {
+  const { likes } = await start(t);
+  const { accepted, rejected } = await likes.request<{ accepted: number; rejected: number }>("POST", "v1/likes");
+  deepEqual([accepted, rejected], [0, 0]);
+});
+
 test("retries repeat `seen`, and a late duplicate changes nothing", async (t) => {
   const { likes, proxy } = await start(t);
   Object.assign(proxy, { faulty: /^PUT/, faults: ["lose", 503] });

@@ -226,9 +226,9 @@ export class Connection {
     const token = await resolveToken(this.#token, signal);
     if (token) headers.set("Authorization", `Bearer ${token}`);
     // A node accepts a POST from any origin only with the type of JSON, because a browser then sends a preflight first.
-    // A gateway that parses JSON refuses that type without a body. Routes that take no body ignore the empty object.
+    // A gateway that parses JSON refuses that type without a body.
     const lacksType = method.toUpperCase() === "POST" && !headers.has("Content-Type");
-    const body = request.body === undefined && lacksType ? {} : request.body;
+    const body = request.body === undefined && lacksType ? emptyBodyOf(path) : request.body;
     if (body !== undefined) headers.set("Content-Type", "application/json");
     const node = request.node ?? this.rotation.inUse;
     // The `URL` of React Native refuses many hosts in a base that is a string.
@@ -329,6 +329,14 @@ export class Deadline {
  */
 export function throwIfAborted(signal) {
   if (signal?.aborted) throw signal.reason ?? Object.assign(new Error("the call was aborted"), { name: "AbortError" });
+}
+
+/**
+ * JSON that means the same to a node as no body. A bulk write would take an object for one invalid like.
+ * @param {string} path
+ */
+function emptyBodyOf(path) {
+  return /^v1\/likes(\?|$)/.test(path) ? [] : {};
 }
 
 /**
