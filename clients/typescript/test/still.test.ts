@@ -5,9 +5,9 @@ import { readFileSync, readdirSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 
 import { Likewise } from "likewise";
-import type { BrowserContextOptions, Page } from "playwright-core";
+import type { BrowserContextOptions, CDPSession, Page } from "playwright-core";
 
-import { click, documentOf, logs, open, screenshots, shows } from "./browser.js";
+import { click, documentOf, logs, open, screenshots, serveSite, shows } from "./browser.js";
 import { jwtOf } from "./jwt.js";
 import { codeOf } from "./manual.js";
 import { eventually, serve, startNode } from "./nodes.js";
@@ -39,9 +39,10 @@ async function hold(page: Page, pattern: string): Promise<() => void> {
   return release;
 }
 
-/** The places and sizes of the visible elements that match, in whole pixels. */
+/** The places and sizes of the visible elements that match, in whole pixels, as the browser paints them next. */
 function boxesOf(page: Page, selector: string): Promise<number[][]> {
-  return page.locator(`${selector} >> visible=true`).evaluateAll((elements) => {
+  return page.locator(`${selector} >> visible=true`).evaluateAll(async (elements) => {
+    await new Promise(requestAnimationFrame);
     const boxes = elements.map((element) => element.getBoundingClientRect());
     return boxes.map(({ x, y, width, height }) => [x + scrollX, y + scrollY, width, height].map(Math.round));
   });
@@ -152,6 +153,55 @@ for (const [name, style, device] of LAYOUTS) {
       ok(x >= 0 && y >= 0 && x + width <= Number(device.viewport?.width), `a message of ${width} pixels is at ${x}, ${y}`);
     }
     await screenshots(page, `messages ${name}`);
+  });
+}
+
+/** The layouts of the page so far. */
+async function layoutsOf(devtools: CDPSession): Promise<number> {
+  const { metrics } = await devtools.send("Performance.getMetrics");
+  return Number(metrics.find(({ name }) => name === "LayoutCount")?.value);
+}
+
+for (const [name, attributes] of [["like-button", ""], ["like-reactions", 'kinds="like"']]) {
+  test(`counts and a first click take few layouts on a page with many of ${name}`, async (t) => {
+    const node = await startNode(t, "--cors-origins", "*", "--public", "counts", "--anonymous");
+    const posts = Array.from({ length: 200 }, (_, post) => `<p><${name} post="${post}" ${attributes} anonymous></${name}></p>`);
+    const page = await open(t, "about:blank");
+    const release = await hold(page, "**/v1/**");
+    await page.goto(await serveSite(t, node.url, posts.join("")));
+    const devtools = await page.context().newCDPSession(page);
+    await devtools.send("Performance.enable");
+    await page.getByRole("button").first().hover();
+    const before = await layoutsOf(devtools);
+
+    release();
+    await countsHaveArrived(page);
+    await page.mouse.down();
+    await page.mouse.up();
+    await eventually(async () => equal((await new Likewise(node.url).count("0")).likes, 1));
+    // The last count arrives through a stream, after the counts with which that stream begins.
+    const { user, token } = await new Likewise(node.url).createVisitor();
+    await new Likewise(node.url, { token }).like("199", user);
+    await eventually(async () => equal(await page.locator("[part=count]").last().textContent(), "1"));
+    const layouts = (await layoutsOf(devtools)) - before;
+    ok(layouts < posts.length / 2, `${layouts} layouts`);
+  });
+}
+
+const CROWDS: [string, string, boolean][] = [
+  ["in lines of their own", `<p>${GUEST} ${GUEST}</p>`.repeat(10), false],
+  ["in a table", `<table>${`<tr><td>${GUEST}<td>${GUEST}`.repeat(10)}</table>`, true],
+];
+
+for (const [name, html, holdsOtherLines] of CROWDS) {
+  test(`many counts that change together move no button under the pointer ${name}`, async (t) => {
+    const { page } = await start(t, html, LAPTOP);
+    await page.getByRole("button").nth(11).hover();
+    const before = await boxesOf(page, "button");
+    await page.locator("like-button").evaluateAll((buttons) => buttons.forEach((button) => button.setAttribute("count", "999000")));
+    const after = await boxesOf(page, "button");
+    deepEqual(after[11], before[11]);
+    equal(after[19][0] === before[19][0], holdsOtherLines, "only the counts that would move the button keep their room");
   });
 }
 

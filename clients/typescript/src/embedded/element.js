@@ -97,7 +97,7 @@ export class LikeElement extends BaseElement {
   #onPage = () => this.#attach();
   #onVisitor = () => {
     for (const choice of this.#choices) choice.followUser();
-    holdCounts(this, () => this.render());
+    holdCounts(this, () => this.render(), connectedElements);
   };
   #dismissMessage = (/** @type {Event} */ event) => {
     if (this.#message.popover && dismissesMessages(event)) clearMessage(this.#message);
@@ -351,7 +351,7 @@ export class LikeElement extends BaseElement {
    * @param {Notice} notice
    */
   #onNotice(choice, notice) {
-    holdCounts(this, () => this.render());
+    holdCounts(this, () => this.render(), connectedElements);
     if (notice.type === "change") this.#dispatch("change", choice, notice.kind, { source: notice.source });
     if (notice.type === "saved") {
       // A click that has failed can turn out to have arrived.

@@ -2,7 +2,7 @@
 import { HEART } from "./button.js";
 import { LikeElement, isSwitchedOn } from "./element.js";
 import { groupOf, plainKind } from "./kind.js";
-import { formatCount, make, makeIcon } from "./render.js";
+import { formatCount, make, makeIcon, setText } from "./render.js";
 
 /** Kinds of one element. Further ones are left out. */
 const KINDS_MAX = 100;
@@ -150,7 +150,7 @@ export class LikeReactions extends LikeElement {
       button.setAttribute("aria-label", this.describe(kind));
       slot.hidden = slot.assignedElements().every(isOnlyLabel);
       icon.hidden = !slot.hidden;
-      count.textContent = formatCount(this, likes, "compact");
+      setText(count, formatCount(this, likes, "compact"));
     }
     if (focused instanceof HTMLButtonElement && focused.hidden) this.#add.focus();
     this.#updateTabStop();

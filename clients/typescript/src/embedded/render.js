@@ -12,6 +12,15 @@ export function make(name, attributes) {
 }
 
 /**
+ * Leaves an equal text alone, because a browser lays out the page again after each assignment.
+ * @param {Element} element
+ * @param {string} text
+ */
+export function setText(element, text) {
+  if (element.textContent !== text) element.textContent = text;
+}
+
+/**
  * An icon of 24 by 24 units. Not from markup, which a page with Trusted Types would refuse.
  * @param {string} outline the data of its path
  */

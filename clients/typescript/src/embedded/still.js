@@ -3,6 +3,18 @@
 // Sites style the elements, so no fixed room for a count and no fixed place for a message suits them all. Instead, each change
 // takes the room that the page's style gives it, and gives that room up only if it has moved a button.
 
+/** Each measurement can make the browser lay out the page. After this many renderings in a row, the rest share one measurement. */
+const SINGLE_MEASUREMENTS_MAX = 8;
+/** Browsers round lengths, so a button that has moved by at most this many pixels counts as still. */
+const ROUNDING_PIXELS = 0.1;
+
+/** The renderings of the current task. The events of a stream arrive in one task, but in separate microtasks. */
+let renderingsInRow = 0;
+/**
+ * Makes up for the renderings that share one measurement.
+ * @type {(() => void) | null}
+ */
+let makeUpForRow = null;
 /** @type {Element | null} */
 let elementUnderPointer = null;
 /**
@@ -29,20 +41,87 @@ export function releaseCounts(element) {
  * Renders an element. If that moves the buttons under the pointer, the margins of the counts make up for the change of width.
  * @param {Element} element
  * @param {() => void} render
+ * @param {Iterable<Element>} elements all elements of the page
  */
-export function holdCounts(element, render) {
+export function holdCounts(element, render, elements) {
   if (!elementUnderPointer) return render();
-  const widthAround = (/** @type {Element} */ count) => parseFloat(getComputedStyle(count.parentElement ?? element).inlineSize);
-  const widths = new Map(partsOf(element, "[part=count]").map((count) => [count, widthAround(count)]));
-  if (!movesButtons([elementUnderPointer], render)) return;
-  for (const [count, width] of widths) {
-    const growth = widthAround(count) - width;
+  if (renderingsInRow === 0) afterTask(endRow);
+  renderingsInRow++;
+  if (renderingsInRow <= SINGLE_MEASUREMENTS_MAX) {
+    const makeUp = measureCounts(elementUnderPointer, [element]);
+    render();
+    return makeUp();
+  }
+  if (renderingsInRow === SINGLE_MEASUREMENTS_MAX + 1) makeUpForRow = measureCounts(elementUnderPointer, [...elements]);
+  render();
+}
+
+function endRow() {
+  makeUpForRow?.();
+  makeUpForRow = null;
+  renderingsInRow = 0;
+}
+
+/**
+ * Calls a function soon after the current task, and at the latest before the browser paints the page.
+ * @param {() => void} callback
+ */
+function afterTask(callback) {
+  const run = () => {
+    clearTimeout(timer);
+    globalThis.cancelAnimationFrame?.(frame);
+    callback();
+  };
+  const timer = setTimeout(run);
+  // jsdom, in which applications test their components, may lack this function.
+  const frame = globalThis.requestAnimationFrame?.(run);
+}
+
+/**
+ * Measures the counts of these elements. Returns a function that makes up for their changes, if those have moved a button.
+ * @param {Element} pointed the element under the pointer
+ * @param {Element[]} elements
+ */
+function measureCounts(pointed, elements) {
+  const hasMoved = measureButtons([pointed]);
+  const line = pointed.getBoundingClientRect();
+  const counts = elements.flatMap((element) => {
+    const { top, bottom } = element.getBoundingClientRect();
+    const isInLine = top < line.bottom && bottom > line.top;
+    return partsOf(element, "[part=count]").map((count) => {
+      const holder = count.parentElement ?? element;
+      return { count, holder, width: widthOf(holder), isInLine };
+    });
+  });
+  return () => {
+    if (pointed !== elementUnderPointer) return;
+    if (hasMoved()) restoreWidths(counts.filter(({ isInLine }) => isInLine));
+    // A count in another line matters more rarely, for example if it widens the column of a table.
+    if (hasMoved()) restoreWidths(counts.filter(({ isInLine }) => !isInLine));
+  };
+}
+
+/**
+ * Sets the margin of each count so that the box that holds the count gets its earlier width.
+ * @param {{ count: HTMLElement, holder: Element, width: number }[]} counts
+ */
+function restoreWidths(counts) {
+  // All reads come before the first write, so that the browser lays out the page only once.
+  const changes = counts.map(({ count, holder, width }) => {
+    const margin = parseFloat(getComputedStyle(count).marginInlineEnd);
+    return { count, margin, growth: widthOf(holder) - width };
+  });
+  for (const { count, margin, growth } of changes) {
     // The growth of a hidden button is not a number.
     if (!growth) continue;
-    const margin = parseFloat(getComputedStyle(count).marginInlineEnd);
     count.style.setProperty("margin-inline-end", `${margin - growth}px`, "important");
     heldCounts.add(count);
   }
+}
+
+/** @param {Element} element */
+function widthOf(element) {
+  return parseFloat(getComputedStyle(element).inlineSize);
 }
 
 /**
@@ -53,8 +132,9 @@ export function holdCounts(element, render) {
  */
 export function showMessage(message, text, elements) {
   clearMessage(message);
-  const hasMoved = movesButtons([...elements], () => (message.textContent = text));
-  if (!hasMoved || !CSS.supports("position-area: block-start")) return;
+  const hasMoved = measureButtons([...elements]);
+  message.textContent = text;
+  if (!hasMoved() || !CSS.supports("position-area: block-start")) return;
   message.popover = "manual";
   message.showPopover();
 }
@@ -66,16 +146,14 @@ export function clearMessage(message) {
 }
 
 /**
- * Makes a change, and returns whether it has moved or resized a button of these elements.
+ * Measures the buttons of these elements. Returns a function that says whether a button has moved or changed its size since.
  * @param {Element[]} elements
- * @param {() => void} change
  */
-function movesButtons(elements, change) {
+function measureButtons(elements) {
   const buttons = elements.flatMap((element) => partsOf(element, "button"));
-  const measure = () => JSON.stringify(buttons.map((button) => button.getBoundingClientRect()));
+  const measure = () => buttons.map((button) => button.getBoundingClientRect()).flatMap(({ x, y, width, height }) => [x, y, width, height]);
   const before = measure();
-  change();
-  return measure() !== before;
+  return () => measure().some((length, place) => Math.abs(length - (before[place] ?? 0)) > ROUNDING_PIXELS);
 }
 
 /**
