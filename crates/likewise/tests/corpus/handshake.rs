@@ -16,7 +16,7 @@ const EPHEMERAL: [u8; 32] = [7; 32];
 const NOISE: &str = "Noise_NNpsk0_25519_ChaChaPoly_SHA256";
 
 /// The oldest and the newest version of the protocol that the previous release speaks.
-const PREVIOUS: [u8; 2] = [3, 4];
+const PREVIOUS: [u8; 2] = [4, 4];
 
 const PREAMBLE_BYTES: usize = 22;
 const REPLY_BYTES: usize = 8;

@@ -15,4 +15,5 @@ mod tap;
 mod recording;
 mod release;
 mod members;
+mod own_backup;
 mod release_recording;

@@ -3,7 +3,7 @@
 //! [`super::release_recording`] makes these recordings.
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use likewise_harness::binary;
 use likewise_harness::client::{agent, fetch, get};
@@ -85,7 +85,7 @@ pub(crate) fn send(node: &Node, method: &str, path: &str, token: Option<&str>) -
 }
 
 /// The lines of a node's export. Their order depends on the shards, so they are returned as a set.
-fn export(node: &Node) -> BTreeSet<String> {
+pub(crate) fn export(node: &Node) -> BTreeSet<String> {
     let (status, text) = fetch(&format!("{}/v1/export", node.url)).unwrap();
     assert_eq!(status, 200, "{text}");
     text.lines().map(str::to_owned).collect()
@@ -153,11 +153,22 @@ fn assert_whole(release: &Version, node: &Node) {
 }
 
 /// Starts an empty node, and runs a command at it that takes a file.
-fn node_after(command: &str, file: &Path, setup: Setup) -> Node {
+pub(crate) fn node_after(command: &str, file: &Path, setup: Setup) -> Node {
     let node = setup.start();
     node.wait_until_ready();
     run_at(&node, &[command, file.to_str().unwrap()]);
     node
+}
+
+/// Copies a recorded target into `folder`, so that a test can write to the target. Returns the path of the copy.
+pub(crate) fn copy_target(release: &Version, name: &str, folder: &Path) -> PathBuf {
+    let target = folder.join(name);
+    for (name, bytes) in files(&release.file(name), "") {
+        let file = target.join(name);
+        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+        std::fs::write(file, bytes).unwrap();
+    }
+    target
 }
 
 /// The nodes don't join each other here. Shards that meet exchange the floors of users, which can change their digests.
@@ -222,12 +233,7 @@ fn a_follower_continues_the_series_in_a_target_if_it_records_node_ids() {
     for release in releases() {
         let folder = tempfile::tempdir().unwrap();
         let nodes = start_recorded_cluster(&release, folder.path());
-        let target = folder.path().join("continuous");
-        for (name, bytes) in files(&release.file("continuous"), "") {
-            let file = target.join(name);
-            std::fs::create_dir_all(file.parent().unwrap()).unwrap();
-            std::fs::write(file, bytes).unwrap();
-        }
+        let target = copy_target(&release, "continuous", folder.path());
         // With the default times, the follower would begin a new series because the recording is old.
         let flags = ["--interval", "100ms", "--full-every", "50y", "--keep", "50y"];
         let follower =

@@ -10,6 +10,7 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use super::folder::pack;
 use super::members::{COPY, ORIGINAL, PEER};
+use super::own_backup::{DELETIONS, EXPORT, FOLDER, OLDER_FOLDER, TARGET, with_backup};
 use super::release::{
     anonymous_setups, describe_changes, describe_deletions, describe_digests, read_changes, run_at,
     send, start_cluster, with_key,
@@ -30,6 +31,7 @@ fn a_release_is_recorded_on_request() {
     let scratch = tempfile::tempdir().unwrap();
     record_cluster(&release, scratch.path());
     record_members(&release, scratch.path());
+    record_own_backup(&release, scratch.path());
     record_tokens(&release, scratch.path());
 }
 
@@ -139,6 +141,25 @@ fn wait_for_text(file: &Path, wanted: &str) {
         let text = std::fs::read_to_string(file).map_err(|error| error.to_string())?;
         check(text.contains(wanted), || text.clone())
     });
+}
+
+/// Records the target of a node with `--backup`, and the node's data folder after each round of writes.
+fn record_own_backup(release: &Version, scratch: &Path) {
+    let target = release.file(TARGET);
+    std::fs::create_dir(&target).unwrap();
+    let mut node = with_backup(&scratch.join(FOLDER), &target).start();
+    node.wait_until_ready();
+    write_round(&node, 1);
+    assert!(node.stop().success());
+    pack(release, OLDER_FOLDER, &node.setup.data);
+
+    node.restart();
+    node.wait_until_ready();
+    write_round(&node, 2);
+    run_at(&node, &["export", release.file(EXPORT).to_str().unwrap()]);
+    std::fs::write(release.file(DELETIONS), describe_deletions(&node)).unwrap();
+    assert!(node.stop().success());
+    pack(release, FOLDER, &node.setup.data);
 }
 
 fn record_tokens(release: &Version, scratch: &Path) {
