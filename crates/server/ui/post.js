@@ -167,7 +167,14 @@ function onEvent(type, data) {
   if (!isExplained) stale.add(loadCounts).add(counts.loadOwn).add(likers.load);
 }
 
-const reveal = () => byId("history").removeAttribute("aria-busy");
+/** The chart and the list show only after these requests have ended, because each answer adds lines that would move them. */
+const awaited = new Set(["plot", "cluster"]);
+
+/** @param {"plot" | "cluster"} ended */
+function reveal(ended) {
+  awaited.delete(ended);
+  if (awaited.size === 0) byId("history").removeAttribute("aria-busy");
+}
 
 /** Loads the current state and then opens the stream. */
 async function begin() {
@@ -183,16 +190,18 @@ async function begin() {
   });
   refreshing = poll(sparing(refresh), {
     interval: REFRESH_INTERVAL,
-    onLive: reveal,
+    onLive: () => reveal("plot"),
     onLost(problem) {
       showFailure(problem);
-      reveal();
+      reveal("plot");
     },
   });
   const copies = poll(showCopies, {
     interval: COPIES_INTERVAL,
+    onLive: () => reveal("cluster"),
     onLost(error) {
       if (!error.isTemporary) copies.stop();
+      reveal("cluster");
     },
   });
 }

@@ -43,6 +43,11 @@ const SHIFT_MAX: f64 = 0.1;
 /// # Panics
 /// If they moved.
 pub(crate) fn check_shift(browser: &Browser) {
+    check_shift_below(browser, SHIFT_MAX);
+}
+
+/// Checks the same as [`check_shift`], with another limit.
+pub(crate) fn check_shift_below(browser: &Browser, limit: f64) {
     let measure = "window.shifted ??= (() => {
             const seen = { sum: 0, moves: [] };
             new PerformanceObserver((list) => {
@@ -60,7 +65,7 @@ pub(crate) fn check_shift(browser: &Browser) {
     // The observer gets the earlier entries after this script.
     let seen = browser.script(measure, vec![]).unwrap();
     let sum = seen["sum"].as_f64().unwrap();
-    assert!(sum < SHIFT_MAX, "parts of the page have moved by {sum:.3}: {}", seen["moves"]);
+    assert!(sum < limit, "parts of the page have moved by {sum:.3}: {}", seen["moves"]);
 }
 
 /// Checks the open page. Leaves it in the light theme and the default size.

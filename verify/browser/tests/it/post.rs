@@ -1,6 +1,7 @@
 //! The page of a post, with a live count and a like button.
 
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
+use serde_json::json;
 
 use crate::browser::{Browser, ENTER, TAB, browse};
 use crate::page::at;
@@ -18,6 +19,26 @@ const CROWD: usize = 150;
 
 /// The highest number of presses of the tab key to reach an element.
 const TABS_MAX: usize = 25;
+
+/// A layout shift that only a few words can cause. A panel that moves by one line causes twice as much.
+const SHIFT_OF_WORDS: f64 = 0.01;
+
+/// Holds back the requests whose URL contains the page's fragment, until the test calls `release()`.
+const HOLD_REQUESTS: &str = "{
+    const released = new Promise((done) => (window.release = done));
+    const send = window.fetch;
+    window.fetch = async (url, options) => {
+        if (String(url).includes(location.hash.slice(1))) await released;
+        return send(url, options);
+    };
+}";
+
+/// Returns after the browser has painted the page.
+fn wait_for_paint(browser: &Browser) {
+    let script =
+        "return new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))";
+    browser.script(script, vec![]).unwrap();
+}
 
 fn wait_for_pressed(browser: &Browser, pressed: bool) {
     browser.wait_for_attribute(&at("like"), "aria-pressed", &pressed.to_string());
@@ -87,6 +108,30 @@ fn an_open_post_page_counts_new_likes() {
             browser.wait_for_text(&at("likes"), "ann");
         },
     );
+}
+
+#[test]
+fn a_late_answer_moves_no_panel_of_a_post_page() {
+    let start = || Site::start(2, &[]);
+    browse("a_late_answer_moves_no_panel_of_a_post_page", start, |browser, site| {
+        browser
+            .command("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": HOLD_REQUESTS }));
+        let copies = ("#copies", "the same on all 2 nodes");
+        let plot = ("[data-test=figure]", "1");
+        for (post, late, early) in [("one", "/history", copies), ("two", "/v1/cluster", plot)] {
+            like(&site.nodes[0].url, post, "ann");
+            browser.open(&site.page(&format!("post.html?post={post}#{late}")));
+            browser.wait_for_text(early.0, early.1);
+            wait_for_paint(browser);
+            browser.script("release()", vec![]).unwrap();
+            for (selector, text) in [copies, plot] {
+                browser.wait_for_text(selector, text);
+            }
+            wait_for_paint(browser);
+            assert!(browser.is_visible(&at("likes")).unwrap(), "the list is hidden");
+            accessibility::check_shift_below(browser, SHIFT_OF_WORDS);
+        }
+    });
 }
 
 #[test]
