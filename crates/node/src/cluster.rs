@@ -20,6 +20,7 @@
 //! | [`twins`] | of two processes with one node id, the later one goes silent |
 //! | `links` | keeps a link to each member, and accepts the links that peers open |
 //! | `link` | carries messages over one link |
+//! | `link_history` | whether a member has no links yet, or has lost them |
 //! | [`secret`], [`key_file`] | the keys of the cluster, and the file that they come from |
 //! | [`packet`] | encrypts gossip packets |
 //! | [`handshake`], [`stream`] | open an encrypted link, and frame the messages on it |
@@ -74,6 +75,7 @@ use crate::cluster::handshake::Versions;
 use crate::cluster::hello::Hello;
 use crate::cluster::image::newcomers::Newcomers;
 use crate::cluster::joining::Beginning;
+use crate::cluster::link_history::LinkHistory;
 use crate::cluster::links::Links;
 use crate::cluster::metadata::{NodeMetadata, PeerMetadata};
 use crate::cluster::metrics::ClusterMetrics;
@@ -102,6 +104,7 @@ mod handshake_limit;
 pub(crate) mod metadata;
 mod links;
 mod link;
+mod link_history;
 pub mod metrics;
 pub mod moves;
 pub mod verdict;
@@ -141,6 +144,7 @@ pub(crate) struct Shared {
     peer_metadata: PeerMetadata,
     facts: KnownFacts,
     contacts: Contacts,
+    link_history: LinkHistory,
     newcomers: Newcomers,
     twins: Twins,
     visitor_settings: VisitorSettings,
@@ -368,7 +372,9 @@ impl Cluster {
             let since =
                 shared.started() + member.since - member.gone_before_start.unwrap_or_default();
             let link = peers.remove(&member.identity.node);
-            let sync = SyncState::of(member.state, verdict::age(since), link.as_ref(), own);
+            let since_restart = shared.link_history.time_since_restart(member.identity.node);
+            let age = verdict::age(since).min(since_restart);
+            let sync = SyncState::of(member.state, age, link.as_ref(), own);
             let is_stalled = link.as_ref().is_some_and(|link| link.is_stalled);
             let health = link.as_ref().and_then(verdict::told_health);
             MemberView {
@@ -483,6 +489,7 @@ impl Shared {
             peer_metadata: PeerMetadata::default(),
             facts: KnownFacts::default(),
             contacts: Contacts::default(),
+            link_history: LinkHistory::default(),
             newcomers: Newcomers::default(),
             twins: Twins::default(),
             visitor_settings: VisitorSettings::default(),
@@ -525,6 +532,7 @@ impl Shared {
         let node = peer.node;
         let members = self.members.lock().clone();
         let is_member = |id| members.iter().any(|member| member.identity.node == id);
+        self.link_history.retain(is_member);
         self.peer_metadata.keep(node, metadata, is_member);
     }
 

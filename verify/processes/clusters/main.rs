@@ -42,6 +42,7 @@ mod own_backup;
 mod large_imports;
 mod merges;
 mod rejected_peers;
+mod checked_restarts;
 mod twins;
 #[cfg(target_os = "linux")]
 mod histories;

@@ -354,6 +354,9 @@ impl Gossip {
     fn report(&self, event: Event) {
         let Event { kind: what, member } = event;
         let Identity { node, incarnation, address } = member.identity;
+        if matches!(what, EventKind::Restarted) {
+            self.shared.link_history.note_restart(node);
+        }
         let id = node.to_string();
         // The name is known only after the first link.
         let name = member.name.as_deref().unwrap_or(&id);

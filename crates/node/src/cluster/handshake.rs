@@ -135,9 +135,14 @@ pub async fn accept<S: AsyncRead + AsyncWrite + Unpin>(
         Err(_) => return Err(LinkError::NotLikewise),
     };
     let reply = reply(verdict, version, ours);
-    io.write_all(&reply).await?;
-    io.flush().await?;
+    let sent = async {
+        io.write_all(&reply).await?;
+        io.flush().await
+    };
+    let sent = sent.await;
+    // The reason for a rejection comes first, so that the log has it even if the opener has hung up.
     let (keys, version) = checked?;
+    sent?;
     let mut noise = noise(keys, &preamble, &reply, false);
     receive(&mut io, &mut noise).await?;
     send(&mut io, &mut noise).await?;

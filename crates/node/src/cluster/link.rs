@@ -67,11 +67,13 @@ pub(crate) type LinkStream = SecureChannel<Connection>;
 struct LinkGuard<'a> {
     shared: &'a Shared,
     peer: NodeId,
+    incarnation: u64,
     link: likewise_replica::cluster::member::LinkId,
 }
 
 impl Drop for LinkGuard<'_> {
     fn drop(&mut self) {
+        self.shared.link_history.note_failure(self.peer, self.incarnation);
         self.shared.node.link_closed(self.link);
     }
 }
@@ -96,6 +98,7 @@ pub(crate) async fn carry(
     let guard = LinkGuard {
         shared,
         peer: peer.node,
+        incarnation: peer.incarnation,
         link: shared.node.link_opened(peer, direction, outgoing),
     };
     tokio::select! {

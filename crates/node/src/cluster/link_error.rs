@@ -81,6 +81,17 @@ impl LinkError {
             Self::WriteTimeout => "stuck",
         }
     }
+
+    /// Whether the other end has closed the connection.
+    pub(super) fn is_hang_up(&self) -> bool {
+        match self {
+            Self::Truncated => true,
+            Self::Io(error) => {
+                matches!(error.kind(), io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe)
+            }
+            _ => false,
+        }
+    }
 }
 
 /// What the operator can do about a peer that is older than the previous release.

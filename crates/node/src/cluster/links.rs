@@ -220,6 +220,9 @@ impl Links {
         metrics.link_attempts.fetch_add(1, Ordering::Relaxed);
         let failed = |error: &OpenError| {
             metrics.link_failures.fetch_add(1, Ordering::Relaxed);
+            self.shared
+                .link_history
+                .note_failure(target.identity.node, target.identity.incarnation);
             self.shared.contacts.note_failure(target.identity.address, &error.to_string());
             self.open_failed(Direction::Outgoing, target.identity.address, error);
         };
@@ -331,6 +334,13 @@ impl Links {
             Direction::Incoming => "rejected an incoming link",
         };
         self.shared.metrics.links_refused.count(error.reason());
+        // A node gives up a handshake when it stops, and when it dials anew because it has just heard of a restart. This node
+        // has rejected nothing then. If the network has cut the connection, the node that dialled logs the warning.
+        let has_hung_up = matches!(error, OpenError::Link(error) if error.is_hang_up());
+        if direction == Direction::Incoming && has_hung_up {
+            tracing::debug!(%address, %error, "the other end gave up a handshake");
+            return;
+        }
         self.warn(direction, address, error.reason(), &format!("{what}: {error}"));
     }
 

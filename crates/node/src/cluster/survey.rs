@@ -60,15 +60,16 @@ impl Cluster {
     }
 
     fn describe(&self, view: MemberView) -> Member {
-        // A member gets some seconds for its first links. One that has told facts has had links, and has lost them.
-        let told = self.0.facts.of_peer(view.node);
-        let has_lost_links = view.sync.is_some() && view.link.is_none() && told.is_some();
+        // A member that has just started gets some seconds for its first links, unless a link has already failed.
+        let has_failed = self.0.link_history.has_failed(view.node, view.incarnation);
+        let has_lost_links = view.sync.is_some() && view.link.is_none() && has_failed;
         let is_unreachable = view.state == MemberState::Down
             || view.sync == Some(SyncState::Unreachable)
             || has_lost_links;
         let (facts, clock_lead) = if view.is_self {
             (self.0.own_facts(), Some(0))
         } else {
+            let told = self.0.facts.of_peer(view.node);
             told.filter(|_| !is_unreachable && view.link.is_some()).unzip()
         };
         Member {

@@ -56,8 +56,8 @@ impl SyncState {
         }
     }
 
-    /// The state of a member that entered its membership state `age` ago; `None` if it has left. `own` is the shard of
-    /// this node.
+    /// The state of a member that entered its membership state, or restarted, `age` ago; `None` if it has left. `own` is
+    /// the shard of this node.
     pub(super) fn of(
         state: MemberState,
         age: Duration,

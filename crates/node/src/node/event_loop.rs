@@ -54,7 +54,8 @@ use super::{ClusterView, Event, Node, RequestError};
 use crate::memory;
 use crate::memory::release::{Releases, StateSample};
 
-/// Time between two updates of the [`ClusterView`].
+/// Time between two updates of the [`ClusterView`]. A link that opens or closes causes an update at once, because a script may
+/// check the cluster right after it has started or stopped a node.
 const VIEW_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The shortest time between two measurements of the memory. The fastest writers add about 1 MB in it.
@@ -354,6 +355,7 @@ impl EventLoop {
             Event::Journal(event) => self.handle_journal_event(event),
             Event::LinkOpened { link, peer, direction, outgoing } => {
                 self.links.insert(link, outgoing);
+                self.next_view = Duration::ZERO;
                 self.handle(Input::LinkOpened { link, peer, direction });
             }
             Event::Received { link, message, .. } => {
@@ -361,6 +363,7 @@ impl EventLoop {
             }
             Event::LinkClosed { link } => {
                 self.links.remove(&link);
+                self.next_view = Duration::ZERO;
                 self.handle(Input::LinkClosed { link });
             }
             Event::Flush { done } => self.flushes.push(done),
