@@ -104,7 +104,7 @@ impl Source {
         decoder.encoding(Some(encoding).filter(|&encoding| encoding != UTF_8));
         decoder.bom_override(true).strip_bom(true).utf8_passthru(true);
         let (mut head, mut text) = peek(Box::new(decoder.build(file)))?;
-        if head.contains(&b'\r') && !head.contains(&b'\n') {
+        if has_old_mac_lines(&head) {
             (head, text) = peek(Box::new(LineFeeds(text)))?;
         }
         let input = BufReader::with_capacity(BUFFER_BYTES, text);
@@ -196,6 +196,28 @@ fn utf_16_without_mark(head: &[u8]) -> Option<&'static Encoding> {
         [0, first, 0, second, ..] if *first != 0 && *second != 0 => Some(UTF_16BE),
         _ => None,
     }
+}
+
+/// Whether the first line and at least half of all lines end with only a carriage return. An editor may have added a line
+/// feed to such a text. Line breaks within quotes are values, and say nothing about the line ends.
+fn has_old_mac_lines(head: &[u8]) -> bool {
+    if !head.contains(&b'\n') {
+        return head.contains(&b'\r');
+    }
+    let (mut returns, mut feeds) = (0, 0);
+    let is_break = |byte: &u8| matches!(byte, b'\r' | b'\n');
+    for unquoted in head.split(|&byte| byte == b'"').step_by(2) {
+        for line_end in unquoted.split(|byte| !is_break(byte)).filter(|run| !run.is_empty()) {
+            if !line_end.contains(&b'\n') {
+                returns += 1;
+            } else if returns == 0 {
+                return false;
+            } else {
+                feeds += 1;
+            }
+        }
+    }
+    returns > 0 && returns >= feeds
 }
 
 /// Replaces carriage returns, the line ends of old Macs.

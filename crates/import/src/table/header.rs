@@ -39,6 +39,7 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
         return Ok(table);
     }
     let mut closest = (0, String::new());
+    let mut closest_rank = (false, 0);
     let mut faults = Vec::new();
     let mut found = Vec::new();
     for separator in SEPARATORS {
@@ -49,6 +50,7 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
             true => numbered(dialect, &rows, reading).into_iter().collect(),
             false => rows.iter().map(|(row, end)| Table::with_header(dialect, row, *end)).collect(),
         };
+        let usual_width = usual_width(&rows);
         for (index, table) in candidates.into_iter().enumerate() {
             match Names::new(&table.names).find_ids(reading, &|_| false) {
                 Ok(ids) if !by_number && begins_title(&rows[index..], &ids) => {}
@@ -58,10 +60,13 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
                     found.push((Table { above, ..table }, below));
                     break;
                 }
-                Err(problem) if table.names.len() > closest.0 => {
-                    closest = (table.names.len(), problem);
+                Err(problem) => {
+                    let rank = rank_as_header(&table.names, usual_width);
+                    if rank > closest_rank {
+                        closest_rank = rank;
+                        closest = (table.names.len(), problem);
+                    }
                 }
-                Err(_) => {}
             }
         }
     }
@@ -79,6 +84,20 @@ pub(super) fn find(source: &Source, reading: &Reading) -> Result<Table, Fault> {
             "{problem}; without a header, give the numbers of the columns, as in --post 1 --user 2"
         ))),
     }
+}
+
+/// The most frequent number of fields among the rows that have several.
+fn usual_width(rows: &[Located]) -> usize {
+    let widths = || rows.iter().map(|(row, _)| row.len()).filter(|&width| width > 1);
+    let frequency = |width: usize| widths().filter(|&other| other == width).count();
+    widths().max_by_key(|&width| (frequency(width), width)).unwrap_or(1)
+}
+
+/// If no row is a header, the error offers the columns of the first row with the highest rank. A title has fewer fields
+/// than the header. A row of data can have more, because of a stray separator, so such fields don't count.
+fn rank_as_header(names: &[String], usual_width: usize) -> (bool, usize) {
+    let filled = names.iter().rposition(|name| !name.is_empty()).map_or(1, |last| last + 1);
+    (names.len() > 1, filled.min(usual_width))
 }
 
 /// The table whose header `choose` finds among the first rows, with the first separator for which it finds one.

@@ -8,6 +8,10 @@ fn tables_are_read_as_people_save_them() {
     for table in [
         "post,user\n\"a, b\",7\nc,8",
         "post,user\r\"a, b\",7\rc,8\r",
+        "post,user\r\"a, b\",7\rc,8\r\n",
+        "post,user\r\"a, b\",7\rc,8\n",
+        "post,user,note\r\"a, b\",7,\"1\n2\n3\n4\n5\"\rc,8,\r",
+        "post\tuser\tnote\na, b\t7\t1\r2\r3\r4\r5\nc\t8\t\n",
         "post,user\r\r\n\"a, b\",7\r\r\nc,8\r\r\n",
         "post,user,\n\"a, b\",7,\n,,\nc,8,\n\n\n",
         "Likes of March\n\nPost ID , User ID\n\"a, b\" , 7\nc,8\n",
@@ -190,4 +194,23 @@ fn requests_are_bounded_and_have_every_like_once() {
     assert!(requests.len() > 1);
     assert!(requests.iter().all(|(_, bytes)| bytes.len() <= REQUEST_BYTES_MAX));
     assert_eq!(requests.iter().map(|(lines, _)| lines).sum::<usize>(), 200_000);
+}
+
+#[test]
+fn carriage_returns_within_quotes_are_no_line_ends() {
+    assert_eq!(likes("\"a\rb\rc\",7\n", "--post 1 --user 2"), ["a\rb\rc<7"]);
+}
+
+#[test]
+fn an_error_offers_the_columns_of_the_header_and_not_the_values_of_a_row() {
+    for table in [
+        "userid,dish,stars\n1,1,5\n2,3,4,\n2,4,5\n",
+        "userid,dish,stars\n1,1,5,\n2,3,4,\n",
+        "userid,dish,stars\n1,soup,5\n2,salt, pepper,4\n2,bread,5\n",
+        "userid,dish,stars\n1,Post\n2,Post\n",
+        "Likes, March\nuserid,dish,stars\n1,1,5\n",
+        "Likes,,\nuserid,dish,stars\n1,1,5\n",
+    ] {
+        refused(table, "", "like the post; choose from userid, dish, stars with");
+    }
 }
