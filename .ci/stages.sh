@@ -118,7 +118,7 @@ stage_mirror() {
 }
 
 stage_imports() {
-    from_debian :postgresql sqlite3
+    from_debian :postgresql sqlite3 curl jq nginx:nginx-light
     from_pypi pandas==3.1.2 duckdb==2.0.1
     use_optimized_binary
     test_workspace --test imports -- --nocapture
