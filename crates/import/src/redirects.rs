@@ -19,6 +19,7 @@ use crate::address::{Address, before_path};
 use crate::doubt::excerpt;
 use crate::pairs::{self, Pair, PairsReading};
 use crate::redirects::effect::Effect;
+use crate::redirects::placeholders::Placeholders;
 use crate::redirects::prefixes::Prefixes;
 use crate::redirects::rule::{Redirect, Skip, check_end};
 use crate::source::{Line, Source};
@@ -26,6 +27,7 @@ use crate::source::{Line, Source};
 mod rule;
 mod effect;
 mod prefixes;
+mod placeholders;
 mod line;
 mod columns;
 mod setting;
@@ -33,7 +35,11 @@ mod setting;
 /// The unreadable lines that a refusal describes. Further ones are only counted.
 const PROBLEMS_SHOWN_MAX: usize = 20;
 
-const FORMS: &str = "mend or remove such lines. A line needs the old and the new address, as in `/old /new 301`. \
+/// The remedy for each list that this module can't follow. Only the site's own server knows where an address leads.
+pub const ASK_THE_SITE: &str =
+    "ask the site: see docs/building/recipes.md#ask-the-site-for-its-redirects";
+
+const FORMS: &str = "in a copy of the file, mend or remove such lines. A line needs the old and the new address, as in `/old /new 301`. \
     A CSV file with other columns needs a header that names two of them `old` and `new`";
 
 /// The pairs of ids that a list of redirects gives.
@@ -58,6 +64,7 @@ pub struct Redirects {
 struct List {
     entries: Vec<Entry>,
     prefixes: Prefixes,
+    placeholders: Placeholders,
     /// The sites of all old addresses. Only the owner of a site can redirect its pages.
     own_sites: HashSet<String>,
     /// The first lines that can't be read, and the number of all.
@@ -230,6 +237,7 @@ impl List {
     fn add(&mut self, line: Option<u64>, redirect: Redirect<'_>) -> Result<(), String> {
         if let Some(line) = line {
             self.prefixes.add(line, &redirect);
+            self.placeholders.add(line, &redirect);
         }
         let (old, new) = match redirect.skip {
             Some(skip) => (Address::parse(redirect.old).ok(), Err(skip)),
@@ -252,10 +260,15 @@ impl List {
         Some(Skip::OtherSite { host, start })
     }
 
-    /// The reason to skip a redirect that a prefix in another line gives.
+    /// The reason to skip a redirect that a prefix or a placeholder in another line gives.
     fn covered(&self, line: u64, old: &Address, new: &Address) -> Option<Skip> {
-        let overruled = self.prefixes.overruling(line, old, new).map(Skip::OverruledByPrefix);
-        overruled.or_else(|| self.prefixes.leading_on(new).map(Skip::RedirectedAgain))
+        let covers = [self.prefixes.first_cover(old, new), self.placeholders.first_cover(old, new)];
+        let first = covers.into_iter().flatten().min_by_key(|cover| cover.line);
+        if let Some(cover) = first.filter(|cover| cover.line < line && !cover.agrees) {
+            return Some(Skip::OverruledByPrefix(cover.line));
+        }
+        let again = self.prefixes.leading_on(new).or_else(|| self.placeholders.leading_on(new));
+        again.map(Skip::RedirectedAgain)
     }
 }
 

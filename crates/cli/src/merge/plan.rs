@@ -6,7 +6,7 @@ use likewise_api::wording::counted;
 use likewise_args::merge::{MergeArgs, Side};
 use likewise_import::Fault;
 use likewise_import::pairs::{self, Pair};
-use likewise_import::redirects::Redirects;
+use likewise_import::redirects::{ASK_THE_SITE, Redirects};
 use likewise_import::size::PipeSize;
 use likewise_state::id::{Like, PostId, UserId};
 
@@ -30,11 +30,21 @@ impl Plan {
             let problem = "--page turns addresses into the ids of posts; remove it to merge users";
             return Err(ClientError::NotMerged(problem.to_owned()));
         }
-        let (pairs, notes) = match &args.file {
-            Some(file) => of_file(file, args)?,
-            None => of_arguments(args).map_err(ClientError::NotMerged)?,
+        let given = match &args.file {
+            Some(file) => of_file(file, args),
+            None => of_arguments(args).map_err(ClientError::NotMerged),
         };
-        Self::checked(args.side, pairs, notes).map_err(ClientError::NotMerged)
+        let plan = given.and_then(|(pairs, notes)| {
+            Self::checked(args.side, pairs, notes).map_err(ClientError::NotMerged)
+        });
+        match plan {
+            Err(ClientError::NotMerged(problem)) if args.page.is_some() && args.file.is_some() => {
+                Err(ClientError::NotMerged(format!(
+                    "{problem}\nto get a list that this command can read, {ASK_THE_SITE}"
+                )))
+            }
+            plan => plan,
+        }
     }
 
     fn checked(side: Side, given: Vec<Pair>, mut notes: Vec<String>) -> Result<Self, String> {

@@ -66,7 +66,7 @@ pub(super) fn read(
             continue;
         }
         let is_status = values.has_redirect_status && !values.has_other_text;
-        match Setting::named(&names.plain[column]).or_else(|| is_status.then_some(Setting::Sort)) {
+        match Setting::named(&names.all[column]).or_else(|| is_status.then_some(Setting::Sort)) {
             Some(setting) => settings.push((column, setting)),
             None if values.has_any => unread.push(names.typed(column)),
             None => {}

@@ -50,7 +50,12 @@ pub(super) fn read<'a>(line: &'a str, has_map: &mut bool) -> Result<Option<Redir
             return Ok(None);
         }
         [first, ..] if is_any(first, FRAME) => return Ok(None),
-        [first, ..] if is_any(first, WITH_PATTERN) => Redirect::skipped(Skip::Pattern),
+        [first, ..] if is_any(first, WITH_PATTERN) => {
+            Redirect::skipped(Skip::Directive(first.to_owned()))
+        }
+        [first @ ("location" | "return"), ..] => {
+            return Err(format!("this command does not read nginx's `{first}`"));
+        }
         [first, ref rest @ ..] if is(first, "Redirect") => {
             match rest.first().copied().and_then(Effect::of_status) {
                 Some(effect) => of_apache(&rest[1..], effect, Skip::NotPermanent)?,

@@ -24,6 +24,13 @@ struct Prefix {
     keeps_rest: bool,
 }
 
+/// A line that takes the visitors of the old address of another line.
+pub(super) struct Cover {
+    pub(super) line: u64,
+    /// Whether both lines move the page to the same address for good.
+    pub(super) agrees: bool,
+}
+
 impl Prefixes {
     /// Remembers a redirect if it is a prefix.
     pub(super) fn add(&mut self, line: u64, redirect: &Redirect<'_>) {
@@ -46,16 +53,19 @@ impl Prefixes {
         });
     }
 
-    /// The line of the prefix that takes the visitors of `old` before `line` does, unless that prefix leads to `new` too.
-    pub(super) fn overruling(&self, line: u64, old: &Address, new: &Address) -> Option<u64> {
-        let (path, prefix) = self.first_above(old).filter(|(_, prefix)| prefix.line < line)?;
+    /// The first prefix that takes the visitors of `old`.
+    pub(super) fn first_cover(&self, old: &Address, new: &Address) -> Option<Cover> {
+        let (path, prefix) = self.first_above(old)?;
         let rest =
             if prefix.keeps_rest { old.path[path.len()..].trim_start_matches('/') } else { "" };
         let leads_to_new = prefix.new.as_ref().is_some_and(|start| {
             let is_same_site = start.host.is_none() || start.site() == new.site();
             is_same_site && format!("{}/{rest}", start.path).trim_matches('/') == new.path
         });
-        (prefix.effect != Effect::Permanent || !leads_to_new).then_some(prefix.line)
+        Some(Cover {
+            line: prefix.line,
+            agrees: prefix.effect == Effect::Permanent && leads_to_new,
+        })
     }
 
     /// The line of the prefix that redirects the visitors of a new address again.
@@ -89,7 +99,7 @@ impl Prefixes {
 }
 
 /// The paths of the home page, of each folder above a page, and of the page itself.
-fn paths_down_to(path: &str) -> impl Iterator<Item = &str> {
+pub(super) fn paths_down_to(path: &str) -> impl Iterator<Item = &str> {
     let folders = path.match_indices('/').map(|(at, _)| &path[..at]);
     std::iter::once("").chain(folders).chain([path])
 }

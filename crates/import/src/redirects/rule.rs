@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 
 use crate::address::{Address, begins_address};
 use crate::doubt::excerpt;
+use crate::redirects::ASK_THE_SITE;
 use crate::redirects::effect::Effect;
 
 /// What a line or a row says. A line that is skipped may lack its addresses.
@@ -21,6 +22,8 @@ pub(super) struct Redirect<'a> {
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Skip {
     Pattern,
+    /// The name of a directive that takes a regular expression.
+    Directive(String),
     NotPermanent,
     NoStatusInApache,
     Setting {
@@ -37,9 +40,9 @@ pub(super) enum Skip {
     FromPartOfPage,
     ToPartOfPage,
     Overruled,
-    /// The line of a prefix that covers the old address.
+    /// The line of a prefix or a placeholder that covers the old address.
     OverruledByPrefix(u64),
-    /// The line of a prefix that covers the new address.
+    /// The line of a prefix or a placeholder that covers the new address.
     RedirectedAgain(u64),
     SameId,
 }
@@ -84,7 +87,12 @@ impl Skip {
 
     pub(super) fn reason(&self) -> String {
         let reason = match self {
-            Self::Pattern => "a pattern names no single page; to move those likes, list each page",
+            Self::Pattern => &format!(
+                "a pattern names no single page; to move those likes, list each page, or {ASK_THE_SITE}"
+            ),
+            Self::Directive(name) => &format!(
+                "a pattern follows `{name}`, so this command does not read such lines; to move those likes, {ASK_THE_SITE}"
+            ),
             Self::NotPermanent => {
                 "the status is not 301 or 308, so the page has not moved for good"
             }

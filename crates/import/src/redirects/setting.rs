@@ -1,10 +1,11 @@
 //! The columns of a table of redirects that can say that a row does not move one page for good.
 //!
 //! Each plugin has its own words. So a part of the name is enough to find such a column, and a row moves likes only if
-//! its value there is known to be harmless.
+//! its value there is known to be harmless. But the rest of a name can reverse a flag, as in `not_active`. No row moves
+//! likes if that may be so.
 
 use crate::redirects::effect::Effect;
-use crate::words::{flag, is_any, is_null};
+use crate::words::{flag, is_any, is_null, simplified, words_of};
 
 /// What a column says about its row.
 #[derive(Clone, Copy, Debug)]
@@ -21,17 +22,25 @@ pub(super) enum Setting {
     Condition,
     /// A code or a word, such as `301` or `exact`. It may be empty.
     Sort,
+    /// A flag whose name may mean the opposite of its known part.
+    Unclear,
 }
 
 /// The parts of the names of each setting. The first match counts, because `inactive` contains `active`.
 const NAMES: [(Setting, &[&str]); 6] = [
     (Setting::Off, &["regex", "wildcard", "temporary"]),
-    (Setting::Disabled, &["disabled", "inactive", "deleted"]),
+    (Setting::Disabled, &["disabled", "inactive", "deactivated", "unpublished", "deleted"]),
     (Setting::On, &["permanent"]),
     (Setting::Enabled, &["enabled", "active", "published"]),
     (Setting::Condition, &["host", "domain", "site", "lang", "locale", "country", "condition"]),
     (Setting::Sort, &["status", "state", "code", "http", "response", "type", "format", "match"]),
 ];
+
+/// The words that reverse a later word of a name.
+const NEGATIONS: &[&str] = &["not", "no", "non", "never", "un", "de", "isnt", "isnot", "without"];
+
+/// What may stand before a flag within one word, as in `isactive`.
+const NEUTRAL_STARTS: &[&str] = &["is", "has", "use", "match", "soft", "redirect", "rule", "url"];
 
 /// The words for a redirect that is switched on, or that is about one page.
 const HARMLESS: &[&str] = &["active", "enabled", "publish", "published", "plain", "exact", "url"];
@@ -40,10 +49,14 @@ const HARMLESS: &[&str] = &["active", "enabled", "publish", "published", "plain"
 const UNLIMITED: &[&str] = &["*", "all", "any", "und"];
 
 impl Setting {
-    /// The setting in a column of this [simplified](crate::words::simplified) name.
+    /// The setting in a column of this name.
     pub(super) fn named(name: &str) -> Option<Self> {
-        let found = NAMES.iter().find(|(_, parts)| parts.iter().any(|part| name.contains(part)));
-        found.map(|(setting, _)| *setting)
+        let plain = simplified(name);
+        let (setting, part) = NAMES.iter().find_map(|(setting, parts)| {
+            Some((*setting, parts.iter().find(|part| plain.contains(**part))?))
+        })?;
+        let is_flag = !matches!(setting, Self::Condition | Self::Sort);
+        Some(if is_flag && may_reverse(name, part) { Self::Unclear } else { setting })
     }
 
     /// The effect of a row with this value. An unknown value counts as a temporary redirect, which moves no likes.
@@ -53,7 +66,7 @@ impl Setting {
         match self {
             Self::Off | Self::Disabled if says_no || is_null(value) => Effect::Permanent,
             Self::Disabled if flag(value) == Some(true) => Effect::Inactive,
-            Self::Off | Self::Disabled => Effect::Temporary,
+            Self::Off | Self::Disabled | Self::Unclear => Effect::Temporary,
             Self::Enabled if says_no => Effect::Inactive,
             Self::Condition if is_null(value) || is_any(value, UNLIMITED) => Effect::Permanent,
             Self::Condition => Effect::Inactive,
@@ -62,4 +75,20 @@ impl Setting {
             _ => Effect::of_status(value).unwrap_or(Effect::Temporary),
         }
     }
+}
+
+/// Whether the text before a part of a name may reverse that part. `plugin_active` has the part `inactive` only by chance.
+fn may_reverse(name: &str, part: &str) -> bool {
+    let words = words_of(name);
+    let mut bytes_before = words.concat().find(part).unwrap_or_default();
+    for word in &words {
+        if bytes_before < word.len() {
+            return bytes_before > 0 && !is_any(&word[..bytes_before], NEUTRAL_STARTS);
+        }
+        if is_any(word, NEGATIONS) {
+            return true;
+        }
+        bytes_before -= word.len();
+    }
+    false
 }

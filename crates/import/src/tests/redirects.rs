@@ -88,6 +88,11 @@ fn a_row_moves_likes_only_if_its_settings_are_known_to_be_harmless() {
         ("permanent", "true", "false"),
         ("enabled", "1", ""),
         ("is_inactive", "no", "yes"),
+        ("isactive", "1", "0"),
+        ("Redirect enabled (yes/no)", "yes", "no"),
+        ("unpublished", "0", "1"),
+        ("isUnpublished", "", "true"),
+        ("deactivated", "no", "yes"),
         ("regex", "0", "1"),
         ("Format", "plain", "regex"),
         ("matching", "exact", "start"),
@@ -100,6 +105,51 @@ fn a_row_moves_likes_only_if_its_settings_are_known_to_be_harmless() {
         let note =
             format!("skipped 1 redirect in line 3: the value {other:?} in column {column:?}");
         assert!(found[0] == "blog/a>blog/b" && found[1].starts_with(&note), "{found:?}");
+    }
+}
+
+#[test]
+fn no_row_moves_likes_if_the_name_of_a_flag_may_be_reversed() {
+    for column in
+        ["not_active", "isNotEnabled", "nonpermanent", "undeleted", "no regex", "plugin_active"]
+    {
+        let found = read(&format!("old,new,{column}\n/a,/b,0\n/c,/d,1\n")).unwrap();
+        let is_named = |note: &String| note.starts_with("skipped") && note.contains(column);
+        assert!(found.len() == 2 && found.iter().all(is_named), "{found:?}");
+    }
+}
+
+#[test]
+fn a_placeholder_overrules_later_lines_and_leads_on_from_new_addresses() {
+    let line = "/2019/bread.html /recipes/bread 301\n";
+    for (first, note) in [
+        ("/2019/:slug /news/:slug 301", "also covers"),
+        ("/:year/:slug/ /news/:slug", "also covers"),
+        ("/:year/* /news/:splat", "also covers"),
+        ("/2019/:path* /news/:path*", "also covers"),
+        ("/2019/br* /news", "also covers"),
+        ("/*.html /:splat", "also covers"),
+        ("/2019/:slug.html /recipes/:slug 302", "also covers"),
+        ("/recipes/:slug /food/:slug", "redirects the new address"),
+    ] {
+        let found = read(&format!("{first}\n{line}")).unwrap();
+        let note = format!("in line 2: line 1 {note}");
+        assert!(found.len() == 2 && found[1].contains(&note), "{first}: {found:?}");
+    }
+    for file in [
+        format!("{line}/2019/:slug /news/:slug\n"),
+        format!("/2018/:slug /news/:slug\n{line}"),
+        format!("/:slug /news/:slug\n{line}"),
+        format!("/2019/:month/:slug /news/:slug\n{line}"),
+        format!("/2019/:slug.php /news/:slug\n{line}"),
+        format!("/:s/:slug.html /recipes/:slug\n/2019/* /news/:splat\n{line}"),
+        format!("/2019/:slug /de/:slug 302 Language=de\n{line}"),
+        format!("https://old.example/:year/:slug https://example.com/:slug\n{line}"),
+        format!("{line}/recipes/:slug /recipes/:slug/\n"),
+        format!("{line}/recipes/:slug /recipes/all\n"),
+        format!("{line}/recipes/:slug /recipe.html 200\n"),
+    ] {
+        assert_eq!(read(&file).unwrap()[0], "blog/2019/bread.html>blog/recipes/bread", "{file:?}");
     }
 }
 

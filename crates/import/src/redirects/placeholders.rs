@@ -1,0 +1,132 @@
+//! The lines whose old address has a placeholder, as `/2019/:slug` has, or a star that is not a whole last segment.
+//!
+//! Like a [prefix](super::prefixes), such a line moves no likes, but can overrule a later line, or lead on from a new address.
+
+use std::cmp::Reverse;
+use std::collections::HashMap;
+
+use crate::address::Address;
+use crate::redirects::effect::Effect;
+use crate::redirects::prefixes::{Cover, paths_down_to};
+use crate::redirects::rule::Redirect;
+
+/// The patterns, by the folder above their first placeholder or star.
+#[derive(Debug, Default)]
+pub(super) struct Placeholders(HashMap<String, Vec<Pattern>>);
+
+#[derive(Debug)]
+struct Pattern {
+    line: u64,
+    effect: Effect,
+    /// The pattern has no host if it is for all hosts.
+    old: Address,
+    /// The new address with its placeholders, if it is known.
+    new: Option<Address>,
+}
+
+/// The name of each placeholder, with the text that a page has in its place.
+type Values<'a> = Vec<(&'a str, &'a str)>;
+
+impl Placeholders {
+    /// Remembers a redirect if it is such a pattern.
+    pub(super) fn add(&mut self, line: u64, redirect: &Redirect<'_>) {
+        let text = redirect.old.strip_suffix("/*").unwrap_or(redirect.old);
+        if redirect.effect == Effect::Inactive || !(text.contains("/:") || text.contains('*')) {
+            return;
+        }
+        let Some(mut old) = Address::parse(redirect.old).ok().filter(Address::is_whole_page) else {
+            return;
+        };
+        let is_plain = |segment: &&str| !segment.starts_with(':') && !segment.contains('*');
+        let folder = Vec::from_iter(old.path.split('/').take_while(is_plain)).join("/");
+        // As with a prefix, only a host without a folder is taken for a second domain.
+        old.host = old.host.filter(|_| folder.is_empty());
+        let new = Address::parse(redirect.new).ok();
+        self.0.entry(folder).or_default().push(Pattern { line, effect: redirect.effect, old, new });
+    }
+
+    /// The first pattern that takes the visitors of `old`.
+    pub(super) fn first_cover(&self, old: &Address, new: &Address) -> Option<Cover> {
+        let (pattern, values) = self.matching(old).min_by_key(|(pattern, _)| pattern.line)?;
+        let is_same_site =
+            pattern.new.as_ref().is_some_and(|end| end.host.is_none() || end.site() == new.site());
+        let leads_to_new = is_same_site && pattern.end(values).is_some_and(|end| end == new.path);
+        Some(Cover {
+            line: pattern.line,
+            agrees: pattern.effect == Effect::Permanent && leads_to_new,
+        })
+    }
+
+    /// The line of the pattern that redirects the visitors of a new address again.
+    pub(super) fn leading_on(&self, new: &Address) -> Option<u64> {
+        let lines = self.matching(new).filter_map(|(pattern, values)| {
+            // A pattern that covers its own new address can only be meant for missing pages, or for another spelling.
+            let leads_away = pattern.end(values).is_none_or(|end| pattern.values(&end).is_none());
+            (pattern.effect.redirects() && leads_away).then_some(pattern.line)
+        });
+        lines.min()
+    }
+
+    fn matching<'a>(
+        &'a self,
+        page: &'a Address,
+    ) -> impl Iterator<Item = (&'a Pattern, Values<'a>)> {
+        paths_down_to(&page.path)
+            .filter_map(|folder| self.0.get(folder))
+            .flatten()
+            .filter(|pattern| pattern.old.host.is_none() || pattern.old.host == page.host)
+            .filter_map(|pattern| Some((pattern, pattern.values(&page.path)?)))
+    }
+}
+
+impl Pattern {
+    /// `None` if the pattern does not cover this path.
+    fn values<'a>(&'a self, mut path: &'a str) -> Option<Values<'a>> {
+        let mut values = Values::new();
+        let mut pattern = self.old.path.as_str();
+        while !pattern.is_empty() {
+            let (wanted, later) = pattern.split_once('/').unwrap_or((pattern, ""));
+            let (name, after_name) = wanted.split_at(bytes_of_name(wanted));
+            // A star takes all further segments, also after a name, as in `:path*`.
+            if let Some(star) = after_name.find('*') {
+                let after_star = &pattern[name.len() + star + 1..];
+                let rest = path.strip_prefix(&after_name[..star])?.strip_suffix(after_star)?;
+                values.extend(if name.is_empty() {
+                    [(":splat", rest), ("*", rest)]
+                } else {
+                    [(wanted, rest), (name, rest)]
+                });
+                return Some(values);
+            }
+            let segment;
+            (segment, path) = path.split_once('/').unwrap_or((path, ""));
+            let value = segment.strip_suffix(after_name)?;
+            if name.is_empty() != value.is_empty() {
+                return None;
+            }
+            if !name.is_empty() {
+                values.push((name, value));
+            }
+            pattern = later;
+        }
+        path.is_empty().then_some(values)
+    }
+
+    /// The path to which the pattern sends the page that has these values.
+    fn end(&self, mut values: Values<'_>) -> Option<String> {
+        let mut path = self.new.as_ref()?.path.clone();
+        // One name can be the beginning of another.
+        values.sort_by_key(|(name, _)| Reverse(name.len()));
+        for (name, value) in values {
+            path = path.replace(name, value);
+        }
+        Some(path.trim_matches('/').to_owned())
+    }
+}
+
+/// The length of the placeholder with which a segment begins, such as `:slug` in `:slug.html`. 0 if there is none.
+fn bytes_of_name(segment: &str) -> usize {
+    let Some(rest) = segment.strip_prefix(':') else { return 0 };
+    let after_name = rest.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || c == '_');
+    segment.len() - after_name.len()
+}
