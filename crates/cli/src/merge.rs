@@ -19,7 +19,7 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::merge::mover::Progress;
 use crate::merge::plan::Plan;
-use crate::output::{joined_lines, note, print_and_go_on};
+use crate::output::{joined_lines, note, print_and_go_on, wants_remarks};
 
 mod conflicts;
 mod plan;
@@ -88,9 +88,10 @@ fn summary(verb: &str, likes: u64, plan: &Plan, counts: &[u64]) -> String {
     joined_lines(lines)
 }
 
-/// Names `--page` if no old post has likes. The hint goes to standard error, because scripts read the summary.
+/// Names `--page` if no old post has likes. Only a terminal gets the hint, because a script may rename posts without likes.
 fn hint_at_page(args: &MergeArgs, counts: &[u64]) {
-    if args.side == Side::Post && !counts.is_empty() && counts.iter().all(|&likes| likes == 0) {
+    let has_no_likes = !counts.is_empty() && counts.iter().all(|&likes| likes == 0);
+    if args.side == Side::Post && has_no_likes && wants_remarks(false) {
         note(match args.page {
             Some(_) => {
                 "if you expected likes, compare --page with the attribute `page` of your buttons"

@@ -3,6 +3,8 @@
 use likewise_harness::command::{output, run, run_with_input};
 use likewise_harness::node::Node;
 
+use crate::remarks::remark;
+
 const LIST: &str = "# The new theme\n/bread.html /posts/bread/ 301\n/bread.html/ /posts/bread\n\
     /coffee /caf%C3%A9#top\n/coffee /coffee/\n/news/* /posts/:splat\n";
 
@@ -33,7 +35,7 @@ fn a_list_of_redirects_moves_the_likes_to_the_ids_of_the_new_pages() {
 }
 
 #[test]
-fn a_run_that_moves_no_post_succeeds_and_names_the_flag_for_addresses() {
+fn a_run_that_moves_no_post_succeeds_and_names_the_flag_for_addresses_only_at_a_terminal() {
     let node = node_with_likes(&["blog/bread.html"]);
     for (arguments, hint) in [
         ("post /bread.html /bread", Some("add --page")),
@@ -42,14 +44,13 @@ fn a_run_that_moves_no_post_succeeds_and_names_the_flag_for_addresses() {
         ("user /bob /ben", None),
         ("post blog/bread.html blog/bread", None),
     ] {
-        let ended =
-            run(&node.url, &Vec::from_iter(["merge"].into_iter().chain(arguments.split(' '))));
+        let command = format!("merge {arguments}");
+        let shown = remark(&node, &command);
+        let is_right = hint.map_or_else(|| !shown.contains("--page"), |hint| shown.contains(hint));
+        assert!(is_right, "{command}: {shown}");
+        let ended = run(&node.url, &Vec::from_iter(command.split(' ')));
         assert!(ended.code == Some(0) && !ended.stdout.contains("--page"), "{ended:?}");
-        let stderr = &ended.stderr;
-        assert!(
-            hint.map_or_else(|| !stderr.contains("--page"), |hint| stderr.contains(hint)),
-            "{ended:?}"
-        );
+        assert_eq!(ended.stderr, "", "{command}");
     }
     let ended = run(&node.url, &["merge", "user", "/ann", "/bob", "--page", "blog/"]);
     assert!(ended.code == Some(1) && ended.stderr.contains("ids of posts"), "{ended:?}");
@@ -70,4 +71,25 @@ fn one_run_names_all_chains_with_their_ends_and_all_other_conflicts() {
     ];
     assert_eq!((ended.code, conflicts), (Some(1), expected.to_vec()));
     assert!(output(&node.url, &["count", "a"]).contains("1  a"));
+}
+
+#[test]
+fn a_list_that_is_refused_or_has_skipped_directives_leads_to_the_recipe() {
+    let node = node_with_likes(&["blog/a"]);
+    for (list, code, cause) in [
+        ("location = /a { return 301 /b; }\n", 1, "nginx's `location`"),
+        ("location = /a {\n    return 301 /b;\n}\n", 1, "nginx's `return`"),
+        ("Options -Indexes\nRedirect 301 /a /b\n", 1, "in a copy of the file"),
+        ("RewriteEngine On\n", 1, "no redirects"),
+        ("/a /b\n/b /c\n", 1, "are a chain"),
+        ("rewrite ^/a/?$ /b permanent;\n", 0, "`rewrite`"),
+        ("RewriteRule ^a$ /b [R=301,L]\n", 0, "`RewriteRule`"),
+        ("/:slug /b/:slug\n", 0, "a pattern"),
+    ] {
+        let ended =
+            run_with_input(&node.url, &["merge", "post", "--page", "blog/", "--file", "-"], list);
+        assert_eq!(ended.code, Some(code), "{ended:?}");
+        let said = if code == 0 { ended.stdout } else { ended.stderr };
+        assert!(said.contains(cause) && said.contains("recipes.md#ask-the-site"), "{said}");
+    }
 }

@@ -23,7 +23,7 @@ fn in_memory() -> Node {
 
 /// Runs a command that must succeed, with a terminal as its standard error. Returns what the terminal shows.
 #[track_caller]
-fn remark(node: &Node, command: &str) -> String {
+pub(crate) fn remark(node: &Node, command: &str) -> String {
     at_terminal(node, command, Command::stderr)
 }
 

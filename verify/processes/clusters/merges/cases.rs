@@ -48,7 +48,7 @@ fn refusals_dry_runs_and_equal_ids_change_nothing() {
     assert!(output(&node.url, &["merge", "post", "old", "old"]).contains("1 pair of equal ids"));
     let typo = run(&node.url, &["merge", "post", "odl", "new"]);
     assert!(typo.code == Some(0) && typo.stdout.contains("without likes: \"odl\""), "{typo:?}");
-    assert!(typo.stderr.contains("add --page"), "{typo:?}");
+    assert_eq!(typo.stderr, "");
     let dry_run = run_with_input(
         &node.url,
         &["merge", "post", "--file", "-", "--dry-run"],
