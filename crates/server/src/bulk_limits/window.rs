@@ -26,7 +26,10 @@ const BYTES_MIN: usize = 4 << 10;
 /// The window grows to at most this many times the bytes that the peers have confirmed at once.
 const GROWTH_MAX: usize = 2;
 
-/// How long a measured speed counts.
+/// A *probe* divides the window by this number, until the peers have confirmed such a small window.
+const PROBE_DIVISOR: usize = 4;
+
+/// How long a measured speed counts, and how long the result of a probe does.
 const MEMORY_TIME: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
@@ -38,6 +41,30 @@ struct Measured {
     /// The time of the fastest confirmation since the line was last nearly empty.
     fastest: Duration,
     at: Instant,
+    last_probe: Option<Probe>,
+}
+
+impl Measured {
+    const fn without_speed(bytes: usize, now: Instant) -> Self {
+        Self { bytes, fastest: TARGET_MAX, at: now, last_probe: None }
+    }
+}
+
+/// Checks a target above [`TARGET`]. The fastest confirmation may have been slow only because of its own bytes, or because the
+/// peer was busy for a while. A window that follows such a target fills the line, so no later confirmation would be faster.
+#[derive(Clone, Copy)]
+struct Probe {
+    began: Instant,
+    /// The fastest confirmation before the probe.
+    fastest: Duration,
+    is_over: bool,
+}
+
+impl Probe {
+    /// Whether the probe is recent, and the fastest confirmation has changed by less than a quarter since the probe began.
+    fn vouches_for(self, fastest: Duration, now: Instant) -> bool {
+        now < self.began + MEMORY_TIME && fastest.abs_diff(self.fastest) < self.fastest / 4
+    }
 }
 
 impl Window {
@@ -59,29 +86,47 @@ impl Window {
         if !is_exact && took > TARGET {
             return;
         }
-        // If few bytes had nothing ahead of them, their time is the delay of the line itself, which may have grown.
-        let was_alone = bytes <= FIRST_BYTES && before.at <= sent_at;
-        let fastest =
-            if was_alone || before.bytes == BYTES_MIN { took } else { before.fastest.min(took) };
+        // Chunks that were filled before the window shrank say nothing about the small window.
+        let fits_window = bytes <= before.bytes * 3 / 2;
+        let is_probing = before.last_probe.is_some_and(|probe| !probe.is_over);
+        if is_probing && !fits_window {
+            return;
+        }
+        // If few bytes had nothing ahead of them, their time is the delay of the line itself, which may have grown. On a slow
+        // line, only a small part of the window counts as few.
+        let few_bytes = FIRST_BYTES.min(before.bytes / PROBE_DIVISOR);
+        let was_alone = bytes <= few_bytes && before.at <= sent_at;
+        let is_smallest = before.bytes == BYTES_MIN && fits_window;
+        let fastest = if was_alone || is_smallest { took } else { before.fastest.min(took) };
         let target = (2 * fastest).clamp(TARGET, TARGET_MAX);
+        // A few late bytes don't show that the window fills the line.
+        let is_queueing = took > fastest * 3 / 2 && bytes > before.bytes / PROBE_DIVISOR;
+        let is_checked = before.last_probe.is_some_and(|probe| probe.vouches_for(fastest, now));
+        if target > TARGET && is_queueing && !is_checked {
+            let bytes = (before.bytes.min(bytes) / PROBE_DIVISOR).max(BYTES_MIN);
+            let last_probe = Some(Probe { began: now, fastest, is_over: false });
+            self.0 = Some(Measured { bytes, fastest, at: now, last_probe });
+            return;
+        }
         let fitting = (bytes as f64 * target.div_duration_f64(took)) as usize;
         // A line may let a short burst pass at a higher speed than it can keep up.
         let fitting = fitting.min(GROWTH_MAX * bytes);
         // Few bytes that were confirmed in time don't show that more would have been late.
         let bytes =
             if took <= target { before.bytes.max(fitting) } else { before.bytes.min(fitting) };
-        self.0 = Some(Measured { bytes: bytes.max(BYTES_MIN), fastest, at: now });
+        let last_probe = before.last_probe.map(|probe| Probe { is_over: true, ..probe });
+        self.0 = Some(Measured { bytes: bytes.max(BYTES_MIN), fastest, at: now, last_probe });
     }
 
     /// A chunk has failed. If its time had run out, its repetition begins with the smallest window.
     pub(crate) fn failed(&mut self, sent_at: Instant, now: Instant) {
         if now - sent_at > TARGET_MAX {
-            self.0 = Some(Measured { bytes: BYTES_MIN, fastest: TARGET_MAX, at: now });
+            self.0 = Some(Measured::without_speed(BYTES_MIN, now));
         }
     }
 
     fn recent(&self, now: Instant) -> Measured {
-        let unknown = Measured { bytes: FIRST_BYTES, fastest: TARGET_MAX, at: now };
+        let unknown = Measured::without_speed(FIRST_BYTES, now);
         self.0.filter(|measured| now < measured.at + MEMORY_TIME).unwrap_or(unknown)
     }
 }
@@ -145,6 +190,55 @@ mod tests {
             window.confirmed(bytes, sent_at, now, true);
         }
         assert!(time_of(8 * window.bytes(now)) < COPIES_TIMEOUT * 11 / 10);
+    }
+
+    /// Sends 40 chunks over a short line as a request does: two at a time, and each is filled before its turn. The peer is busy
+    /// during the first `late` chunks. Returns the longest time that the line needs for the bytes in flight during the last 20.
+    fn longest_queue(bytes_per_second: f64, late: usize) -> Duration {
+        let time_of = |bytes: usize| Duration::from_secs_f64(bytes as f64 / bytes_per_second);
+        let mut window = Window::default();
+        let mut now = Instant::now();
+        let mut line_free_at = now;
+        let mut in_flight: Vec<(usize, usize, Instant, Instant)> = Vec::new();
+        let mut longest = Duration::ZERO;
+        for number in 0..40 {
+            let bytes = window.bytes(now) / 2;
+            if in_flight.len() == 2 {
+                let (_, with_earlier, sent_at, confirmed_at) = in_flight.remove(0);
+                now = now.max(confirmed_at);
+                window.confirmed(with_earlier, sent_at, now, true);
+            }
+            let with_earlier = bytes + in_flight.first().map_or(0, |earlier| earlier.0);
+            line_free_at = line_free_at.max(now) + time_of(bytes);
+            let delay = Duration::from_millis(if number < late { 600 } else { 5 });
+            in_flight.push((bytes, with_earlier, now, line_free_at + delay));
+            if number >= 20 {
+                longest = longest.max(time_of(with_earlier));
+            }
+        }
+        longest
+    }
+
+    #[test]
+    fn four_windows_fit_into_the_timeout_after_slow_first_confirmations() {
+        for bytes_per_second in [31_250.0, 62_500.0, 250_000.0] {
+            for late in 0..=6 {
+                let queue = longest_queue(bytes_per_second, late);
+                assert!(4 * queue < COPIES_TIMEOUT, "{bytes_per_second}, {late}: {queue:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_first_chunk_of_the_next_request_does_not_raise_the_target() {
+        let mut window = Window::default();
+        let mut now = Instant::now();
+        window.confirmed(FIRST_BYTES, now, now + TARGET / 2, true);
+        now += TARGET;
+        let open = window.bytes(now);
+        // The chunk waits behind likes that repair sends again.
+        window.confirmed(open / 2, now, now + 2 * TARGET, true);
+        assert!(window.bytes(now + 2 * TARGET) < open);
     }
 
     #[test]
