@@ -60,6 +60,13 @@ install_typescript_package() {
     npm_install --prefix "$1/application" "$1"/likewise-*.tgz typescript@5.9.3 @types/node@20.19.43 playwright-core@1.56.1
 }
 
+# `install_react_native PROJECT` adds the class URL of React Native to the TypeScript tests, which need none of its many dependencies.
+install_react_native() (
+    cd "$1" || exit
+    tar -xzf "$(npm pack --silent react-native@0.89.1)" --one-top-level=react-native --strip-components 3 \
+        --wildcards 'package/Libraries/Blob/URL*.js'
+)
+
 # `compile_program PROJECT FILE` compiles one TypeScript file of an npm project.
 compile_program() {
     env --chdir "$1" node_modules/.bin/tsc --strict --skipLibCheck --target es2022 --module nodenext --types node "$2"
