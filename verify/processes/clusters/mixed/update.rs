@@ -188,30 +188,22 @@ fn two_shards_are_updated_and_taken_back_under_load_and_move_slots_meanwhile() {
     roll(Shape::Shards);
 }
 
-/// Nodes of the previous release don't know the query of a ranking by score.
 #[test]
-fn a_ranking_by_score_needs_one_updated_node_in_each_shard() {
-    let path = "/v1/top?kind=vote:up&minus=vote:down";
-    // The first node asks only one node of the other shard at first, which may or may not be the updated one.
-    for updated in [2, 3] {
-        let mut nodes = Nodes::start(Shape::Shards, &previous());
-        for post in 0..20 {
-            nodes.clients[0]
-                .send("PUT", &format!("/v1/posts/{post}/likes/ann?kind=vote:up"), "")
-                .ok();
+fn a_shard_of_the_previous_release_answers_a_ranking_by_score() {
+    let mut nodes = Nodes::start(Shape::Shards, &previous());
+    for post in 0..20 {
+        nodes.clients[0].put(&format!("/v1/posts/{post}/likes/ann?kind=vote:up")).ok();
+        if post % 3 == 0 {
+            nodes.clients[0].put(&format!("/v1/posts/{post}/likes/bob?kind=vote:down")).ok();
         }
-        let mut update = |number: usize| {
-            stop(&mut nodes.all[number]);
-            start_updated(&mut nodes.all[number]);
-            nodes.wait_until_formed();
-            nodes.clients[0].clone()
-        };
-        let refusal = update(0).try_send("GET", path, "").unwrap_err();
-        assert!(refusal.contains("update all nodes"), "{refusal}");
-
-        let top = update(updated).send("GET", &format!("{path}&limit=100"), "");
-        assert_eq!(top.ok()["posts"].as_array().unwrap().len(), 20);
     }
+    stop(&mut nodes.all[0]);
+    start_updated(&mut nodes.all[0]);
+    nodes.wait_until_formed();
+    let top = nodes.clients[0].get("/v1/top?kind=vote:up&minus=vote:down&limit=100");
+    let posts = top["posts"].as_array().unwrap();
+    let scores = Vec::from_iter(posts.iter().map(|post| post["score"].as_i64().unwrap()));
+    assert_eq!(scores, [vec![1; 13], vec![0; 7]].concat());
 }
 
 /// All nodes crash at once, so no peer can make up for an entry that a folder loses.
@@ -352,6 +344,25 @@ fn the_previous_release_restores_and_continues_the_target_of_a_node() {
     site.stop();
     assert_restored(&site);
     assert!(pieces(&target).iter().all(|piece| piece.starts_with(&series)));
+}
+
+#[test]
+fn a_node_with_its_own_backup_is_updated_and_taken_back() {
+    for loses_disk in [false, true] {
+        let mut site = Site::new(1);
+        let days = [(previous(), monday()), (binary::path(), tuesday()), (previous(), wednesday())];
+        for (release, writes) in days {
+            site.node_mut().setup.binary = release;
+            if loses_disk {
+                site.replace_disk(0, None);
+            }
+            site.boot();
+            site.assert_whole();
+            site.write(writes);
+            site.stop();
+            site.assert_saved();
+        }
+    }
 }
 
 /// A node of this release bundles the reads of a pipeline, and the previous release must understand the bundles.
