@@ -39,10 +39,9 @@ async function hold(page: Page, pattern: string): Promise<() => void> {
   return release;
 }
 
-/** The places and sizes of the visible elements that match, in whole pixels, as the browser paints them next. */
+/** The places and sizes of the visible elements that match, in whole pixels. */
 function boxesOf(page: Page, selector: string): Promise<number[][]> {
-  return page.locator(`${selector} >> visible=true`).evaluateAll(async (elements) => {
-    await new Promise(requestAnimationFrame);
+  return page.locator(`${selector} >> visible=true`).evaluateAll((elements) => {
     const boxes = elements.map((element) => element.getBoundingClientRect());
     return boxes.map(({ x, y, width, height }) => [x + scrollX, y + scrollY, width, height].map(Math.round));
   });
@@ -198,7 +197,15 @@ for (const [name, html, holdsOtherLines] of CROWDS) {
     const { page } = await start(t, html, LAPTOP);
     await page.getByRole("button").nth(11).hover();
     const before = await boxesOf(page, "button");
-    await page.locator("like-button").evaluateAll((buttons) => buttons.forEach((button) => button.setAttribute("count", "999000")));
+    // The button must be in its place before any further task, because the browser may then look at what is under the pointer.
+    const leftInNextTask = await page.locator("like-button").evaluateAll((elements) => {
+      const leftOfButton = () => elements[11].shadowRoot?.querySelector("button")?.getBoundingClientRect().x;
+      return new Promise((done) => {
+        setTimeout(() => done(Math.round(Number(leftOfButton()))));
+        for (const element of elements) element.setAttribute("count", "999000");
+      });
+    });
+    equal(leftInNextTask, before[11][0]);
     const after = await boxesOf(page, "button");
     deepEqual(after[11], before[11]);
     equal(after[19][0] === before[19][0], holdsOtherLines, "only the counts that would move the button keep their room");

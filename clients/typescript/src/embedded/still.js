@@ -5,10 +5,11 @@
 
 /** Each measurement can make the browser lay out the page. After this many renderings in a row, the rest share one measurement. */
 const SINGLE_MEASUREMENTS_MAX = 8;
+/** The events of a stream arrive a few microtasks apart. A row of renderings ends after this many microtasks without one. */
+const QUIET_MICROTASKS = 100;
 /** Browsers round lengths, so a button that has moved by at most this many pixels counts as still. */
 const ROUNDING_PIXELS = 0.1;
 
-/** The renderings of the current task. The events of a stream arrive in one task, but in separate microtasks. */
 let renderingsInRow = 0;
 /**
  * Makes up for the renderings that share one measurement.
@@ -45,8 +46,8 @@ export function releaseCounts(element) {
  */
 export function holdCounts(element, render, elements) {
   if (!elementUnderPointer) return render();
-  if (renderingsInRow === 0) afterTask(endRow);
   renderingsInRow++;
+  if (renderingsInRow === 1) void endRow();
   if (renderingsInRow <= SINGLE_MEASUREMENTS_MAX) {
     const makeUp = measureCounts(elementUnderPointer, [element]);
     render();
@@ -56,25 +57,20 @@ export function holdCounts(element, render, elements) {
   render();
 }
 
-function endRow() {
-  makeUpForRow?.();
+/**
+ * Waits until the renderings stop, but stays within the current task. After the task, the browser could find that the
+ * button has moved from under the pointer, before a timer or an animation frame has put the button back.
+ */
+async function endRow() {
+  let renderingsBefore;
+  do {
+    renderingsBefore = renderingsInRow;
+    for (let turn = 0; turn < QUIET_MICROTASKS; turn++) await Promise.resolve();
+  } while (renderingsInRow !== renderingsBefore);
+  const makeUp = makeUpForRow;
   makeUpForRow = null;
   renderingsInRow = 0;
-}
-
-/**
- * Calls a function soon after the current task, and at the latest before the browser paints the page.
- * @param {() => void} callback
- */
-function afterTask(callback) {
-  const run = () => {
-    clearTimeout(timer);
-    globalThis.cancelAnimationFrame?.(frame);
-    callback();
-  };
-  const timer = setTimeout(run);
-  // jsdom, in which applications test their components, may lack this function.
-  const frame = globalThis.requestAnimationFrame?.(run);
+  makeUp?.();
 }
 
 /**
