@@ -103,6 +103,7 @@ assets! {
     "server.css"
     "server.html"
     "server.js"
+    "settings.css"
     "settings.js"
     "shards.js"
     "snippet.js"
