@@ -204,16 +204,18 @@ fn has_old_mac_lines(head: &[u8]) -> bool {
     if !head.contains(&b'\n') {
         return head.contains(&b'\r');
     }
-    let (mut returns, mut feeds) = (0, 0);
-    let is_break = |byte: &u8| matches!(byte, b'\r' | b'\n');
+    let mut returns = 0;
+    let mut feeds = 0;
     for unquoted in head.split(|&byte| byte == b'"').step_by(2) {
-        for line_end in unquoted.split(|byte| !is_break(byte)).filter(|run| !run.is_empty()) {
-            if !line_end.contains(&b'\n') {
-                returns += 1;
-            } else if returns == 0 {
-                return false;
-            } else {
-                feeds += 1;
+        for (at, byte) in unquoted.iter().enumerate() {
+            // A tool that adds or moves the columns of a Windows file leaves a carriage return before a separator.
+            let ends_no_line =
+                unquoted.get(at + 1).is_some_and(|next| b"\r\n,;|\t ".contains(next));
+            match byte {
+                b'\r' if !ends_no_line => returns += 1,
+                b'\n' if returns == 0 => return false,
+                b'\n' => feeds += 1,
+                _ => {}
             }
         }
     }

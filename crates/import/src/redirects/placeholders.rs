@@ -10,7 +10,7 @@ use crate::redirects::effect::Effect;
 use crate::redirects::prefixes::{Cover, paths_down_to};
 use crate::redirects::rule::Redirect;
 
-/// The patterns, by the folder above their first placeholder or star.
+/// The patterns, by their last plain segment, or by `""` if they have none. So a page is compared with few of them.
 #[derive(Debug, Default)]
 pub(super) struct Placeholders(HashMap<String, Vec<Pattern>>);
 
@@ -37,12 +37,16 @@ impl Placeholders {
         let Some(mut old) = Address::parse(redirect.old).ok().filter(Address::is_whole_page) else {
             return;
         };
-        let is_plain = |segment: &&str| !segment.starts_with(':') && !segment.contains('*');
-        let folder = Vec::from_iter(old.path.split('/').take_while(is_plain)).join("/");
-        // As with a prefix, only a host without a folder is taken for a second domain.
-        old.host = old.host.filter(|_| folder.is_empty());
         let new = Address::parse(redirect.new).ok();
-        self.0.entry(folder).or_default().push(Pattern { line, effect: redirect.effect, old, new });
+        // A second domain has a pattern without a folder, or leads to another site. Any other host may be the site's own.
+        let leaves_site =
+            new.as_ref().is_some_and(|new| new.host.is_some() && new.site() != old.site());
+        if !leaves_site && !folder_of(&old.path).is_empty() {
+            old.host = None;
+        }
+        let segment = old.path.split('/').rfind(is_plain).unwrap_or_default().to_owned();
+        let pattern = Pattern { line, effect: redirect.effect, old, new };
+        self.0.entry(segment).or_default().push(pattern);
     }
 
     /// The first pattern that takes the visitors of `old`.
@@ -50,7 +54,7 @@ impl Placeholders {
         let (pattern, values) = self.matching(old).min_by_key(|(pattern, _)| pattern.line)?;
         let is_same_site =
             pattern.new.as_ref().is_some_and(|end| end.host.is_none() || end.site() == new.site());
-        let leads_to_new = is_same_site && pattern.end(values).is_some_and(|end| end == new.path);
+        let leads_to_new = is_same_site && pattern.end(&values).is_some_and(|end| end == new.path);
         Some(Cover {
             line: pattern.line,
             agrees: pattern.effect == Effect::Permanent && leads_to_new,
@@ -59,27 +63,43 @@ impl Placeholders {
 
     /// The line of the pattern that redirects the visitors of a new address again.
     pub(super) fn leading_on(&self, new: &Address) -> Option<u64> {
-        let lines = self.matching(new).filter_map(|(pattern, values)| {
-            // A pattern that covers its own new address can only be meant for missing pages, or for another spelling.
-            let leads_away = pattern.end(values).is_none_or(|end| pattern.values(&end).is_none());
-            (pattern.effect.redirects() && leads_away).then_some(pattern.line)
-        });
-        lines.min()
+        let leading = self.matching(new).filter(|(pattern, values)| pattern.leads_away(values));
+        leading.map(|(pattern, _)| pattern.line).min()
     }
 
     fn matching<'a>(
         &'a self,
         page: &'a Address,
     ) -> impl Iterator<Item = (&'a Pattern, Values<'a>)> {
-        paths_down_to(&page.path)
-            .filter_map(|folder| self.0.get(folder))
+        let segments = page.path.split('/').chain([""]);
+        segments
+            .filter_map(|segment| self.0.get(segment))
             .flatten()
             .filter(|pattern| pattern.old.host.is_none() || pattern.old.host == page.host)
             .filter_map(|pattern| Some((pattern, pattern.values(&page.path)?)))
+            .filter(|(pattern, values)| !pattern.only_respells(page, values))
     }
 }
 
 impl Pattern {
+    /// Whether the pattern sends a page to that same page, as one that removes a final slash does.
+    fn only_respells(&self, page: &Address, values: &Values<'_>) -> bool {
+        let stays_on_site = self.new.as_ref().is_some_and(|new| new.host.is_none());
+        stays_on_site && self.end(values).is_some_and(|end| end == page.path)
+    }
+
+    /// Whether the pattern also redirects a page that exists. A server may apply a pattern only to missing pages.
+    fn leads_away(&self, values: &Values<'_>) -> bool {
+        let folder = folder_of(&self.old.path);
+        // A pattern such as `/:slug` covers all pages of its depth, so it can only be meant for missing ones.
+        if !self.effect.redirects() || folder.is_empty() {
+            return false;
+        }
+        let Some(end) = self.end(values) else { return true };
+        // So is a pattern that covers its own new address, or that leads up to its folder.
+        self.values(&end).is_none() && paths_down_to(&folder).all(|above| above != end)
+    }
+
     /// `None` if the pattern does not cover this path.
     fn values<'a>(&'a self, mut path: &'a str) -> Option<Values<'a>> {
         let mut values = Values::new();
@@ -113,7 +133,8 @@ impl Pattern {
     }
 
     /// The path to which the pattern sends the page that has these values.
-    fn end(&self, mut values: Values<'_>) -> Option<String> {
+    fn end(&self, values: &Values<'_>) -> Option<String> {
+        let mut values = values.clone();
         let mut path = self.new.as_ref()?.path.clone();
         // One name can be the beginning of another.
         values.sort_by_key(|(name, _)| Reverse(name.len()));
@@ -122,6 +143,16 @@ impl Pattern {
         }
         Some(path.trim_matches('/').to_owned())
     }
+}
+
+/// Whether a segment of a pattern has neither a placeholder nor a star.
+fn is_plain(segment: &&str) -> bool {
+    !segment.starts_with(':') && !segment.contains('*')
+}
+
+/// The folder above the first placeholder or star of a pattern.
+fn folder_of(pattern: &str) -> String {
+    Vec::from_iter(pattern.split('/').take_while(is_plain)).join("/")
 }
 
 /// The length of the placeholder with which a segment begins, such as `:slug` in `:slug.html`. 0 if there is none.

@@ -39,9 +39,6 @@ const NAMES: [(Setting, &[&str]); 6] = [
 /// The words that reverse a later word of a name.
 const NEGATIONS: &[&str] = &["not", "no", "non", "never", "un", "de", "isnt", "isnot", "without"];
 
-/// What may stand before a flag within one word, as in `isactive`.
-const NEUTRAL_STARTS: &[&str] = &["is", "has", "use", "match", "soft", "redirect", "rule", "url"];
-
 /// The words for a redirect that is switched on, or that is about one page.
 const HARMLESS: &[&str] = &["active", "enabled", "publish", "published", "plain", "exact", "url"];
 
@@ -62,7 +59,8 @@ impl Setting {
     /// The effect of a row with this value. An unknown value counts as a temporary redirect, which moves no likes.
     pub(super) fn effect(self, value: &str) -> Effect {
         let says_yes = flag(value) == Some(true) || is_any(value, HARMLESS);
-        let says_no = flag(value) == Some(false);
+        // MySQL writes a date of zeros for a time that is not set.
+        let says_no = flag(value) == Some(false) || value.starts_with("0000-00-00");
         match self {
             Self::Off | Self::Disabled if says_no || is_null(value) => Effect::Permanent,
             Self::Disabled if flag(value) == Some(true) => Effect::Inactive,
@@ -83,7 +81,9 @@ fn may_reverse(name: &str, part: &str) -> bool {
     let mut bytes_before = words.concat().find(part).unwrap_or_default();
     for word in &words {
         if bytes_before < word.len() {
-            return bytes_before > 0 && !is_any(&word[..bytes_before], NEUTRAL_STARTS);
+            let before = &word[..bytes_before];
+            let is_by_chance = part == "inactive" && !matches!(before, "" | "is");
+            return is_by_chance || NEGATIONS.iter().any(|negation| before.ends_with(negation));
         }
         if is_any(word, NEGATIONS) {
             return true;

@@ -12,6 +12,8 @@ fn tables_are_read_as_people_save_them() {
         "post,user\r\"a, b\",7\rc,8\n",
         "post,user,note\r\"a, b\",7,\"1\n2\n3\n4\n5\"\rc,8,\r",
         "post\tuser\tnote\na, b\t7\t1\r2\r3\r4\r5\nc\t8\t\n",
+        "post,user\r,note\n\"a, b\",7\r,x\nc,8\r,y\n",
+        "post\r\tuser\r\na, b\r\t7\r\nc\r\t8\r\n",
         "post,user\r\r\n\"a, b\",7\r\r\nc,8\r\r\n",
         "post,user,\n\"a, b\",7,\n,,\nc,8,\n\n\n",
         "Likes of March\n\nPost ID , User ID\n\"a, b\" , 7\nc,8\n",

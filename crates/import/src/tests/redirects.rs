@@ -93,6 +93,9 @@ fn a_row_moves_likes_only_if_its_settings_are_known_to_be_harmless() {
         ("unpublished", "0", "1"),
         ("isUnpublished", "", "true"),
         ("deactivated", "no", "yes"),
+        ("deactivated_at", "0000-00-00 00:00:00", "2026-03-01 08:15:00"),
+        ("sourceregex", "0", "1"),
+        ("SEOEnabled", "1", "0"),
         ("regex", "0", "1"),
         ("Format", "plain", "regex"),
         ("matching", "exact", "start"),
@@ -147,6 +150,10 @@ fn a_placeholder_overrules_later_lines_and_leads_on_from_new_addresses() {
         format!("https://old.example/:year/:slug https://example.com/:slug\n{line}"),
         format!("{line}/recipes/:slug /recipes/:slug/\n"),
         format!("{line}/recipes/:slug /recipes/all\n"),
+        format!("{line}/recipes/:slug /recipes\n"),
+        format!("{line}/:year/:slug /posts/2020/:slug\n"),
+        format!("/*/ /:splat\n{line}"),
+        format!("https://old.example/recipes/:slug https://example.com/food/:slug\n{line}"),
         format!("{line}/recipes/:slug /recipe.html 200\n"),
     ] {
         assert_eq!(read(&file).unwrap()[0], "blog/2019/bread.html>blog/recipes/bread", "{file:?}");
