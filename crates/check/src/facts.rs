@@ -79,6 +79,10 @@ pub struct OwnBackup {
     pub is_on_data_disk: bool,
     /// Why the node can't write its backup.
     pub trouble: Option<BackupTrouble>,
+    /// Whether the backup is being written, and the target has all that the memory of the node has.
+    pub has_all: bool,
+    /// The error with which deleting old backups fails. No like is missing then, so it is not a `trouble`.
+    pub expiry_error: Option<String>,
 }
 
 /// A cause and its remedy. Both texts begin with a small letter, and have no full stop.

@@ -259,6 +259,7 @@ impl Report {
             stored: follower.metrics.stored().map(|time| time.as_second()),
             is_on_data_disk,
             trouble: trouble.lock().clone().or_else(failure),
+            ..OwnBackup::default()
         }
     }
 }
