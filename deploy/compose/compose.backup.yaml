@@ -10,7 +10,7 @@ x-node: &node
     # A node is not ready while it restores. The period ends as soon as the node is ready.
     start_period: 24h
   # For a backup on another disk, set BACKUP_PREFIX to /backup, and mount a folder of that disk here. In the folder,
-  # create likes-1, likes-2 and likes-3, and give them to the user 65532.
+  # create likes-1, likes-2 and likes-3, and give them to the user 65532. Also create an empty s3.env beside this file.
   # volumes: ["/mnt/backup/likes:/backup"]
 
 services:
