@@ -17,6 +17,7 @@ pub mod metrics;
 pub mod follower;
 mod appender;
 mod others;
+pub mod expiry;
 mod full;
 
 use appender::{Appender, CurrentSeries};

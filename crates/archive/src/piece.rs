@@ -9,6 +9,7 @@
 //! find a time, or a piece that is missing.
 
 use std::fmt;
+use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 use ring::digest::{SHA256, digest};
@@ -67,6 +68,10 @@ pub(crate) fn id_of(bytes: &[u8]) -> u64 {
 
 pub(crate) fn is_future(time: Timestamp) -> bool {
     time.duration_since(Timestamp::now()) > CLOCK_DIFFERENCE_MAX
+}
+
+pub(crate) fn ago(time: Duration) -> Timestamp {
+    Timestamp::now().checked_sub(time).unwrap_or(Timestamp::MIN)
 }
 
 pub(crate) fn millisecond(since_1970: i64) -> Timestamp {

@@ -105,6 +105,12 @@ impl<'a> Series<'a> {
         self.points().rfind(|&time| time <= until)
     }
 
+    /// The time of the latest restore point, unless the series has lost pieces.
+    pub(crate) fn sound_point(&self) -> Option<Timestamp> {
+        self.check(Timestamp::MAX).ok()?;
+        self.point(Timestamp::MAX)
+    }
+
     /// The time of the last piece.
     pub fn end(&self) -> Timestamp {
         self.pieces.last().map_or(self.name.begun, |piece| piece.time)

@@ -1,17 +1,18 @@
-//! Makes full backups, each of which begins a series, and deletes the series that have expired.
+//! Makes full backups, each of which begins a series, and decides when to look for expired series.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 
 use super::appender::{Appender, CurrentSeries};
+use super::expiry::Expiry;
 use super::follower::{Failures, Follower};
 use super::others;
 use crate::catalog::{Catalog, Cluster};
 use crate::error::ArchiveError;
-use crate::piece::is_future;
+use crate::piece::ago;
 use crate::series::{Series, SeriesName};
 use crate::source::{Members, Source};
 
@@ -23,10 +24,6 @@ const LACKING_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The longest time between two searches for expired series and for missing pieces.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(600);
-
-/// How long another cluster must have been silent before its series are deleted. An idle follower writes a piece each
-/// minute, which shows that its cluster is a rival.
-const SILENCE_MIN: Duration = Duration::from_secs(300);
 
 pub(super) struct FullBackups {
     follower: Arc<Follower>,
@@ -154,7 +151,7 @@ impl FullBackups {
             || self.current.lock().as_ref().is_none_or(must_end)
     }
 
-    /// Deletes the series that were replaced more than `--keep` ago, but only if a later one is complete and has all its pieces.
+    /// Deletes the series that have expired, and notices if the latest series has lost pieces.
     fn expire(&mut self) -> Result<(), ArchiveError> {
         let target = &self.follower.target;
         if self.follower.metrics.will_delete_other_cluster() {
@@ -163,79 +160,17 @@ impl FullBackups {
         }
         let Some(complete) = self.complete else { return Ok(()) };
         let complete = Series::list(target, complete)?;
-        let point =
-            complete.point(Timestamp::MAX).filter(|_| complete.check(Timestamp::MAX).is_ok());
-        self.is_broken = point.is_none();
-        let Some(point) = point else {
+        self.is_broken = complete.sound_point().is_none();
+        if self.is_broken {
             target.log(format!("a new full backup is needed: {complete} has lost pieces"));
-            return Ok(());
+        }
+        let expiry = Expiry {
+            follower: &self.follower,
+            complete: &complete,
+            next: self.next.as_ref().map(|next| next.series),
         };
-        let keep = self.follower.settings.keep;
-        // A series that ends after the last point of `complete` may have changes that `complete` lacks, so such a
-        // series is kept.
-        let (limit, complete) = (point.min(ago(keep)), complete.name);
-        let next = self.next.as_ref().map(|next| next.series);
-        let is_spare = |name| name != complete && Some(name) != next;
-        // The catalog takes many more requests than this search, which seldom finds anything.
-        let mut has_candidate = false;
-        for name in SeriesName::all(target)?.into_iter().filter(|&name| is_spare(name)) {
-            if name.begun < limit || is_future(name.begun) {
-                let end = Series::list(target, name)?.end();
-                has_candidate |= end < limit || is_future(end);
-            }
-        }
-        if !has_candidate {
-            return Ok(());
-        }
-        // The clock of a node must agree, because a follower whose clock is ahead would delete all older series. This
-        // does not help against a clock that was far behind: the series of that time look old to both clocks.
-        let clock = self.nodes.members()?.clock;
-        let clock = clock.and_then(|time| time.checked_add(SignedDuration::from_secs(1)).ok());
-        let limit_of_node = clock.map(|time| time.checked_sub(keep).unwrap_or(Timestamp::MIN));
-        let limit = limit.min(limit_of_node.unwrap_or(Timestamp::MAX));
-        let catalog = Catalog::read(target)?;
-        for series in expired(&catalog, complete, limit).filter(|old| is_spare(old.name)) {
-            self.nodes.permit(None)?;
-            series.delete()?;
-            // Some servers list a prefix for a while after its last object is gone.
-            if !series.pieces.is_empty() {
-                target.log(format!("deleted {series}, which ended at {:.3}", series.end()));
-            }
-        }
-        Ok(())
+        expiry.delete(|| Ok(self.nodes.members()?.clock), || self.nodes.permit(None))
     }
-}
-
-/// The series that were [replaced](Catalog::replaced_at) before `limit`, apart from those of rivals of the cluster that `complete` is from. A series that
-/// claims to end in the future has ended when a later era began, or a cluster that supersedes its own.
-fn expired<'a>(
-    catalog: &'a Catalog<'a>,
-    complete: SeriesName,
-    limit: Timestamp,
-) -> impl Iterator<Item = &'a Series<'a>> {
-    let clusters = catalog.clusters.iter();
-    let has_complete = |(_, series): &(u64, Series<'_>)| series.name == complete;
-    let own = clusters.clone().find(|cluster| cluster.series.iter().any(has_complete));
-    let clusters = clusters.filter(move |cluster| own.is_some_and(|own| !own.is_rival(cluster)));
-    clusters.flat_map(move |cluster| {
-        let is_own = own.is_some_and(|own| own.id == cluster.id);
-        let silent_since = ago(SILENCE_MIN);
-        // Another cluster that has written lately may be a rival whose next piece is not there yet.
-        let has_ended = is_own || cluster.end().1 < silent_since;
-        let is_superseded =
-            own.is_some_and(|own| own.supersedes(cluster) && own.since < limit.min(silent_since));
-        let begun = cluster.series.iter().filter(|(_, series)| series.name.begun < limit);
-        let era_at_limit = begun.map(|&(era, _)| era).max().unwrap_or_default();
-        let ended = cluster.series.iter().filter(move |(era, series)| {
-            let is_replaced = catalog.replaced_at(cluster, series).is_some_and(|at| at < limit);
-            // The times of two eras can't be compared, so there the beginning of the later era counts.
-            let is_of_past_era =
-                *era < era_at_limit && (series.end() < limit || is_future(series.end()));
-            let is_old = is_replaced || is_of_past_era;
-            is_superseded || (has_ended && is_old)
-        });
-        ended.map(|(_, series)| series)
-    })
 }
 
 /// Fails if the cluster lacks something of the series `reference`.
@@ -258,8 +193,4 @@ fn compare(
 /// The latest series of the cluster, or else that of the cluster that it replaces.
 fn reference(catalog: &Catalog<'_>, members: &Members) -> Option<SeriesName> {
     catalog.previous(members).or_else(|| catalog.latest(None)).map(|series| series.name)
-}
-
-fn ago(time: Duration) -> Timestamp {
-    Timestamp::now().checked_sub(time).unwrap_or(Timestamp::MIN)
 }
