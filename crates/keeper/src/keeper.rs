@@ -19,8 +19,9 @@ use tokio::time::timeout_at;
 
 use crate::lock::{self, Claimant};
 use crate::note::Note;
-use crate::owner::{Owner, Shared, TASK};
+use crate::owner::Owner;
 use crate::settings::{Settings, random_id};
+use crate::shared::{Shared, TASK};
 use crate::start::{Progress, Running, Start};
 use crate::store::Store;
 use crate::trouble::{MEND_OR_REPLACE, Trouble};
@@ -87,12 +88,12 @@ impl Keeper {
     #[must_use]
     pub fn start(Opened { settings, follower }: Opened, id: u64, name: &str, store: Store) -> Self {
         let note = Note::read(store.folder.as_deref());
-        let seat = store.folder.as_deref().and_then(lock::seat);
+        let folder_identity = store.folder.as_deref().and_then(lock::folder_identity);
         let journal =
             store.journal.as_ref().map(|journal| Box::new(journal.tail()) as Box<dyn Log>);
         let has_likes = store.has_likes();
         let doing = format!("waiting for the backup: {} has not answered yet", follower.target);
-        let (start, runs) = Start::new(store, doing, settings.patience());
+        let (start, runs) = Start::new(store, doing, settings.failure_time_max());
         let (end, ended) = mpsc::channel();
         let shared = Arc::new(Shared {
             settings,
@@ -112,7 +113,7 @@ impl Keeper {
             running: None,
             note,
             id,
-            claimant: Claimant { name: name.to_owned(), process: random_id(), seat },
+            claimant: Claimant { name: name.to_owned(), process: random_id(), folder_identity },
             journal,
             owned: None,
         };
@@ -195,8 +196,9 @@ impl Keeper {
         while !self.thread.is_finished() {
             // Right after a reboot, the node must first see that the lock stays unchanged.
             let (last, latest_lock) = (began + settings.stop_time(), began + settings.tick * 4);
-            let after_lock =
-                lock_due.lock().map_or(last, |due| due.min(latest_lock) + settings.patience());
+            let after_lock = lock_due
+                .lock()
+                .map_or(last, |due| due.min(latest_lock) + settings.failure_time_max());
             if Instant::now() >= last.max(after_lock) {
                 break;
             }
@@ -248,7 +250,7 @@ impl Report {
         let Shared { settings, follower, trouble, .. } = &*self.0;
         let failure = || {
             // A single failure is no finding.
-            let (task, error) = follower.metrics.failing_for(settings.patience())?;
+            let (task, error) = follower.metrics.failing_for(settings.failure_time_max())?;
             Some(BackupTrouble {
                 problem: format!("{task} fails: {error}"),
                 remedy: MEND_OR_REPLACE.to_owned(),

@@ -12,7 +12,8 @@
 //!    serve           wait if empty, else outsider          outsider                     serve
 //! ```
 //!
-//! A *history* is the series of one cluster in a target. A replacement continues the history of the node that it replaces.
+//! A *history* is all series of one site in a target. The crate `likewise_archive` calls that a cluster, because the
+//! separate follower saves a whole cluster. A replacement continues the history of the node that it replaces.
 //! An *outsider* serves, but neither merges nor writes that history. Each refusal ends with a new target.
 //!
 //! A module imports only from the modules above it in this list. The crate is a part of the `likewise` binary, and its
@@ -25,6 +26,7 @@ mod lock;
 mod reading;
 pub mod store;
 mod start;
+mod shared;
 mod source;
 mod owner;
 pub mod keeper;

@@ -35,8 +35,9 @@ pub(crate) struct Record {
     pub(crate) name: String,
     /// A random number of the owner's process.
     pub(crate) process: u64,
-    /// The [`seat`] of the owner's process.
-    pub(crate) seat: Option<String>,
+    /// The [`folder_identity`] of the owner's process.
+    #[serde(rename = "seat")]
+    pub(crate) folder_identity: Option<String>,
     /// Makes each write differ from the previous one.
     beat: u64,
     pub(crate) is_released: bool,
@@ -66,12 +67,12 @@ pub(crate) struct Claimant {
     pub(crate) name: String,
     /// A random number.
     pub(crate) process: u64,
-    pub(crate) seat: Option<String>,
+    pub(crate) folder_identity: Option<String>,
 }
 
 /// A name that no two running nodes have at once, not even with copies of one disk. It consists of the present boot of
 /// the system and the identity of the locked file in the data folder. `None` on systems other than Linux.
-pub(crate) fn seat(folder: &Path) -> Option<String> {
+pub(crate) fn folder_identity(folder: &Path) -> Option<String> {
     let boot = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
     let locked = std::fs::metadata(folder.join(LOCK_NAME)).ok()?;
     Some(format!("{}/{}/{}", boot.trim(), locked.dev(), locked.ino()))
@@ -110,7 +111,7 @@ impl Sighting {
 /// The lock of this process.
 pub(crate) struct Lock {
     follower: Arc<Follower>,
-    patience: Duration,
+    failure_time_max: Duration,
     /// Held during each check and write, so that the threads of this process write in order.
     held: Mutex<Held>,
 }
@@ -137,7 +138,7 @@ impl Lock {
         let record = Record {
             name: claimant.name.clone(),
             process,
-            seat: claimant.seat.clone(),
+            folder_identity: claimant.folder_identity.clone(),
             is_released: false,
             history,
             ..previous.unwrap_or_default()
@@ -145,7 +146,7 @@ impl Lock {
         let held = Held { record, written: Instant::now(), is_lost: false };
         let lock = Arc::new(Self {
             follower: Arc::clone(follower),
-            patience: settings.patience(),
+            failure_time_max: settings.failure_time_max(),
             held: Mutex::new(held),
         });
         let began = Instant::now();
@@ -220,7 +221,7 @@ impl Lock {
     /// Writes the file, after a read that `began` at this time has found that this process may do so.
     fn write(&self, held: &mut Held, began: Instant) -> Result<(), Trouble> {
         // After a longer time, another node may have taken the silence for a death, and have the lock by now.
-        if began.elapsed() > self.patience {
+        if began.elapsed() > self.failure_time_max {
             return Err(Trouble::Contested);
         }
         held.record.beat = held.record.beat.wrapping_add(1);

@@ -23,7 +23,7 @@ const WAITING_BLOCKS_MAX: usize = 8;
 
 /// The latest history of a target.
 pub(crate) struct History<'a> {
-    pub(crate) cluster: &'a Cluster<'a>,
+    cluster: &'a Cluster<'a>,
     /// The latest complete series, if there is one, and then those whose full backup has begun later and has not ended.
     series: Vec<&'a Series<'a>>,
 }
@@ -61,6 +61,15 @@ impl<'a> History<'a> {
             }
         }
         Ok(Some(Self { cluster, series }))
+    }
+
+    pub(crate) const fn id(&self) -> u64 {
+        self.cluster.id
+    }
+
+    /// Whether a piece says that it is from the node with this id.
+    pub(crate) fn names_node(&self, node: u64) -> bool {
+        self.cluster.has_any(&[node])
     }
 
     /// The complete series, if there is one.

@@ -34,12 +34,12 @@ impl Settings {
     }
 
     /// The time between writing a new lock and reading it back. Of two nodes that write at once, one then finds the other.
-    pub(crate) fn settling(&self) -> Duration {
+    pub(crate) fn read_back_delay(&self) -> Duration {
         self.tick / 10
     }
 
     /// How long a node with likes waits for a target that fails or does not answer, at its start.
-    pub(crate) fn patience(&self) -> Duration {
+    pub(crate) fn failure_time_max(&self) -> Duration {
         self.tick * 2
     }
 

@@ -13,18 +13,13 @@ use likewise_archive::source::{Members, Page, PageEnd, Source};
 use likewise_backup::format::Header;
 use likewise_node::cluster::Cluster;
 use likewise_node::node::OwnFeedError;
-use parking_lot::RwLock;
-use tokio::runtime::Handle;
 
 use crate::lock::{Lock, Proof};
+use crate::shared::Runtime;
 use crate::trouble::Trouble;
 
 /// What messages call the node.
 const URL: &str = "this node";
-
-/// The runtime of the node. The keeper removes the handle before the runtime ends, because the timers and threads of an
-/// ended runtime must not be used.
-pub(crate) type Runtime = Arc<RwLock<Option<Handle>>>;
 
 #[derive(Clone)]
 pub(crate) struct OwnNode {

@@ -48,9 +48,9 @@ impl Start {
     pub(crate) fn new(
         store: Store,
         doing: String,
-        patience: Duration,
+        time_max: Duration,
     ) -> (Self, Receiver<Running>) {
-        let deadline = Instant::now() + patience;
+        let deadline = Instant::now() + time_max;
         let progress = Progress {
             doing,
             percent: 0,
@@ -82,9 +82,9 @@ impl Start {
         work(store.as_mut().filter(|_| self.is_waiting()).ok_or(Trouble::Late)?)
     }
 
-    /// Says what the node does. The next step may take as long as `patience`.
-    pub(crate) fn tell(&self, doing: String, percent: u8, patience: Duration) {
-        let deadline = Instant::now() + patience;
+    /// Says what the node does. The next step may take as long as `time_max`.
+    pub(crate) fn tell(&self, doing: String, percent: u8, time_max: Duration) {
+        let deadline = Instant::now() + time_max;
         self.progress.send_modify(|progress| {
             *progress = Progress { doing, percent, is_trouble: false, deadline, ..*progress };
         });

@@ -1,0 +1,100 @@
+//! Brings the likes of a history into a node that starts, or compares them with those of a node that serves.
+
+use std::time::{Duration, Instant};
+
+use jiff::Timestamp;
+use likewise_state::state::State;
+
+use super::Owner;
+use crate::lock::Sighting;
+use crate::reading::{History, Order};
+use crate::shared::Shared;
+use crate::store::Store;
+use crate::trouble::Trouble;
+
+/// What a merge has left to do once the node has the lock.
+pub(super) struct Merged {
+    /// The state that an empty node has yet to save.
+    fresh: Option<State>,
+    is_one_series: bool,
+    /// The last restore point.
+    until: Option<Timestamp>,
+    began: Instant,
+}
+
+impl Owner {
+    /// Merges the history into a node that has not started yet.
+    pub(super) fn merge(&self, history: &History<'_>) -> Result<Merged, Trouble> {
+        let Shared { settings, follower, start, .. } = &*self.shared;
+        let began = Instant::now();
+        let fresh = start.with_store(|store| Ok(store.fresh_state()))?;
+        let merged = history.for_each_block(Order::OldestFirst, |block, percent| {
+            let doing = format!("restoring the backup {}, {percent}% done", follower.target);
+            start.tell(doing, percent, settings.step_time_max());
+            start.with_store(|store| match &fresh {
+                Some(fresh) => store.merge_into(fresh, block),
+                None => store.merge(block),
+            })
+        });
+        // A node with likes serves even after a failure, and must not show the likes of a merged deletion then.
+        let ended = if fresh.is_none() { start.with_store(Store::end_merge) } else { Ok(()) };
+        merged.and(ended)?;
+        let until = history.complete().and_then(|series| series.point(Timestamp::MAX));
+        Ok(Merged { fresh, is_one_series: history.is_one_series(), until, began })
+    }
+
+    /// Fails if a node that already serves lacks something of the history. Merges happen only at a start.
+    pub(super) fn compare(
+        &mut self,
+        history: &History<'_>,
+        seen: &Sighting,
+        id: u64,
+    ) -> Result<(), Trouble> {
+        let cluster = self.wait_for_node()?.cluster;
+        let compared = history.for_each_block(Order::NewestFirst, |block, _| {
+            if cluster.node().state().lacking(block) == 0 { Ok(()) } else { Err(Trouble::Lacking) }
+        });
+        // A separate follower has written after the proof, so the next start would not merge.
+        if matches!(compared, Err(Trouble::Lacking))
+            && seen.record.as_ref().is_some_and(|record| self.is_proven(record))
+        {
+            let lock = self.take_lock(seen, id)?;
+            lock.void_proof()?;
+            lock.release();
+        }
+        compared
+    }
+
+    /// Makes the merged likes of an empty node durable, and tells the operator of the merge.
+    pub(super) fn save(
+        &self,
+        Merged { fresh, is_one_series, until, began }: Merged,
+    ) -> Result<(), Trouble> {
+        let Shared { follower, start, .. } = &*self.shared;
+        if let Some(fresh) = fresh {
+            start.tell(
+                format!("saving the likes of the backup {}", follower.target),
+                99,
+                Duration::ZERO,
+            );
+            start.with_store(|store| store.adopt(fresh).map_err(Trouble::Disk))?;
+            start.progress.send_modify(|progress| progress.equals_backup = is_one_series);
+        }
+        let seconds = began.elapsed().as_secs_f64();
+        let target = follower.target.to_string();
+        match until.map(|until| format!("{until:.3}")) {
+            Some(until) => tracing::warn!(
+                target,
+                until,
+                seconds,
+                "restored the backup; if this node has lost data, repeat the deletions and erasures since that time"
+            ),
+            None => tracing::warn!(
+                target,
+                seconds,
+                "restored the backup, which has only a part of the likes, because its first full backup was never finished"
+            ),
+        }
+        Ok(())
+    }
+}
