@@ -53,6 +53,8 @@ pub struct Setup {
     pub short_lived_folder: Option<String>,
     /// A file that the next start needs, and that is no longer in the data folder as the node has written it.
     pub missing_file: Option<String>,
+    /// Whether the data folder is gone or emptied, so that the next start would be that of an empty node.
+    pub is_folder_gone: bool,
     /// The free space of the data folder's disk, in MiB.
     pub disk_free_mib: Option<u64>,
     /// The memory that the system allows the process, in MiB, if that is less than the node's `memory-max`.
@@ -114,6 +116,17 @@ pub enum Shared {
     CorsOrigins,
     Kinds,
     Voters,
+}
+
+impl Facts {
+    /// Whether the node has lost its data folder, and a restart would end the outage without the loss of a like.
+    ///
+    /// A node that has lost only some files may refuse to start. A node that still takes writes has a renamed folder,
+    /// and its next like would not be in the backup yet.
+    pub(crate) fn is_mended_by_restart(&self) -> bool {
+        let has_all = self.setup.own_backup.as_ref().is_some_and(|own| own.has_all);
+        self.setup.is_folder_gone && self.not_writable.is_some() && has_all
+    }
 }
 
 impl Shared {

@@ -56,6 +56,14 @@ pub(crate) fn note_silent_members(survey: &Survey, report: &mut Report) {
     report.unknown.insert(0, (Question::Nodes, text));
 }
 
+/// The remedy of all findings about a data folder whose loss [a restart mends](crate::facts::Facts::is_mended_by_restart).
+fn safe_restart(nodes: &str) -> String {
+    format!(
+        "It is safe to restart {nodes} with the same settings, because a node restores its backup when it starts. \
+         If the folder had a file anonymous.key, first put your copy of that file back, or anonymous visitors get new ids."
+    )
+}
+
 fn names(members: &[&Member]) -> String {
     listed(members.iter().map(|member| member.name.clone()))
 }

@@ -6,7 +6,7 @@ use likewise_api::check::names::Name::{self, *};
 use likewise_replica::cluster::copies::{CopySettings, Storage};
 
 use crate::check;
-use crate::facts::{BACKUP_AGE_MAX, Facts, OwnBackup, Setup};
+use crate::facts::{BACKUP_AGE_MAX, BackupTrouble, Facts, OwnBackup, Setup};
 use crate::survey::{Member, Survey};
 
 /// Nodes with the settings of the production recipe.
@@ -202,6 +202,89 @@ fn a_node_that_is_down_does_not_hide_the_lack_of_a_backup() {
         node.facts = None;
     });
     assert_eq!(findings, [NodeDown, NoSpareZone, NoBackup]);
+}
+
+/// A backup that has just stored all likes.
+fn current_backup() -> OwnBackup {
+    OwnBackup { stored: Some(0), has_all: true, ..OwnBackup::default() }
+}
+
+fn lose_folder(member: &mut Member) {
+    let facts = facts(member);
+    facts.not_writable = Some("the journal was deleted".to_owned());
+    facts.setup.missing_file = Some("journal".to_owned());
+    facts.setup.is_folder_gone = true;
+    facts.setup.own_backup = Some(current_backup());
+}
+
+/// Each finding with its nodes, and whether the finding advises a restart.
+fn advice(survey: &Survey) -> Vec<(Name, String, bool)> {
+    let mut advice = Vec::new();
+    for finding in check(survey).findings {
+        let advises_restart = finding.remedy.contains("safe to restart");
+        let advises_rescue = finding.to_string().contains(" running, and save");
+        assert_ne!(advises_restart, advises_rescue, "{finding}");
+        advice.push((finding.name, finding.nodes.join(","), advises_restart));
+    }
+    advice
+}
+
+#[test]
+fn a_restart_is_advised_only_if_it_loses_nothing_and_ends_the_outage() {
+    type Change = fn(&mut Facts);
+    let both: &[Name] = &[NotWritable, FilesMissing];
+    let cases: [(&str, Change, &[Name], bool); 5] = [
+        ("the backup has all", |_| {}, both, true),
+        ("no backup", |facts| facts.setup.own_backup = None, both, false),
+        (
+            "the backup is behind",
+            |facts| facts.setup.own_backup.as_mut().unwrap().has_all = false,
+            both,
+            false,
+        ),
+        ("some files are left", |facts| facts.setup.is_folder_gone = false, both, false),
+        ("a renamed folder", |facts| facts.not_writable = None, &[FilesMissing], false),
+    ];
+    for (case, change, names, is_safe) in cases {
+        let mut survey = cluster(3);
+        lose_folder(&mut survey.members[0]);
+        change(facts(&mut survey.members[0]));
+        let expected: Vec<_> = names.iter().map(|&name| (name, "n0".to_owned(), is_safe)).collect();
+        assert_eq!(advice(&survey), expected, "{case}");
+    }
+}
+
+#[test]
+fn the_backup_of_one_node_does_not_make_the_restart_of_another_safe() {
+    let mut survey = cluster(3);
+    lose_folder(&mut survey.members[0]);
+    lose_folder(&mut survey.members[1]);
+    facts(&mut survey.members[1]).setup.own_backup = None;
+    let expected = [
+        (NotWritable, "n0", true),
+        (NotWritable, "n1", false),
+        (FilesMissing, "n0", true),
+        (FilesMissing, "n1", false),
+    ];
+    assert_eq!(advice(&survey), expected.map(|(name, node, safe)| (name, node.to_owned(), safe)));
+}
+
+#[test]
+fn a_failure_to_delete_has_its_own_text_while_the_backup_is_being_written() {
+    let undeleted = OwnBackup { expiry_error: Some("403".to_owned()), ..current_backup() };
+    let troubled = OwnBackup { trouble: Some(BackupTrouble::default()), ..undeleted.clone() };
+    let silent = OwnBackup { stored: None, ..undeleted.clone() };
+    for (backup, expected) in [
+        (undeleted, "deleting old backups fails: 403. No like is missing."),
+        (troubled, "lacks the latest likes"),
+        (silent, "lacks the latest likes"),
+    ] {
+        let mut survey = cluster(3);
+        facts(&mut survey.members[0]).setup.own_backup = Some(backup);
+        assert_eq!(found(&survey), [BackupStopped]);
+        let text = check(&survey).findings[0].to_string();
+        assert!(text.contains(expected), "{text}");
+    }
 }
 
 #[test]

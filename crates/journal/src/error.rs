@@ -73,8 +73,9 @@ pub enum JournalError {
     },
     /// Another program has destroyed the segment that takes new records, so no start would find them.
     #[error(
-        "{file} was deleted, replaced or emptied; the last writes may not be on disk: leave the node running, and save \
-         the likes in its memory by downloading /v1/backup?rescue=true (see docs/operating/alerts.md)"
+        "{file} was deleted, replaced or emptied; the last writes may not be on disk: unless `likewise check` says \
+         that a restart is safe, leave the node running, and save the likes in its memory by downloading \
+         /v1/backup?rescue=true (see docs/operating/alerts.md)"
     )]
     Destroyed {
         /// The file.

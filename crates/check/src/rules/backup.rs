@@ -57,7 +57,7 @@ fn judge_own(member: &Member, own: &OwnBackup, age: Option<u64>, report: &mut Re
             format!("no restore point was stored for {} minutes", POINT_AGE_MAX.as_secs() / 60),
             "check that the target answers; a large first backup only needs more time",
         ),
-        None => return,
+        None => return judge_expiry(member, own, report),
     };
     let mut letters = remedy.chars();
     let first = letters.next().unwrap_or_default().to_ascii_uppercase();
@@ -65,6 +65,20 @@ fn judge_own(member: &Member, own: &OwnBackup, age: Option<u64>, report: &mut Re
         problem: format!("The backup of {node} in {} is not being written: {cause}.", own.target),
         harm: "The backup lacks the latest likes, so the loss of all disks would lose those likes.",
         remedy: format!("{first}{}.", letters.as_str()),
+    });
+}
+
+/// Only for a backup that is being written, because the text says that the backup lacks no like.
+fn judge_expiry(member: &Member, own: &OwnBackup, report: &mut Report) {
+    let Some(error) = &own.expiry_error else { return };
+    report.find(Name::BackupStopped, &[member], |node| Texts {
+        problem: format!(
+            "The backup of {node} in {} is being written, but deleting old backups fails: {error}.",
+            own.target
+        ),
+        harm: "No like is missing. But the target keeps growing, and it keeps the ids of erased users.",
+        remedy: "Give the node the permission to delete in the target, or mend any other cause that the error names. \
+                 The node tries again within ten minutes.".to_owned(),
     });
 }
 

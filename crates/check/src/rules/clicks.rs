@@ -3,7 +3,8 @@
 use likewise_api::check::names::{Name, Question};
 use likewise_replica::cluster::copies::Storage;
 
-use super::{Texts, values_on};
+use super::{Texts, safe_restart, values_on};
+use crate::facts::Facts;
 use crate::report::Report;
 use crate::survey::{Member, Shard, Survey};
 
@@ -119,7 +120,15 @@ fn find_unsafe_storage(survey: &Survey, report: &mut Report) {
 }
 
 fn find_missing_files(survey: &Survey, report: &mut Report) {
-    let by_file = survey.grouped_by(|member| member.facts.as_ref()?.setup.missing_file.as_ref());
+    report.find(Name::FilesMissing, &survey.with(Facts::is_mended_by_restart), |nodes| Texts {
+        problem: format!("On {nodes}, the data folder is gone, but the backup has all likes."),
+        harm: "Until a restart, the node takes no writes, and has its likes on no disk of its own.",
+        remedy: safe_restart(nodes),
+    });
+    let by_file = survey.grouped_by(|member| {
+        let facts = member.facts.as_ref().filter(|facts| !facts.is_mended_by_restart())?;
+        facts.setup.missing_file.as_ref()
+    });
     for (file, members) in by_file {
         report.find(Name::FilesMissing, &members, |nodes| Texts {
             problem: format!(

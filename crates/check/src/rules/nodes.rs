@@ -3,7 +3,8 @@
 use likewise_api::check::names::{Name, Question};
 use likewise_api::wording::counted;
 
-use super::{Texts, values_on};
+use super::{Texts, safe_restart, values_on};
+use crate::facts::Facts;
 use crate::report::{Finding, Report};
 use crate::survey::{Member, Shard, Survey};
 
@@ -110,7 +111,13 @@ fn find_silent_seeds(survey: &Survey, report: &mut Report) {
 }
 
 fn find_sick(survey: &Survey, report: &mut Report) {
+    report.find(Name::NotWritable, &survey.with(Facts::is_mended_by_restart), |nodes| Texts {
+        problem: format!("{nodes} can't store likes: the data folder is gone."),
+        harm: "Clicks fail there.",
+        remedy: safe_restart(nodes),
+    });
     let cause_of = |member: &Member| match &member.facts {
+        Some(facts) if facts.is_mended_by_restart() => None,
         Some(facts) => facts.not_writable.clone(),
         None => member.is_stalled.then(|| "the disk or the memory takes no likes".to_owned()),
     };

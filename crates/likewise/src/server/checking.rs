@@ -35,8 +35,9 @@ pub(super) struct Checker {
     short_lived_folder: Option<String>,
     has_backup_on_data_disk: bool,
     surroundings: Surroundings,
-    /// The current findings that the operator has been warned of, each with its nodes.
-    warned: BTreeSet<(Name, Vec<String>)>,
+    /// The current findings that the operator has been warned of, each with its nodes and its harm. Another harm
+    /// comes with other advice, so the log then repeats the finding.
+    warned: BTreeSet<(Name, Vec<String>, &'static str)>,
 }
 
 impl Checker {
@@ -73,7 +74,7 @@ impl Checker {
         }
         let mut findings = self.cluster.check().findings;
         findings.retain(Finding::is_logged);
-        let key = |finding: &Finding| (finding.name, finding.nodes.clone());
+        let key = |finding: &Finding| (finding.name, finding.nodes.clone(), finding.harm);
         let warned = std::mem::replace(&mut self.warned, findings.iter().map(key).collect());
         findings.retain(|finding| !warned.contains(&key(finding)));
         findings
@@ -118,6 +119,7 @@ impl Checker {
             lacks_cluster_key: config.cluster.is_some() && !self.secret.is_secret(),
             short_lived_folder: self.short_lived_folder.clone(),
             missing_file: self.surroundings.missing_file.clone(),
+            is_folder_gone: self.surroundings.is_folder_gone,
             disk_free_mib: self.surroundings.disk_free_mib,
             lower_memory_limit_mib: self.surroundings.lower_memory_limit_mib,
             certificate_days: certificate_end.map(days_until),

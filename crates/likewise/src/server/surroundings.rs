@@ -1,6 +1,7 @@
 //! Measures the things on the machine that can change while a node runs.
 
 use std::collections::BTreeSet;
+use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::path::Path;
 
@@ -17,6 +18,7 @@ use crate::config::Config;
 #[derive(Clone, Default)]
 pub(super) struct Surroundings {
     pub(super) missing_file: Option<String>,
+    pub(super) is_folder_gone: bool,
     pub(super) disk_free_mib: Option<u64>,
     pub(super) lower_memory_limit_mib: Option<u64>,
     /// The small files that any measurement so far has found. Not every node has them, but no node removes them.
@@ -29,6 +31,8 @@ impl Surroundings {
         let missing_of_journal = node.folder_watch().and_then(FolderWatch::inspect);
         let missing_small_file = self.find_missing_small_file(config);
         self.missing_file = missing_of_journal.or(missing_small_file);
+        self.is_folder_gone =
+            self.missing_file.is_some() && config.data.as_deref().is_some_and(is_gone);
         self.disk_free_mib = config.data.as_deref().and_then(free_mib);
         let lower_limit = memory::system_limit().filter(|&limit| limit < config.memory_max);
         self.lower_memory_limit_mib = lower_limit.map(|limit| limit >> 20);
@@ -56,6 +60,17 @@ impl Surroundings {
             }
         }
         None
+    }
+}
+
+/// Whether a data folder does not exist, or has only what a node accepts at its first start.
+fn is_gone(folder: &Path) -> bool {
+    let is_harmless = |name: OsString| name == "lost+found" || name == anonymous_secret::NAME;
+    match std::fs::read_dir(folder) {
+        Ok(mut entries) => {
+            entries.all(|entry| entry.is_ok_and(|entry| is_harmless(entry.file_name())))
+        }
+        Err(error) => error.kind() == ErrorKind::NotFound,
     }
 }
 

@@ -57,7 +57,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is read-only"
           description: >-
-            The node's disk is full, hangs or has failed, and `likewise health` says which. Leave the node running.
+            The node's disk is full, hangs or has failed, and `likewise health` says which. Leave the node running,
+            unless `likewise check` says that a restart is safe.
             Enlarge a full disk, and otherwise save the node's likes. Delete nothing in the data folder, which may have
             the only copy of some likes. See docs/operating/alerts.md#a-disk-is-full-hangs-or-has-failed
 
