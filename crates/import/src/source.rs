@@ -198,11 +198,15 @@ fn utf_16_without_mark(head: &[u8]) -> Option<&'static Encoding> {
     }
 }
 
-/// Whether the first line and at least half of all lines end with only a carriage return. An editor may have added a line
-/// feed to such a text. Line breaks within quotes are values, and say nothing about the line ends.
+/// Whether the first line and at least half of all lines end with only a carriage return, or the first rows of a table do.
+/// An editor or a later export may have added line feeds to such a text. Line breaks within quotes are values, and say
+/// nothing about the line ends.
 fn has_old_mac_lines(head: &[u8]) -> bool {
     if !head.contains(&b'\n') {
         return head.contains(&b'\r');
+    }
+    if has_rows_before_first_feed(head) {
+        return true;
     }
     let mut returns = 0;
     let mut feeds = 0;
@@ -220,6 +224,19 @@ fn has_old_mac_lines(head: &[u8]) -> bool {
         }
     }
     returns > 0 && returns >= feeds
+}
+
+/// Whether the text before the first line feed has a carriage return, and the separators of at least two rows like the next
+/// one. A carriage return within a value adds no separators.
+fn has_rows_before_first_feed(head: &[u8]) -> bool {
+    let unquoted = Vec::from_iter(head.split(|&byte| byte == b'"').step_by(2)).concat();
+    let lines = unquoted.split(|&byte| byte == b'\n');
+    let mut lines = lines.filter(|line| !line.trim_ascii().is_empty());
+    let (Some(first), Some(next)) = (lines.next(), lines.next()) else { return false };
+    let separators = |line: &[u8]| line.iter().filter(|byte| b",;|\t".contains(byte)).count();
+    first.trim_ascii().contains(&b'\r')
+        && separators(next) > 0
+        && separators(first) >= 2 * separators(next)
 }
 
 /// Replaces carriage returns, the line ends of old Macs.

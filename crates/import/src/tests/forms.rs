@@ -199,6 +199,33 @@ fn requests_are_bounded_and_have_every_like_once() {
 }
 
 #[test]
+fn a_table_that_changes_from_carriage_returns_to_line_feeds_gives_all_likes() {
+    let expected = Vec::from_iter((0..9).map(|number| format!("p{number}<u{number}")));
+    for (header, row, flags) in [
+        ("post,user\r", "p#,u#", ""),
+        ("post,user,note\r", "p#,u#,\"a, b\"", ""),
+        ("note;post;user\r", ";p#;u#", ""),
+        ("Likes of March\rpost\tuser\tnote\r", "p#\tu#\tx", ""),
+        ("", "p#,u#,x", "--post 1 --user 2"),
+    ] {
+        for (returns, later_end) in [(1, "\n"), (3, "\n"), (3, "\r\n"), (7, "\n")] {
+            let mut table = header.to_owned();
+            for number in 0..9 {
+                table.push_str(&row.replace('#', &number.to_string()));
+                table.push_str(if number < returns { "\r" } else { later_end });
+            }
+            assert_eq!(likes(&table, flags), expected, "{table:?}");
+        }
+    }
+}
+
+#[test]
+fn a_carriage_return_in_a_value_of_the_first_row_is_no_line_end() {
+    let table = "a\t7\tone\rtwo, three\nb\t8\tx\nc\t9\ty\n";
+    assert_eq!(likes(table, "--post 1 --user 2"), ["a<7", "b<8", "c<9"]);
+}
+
+#[test]
 fn carriage_returns_within_quotes_are_no_line_ends() {
     assert_eq!(likes("\"a\rb\rc\",7\n", "--post 1 --user 2"), ["a\rb\rc<7"]);
 }
