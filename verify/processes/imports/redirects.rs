@@ -36,6 +36,13 @@ const RULES: &str = r#"
     location = /live/index.html { return 301 /recipes/soup/; }
     location = /busy { return 503; }
     location = /busy/ { return 301 /recipes/soup/; }
+    location = /split { return 301 /recipes/soup/; }
+    location = /split/ { return 307 /recipes/bread/; }
+    location = /private { return 403; }
+    location = /private/index.html { return 301 /recipes/soup/; }
+    location /tags/ { return 301 /recipes/soup/; }
+    location /limited/ { return 301 /recipes/soup/; }
+    location = /limited/no-such-page { return 429; }
     location = /away { return 301 http://OTHER/recipes/soup/; }
     location = /relative { absolute_redirect off; return 301 //OTHER/recipes/soup/; }
     location = /login { return 301 http://$http_host@OTHER/recipes/soup/; }
@@ -72,7 +79,7 @@ const NAMES: [&str; 14] = [
 ];
 
 /// The pages whose likes must stay, and which the script must name.
-const SKIPPED: [&str; 18] = [
+const SKIPPED: [&str; 22] = [
     "gone",
     "sale",
     "home",
@@ -81,6 +88,10 @@ const SKIPPED: [&str; 18] = [
     "fork",
     "live",
     "busy",
+    "split",
+    "private",
+    "tags/typo",
+    "limited/typo",
     "away",
     "relative",
     "login",
@@ -226,4 +237,9 @@ fn the_recipe_moves_no_likes_to_a_home_page_that_stands_for_missing_pages() {
 #[test]
 fn the_recipe_moves_no_likes_to_another_page_that_stands_for_missing_pages() {
     check("return 301 /sorry.html");
+}
+
+#[test]
+fn the_recipe_moves_likes_on_a_site_that_answers_302_for_missing_pages() {
+    check("return 302 /");
 }

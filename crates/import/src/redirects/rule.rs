@@ -88,10 +88,11 @@ impl Skip {
     pub(super) fn reason(&self) -> String {
         let reason = match self {
             Self::Pattern => &format!(
-                "a pattern names no single page; to move those likes, list each page, or {ASK_THE_SITE}"
+                "a pattern names no single page, and may overrule later lines; to move those likes, list each page, or {ASK_THE_SITE}"
             ),
             Self::Directive(name) => &format!(
-                "a pattern follows `{name}`, so this command does not read such lines; to move those likes, {ASK_THE_SITE}"
+                "a pattern follows `{name}`, so this command does not read such lines, although they may overrule later lines; \
+                 to move those likes, {ASK_THE_SITE}"
             ),
             Self::NotPermanent => {
                 "the status is not 301 or 308, so the page has not moved for good"
@@ -100,7 +101,7 @@ impl Skip {
                 "without a status, Apache redirects only for now; to move those likes, write `Redirect 301`"
             }
             Self::Setting { column, value } => &format!(
-                "the value {} in column {} may mean a temporary, disabled or conditional redirect, or a pattern; \
+                "the value {} in column {} may mean a temporary, disabled or conditional redirect, or a pattern that overrules later lines; \
                  to move those likes, list those pages in a file without that column",
                 excerpt(value),
                 excerpt(column)

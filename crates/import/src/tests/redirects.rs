@@ -32,6 +32,19 @@ fn an_address_gets_the_id_that_the_elements_give_it() {
 }
 
 #[test]
+fn the_note_about_a_regular_expression_says_that_it_may_overrule_later_lines() {
+    for file in [
+        "RedirectMatch 301 ^/news/(.*) /posts/$1\nRedirect 301 /news/a /b\n",
+        "source,target,regex\n^/news/.*,/posts,1\n/news/a,/b,0\n",
+        "source,target,regex\n/news/.+,/posts,1\n/news/a,/b,0\n",
+    ] {
+        let found = read(file).unwrap();
+        assert_eq!(found[0], "blog/news/a>blog/b", "{file:?}");
+        assert!(found[1].contains("overrule") && found[1].contains("later lines"), "{found:?}");
+    }
+}
+
+#[test]
 fn the_lists_of_servers_and_plugins_have_the_same_pairs() {
     for file in [
         "# Moved in May, 2025\n/a.html   /b/   301!\n\n  /c\t/d#top  # for now\r\n",
