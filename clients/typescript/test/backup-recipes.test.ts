@@ -1,9 +1,10 @@
 // The recipes of docs/operating that bring likes back from a backup or a data folder, against a model.
 
+import { match } from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 
-import { codeOf, inlineCode } from "./manual.js";
-import { POSTS, Site, USERS, startSite } from "./model.js";
+import { codeOf, inlineCode, sectionOf } from "./manual.js";
+import { Model, POSTS, Site, USERS, startSite } from "./model.js";
 import { eventually, startNode } from "./nodes.js";
 
 const BACKUP = "operating/backup.md";
@@ -157,19 +158,45 @@ test("the salvage of an old folder adds the likes that the backup lacks, and kee
   await site.check();
 });
 
+function commandOf(start: string): string {
+  return inlineCode("operating/troubleshooting.md", "Counts look wrong", start);
+}
+
 test("the clicks at a node that has started on the wrong folder beat the older clicks", async (t) => {
   const site = await startSite(t);
   await site.fill();
   await site.replaceNode(t, "--data", `${site.shell.folder}/likewise-data`);
+  const reopen = "likewise delete deleted --reopen && likewise erase erased --reopen";
+  site.run(reopen);
+  site.model.deletedPosts.clear();
+  site.model.erasedUsers.clear();
   // The pages show no likes, so each user begins with a like. A third of the likes are then taken back.
   const likes = POSTS.flatMap((post) => USERS.map((user) => ({ post, user, kind: site.pick(["like", "vote:up", "vote:down"]) })));
-  const accepted = likes.filter((like) => site.model.accepts(like));
-  await site.click(accepted.map((like) => ({ ...like, liked: true })));
-  await site.click(accepted.filter(({ kind }, index) => kind === "like" && index % 3 === 0).map((like) => ({ ...like, liked: false })));
+  await site.click(likes.map((like) => ({ ...like, liked: true })));
+  await site.click(likes.filter(({ kind }, index) => kind === "like" && index % 3 === 0).map((like) => ({ ...like, liked: false })));
 
-  const commandOf = (start: string) => inlineCode("operating/troubleshooting.md", "Counts look wrong", start);
   site.run(commandOf("likewise export"));
   await site.replaceNode(t, "--data", `${site.shell.folder}/data`);
+  match(sectionOf("operating/troubleshooting.md", "Counts look wrong"), /reopenings.*and then run `likewise import/);
+  site.run(reopen);
   site.run(commandOf("likewise import"));
+  await site.check();
+});
+
+test("the old clicks in a wrong folder that was used before change no like", async (t) => {
+  const site = await startSite(t);
+  const [real, leftover] = [`${site.shell.folder}/real`, `${site.shell.folder}/data`];
+  await site.clickAround(400);
+  await site.replaceNode(t, "--data", real);
+  site.model = new Model();
+  await site.fill();
+  await site.replaceNode(t, "--data", leftover);
+  const start = site.nextTime();
+  await site.click(["like", "vote:down"].map((kind) => ({ post: "hello", user: "newcomer", kind, liked: true })));
+
+  site.run(commandOf("likewise export"));
+  await site.replaceNode(t, "--data", real);
+  const filter = commandOf("jq").replace("2026-03-01T08:15", start.slice(0, 16));
+  site.run(`${filter} | ${commandOf("likewise import").replace("newer.jsonl", "-")}`);
   await site.check();
 });

@@ -1,12 +1,14 @@
 // The recipe "From separate kinds to a group" of docs/building/kinds.md as it is written, against a model.
 
-import { ok, rejects, throws } from "node:assert/strict";
+import { match, ok, rejects, throws } from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 
-import { codeOf } from "./manual.js";
-import { type Like, type Site, keyOf, startSite } from "./model.js";
+import { codeOf, sectionOf } from "./manual.js";
+import { type Like, Site, keyOf, startSite } from "./model.js";
+import { startNode } from "./nodes.js";
 
 const [RECIPE] = codeOf("building/kinds.md")("From separate kinds");
+const STEPS = sectionOf("building/kinds.md", "From separate kinds");
 const COMMANDS = RECIPE.split("&&\n");
 const COPY = COMMANDS.findIndex((command) => command.includes("likewise import"));
 
@@ -32,6 +34,12 @@ function moveInModel({ model }: Site): Like[] {
   return [...model.likes.values()].filter(({ kind }) => kind.startsWith("vote:"));
 }
 
+/** Votes as step 2 says. */
+async function vote({ client, model }: Site, { post, user, kind }: Omit<Like, "at">): Promise<void> {
+  await client.dualWrite(post, user, { kind, liked: true });
+  model.add({ post, user, kind, at: "" });
+}
+
 function assertFinished(site: Site): void {
   throws(() => site.run(RECIPE), /votes\.jsonl.*is empty/);
 }
@@ -53,8 +61,8 @@ for (let done = 1; done < COMMANDS.length; done++) {
     for (const [index, { post, user, kind }] of moveInModel(site).entries()) {
       const other = { post, user, kind: kind === "vote:up" ? "vote:down" : "vote:up" };
       const action = index % 5;
-      if (action === 0) await site.click([{ post, user, kind, liked: true }]);
-      if (action === 1 || action === 2) await site.click([{ ...other, liked: true }]);
+      if (action === 0) await vote(site, { post, user, kind });
+      if (action === 1 || action === 2) await vote(site, other);
       if (action === 2 || action === 3) {
         await site.client.dualWrite(post, user, { kind: action === 2 ? other.kind : kind, liked: false });
         site.model.likes.delete(keyOf(other));
@@ -65,6 +73,28 @@ for (let done = 1; done < COMMANDS.length; done++) {
     await site.check({ ignoresTimes: true });
   });
 }
+
+test("votes and removals at a node that has missed the copy stay", async (t) => {
+  match(STEPS, /each vote and each removal as a \[dual write\]\S+ that names a choice/);
+  const site = await startWithOldKinds(t);
+  const cutOff = new Site(await startNode(t, "--in-memory"), site.shell);
+  cutOff.model = site.model;
+  site.run("likewise backup before.backup");
+  cutOff.run("likewise restore before.backup");
+  site.run(RECIPE);
+  for (const [index, { post, user, kind }] of moveInModel(site).entries()) {
+    if (index % 3 === 0) {
+      await cutOff.client.dualWrite(post, user, { kind, liked: false });
+      site.model.likes.delete(keyOf({ post, user, kind }));
+    } else {
+      await vote(cutOff, { post, user, kind: kind === "vote:up" ? "vote:down" : "vote:up" });
+    }
+  }
+  // A restore merges two states as replication does.
+  cutOff.run("likewise backup after.backup");
+  site.run("likewise restore after.backup");
+  await site.check({ ignoresTimes: true });
+});
 
 test("a move that was interrupted within either import can be run again", async (t) => {
   for (const stop of [COPY, COMMANDS.length - 1]) {
@@ -85,6 +115,12 @@ test("a deletion during the move stops it before it removes a like, and a second
   throws(() => site.run(COMMANDS.slice(COPY).join("&&")), /rejected/);
   site.run(RECIPE);
   moveInModel(site);
+  await site.check();
+
+  match(STEPS, /Don't clear or reopen/);
+  site.run("likewise delete hello --reopen && likewise erase ann --reopen");
+  site.model.deletedPosts.delete("hello");
+  site.model.erasedUsers.delete("ann");
   await site.check();
 });
 
