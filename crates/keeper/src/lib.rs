@@ -20,6 +20,7 @@
 //! Rust names can change with every release.
 
 pub mod settings;
+mod decisions;
 mod trouble;
 mod note;
 mod lock;

@@ -10,7 +10,8 @@ use likewise_archive::follow::End;
 use likewise_changes::log::Log;
 use likewise_check::facts::BackupTrouble;
 
-use crate::lock::{Claimant, Record, Sighting};
+use crate::decisions::{Claim, HistoryFacts, LockFacts};
+use crate::lock::{Claimant, Sighting};
 use crate::note::Note;
 use crate::reading::History;
 use crate::settings::random_id;
@@ -74,36 +75,34 @@ impl Owner {
         let shared = Arc::clone(&self.shared);
         let Shared { settings, follower, start, .. } = &*shared;
         let seen = Sighting::of(&follower.target)?;
-        if let Some(record) = &seen.record {
-            if self.serves_own_likes() && self.note.is_refused(record.history) {
-                return Err(Trouble::Rival);
-            }
-            if self.is_proven(record) {
-                start.let_serve();
-                // Listing the target would only slow the rest of the start down.
-                self.wait_for_node()?;
-            }
+        let is_refused =
+            seen.record.as_ref().is_some_and(|lock| self.note.is_refused(lock.history));
+        if is_refused && self.serves_own_likes() {
+            return Err(Trouble::Rival);
+        }
+        if self.lock_facts(&seen).is_proven() {
+            start.let_serve();
+            // Listing the target would only slow the rest of the start down.
+            self.wait_for_node()?;
         }
         let seen = self.wait_for_silence(seen)?;
         start.tell(format!("listing the backup {}", follower.target), 0, settings.step_time_max());
         let catalog = Catalog::read(&follower.target)?;
         let record = seen.record.as_ref();
         let history = History::latest(&catalog, record.map(|record| record.history))?;
-        let id = self.claim(history.as_ref(), record)?;
+        let id = self.claim(history.as_ref(), &seen)?;
         follower.metrics.resume(history.as_ref().and_then(History::complete));
 
-        let unproven = history.filter(|history| {
-            !record.is_some_and(|record| self.is_proven(record) && record.covers(history.end()))
-        });
         let mut merged = None;
-        if let Some(history) = &unproven {
-            if start.is_waiting() {
-                merged = Some(self.merge(history)?);
-            } else {
-                self.compare(history, &seen, id)?;
+        if let Some(history) = history {
+            let is_announced = record.is_some_and(|record| record.covers(history.end()));
+            let has_all = is_announced && self.lock_facts(&seen).is_proven();
+            if !has_all && start.is_waiting() {
+                merged = Some(self.merge(&history)?);
+            } else if !has_all {
+                self.compare(&history, &seen)?;
             }
         }
-        drop(unproven);
         // The lock comes after the merge. So a target that can only be read is still merged, and a node that fails in the
         // merge keeps no other node out.
         let lock = self.take_lock(&seen, id)?;
@@ -117,20 +116,20 @@ impl Owner {
         self.shared.has_likes || !self.shared.start.is_waiting()
     }
 
-    /// Whether the node has all that the pieces of a lock's owners have.
-    fn is_proven(&self, record: &Record) -> bool {
-        let proof = record.proof.zip(self.journal.as_deref());
-        self.owned == Some(record.history) && record.process == self.claimant.process
-            || proof.is_some_and(|(proof, journal)| store::passes(proof, self.id, journal))
-    }
-
-    /// Whether the lock is that of another process, which is not known to have ended.
-    fn may_be_running(&self, record: &Record) -> bool {
-        // An empty folder can get the identity of a removed one, and must wait like any other.
-        let is_predecessor = record.folder_identity.is_some()
-            && record.folder_identity == self.claimant.folder_identity
-            && self.is_proven(record);
-        !record.is_released && record.process != self.claimant.process && !is_predecessor
+    fn lock_facts(&self, seen: &Sighting) -> LockFacts {
+        let Some(record) = &seen.record else { return LockFacts::default() };
+        let passes_proof = match (record.proof, self.journal.as_deref()) {
+            (Some(proof), Some(journal)) => store::passes(proof, self.id, journal),
+            _ => false,
+        };
+        LockFacts {
+            is_held: !record.is_released,
+            is_own_process: record.process == self.claimant.process,
+            is_own_folder: record.folder_identity.is_some()
+                && record.folder_identity == self.claimant.folder_identity,
+            has_owned_history: self.owned == Some(record.history),
+            passes_proof,
+        }
     }
 
     fn wait_for_node(&mut self) -> Result<Running, Trouble> {
@@ -141,32 +140,24 @@ impl Owner {
     }
 
     /// The id of the history that this node continues or begins. Fails if the node must keep out of the target.
-    fn claim(
-        &mut self,
-        history: Option<&History<'_>>,
-        record: Option<&Record>,
-    ) -> Result<u64, Trouble> {
-        let has_complete = history.and_then(History::complete).is_some();
-        if !has_complete
-            && !self.serves_own_likes()
-            && record.is_some_and(|record| record.has_stored)
-        {
-            return Err(Trouble::Emptied);
-        }
+    fn claim(&mut self, history: Option<&History<'_>>, seen: &Sighting) -> Result<u64, Trouble> {
         // A copy of a data folder has the id of the node too, so a new history must not take that id.
-        let Some(history) = history else { return Ok(random_id()) };
-        if !self.serves_own_likes() {
-            return Ok(history.id());
+        let id = history.map_or_else(random_id, History::id);
+        if self.owned == Some(id) && self.lock_facts(seen).was_replaced() {
+            self.note.refuse(id);
         }
-        if !self.note.is_own(history.id()) && !history.names_node(self.id) {
-            return Err(Trouble::Foreign);
+        let facts = HistoryFacts {
+            exists: history.is_some(),
+            is_complete: history.and_then(History::complete).is_some(),
+            was_complete: seen.record.as_ref().is_some_and(|record| record.has_stored),
+            is_own: self.note.is_own(id) || history.is_some_and(|found| found.names_node(self.id)),
+            is_refused: self.note.is_refused(id),
+        };
+        match facts.claim(self.serves_own_likes()) {
+            Claim::Begin | Claim::Continue => Ok(id),
+            Claim::Emptied => Err(Trouble::Emptied),
+            Claim::Foreign => Err(Trouble::Foreign),
+            Claim::Rival => Err(Trouble::Rival),
         }
-        // Another node has had the lock and has written pieces, while this one was cut off or stood still.
-        let was_replaced =
-            |record: &Record| record.history == history.id() && !self.is_proven(record);
-        if self.owned == Some(history.id()) && record.is_some_and(was_replaced) {
-            self.note.refuse(history.id());
-        }
-        if self.note.is_refused(history.id()) { Err(Trouble::Rival) } else { Ok(history.id()) }
     }
 }

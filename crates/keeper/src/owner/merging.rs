@@ -48,17 +48,14 @@ impl Owner {
         &mut self,
         history: &History<'_>,
         seen: &Sighting,
-        id: u64,
     ) -> Result<(), Trouble> {
         let cluster = self.wait_for_node()?.cluster;
         let compared = history.for_each_block(Order::NewestFirst, |block, _| {
             if cluster.node().state().lacking(block) == 0 { Ok(()) } else { Err(Trouble::Lacking) }
         });
         // A separate follower has written after the proof, so the next start would not merge.
-        if matches!(compared, Err(Trouble::Lacking))
-            && seen.record.as_ref().is_some_and(|record| self.is_proven(record))
-        {
-            let lock = self.take_lock(seen, id)?;
+        if matches!(compared, Err(Trouble::Lacking)) && self.lock_facts(seen).is_proven() {
+            let lock = self.take_lock(seen, history.id())?;
             lock.void_proof()?;
             lock.release();
         }

@@ -5,13 +5,10 @@ use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use super::Owner;
+use crate::decisions::{Waiting, Watch};
 use crate::lock::{Lock, Sighting};
-use crate::settings::SILENT_POLLS;
 use crate::shared::{Shared, TASK};
 use crate::trouble::Trouble;
-
-/// After so many changes of a lock, its owner is known to run. One change can be the last write of a process that has died.
-const SIGNS_OF_LIFE_MIN: u32 = 2;
 
 impl Owner {
     /// Waits until no other process has the lock. Only a node without likes waits for a process that runs.
@@ -19,38 +16,38 @@ impl Owner {
         let shared = Arc::clone(&self.shared);
         let Shared { settings, follower, start, .. } = &*shared;
         let target = &follower.target;
-        let mut silent_polls = 0;
-        let mut signs_of_life = 0;
-        while let Some(record) = seen.record.as_ref().filter(|record| self.may_be_running(record))
-            && silent_polls < SILENT_POLLS
-        {
+        let mut watch = Watch::default();
+        while let Some(record) = &seen.record {
             let name = &record.name;
-            if signs_of_life < SIGNS_OF_LIFE_MIN {
-                let doing = format!(
-                    "waiting for the backup: checking for up to 30 seconds whether the node {name:?} still writes to {target}"
-                );
-                start.tell(doing, 0, settings.poll() + settings.failure_time_max());
-            } else if self.serves_own_likes() {
-                self.note.refuse(record.history);
-                return Err(Trouble::Rival);
-            } else {
-                let reason = format!(
-                    "another node, {name:?}, writes to {target}; this node takes over when that node stops; unless this \
-                     node replaces that one, set --backup to a new target"
-                );
-                start.complain(&reason, Instant::now());
+            match watch.decide(self.lock_facts(&seen), self.serves_own_likes()) {
+                Waiting::Over => break,
+                Waiting::Checking => {
+                    let doing = format!(
+                        "waiting for the backup: checking for up to 30 seconds whether the node {name:?} still writes to {target}"
+                    );
+                    start.tell(doing, 0, settings.poll() + settings.failure_time_max());
+                }
+                Waiting::UntilItStops => {
+                    let reason = format!(
+                        "another node, {name:?}, writes to {target}; this node takes over when that node stops; unless this \
+                         node replaces that one, set --backup to a new target"
+                    );
+                    start.complain(&reason, Instant::now());
+                }
+                Waiting::KeepOut => {
+                    self.note.refuse(record.history);
+                    return Err(Trouble::Rival);
+                }
             }
             follower.metrics.succeed(TASK);
-            *shared.lock_due.lock() =
-                Some(Instant::now() + settings.poll() * (SILENT_POLLS - silent_polls));
+            *shared.lock_due.lock() = Some(Instant::now() + settings.poll() * watch.polls_left());
             std::thread::sleep(settings.poll());
             // A node that has not started has nothing to save.
             if shared.is_stopping.load(Ordering::Relaxed) && self.wait_for_node().is_err() {
                 return Err(Trouble::Late);
             }
             let present = Sighting::of(target)?;
-            silent_polls = if present.is_same_as(&seen) { silent_polls + 1 } else { 0 };
-            signs_of_life += u32::from(silent_polls == 0);
+            watch.count_poll(!present.is_same_as(&seen));
             seen = present;
         }
         Ok(seen)
