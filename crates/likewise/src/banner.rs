@@ -206,12 +206,13 @@ impl<'a> Banner<'a> {
         }
         let counted =
             |count: u64, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
-        let Totals { posts, likes, users } = self.totals;
-        let (likes, posts) = (counted(likes, "like"), counted(posts, "post"));
+        // The totals count a post once for each of its kinds, so the number of posts would mislead.
+        let Totals { likes, users, .. } = self.totals;
+        let likes = counted(likes, "like");
         if recovery.created {
-            return writeln!(f, "new, with {likes} of {posts} from the backup or from peers");
+            return writeln!(f, "new, with {likes} from the backup or from peers");
         }
-        write!(f, "recovered {likes} of {posts} by {} from ", counted(users, "user"))?;
+        write!(f, "recovered {likes} by {} from ", counted(users, "user"))?;
         let records = counted(recovery.records, "journal record");
         match &recovery.snapshot {
             Some(file) => writeln!(f, "{file} and {records}"),

@@ -61,6 +61,21 @@ fn a_clean_stop_stores_the_last_writes_and_an_ordinary_restart_merges_nothing() 
 }
 
 #[test]
+fn the_first_lines_do_not_count_each_kind_as_a_post() {
+    let mut site = Site::start(1);
+    for kind in ["like", "heart", "star"] {
+        output(&site.node().url, &["like", "p", "ann", "--kind", kind]);
+    }
+    site.stop();
+    site.boot();
+    site.node().expect_log("recovered 3 likes by 1 user from");
+    site.stop();
+    site.replace_disk(0, None);
+    site.boot();
+    site.node().expect_log("new, with 3 likes from the backup");
+}
+
+#[test]
 fn a_disk_from_a_snapshot_gets_the_later_writes_before_the_node_serves() {
     let mut site = site();
     let snapshot = site.snapshot(0);
