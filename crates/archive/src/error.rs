@@ -9,6 +9,9 @@ use likewise_backup::error::BackupError;
 /// Tells the operator a line about something that is no error, or an error that is retried.
 pub type Log = fn(&str);
 
+/// The system's error code for a disk that can't read a sector.
+const EIO: i32 = 5;
+
 /// Why a file, a folder or a bucket can't be used for a backup or a restore.
 #[derive(Debug, thiserror::Error)]
 pub enum ArchiveError {
@@ -67,6 +70,15 @@ pub enum ArchiveError {
         /// The target.
         target: String,
     },
+    /// The target has pieces, but no restore point.
+    #[error(
+        "{target} has no complete backup, only a part of one; `likewise restore` merges that part with `--skip-damaged`; \
+         if a node or a follower is still writing the backup, wait for its end instead"
+    )]
+    Unfinished {
+        /// The target.
+        target: String,
+    },
     /// The target does not reach back far enough.
     #[error("{target} has no state of {until:.3}; set --until to {earliest:.3} or later")]
     TooEarly {
@@ -99,8 +111,8 @@ pub enum ArchiveError {
     },
     /// A piece is missing or damaged.
     #[error(
-        "the piece {piece} is {problem}; put it back from a copy, or restore what precedes it with \
-         `--until {before:.3} --skip-erasures`"
+        "the piece {piece} is {problem}; unless you can put it back from a copy, `likewise restore` merges all other \
+         pieces with `--skip-damaged`, or only the earlier pieces with `--until {before:.3} --skip-erasures`"
     )]
     Broken {
         /// Its address, with `*` for what is unknown of a missing one.
@@ -140,6 +152,37 @@ impl ArchiveError {
     /// Whether a follower must end, because its source would refuse every further attempt too.
     pub(crate) const fn is_lasting(&self) -> bool {
         matches!(self, Self::Source(_, SourceFailure::Invalid | SourceFailure::Lasting))
+    }
+
+    /// Whether S3 or the system has refused access, so that another attempt would fail too.
+    #[must_use]
+    pub fn is_denial(&self) -> bool {
+        let of_store = match self {
+            Self::S3 { source, .. } => Some(&**source),
+            Self::File { source, .. } if source.kind() == io::ErrorKind::PermissionDenied => {
+                return true;
+            }
+            // A download wraps the error of S3.
+            Self::File { source, .. } => source.get_ref().and_then(|inner| inner.downcast_ref()),
+            _ => None,
+        };
+        matches!(
+            of_store,
+            Some(
+                object_store::Error::PermissionDenied { .. }
+                    | object_store::Error::Unauthenticated { .. }
+            )
+        )
+    }
+
+    /// Whether a file is missing or damaged. An outage of the store is no damage.
+    #[must_use]
+    pub fn is_damage(&self) -> bool {
+        match self {
+            Self::Broken { .. } | Self::Damaged { .. } => true,
+            Self::File { source, .. } => source.raw_os_error() == Some(EIO),
+            _ => false,
+        }
     }
 
     /// Adds to a system error what was tried, as in "read FILE".

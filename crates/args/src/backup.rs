@@ -63,6 +63,9 @@ pub struct RestoreArgs {
     /// With --until: also bring back the users who were erased after that time. By default, they stay erased
     #[arg(long, requires = "until")]
     pub skip_erasures: bool,
+    /// Restore all readable pieces of a damaged or unfinished continuous backup, and name each gap. An earlier full backup fills gaps in the latest one. Erased users may come back
+    #[arg(long, conflicts_with_all = ["until", "anew"])]
+    pub skip_damaged: bool,
     /// Id of the cluster whose backup to restore. If several clusters wrote backups to this place at the same time, the command fails without this flag, and lists their ids
     #[arg(long, value_name = "ID", value_parser = cluster_id)]
     pub cluster_id: Option<u64>,

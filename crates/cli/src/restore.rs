@@ -1,7 +1,7 @@
 //! `likewise restore`: checks the whole backup first, then sends it to a node, a few blocks at a time.
 //!
-//! The `sender` passes a backup, or a `selection` from a continuous one, to the node. `anew` undoes a deletion, whose time
-//! `undeletion` finds.
+//! The `sender` passes a backup, or a `selection` from a continuous one, to the node. `remains` finds what is left of a
+//! damaged continuous backup. `anew` undoes a deletion, whose time `undeletion` finds.
 //!
 //! Sending a block twice has no effect, so an interrupted restore can simply be started again.
 
@@ -10,6 +10,7 @@ use std::io::{self, Read, Seek};
 
 use indicatif::ProgressBar;
 use likewise_archive::anonymous::Anonymous;
+use likewise_archive::catalog::Catalog;
 use likewise_archive::error::ArchiveError;
 use likewise_archive::piece::Piece;
 use likewise_archive::reading::for_each_entry;
@@ -24,11 +25,13 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::output::{note, print};
 use crate::restore::anew::Chosen;
+use crate::restore::remains::Remains;
 use crate::restore::selection::Selection;
-use crate::restore::sender::Sender;
+use crate::restore::sender::{Sender, Visit};
 use crate::transfer::{is_dash, progress};
 
 mod selection;
+mod remains;
 mod sender;
 mod anew;
 mod undeletion;
@@ -113,9 +116,23 @@ fn from_target(
     client: Option<&Client>,
     target: &Target,
 ) -> Result<(), ClientError> {
+    let catalog = Catalog::read(target)?;
+    if args.skip_damaged {
+        return from_remains(args, client, target, &catalog);
+    }
     // An erasure may be the very mistake that `--user` undoes.
     let repeats_erasures = !args.skip_erasures && args.user.is_empty();
-    let selection = match Selection::of(target, args.cluster_id, args.until, repeats_erasures) {
+    let selection = match Selection::of(&catalog, args.cluster_id, args.until, repeats_erasures) {
+        Err(ArchiveError::Empty { target })
+            if remains::unfinished(&catalog, args.cluster_id).is_some() =>
+        {
+            let error = ArchiveError::Unfinished { target };
+            if !args.if_exists {
+                return Err(error.into());
+            }
+            note(&format!("warning: {error}"));
+            return report_none(args);
+        }
         Err(ArchiveError::Empty { .. }) if args.if_exists => {
             return report_none(args);
         }
@@ -143,17 +160,65 @@ fn from_target(
     let summary = selection.summary();
     let sentence = selection.sentence();
     let Some(client) = client else { return report_check(args, &summary, &sentence) };
+    let sender = send(client, target, |visit| selection.for_each_entry(visit))?;
+    sender.report(args, summary, &sentence)
+}
+
+/// Restores the readable pieces of a continuous backup. Without a client, the gaps are only named.
+fn from_remains(
+    args: &RestoreArgs,
+    client: Option<&Client>,
+    target: &Target,
+    catalog: &Catalog<'_>,
+) -> Result<(), ClientError> {
+    let remains = match Remains::find(catalog, args.cluster_id) {
+        Err(ArchiveError::Empty { .. }) if args.if_exists => return report_none(args),
+        remains => remains?,
+    };
+    for gap in &remains.gaps {
+        note(&format!("warning: {gap}"));
+    }
+    if remains.is_empty() {
+        let problem = format!("no piece of {target} is readable; use another backup");
+        return Err(ClientError::NotRestored(problem));
+    }
+    if !remains.gaps.is_empty() {
+        note(
+            "warning: the changes in a gap may be lost, so erased users and deleted posts may be back after this \
+             restore; repeat your erasures and deletions",
+        );
+    }
+    remind(remains.anonymous);
+    let summary = remains.summary();
+    let sentence = remains.sentence();
+    if let Some(client) = client {
+        let sender = send(client, target, |visit| remains.for_each_entry(visit))?;
+        return sender.report(args, summary, &sentence);
+    }
+    if remains.gaps.is_empty() || args.json {
+        return report_check(args, &summary, &sentence);
+    }
+    print(format!("{} is incomplete: {sentence}\n", args.file.display()))
+}
+
+/// Sends entries of a target, and returns the sender for its report.
+fn send<'a>(
+    client: &'a Client,
+    target: &Target,
+    for_each_entry: impl FnOnce(&mut Visit<'_>) -> Result<(), ClientError>,
+) -> Result<Sender<'a>, ClientError> {
     let sender = Sender::new(client, ProgressBar::hidden());
-    sender.send_selection(&selection).map_err(|cause| {
+    sender.send_entries(for_each_entry).map_err(|cause| {
         cause.after(format!("{} entries of {target} were restored", sender.progress().entries))
     })?;
-    sender.report(args, summary, &sentence)
+    Ok(sender)
 }
 
 fn refuse_flags_of_targets(args: &RestoreArgs) -> Result<(), ClientError> {
     let flag = match (args.until, args.cluster_id) {
         (Some(_), _) => "--until",
         (_, Some(_)) => "--cluster-id",
+        (None, None) if args.skip_damaged => "--skip-damaged",
         (None, None) => return Ok(()),
     };
     Err(ClientError::Usage(format!(

@@ -199,6 +199,8 @@ fn wrong_usage_is_explained() {
         (&["restore", target, "--until", "2026-03-01 08:15"], 2, "with an offset"),
         (&["restore", target, "--until", "1h"], 1, "set --until to 20"),
         (&["restore", piece.to_str().unwrap(), "--until", "1s"], 2, "is a single backup"),
+        (&["restore", piece.to_str().unwrap(), "--skip-damaged"], 2, "remove --skip-damaged"),
+        (&["restore", target, "--skip-damaged", "--until", "1s"], 2, "cannot be used with"),
         (&["restore", piece.to_str().unwrap()], 0, "only a piece"),
         (&["restore", parent], 1, "has no complete backup"),
     ] {

@@ -29,13 +29,12 @@ pub(super) struct Selection<'a> {
 impl<'a> Selection<'a> {
     /// Selects the state at `until` or the latest one, and checks that none of its pieces is missing.
     pub(super) fn of(
-        target: &'a Target,
+        catalog: &Catalog<'a>,
         cluster: Option<u64>,
         until: Option<Timestamp>,
         repeats_erasures: bool,
     ) -> Result<Self, ArchiveError> {
         let end = until.unwrap_or(Timestamp::MAX);
-        let catalog = Catalog::read(target)?;
         let (chosen, state) = catalog.choose(cluster, end)?;
         let mut state = state.clone();
         state.check(end)?;
@@ -91,7 +90,7 @@ impl<'a> Selection<'a> {
     pub(super) fn earlier(&self, target: &'a Target) -> Result<Option<Self>, ArchiveError> {
         let first_point = self.state.points().next().unwrap_or(self.point);
         let until = first_point - SignedDuration::from_millis(1);
-        match Self::of(target, self.cluster, Some(until), false) {
+        match Self::of(&Catalog::read(target)?, self.cluster, Some(until), false) {
             Err(ArchiveError::TooEarly { .. }) => Ok(None),
             selection => selection.map(Some),
         }

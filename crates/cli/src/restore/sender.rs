@@ -18,6 +18,7 @@ use likewise_backup::format::{Header, MEDIA_TYPE};
 use likewise_backup::reader::{Content, Reader};
 use likewise_backup::writer::Writer;
 use likewise_import::batch::REQUEST_BYTES_MAX;
+use likewise_state::entry::Entry;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
@@ -25,9 +26,12 @@ use crate::client::Client;
 use crate::client::answer::Answer;
 use crate::error::ClientError;
 use crate::output::{note, print};
-use crate::restore::selection::Selection;
 
 const PATH: &str = "/v1/restore";
+
+/// Takes each entry that is to be sent.
+pub(super) type Visit<'a> =
+    dyn FnMut(Entry<'_>, likewise_state::value::Value) -> Result<(), ClientError> + 'a;
 
 /// The requests that a large backup has open at once. A node merges each of them on another core, and allows eight.
 const CONNECTIONS: usize = 4;
@@ -152,11 +156,14 @@ impl<'a> Sender<'a> {
     ///
     /// The pieces have likes and their later deletions. One connection keeps that order. Otherwise a deletion
     /// could come first, and the report would count its likes as `void`.
-    pub(super) fn send_selection(&self, selection: &Selection<'_>) -> Result<(), ClientError> {
+    pub(super) fn send_entries(
+        &self,
+        for_each_entry: impl FnOnce(&mut Visit<'_>) -> Result<(), ClientError>,
+    ) -> Result<(), ClientError> {
         self.send(1, |requests| {
             let (mut writer, head) = Writer::begin(&Header::default());
             requests.head = head;
-            selection.for_each_entry(|entry, value| {
+            for_each_entry(&mut |entry, value| {
                 writer.push(entry, value).map_or(Ok(()), |block| requests.push_block(&block))
             })?;
             writer.flush().map_or(Ok(()), |block| requests.push_block(&block))
