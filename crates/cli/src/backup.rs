@@ -89,7 +89,7 @@ fn to_s3(client: &Client, s3: &S3, args: &BackupArgs) -> Result<Summary, ClientE
     if !args.force && s3.size()?.is_some() {
         return Err(ArchiveError::Exists { file: address.into() }.into());
     }
-    let precious = if args.force { Precious::object(client, s3) } else { None };
+    let precious = if args.force { Precious::object(client, s3)? } else { None };
     let mut upload = Upload::begin(s3);
     let summary = download(client, |bytes| Ok(upload.write(bytes)?))?;
     if let Some(precious) = precious {

@@ -29,6 +29,12 @@ pub(super) struct Precious {
     ending: String,
 }
 
+/// Which half of a copy has failed.
+enum CopyError {
+    Read(ArchiveError),
+    Write(ArchiveError),
+}
+
 impl Precious {
     /// Judges the file that the command would replace, if there is one.
     pub(super) fn file(client: &Client, args: &BackupArgs) -> Option<Self> {
@@ -42,15 +48,18 @@ impl Precious {
         Self::unless_contained(name, compared)
     }
 
-    /// Judges the object that the command would replace, if there is one.
-    pub(super) fn object(client: &Client, s3: &S3) -> Option<Self> {
+    /// Judges the object that the command would replace, if there is one. Fails if S3 can't be read at the moment.
+    pub(super) fn object(client: &Client, s3: &S3) -> Result<Option<Self>, ClientError> {
         let name = s3.address.clone();
         let compared = match s3.size() {
-            Ok(None) => return None,
+            Ok(None) => return Ok(None),
             Ok(Some(size)) => compare(client, &name, || Ok(Download::begin(s3, size))),
             Err(error) => Err(error.into()),
         };
-        Self::unless_contained(name, compared)
+        match compared {
+            Err(ClientError::Archive(error)) if !error.is_denial() => Err(unread(&name, error)),
+            compared => Ok(Self::unless_contained(name, compared)),
+        }
     }
 
     fn unless_contained(name: String, lacking: Result<u64, ClientError>) -> Option<Self> {
@@ -93,14 +102,17 @@ impl Precious {
         let Self { name, reason, ending, .. } = &self;
         match copy(s3, &format!("{name}{ending}")) {
             Ok(()) => self.warn(),
-            Err(error) if self.is_lacked => {
+            Err(CopyError::Read(error)) if !error.is_denial() => return Err(unread(name, error)),
+            Err(CopyError::Read(error) | CopyError::Write(error)) if self.is_lacked => {
                 note(&format!(
                     "{name} is not replaced, because {reason}, and that backup can't be kept under another name; restore \
                      it with `likewise restore {name}`, or delete it if you don't need its likes"
                 ));
-                return Err(error);
+                return Err(error.into());
             }
-            Err(error) => note(&format!("warning: replacing {name}, although {reason}: {error}")),
+            Err(CopyError::Read(error) | CopyError::Write(error)) => {
+                note(&format!("warning: replacing {name}, although {reason}: {error}"));
+            }
         }
         Ok(())
     }
@@ -114,10 +126,19 @@ impl Precious {
     }
 }
 
+/// Explains why an object stays that S3 has failed to send. That object may be the only good backup.
+fn unread(name: &str, error: ArchiveError) -> ClientError {
+    note(&format!(
+        "{name} is not replaced, because that backup can't be read, and may have likes that the cluster lacks; try again \
+         later, or choose another name"
+    ));
+    error.into()
+}
+
 /// Whether every later comparison would fail in the same way. A proxy's 503 can come from a node that restarts.
 fn is_forbidden(error: &ClientError) -> bool {
     match error {
-        ClientError::Archive(_) => true,
+        ClientError::Archive(error) => error.is_denial(),
         ClientError::Refused { .. } => !error.is_transient(),
         _ => false,
     }
@@ -133,18 +154,20 @@ fn compare<R: Read>(
 }
 
 /// Downloads and uploads the object, because S3 itself copies at most 5 GB with one request.
-fn copy(object: &S3, address: &str) -> Result<(), ClientError> {
-    let Some(size) = object.size()? else { return Ok(()) };
-    let kept = S3::of(Path::new(address), RETRY_TIMEOUT, note)?.expect("the address is one of S3");
+fn copy(object: &S3, address: &str) -> Result<(), CopyError> {
+    let Some(size) = object.size().map_err(CopyError::Read)? else { return Ok(()) };
+    let kept = S3::of(Path::new(address), RETRY_TIMEOUT, note).map_err(CopyError::Write)?;
+    let kept = kept.expect("the address is one of S3");
     let mut download = Download::begin(object, size);
     let mut upload = Upload::begin(&kept);
     loop {
-        let read = download.fill_buf();
-        let bytes = read.map_err(ClientError::file(format!("read {}", object.address)))?;
+        let read =
+            download.fill_buf().map_err(ArchiveError::file(format!("read {}", object.address)));
+        let bytes = read.map_err(CopyError::Read)?;
         if bytes.is_empty() {
-            return Ok(upload.publish()?);
+            return upload.publish().map_err(CopyError::Write);
         }
-        upload.write(bytes)?;
+        upload.write(bytes).map_err(CopyError::Write)?;
         let length = bytes.len();
         download.consume(length);
     }

@@ -3,7 +3,9 @@
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 
+use likewise_harness::command::output;
 use likewise_harness::follower::Follower;
 use likewise_harness::node::{ANY_PORT, Node};
 
@@ -37,6 +39,54 @@ fn an_object_that_may_not_be_read_does_not_pass_for_a_missing_one() {
     let node = Node::in_memory();
     bucket.assert_prints(&["backup", "--force", "s3://b/one", "--url", &node.url], 0, "0 likes");
     bucket.assert_prints(&["restore", "--check", "--if-exists", "s3://b/one"], 1, "can't look up");
+}
+
+#[test]
+fn force_replaces_an_unread_backup_only_after_a_denial() {
+    let failing = Arc::new(Mutex::new(("", 0)));
+    let bucket = Bucket::start({
+        let failing = Arc::clone(&failing);
+        move |request| {
+            let (method, status) = *failing.lock().unwrap();
+            (request.method == method).then_some((status, "Refused"))
+        }
+    });
+    let (node, emptied) = (Node::in_memory(), Node::in_memory());
+    output(&node.url, &["like", "p", "ann"]);
+    bucket.assert_prints(&["backup", "s3://b/one", "--url", &node.url], 0, "1 likes");
+    let force = ["backup", "--force", "s3://b/one", "--url", &emptied.url];
+    for (failure, code, text, left) in [
+        (("HEAD", 400), 1, "is not replaced", "complete: 1 likes"),
+        (("GET", 400), 1, "is not replaced", "complete: 1 likes"),
+        (("GET", 403), 0, "without a comparison", "complete: 0 likes"),
+    ] {
+        *failing.lock().unwrap() = failure;
+        bucket.assert_prints(&force, code, text);
+        *failing.lock().unwrap() = ("", 0);
+        bucket.assert_prints(&["restore", "--check", "s3://b/one"], 0, left);
+    }
+}
+
+#[test]
+fn a_read_that_fails_is_not_skipped_as_damage() {
+    let status = Arc::new(Mutex::new(None));
+    let bucket = Bucket::start({
+        let status = Arc::clone(&status);
+        move |request| {
+            let status = (*status.lock().unwrap())?;
+            request.key.contains("/000000000_").then_some((status, "Refused"))
+        }
+    });
+    let node = Node::in_memory();
+    let follower =
+        Follower::start(bucket.command(), "s3://b/likes", &node.url, &["--interval", "20ms"]);
+    follower.wait_until_saved(&node.url);
+    drop(follower);
+    let restore = ["restore", "--check", "--skip-damaged", "s3://b/likes"];
+    *status.lock().unwrap() = Some(400);
+    bucket.assert_prints(&restore, 1, "can't read");
+    *status.lock().unwrap() = Some(403);
+    bucket.assert_prints(&restore, 0, "is unreadable");
 }
 
 #[test]
