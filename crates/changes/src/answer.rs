@@ -2,6 +2,7 @@
 //!
 //! 1. [`Draft::read`] takes entries and removals from the log, and during a replay as many from the scan.
 //! 2. The draft gets their present values and counts from the state. So it never has a like that the node has removed since.
+//!    A backup needs no counts, and keeps the values that the scan has just read from the state.
 //! 3. The caller waits at a *barrier*: an empty write, which returns when all that was merged into the state is in the log.
 //!    Without the barrier, the consumer could get a value that a crash takes back, and no record would show that.
 //! 4. [`Draft::finish`] notes the end of the log as `seen`. The answer reflects nothing beyond it, so the consumer is right
@@ -56,7 +57,7 @@ pub(crate) struct Head {
     pub(crate) more: bool,
 }
 
-/// Present values. No like and no count is there twice.
+/// Present values. No like and no count is there twice, except that a backup can get an entry from both the log and the scan.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Changes {
     /// The entries that the log has named, and those that only the scan has.
@@ -122,8 +123,19 @@ impl Draft {
         let (scanned, scan) =
             scan.map(|scan| scan.read(state, slots, question.wanted, size)).unwrap_or_default();
         let bookmark = Bookmark { run, position: excerpt.next, ..bookmark };
-        let changes =
-            Changes::look_up(within(excerpt, state, slots), &scanned, question.wanted, state);
+        let excerpt = within(excerpt, state, slots);
+        let changes = match question.wanted {
+            // A restore merges entries, so their order and their repeats don't matter. The scan has read its values after
+            // the log was read, so the next pages get every later change from the log.
+            wanted @ WantedItems::Entries => {
+                let logged = Changes::look_up(excerpt, &Delta::default(), wanted, state);
+                Changes { replayed: scanned, ..logged }
+            }
+            // These consumers overwrite rows and counts, so they must get each of them only once.
+            wanted @ (WantedItems::Likes | WantedItems::Counts) => {
+                Changes::look_up(excerpt, &scanned, wanted, state)
+            }
+        };
         let progress = FeedProgress { source, bookmark, scan };
         Ok(Self { progress, changes, more: !progress.has_reached(end), lost: None })
     }

@@ -42,7 +42,8 @@ impl Scan {
         }
     }
 
-    /// The next entries, and where the scan goes on unless it is complete.
+    /// The next entries, and where the scan goes on unless it is complete. A backup gets these entries as they are, so its
+    /// scan leaves out the likes that a floor has ended.
     pub(crate) fn read(
         self,
         state: &State,
@@ -62,16 +63,26 @@ impl Scan {
             }
         };
         let mut found = Delta::default();
+        let mut examined = 0;
         let which = if wanted == WantedItems::Counts { Visit::Kinds } else { Visit::All };
         let next = state.visit_entries(slots, position, which, |entry: Entry<'_>, value| {
             // Only the name of a kind matters, and a delta has no lengths of 0.
             let named = Value::from(CausalLength::LIKED_ONCE);
-            found.push(entry, if which == Visit::Kinds { named } else { value });
-            match found.len() < size.changes && found.as_bytes().len() < size.bytes {
+            if wanted != WantedItems::Entries || is_in_force(entry, value, state) {
+                found.push(entry, if which == Visit::Kinds { named } else { value });
+            }
+            examined += 1;
+            match examined < size.changes && found.as_bytes().len() < size.bytes {
                 true => ControlFlow::Continue(()),
                 false => ControlFlow::Break(()),
             }
         });
         (found, next.map(Self::Posts))
     }
+}
+
+/// Whether no floor has ended an entry. The state removes the likes of an erased user bit by bit, and a backup must not get
+/// the user's id in the meantime.
+fn is_in_force(entry: Entry<'_>, value: Value, state: &State) -> bool {
+    entry.like().is_none_or(|like| state.floors_of(like).keeps(value.length()))
 }

@@ -44,11 +44,11 @@ impl Consumer {
     /// Reads and applies a page, and returns whether there is more.
     fn read(&mut self, node: &mut Node, limit: u32, random: u64) -> bool {
         let page = node.page(self.cursor.clone(), limit, random);
-        assert_each_once(&page);
         if self.cursor.wanted() == WantedItems::Entries {
             page.entries()
                 .for_each(|(entry, value)| _ = self.backup.merge_entry(entry, value, |_, _, _| {}));
         } else {
+            assert_each_once(&page);
             page.items().for_each(|item| self.apply(item));
         }
         self.cursor = page.cursor;

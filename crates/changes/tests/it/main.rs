@@ -4,3 +4,4 @@
 mod node;
 mod consumers;
 mod cursors;
+mod replays;
