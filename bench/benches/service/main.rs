@@ -9,6 +9,7 @@
 //! - `growth`: a node with a hundred times the data; see [`growth`].
 //! - `recovery`: start, backup, restore, join and return next to Valkey.
 //! - `own_backup`: the start of a node with `--backup`, on an empty folder and on its own.
+//! - `backup_baseline`: a full backup, a restart and two restores next to the binary in `LIKEWISE_BENCH_BASELINE`.
 //! - `import`: the time and the memory of `likewise import`.
 //! - `merge`: the time and the memory of `likewise merge`, next to an import of the same likes.
 //! - `moving`: latency and bytes while shards are opened and closed.
@@ -126,7 +127,7 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Benchmark); 16] = [
+const PARTS: [(&str, Benchmark); 17] = [
     ("comparison", comparison::run),
     ("more_nodes", more_nodes::run),
     ("scaling", scaling::run),
@@ -134,6 +135,7 @@ const PARTS: [(&str, Benchmark); 16] = [
     ("growth", growth::run),
     ("recovery", recovery::run),
     ("own_backup", recovery::own_backup::run),
+    ("backup_baseline", recovery::backup_baseline::run),
     ("import", import::run),
     ("merge", merge::run),
     ("moving", moving::run),

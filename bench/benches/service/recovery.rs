@@ -3,6 +3,8 @@
 //! A cost is the CPU time of all servers and commands until they are quiet again, so it includes the snapshots that follow.
 //! The nodes have the default settings.
 
+pub(crate) mod backup_baseline;
+mod bucket;
 mod cost;
 mod data;
 mod nodes;

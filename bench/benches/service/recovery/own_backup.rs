@@ -28,7 +28,7 @@ const FIRST_BACKUP: &str = "restart with a new target, until its full backup is 
 const VALKEY: &str = "Valkey loads its file";
 
 /// A node stores a piece this often.
-const PIECE_INTERVAL: Duration = Duration::from_secs(5);
+pub(super) const PIECE_INTERVAL: Duration = Duration::from_secs(5);
 
 pub(crate) fn run(folder: &Path, scale: crate::Scale) {
     let scale = scale.recovery;
@@ -91,15 +91,19 @@ pub(crate) fn run(folder: &Path, scale: crate::Scale) {
     }
 }
 
-fn start(setup: Setup, durability: Durability) -> Node {
+pub(super) fn start(setup: Setup, durability: Durability) -> Node {
     let node = Node::start(setup, durability);
     nodes::wait_until_ready(&node);
     node
 }
 
+/// The binary in `LIKEWISE_BENCH_BASELINE`, or else the tested one.
+pub(super) fn baseline() -> PathBuf {
+    std::env::var_os("LIKEWISE_BENCH_BASELINE").map_or_else(binary::path, PathBuf::from)
+}
+
 fn measure_restore(folder: &Path, file: &Path, likes: f64, costs: &mut Costs) {
-    let binary =
-        std::env::var_os("LIKEWISE_BENCH_BASELINE").map_or_else(binary::path, PathBuf::from);
+    let binary = baseline();
     let setup = Setup { binary: binary.clone(), ..Setup::single(&folder.join("restored")) };
     let mut node = start(setup, Durability::Always);
     costs.measure(RESTORE, || {
@@ -111,7 +115,7 @@ fn measure_restore(folder: &Path, file: &Path, likes: f64, costs: &mut Costs) {
     node.child.wipe();
 }
 
-fn wait_for_restore_point(node: &Node) {
+pub(super) fn wait_for_restore_point(node: &Node) {
     wait_until("the full backup is complete", START_TIMEOUT, || {
         std::thread::sleep(Duration::from_millis(100));
         check(node.metric("likewise_backup_last_full_timestamp_seconds", "") > 0.0, String::new)
@@ -119,19 +123,8 @@ fn wait_for_restore_point(node: &Node) {
 }
 
 /// Adds a series for each of the last seven days, and returns their folders. All their pieces are copies of the last piece of the one real series.
-fn add_week_of_pieces(target: &Path, pieces_a_day: u32) -> Vec<PathBuf> {
-    let entries = |folder: &Path| {
-        fs::read_dir(folder)
-            .expect("it is a folder")
-            .map(|entry| entry.expect("it is listed").path())
-    };
-    let series = entries(target).find(|path| path.is_dir()).expect("the target has a series");
-    let last = entries(&series).max().expect("the series has a piece");
-    let name = last.file_name().and_then(|name| name.to_str()).expect("the name is text");
-    let [_, _, count, id, _] = *name.split('_').collect::<Vec<_>>() else {
-        panic!("{name} is no piece")
-    };
-    let compact = |time| humantime::format_rfc3339_millis(time).to_string().replace(['-', ':'], "");
+pub(super) fn add_week_of_pieces(target: &Path, pieces_a_day: u32) -> Vec<PathBuf> {
+    let (last, count, id) = last_piece(target);
     let day = PIECE_INTERVAL * pieces_a_day;
     let mut week = Vec::new();
     for days_ago in 1..=7 {
@@ -151,6 +144,27 @@ fn add_week_of_pieces(target: &Path, pieces_a_day: u32) -> Vec<PathBuf> {
     week
 }
 
-fn text(path: &Path) -> &str {
+/// The last piece in a target with one series: its path, the number of its entries, and its id.
+pub(super) fn last_piece(target: &Path) -> (PathBuf, String, String) {
+    let entries = |folder: &Path| {
+        fs::read_dir(folder)
+            .expect("it is a folder")
+            .map(|entry| entry.expect("it is listed").path())
+    };
+    let series = entries(target).find(|path| path.is_dir()).expect("the target has a series");
+    let last = entries(&series).max().expect("the series has a piece");
+    let name = last.file_name().and_then(|name| name.to_str()).expect("the name is text");
+    let [_, _, count, id, _] = *name.split('_').collect::<Vec<_>>() else {
+        panic!("{name} is no piece")
+    };
+    (last.clone(), count.to_owned(), id.to_owned())
+}
+
+/// A time as the names of series and pieces have it.
+pub(super) fn compact(time: SystemTime) -> String {
+    humantime::format_rfc3339_millis(time).to_string().replace(['-', ':'], "")
+}
+
+pub(super) fn text(path: &Path) -> &str {
     path.to_str().expect("the folder has a plain name")
 }
