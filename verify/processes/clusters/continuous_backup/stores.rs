@@ -104,7 +104,8 @@ fn throttling_and_a_stalled_upload_only_delay_a_command() {
 #[test]
 fn a_socks_proxy_is_ignored_and_http_proxy_is_tried_if_the_store_is_unreachable_without_it() {
     // Nothing listens on port 1, so the direct connection is refused.
-    let bucket = Bucket { endpoint: "https://127.0.0.1:1".to_owned() };
+    let mut bucket = Bucket::start(|_| None);
+    "https://127.0.0.1:1".clone_into(&mut bucket.endpoint);
     let proxy = TcpListener::bind(ANY_PORT).unwrap();
     let mut command = bucket.command();
     command.env("HTTP_PROXY", format!("http://{}", proxy.local_addr().unwrap()));
