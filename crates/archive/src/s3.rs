@@ -1,11 +1,19 @@
 //! Objects in S3, with blocking calls. `object_store` signs and retries the requests, and finds the credentials.
 
+use std::collections::BTreeSet;
+use std::error::Error;
 use std::path::Path;
-use std::time::Duration;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
 
 use object_store::aws::AmazonS3;
-use object_store::path::Path as Key;
-use object_store::{BackoffConfig, ObjectStore, ObjectStoreExt, RetryConfig};
+use object_store::client::HttpError;
+use object_store::list::{PaginatedListOptions, PaginatedListStore};
+use object_store::path::{DELIMITER, Path as Key};
+use object_store::{
+    BackoffConfig, Extensions, GetOptions, ObjectStore, ObjectStoreExt, PutOptions, RetryConfig,
+};
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 
@@ -16,21 +24,30 @@ mod variables;
 mod transport;
 pub mod transfer;
 
+use transport::{SilenceMax, Transport};
+
 /// How long a command repeats a failed request. Amazon refuses a request 15 minutes after it was signed.
 pub const RETRY_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The longest wait before a request is repeated.
 const BACKOFF_MAX: Duration = Duration::from_secs(10);
 
+/// Gets a [hiccup](is_hiccup) of a read, and the time of the read's first attempt. Waits, and says whether to repeat the read.
+pub type Repeat = Arc<dyn Fn(&ArchiveError, Instant) -> bool + Send + Sync>;
+
 /// An object or a prefix in a bucket. Its methods take names below that, or `""` for the object itself.
+#[derive(Clone)]
 pub struct S3 {
     /// `s3://bucket/key`, for messages.
     pub address: String,
     key: Key,
     store: AmazonS3,
     runtime: Handle,
+    hiccups: Arc<AtomicU64>,
+    /// Decides about a read that still fails after the retries of the library.
+    pub(crate) repeat: Option<Repeat>,
     /// Keeps the thread of the runtime alive. Unlike a runtime, the sender may be dropped within a task of a node.
-    _alive: oneshot::Sender<()>,
+    _alive: Arc<oneshot::Sender<()>>,
 }
 
 impl S3 {
@@ -51,7 +68,9 @@ impl S3 {
         // Not all stores can delete several objects with one request.
         let builder = variables.builder()?.with_disable_bulk_delete(true);
         let builder = builder.with_bucket_name(bucket).with_retry(retry);
-        let store = builder.with_http_connector(transport::Transport::new(variables, log)?).build();
+        let transport = Transport::new(variables, log)?;
+        let hiccups = Arc::clone(&transport.hiccups);
+        let store = builder.with_http_connector(transport).build();
         let store = store.map_err(failed(format!("use {address}")))?;
         // Requests block the threads of their callers. The thread of the runtime only runs the timers between retries.
         let runtime = Builder::new_current_thread().enable_time().build();
@@ -60,7 +79,15 @@ impl S3 {
         let (alive, dropped) = oneshot::channel();
         let thread = std::thread::Builder::new().spawn(move || runtime.block_on(dropped).is_ok());
         thread.map_err(ArchiveError::file("start a thread"))?;
-        Ok(Some(Self { address, key, store, runtime: handle, _alive: alive }))
+        Ok(Some(Self {
+            address,
+            key,
+            store,
+            runtime: handle,
+            hiccups,
+            repeat: None,
+            _alive: Arc::new(alive),
+        }))
     }
 
     /// Whether the address has no key, and so can't be an object.
@@ -102,25 +129,74 @@ impl S3 {
         })
     }
 
-    /// The names of the prefixes and objects directly below `folder`.
-    pub(crate) fn list(&self, folder: &str) -> Result<Vec<String>, ArchiveError> {
-        let listed = self.runtime.block_on(self.store.list_with_delimiter(Some(&self.at(folder))));
-        let listed = listed.map_err(self.failed("list", folder))?;
-        let objects = listed.objects.into_iter().map(|object| object.location);
-        let keys = listed.common_prefixes.into_iter().chain(objects);
-        Ok(keys.filter_map(|key| key.filename().map(str::to_owned)).collect())
+    /// How many requests have met a [hiccup](is_hiccup) so far.
+    pub(crate) fn hiccups(&self) -> u64 {
+        self.hiccups.load(Ordering::Relaxed)
     }
 
-    /// The content of a small object, if it exists.
-    pub(crate) fn read(&self, name: &str) -> Result<Option<Vec<u8>>, ArchiveError> {
-        let read = async { self.store.get(&self.at(name)).await?.bytes().await };
-        let bytes = optional(self.runtime.block_on(read)).map_err(self.failed("read", name))?;
+    /// The names of the prefixes and objects directly below `folder`. A failed page does not repeat the earlier pages.
+    pub(crate) fn list(&self, folder: &str) -> Result<Vec<String>, ArchiveError> {
+        let key = self.at(folder);
+        let prefix = (!key.as_ref().is_empty()).then(|| format!("{key}{DELIMITER}"));
+        let mut options =
+            PaginatedListOptions { delimiter: Some(DELIMITER.into()), ..Default::default() };
+        // Two pages can have the same prefix.
+        let mut names = BTreeSet::new();
+        loop {
+            let page = self.repeated(|| {
+                let page = self.store.list_paginated(prefix.as_deref(), options.clone());
+                self.runtime.block_on(page).map_err(self.failed("list", folder))
+            })?;
+            let objects = page.result.objects.into_iter().map(|object| object.location);
+            let keys = page.result.common_prefixes.into_iter().chain(objects);
+            names.extend(keys.filter_map(|key| key.filename().map(str::to_owned)));
+            options.page_token = page.page_token.filter(|token| !token.is_empty());
+            if options.page_token.is_none() {
+                return Ok(Vec::from_iter(names));
+            }
+        }
+    }
+
+    /// The content of a small object, if it exists. `silence_max` shortens the wait for an answer, until the read is
+    /// [repeated](Repeat).
+    pub(crate) fn read(
+        &self,
+        name: &str,
+        mut silence_max: Option<Duration>,
+    ) -> Result<Option<Vec<u8>>, ArchiveError> {
+        let bytes = self.repeated(|| {
+            let options =
+                GetOptions { extensions: limited(silence_max.take()), ..Default::default() };
+            let read = async { self.store.get_opts(&self.at(name), options).await?.bytes().await };
+            optional(self.runtime.block_on(read)).map_err(self.failed("read", name))
+        })?;
         Ok(bytes.map(Vec::from))
     }
 
-    pub(crate) fn write(&self, name: &str, bytes: Vec<u8>) -> Result<(), ArchiveError> {
-        let written = self.runtime.block_on(self.store.put(&self.at(name), bytes.into()));
+    pub(crate) fn write(
+        &self,
+        name: &str,
+        bytes: Vec<u8>,
+        silence_max: Option<Duration>,
+    ) -> Result<(), ArchiveError> {
+        let options = PutOptions { extensions: limited(silence_max), ..Default::default() };
+        let written =
+            self.runtime.block_on(self.store.put_opts(&self.at(name), bytes.into(), options));
         written.map(drop).map_err(self.failed("write", name))
+    }
+
+    fn repeated<T>(
+        &self,
+        mut read: impl FnMut() -> Result<T, ArchiveError>,
+    ) -> Result<T, ArchiveError> {
+        let began = Instant::now();
+        loop {
+            let result = read();
+            let (Err(error), Some(repeat)) = (&result, &self.repeat) else { return result };
+            if !is_hiccup(error) || !repeat(error, began) {
+                return result;
+            }
+        }
     }
 
     /// Deletes objects in `folder`, a few at a time.
@@ -169,6 +245,23 @@ fn parse(address: &str) -> Result<(&str, Key), ArchiveError> {
 pub(crate) fn is_denied(error: &ArchiveError) -> bool {
     let ArchiveError::S3 { source, .. } = error else { return false };
     matches!(**source, object_store::Error::PermissionDenied { .. })
+}
+
+/// Whether a request to S3 has got no answer, or the status 408, 429 or 5xx. The same request may succeed a moment later.
+#[must_use]
+pub fn is_hiccup(error: &ArchiveError) -> bool {
+    let ArchiveError::S3 { source, .. } = error else { return false };
+    let mut causes = std::iter::successors(source.source(), |&cause| cause.source());
+    causes.any(|cause| cause.is::<HttpError>())
+}
+
+/// Tells the transport how long a request may be silent.
+fn limited(silence_max: Option<Duration>) -> Extensions {
+    let mut extensions = Extensions::new();
+    if let Some(time) = silence_max {
+        extensions.insert(SilenceMax(time));
+    }
+    extensions
 }
 
 fn optional<T>(result: object_store::Result<T>) -> object_store::Result<Option<T>> {

@@ -95,6 +95,11 @@ impl<'a> Series<'a> {
         Ok(second)
     }
 
+    /// Where the series is.
+    pub const fn target(&self) -> &'a Target {
+        self.target
+    }
+
     /// The times of the restore points, the oldest first. There is none before the full backup is complete.
     pub fn points(&self) -> impl DoubleEndedIterator<Item = Timestamp> + Clone {
         self.pieces.iter().filter(|piece| piece.is_point).map(|piece| piece.time)

@@ -22,6 +22,12 @@ pub trait Source: Send {
     /// Tells the nodes that a restore point is stored. The next page reports a failure of the nodes.
     fn confirm(&self);
 
+    /// Is called when a restore point is stored that has changes, or that completes the changes of earlier pieces.
+    fn note_stored_changes(&self, _point: Timestamp) {}
+
+    /// Is called when the target has all changes up to the last page, and the feed has no more.
+    fn note_caught_up(&self) {}
+
     /// Fails with [`ArchiveError::Lacking`] if the cluster lacks something of a series. Unless the comparison
     /// `is_thorough`, a sample is enough.
     fn compare(&self, series: &Series<'_>, is_thorough: bool) -> Result<(), ArchiveError>;

@@ -9,12 +9,13 @@ use std::time::Duration;
 
 use crate::error::{ArchiveError, Log};
 use crate::file::{PendingFile, sync_folder};
-use crate::s3::S3;
+use crate::s3::{Repeat, S3, is_denied};
 
 /// Only the owner may look into a folder of backups.
 const MODE: u32 = 0o700;
 
 /// A folder, or a prefix in S3.
+#[derive(Clone)]
 pub struct Target {
     place: Place,
     /// Whether a write creates the folder of the target if that is missing.
@@ -22,6 +23,7 @@ pub struct Target {
     log: Log,
 }
 
+#[derive(Clone)]
 enum Place {
     Folder(PathBuf),
     S3(Box<S3>),
@@ -41,6 +43,25 @@ impl Target {
     #[must_use]
     pub fn in_s3(s3: S3, log: Log) -> Self {
         Self { place: Place::S3(Box::new(s3)), is_created: false, log }
+    }
+
+    /// The same target, whose reads and lists are repeated after a hiccup for as long as `repeat` says so.
+    #[must_use]
+    pub fn repeating(&self, repeat: Repeat) -> Self {
+        let mut target = self.clone();
+        if let Place::S3(s3) = &mut target.place {
+            s3.repeat = Some(repeat);
+        }
+        target
+    }
+
+    /// How many requests have met a hiccup so far.
+    #[must_use]
+    pub fn hiccups(&self) -> u64 {
+        match &self.place {
+            Place::Folder(_) => 0,
+            Place::S3(s3) => s3.hiccups(),
+        }
     }
 
     /// Whether the target is a folder that does not exist.
@@ -76,23 +97,58 @@ impl Target {
         Ok(names?.unwrap_or_default())
     }
 
+    /// The content of a file beside the folders, if it exists. `silence_max` shortens the wait for an answer of S3.
+    pub fn read_top(
+        &self,
+        name: &str,
+        silence_max: Option<Duration>,
+    ) -> Result<Option<Vec<u8>>, ArchiveError> {
+        let Place::S3(s3) = &self.place else { return self.read("", name) };
+        let read = s3.read(name, silence_max);
+        // Under a policy for one prefix, Ceph denies the read of an object that does not exist.
+        if read.as_ref().is_err_and(is_denied)
+            && s3.list("").is_ok_and(|names| names.iter().all(|listed| listed != name))
+        {
+            return Ok(None);
+        }
+        read
+    }
+
+    /// Writes a file beside the folders. After an error, the file may have been written, or may still be.
+    pub fn write_top(
+        &self,
+        name: &str,
+        bytes: Vec<u8>,
+        silence_max: Option<Duration>,
+    ) -> Result<(), ArchiveError> {
+        match &self.place {
+            Place::Folder(_) => self.write("", name, bytes),
+            Place::S3(s3) => s3.write(name, bytes, silence_max),
+        }
+    }
+
     /// The content of a file, if it exists.
-    pub fn read(&self, folder: &str, name: &str) -> Result<Option<Vec<u8>>, ArchiveError> {
+    pub(crate) fn read(&self, folder: &str, name: &str) -> Result<Option<Vec<u8>>, ArchiveError> {
         match &self.place {
             Place::Folder(root) => {
                 let path = root.join(folder).join(name);
                 optional(std::fs::read(&path))
                     .map_err(ArchiveError::file(format!("read {}", path.display())))
             }
-            Place::S3(s3) => s3.read(&format!("{folder}/{name}")),
+            Place::S3(s3) => s3.read(&format!("{folder}/{name}"), None),
         }
     }
 
     /// Writes a file, and returns when it is durable.
-    pub fn write(&self, folder: &str, name: &str, bytes: Vec<u8>) -> Result<(), ArchiveError> {
+    pub(crate) fn write(
+        &self,
+        folder: &str,
+        name: &str,
+        bytes: Vec<u8>,
+    ) -> Result<(), ArchiveError> {
         let folder = match &self.place {
             Place::Folder(root) => root.join(folder),
-            Place::S3(s3) => return s3.write(&format!("{folder}/{name}"), bytes),
+            Place::S3(s3) => return s3.write(&format!("{folder}/{name}"), bytes, None),
         };
         if !self.is_created && self.lacks_folder() {
             return Err(ArchiveError::NoFolder { target: self.to_string() });

@@ -1,6 +1,8 @@
 //! Decides whether a node may serve, merge or write. Each decision is a function of plain facts, and reads no clock and no
 //! file. Another thread can change some of these facts, so the caller reads each fact once for each decision.
 
+use likewise_archive::writer::Record;
+
 use crate::settings::SILENT_POLLS;
 
 /// After so many changes of a lock, its owner is known to run. One change can be the last write of a process that has died.
@@ -19,12 +21,37 @@ pub(crate) struct LockFacts {
     pub(crate) has_owned_history: bool,
     /// The journal of this node has the records of the file's proof.
     pub(crate) passes_proof: bool,
+    /// This process has found a later write of its own, so its machine may have gone back to a snapshot with memory. The
+    /// journal then reuses the numbers of lost records.
+    pub(crate) may_have_gone_back: bool,
+}
+
+/// What a node that serves does if it lacks something of the history.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AfterLack {
+    /// The next start merges the history.
+    Report,
+    /// The next start merges the history only if the proof is gone.
+    VoidProof,
+    /// Another node has continued the history while this one was cut off or stood still.
+    KeepOut,
+}
+
+/// What a node does before it tries again to take a lock that it could not write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AfterFailedWrite {
+    Nothing,
+    /// The owner may have been silent only because its writes fail too.
+    WatchAgain,
+    /// The target may be full.
+    DeleteExpired,
 }
 
 impl LockFacts {
     /// Whether the node has all that the pieces of the lock's owners have.
     pub(crate) const fn is_proven(self) -> bool {
-        (self.has_owned_history && self.is_own_process) || self.passes_proof
+        let is_owner = self.has_owned_history && self.is_own_process;
+        (is_owner || self.passes_proof) && !self.may_have_gone_back
     }
 
     /// Whether the lock is that of another process, which is not known to have ended.
@@ -34,9 +61,48 @@ impl LockFacts {
         self.is_held && !self.is_own_process && !is_predecessor
     }
 
-    /// Whether another node has had the lock and has written pieces, while this one was cut off or stood still.
-    pub(crate) const fn was_replaced(self) -> bool {
-        self.has_owned_history && !self.is_proven()
+    pub(crate) const fn after_lack(self) -> AfterLack {
+        if self.has_owned_history && !self.is_own_process && !self.is_proven() {
+            AfterLack::KeepOut
+        } else if self.is_proven() || self.may_have_gone_back {
+            // The proof is right, but a separate follower has written after it. Or the proof may pass by mistake.
+            AfterLack::VoidProof
+        } else {
+            AfterLack::Report
+        }
+    }
+
+    pub(crate) const fn after_failed_write(self, has_own_likes: bool) -> AfterFailedWrite {
+        if self.may_be_running() && !has_own_likes {
+            AfterFailedWrite::WatchAgain
+        } else if self.is_proven() && !self.may_be_running() {
+            AfterFailedWrite::DeleteExpired
+        } else {
+            AfterFailedWrite::Nothing
+        }
+    }
+}
+
+/// Whether an owner still has its lock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Holding {
+    Held,
+    /// The file is gone, or is that of another process.
+    Lost,
+    /// The file has a write of this process that the process does not remember.
+    GoneBack,
+}
+
+/// Compares the owner's last write with the file that the owner has found.
+pub(crate) fn holding(written: &Record, found: Option<&Record>) -> Holding {
+    let Some(found) = found else { return Holding::Lost };
+    if found.process != written.process || found.history != written.history {
+        Holding::Lost
+    } else if found.beat > written.beat {
+        Holding::GoneBack
+    } else {
+        // A lower beat is that of a write that has failed or has arrived late.
+        Holding::Held
     }
 }
 
@@ -100,6 +166,9 @@ pub(crate) struct HistoryFacts {
     pub(crate) is_complete: bool,
     /// The file `writer` says that the target has had a restore point.
     pub(crate) was_complete: bool,
+    /// The file `writer` names a restore point that the target lacks, and the lock is released. The copy of a target whose
+    /// owner runs often lacks that point.
+    pub(crate) lacks_last_point: bool,
     /// This node has written the history, or has continued it.
     pub(crate) is_own: bool,
     /// Another node has continued the history while this one was running.
@@ -112,15 +181,23 @@ pub(crate) enum Claim {
     Begin,
     Continue,
     Emptied,
+    MissingPoint,
+    Unfinished,
     Foreign,
     Rival,
 }
 
 impl HistoryFacts {
-    pub(crate) fn claim(self, has_own_likes: bool) -> Claim {
+    /// A node that `has_peers` gets from its peers what a gap in the history has lost.
+    pub(crate) fn claim(self, has_own_likes: bool, has_peers: bool) -> Claim {
         assert!(self.exists || !self.is_complete, "a restore point is a piece");
+        let has_only_the_target = !has_own_likes && !has_peers;
         if !has_own_likes && self.was_complete && !self.is_complete {
             Claim::Emptied
+        } else if has_only_the_target && self.lacks_last_point {
+            Claim::MissingPoint
+        } else if has_only_the_target && self.exists && !self.is_complete {
+            Claim::Unfinished
         } else if !self.exists {
             Claim::Begin
         } else if !has_own_likes {

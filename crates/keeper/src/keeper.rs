@@ -1,18 +1,19 @@
 //! The node's side of its backup: it waits at the start, reports, and waits at the stop.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc;
+use std::sync::{Arc, OnceLock, mpsc};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use likewise_archive::error::ArchiveError;
+use likewise_archive::follow::expiry;
 use likewise_archive::follow::follower::{self, Follower};
 use likewise_archive::target::Target;
 use likewise_changes::log::Log;
 use likewise_check::facts::{BackupTrouble, OwnBackup};
 use likewise_node::cluster::Cluster;
 use likewise_node::node::Node;
+use likewise_state::state::State;
 use parking_lot::{Mutex, RwLock};
 use tokio::runtime::Handle;
 use tokio::time::timeout_at;
@@ -20,11 +21,13 @@ use tokio::time::timeout_at;
 use crate::lock::{self, Claimant};
 use crate::note::Note;
 use crate::owner::Owner;
+use crate::reading::Pace;
 use crate::settings::{Settings, random_id};
 use crate::shared::{Shared, TASK};
+use crate::sighting::WriterFile;
 use crate::start::{Progress, Running, Start};
 use crate::store::Store;
-use crate::trouble::{MEND_OR_REPLACE, Trouble};
+use crate::trouble::{Trouble, remedy_for_target};
 
 /// The time between two lines of the log about a start that waits, and about one that gets on.
 const TROUBLE_LOG_INTERVAL: Duration = Duration::from_secs(60);
@@ -81,27 +84,39 @@ impl Opened {
 }
 
 impl Keeper {
-    /// Begins to look at the target, for the node with this id and name. [`Self::store`] gives the store back.
+    /// Begins to look at the target, for the node with this id and name. A node `has_peers` if it has `--cluster`.
+    /// [`Self::store`] gives the store back.
     ///
     /// # Panics
     /// Outside of a runtime, or if the system can't start a thread.
     #[must_use]
-    pub fn start(Opened { settings, follower }: Opened, id: u64, name: &str, store: Store) -> Self {
+    pub fn start(
+        Opened { settings, follower }: Opened,
+        id: u64,
+        name: &str,
+        has_peers: bool,
+        store: Store,
+    ) -> Self {
         let note = Note::read(store.folder.as_deref());
         let folder_identity = store.folder.as_deref().and_then(lock::folder_identity);
         let journal =
             store.journal.as_ref().map(|journal| Box::new(journal.tail()) as Box<dyn Log>);
         let has_likes = store.has_likes();
+        let pace = Pace::new(store.memory_max());
         let doing = format!("waiting for the backup: {} has not answered yet", follower.target);
         let (start, runs) = Start::new(store, doing, settings.failure_time_max());
         let (end, ended) = mpsc::channel();
         let shared = Arc::new(Shared {
+            writer_file: WriterFile::new(settings.tick),
             settings,
             follower,
             start,
-            runtime: Arc::new(RwLock::new(Some(Handle::current()))),
+            started: Instant::now(),
+            point_at_start: OnceLock::new(),
+            runtime: RwLock::new(Some(Handle::current())),
             has_likes,
             trouble: Mutex::new(None),
+            saved: Mutex::new(None),
             lock_due: Mutex::new(None),
             is_stopping: AtomicBool::new(false),
             end,
@@ -116,6 +131,10 @@ impl Keeper {
             claimant: Claimant { name: name.to_owned(), process: random_id(), folder_identity },
             journal,
             owned: None,
+            has_peers,
+            pace,
+            has_read_lock: false,
+            may_have_gone_back: false,
         };
         let thread =
             std::thread::Builder::new().name("backup".to_owned()).spawn(move || owner.run());
@@ -190,7 +209,7 @@ impl Keeper {
 
     /// Stores the last changes and releases the lock, within a time limit. The node must still run, and have no clients.
     pub async fn stop(self) {
-        let Shared { settings, lock_due, .. } = &*self.report.0;
+        let Shared { settings, follower, lock_due, .. } = &*self.report.0;
         let began = Instant::now();
         self.signal_stop();
         while !self.thread.is_finished() {
@@ -204,13 +223,7 @@ impl Keeper {
             }
             tokio::time::sleep(STOP_POLL_INTERVAL).await;
         }
-        let is_failing = self
-            .report
-            .0
-            .follower
-            .metrics
-            .failing_for(Duration::ZERO)
-            .is_some_and(|(task, _)| task == TASK);
+        let is_failing = follower.metrics.failing_for(Duration::ZERO).contains_key(TASK);
         if is_failing || !self.thread.is_finished() {
             tracing::warn!(
                 "the backup may lack the last changes; keep the data folder of this node"
@@ -244,24 +257,27 @@ impl Drop for Keeper {
 }
 
 impl Report {
-    /// What the check knows about the backup.
+    /// What the check knows about the backup of the node with this state.
     #[must_use]
-    pub fn facts(&self, is_on_data_disk: bool) -> OwnBackup {
-        let Shared { settings, follower, trouble, .. } = &*self.0;
-        let failure = || {
-            // A single failure is no finding.
-            let (task, error) = follower.metrics.failing_for(settings.failure_time_max())?;
-            Some(BackupTrouble {
-                problem: format!("{task} fails: {error}"),
-                remedy: MEND_OR_REPLACE.to_owned(),
-            })
-        };
+    pub fn facts(&self, state: &State, is_on_data_disk: bool) -> OwnBackup {
+        let Shared { settings, follower, trouble, saved, .. } = &*self.0;
+        // A single failure is no finding.
+        let mut failures = follower.metrics.failing_for(settings.failure_time_max());
+        let expiry_error = failures.remove(expiry::TASK);
+        let failure = failures.pop_first().map(|(task, error)| BackupTrouble {
+            problem: format!("{task} fails: {error}"),
+            remedy: remedy_for_target(true).to_owned(),
+        });
+        let mut recent_failures = follower.metrics.failing_for(Duration::ZERO);
+        recent_failures.remove(expiry::TASK);
+        let saved = *saved.lock();
         OwnBackup {
             target: follower.target.to_string(),
             stored: follower.metrics.stored().map(|time| time.as_second()),
             is_on_data_disk,
-            trouble: trouble.lock().clone().or_else(failure),
-            ..OwnBackup::default()
+            trouble: trouble.lock().clone().or(failure),
+            has_all: recent_failures.is_empty() && saved == Some(state.root_digest()),
+            expiry_error,
         }
     }
 }

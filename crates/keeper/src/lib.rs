@@ -16,6 +16,9 @@
 //! separate follower saves a whole cluster. A replacement continues the history of the node that it replaces.
 //! An *outsider* serves, but neither merges nor writes that history. Each refusal ends with a new target.
 //!
+//! Once the target has answered, a hiccup of its store repeats one read, and not the steps before that read. An owner that
+//! loses its lock begins at the first step again, because a late write of a stopped process looks like a takeover.
+//!
 //! A module imports only from the modules above it in this list. The crate is a part of the `likewise` binary, and its
 //! Rust names can change with every release.
 
@@ -23,11 +26,12 @@ pub mod settings;
 mod decisions;
 mod trouble;
 mod note;
-mod lock;
+mod sighting;
 mod reading;
 pub mod store;
 mod start;
 mod shared;
+mod lock;
 mod source;
 mod owner;
 pub mod keeper;

@@ -5,17 +5,20 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::Receiver;
 use std::time::Instant;
 
+use jiff::Timestamp;
 use likewise_archive::catalog::Catalog;
 use likewise_archive::follow::End;
+use likewise_archive::target::Target;
 use likewise_changes::log::Log;
 use likewise_check::facts::BackupTrouble;
 
-use crate::decisions::{Claim, HistoryFacts, LockFacts};
-use crate::lock::{Claimant, Sighting};
+use crate::decisions::{Claim, HistoryFacts, Holding, LockFacts};
+use crate::lock::Claimant;
 use crate::note::Note;
-use crate::reading::History;
+use crate::reading::{History, Pace};
 use crate::settings::random_id;
 use crate::shared::{Shared, TASK};
+use crate::sighting::Sighting;
 use crate::start::Running;
 use crate::store;
 use crate::trouble::Trouble;
@@ -35,6 +38,13 @@ pub(crate) struct Owner {
     pub(crate) journal: Option<Box<dyn Log>>,
     /// The history in which this process has had the lock last.
     pub(crate) owned: Option<u64>,
+    /// Whether the node has `--cluster`.
+    pub(crate) has_peers: bool,
+    /// How many pieces the node can read at once.
+    pub(crate) pace: Pace,
+    pub(crate) has_read_lock: bool,
+    /// See [`LockFacts::may_have_gone_back`].
+    pub(crate) may_have_gone_back: bool,
 }
 
 impl Owner {
@@ -48,7 +58,7 @@ impl Owner {
             let was_stopping = shared.is_stopping.load(Ordering::Relaxed);
             let Err(trouble) = self.attempt() else { return };
             let problem = trouble.to_string();
-            let remedy = trouble.remedy(self.serves_own_likes());
+            let remedy = trouble.remedy(self.shared.serves_own_likes());
             let is_settled = trouble.is_final() || trouble.is_lasting();
             follower.metrics.fail(TASK, problem.clone());
             follower.metrics.set_lacking(matches!(trouble, Trouble::Lacking));
@@ -74,10 +84,11 @@ impl Owner {
     fn attempt(&mut self) -> Result<(), Trouble> {
         let shared = Arc::clone(&self.shared);
         let Shared { settings, follower, start, .. } = &*shared;
-        let seen = Sighting::of(&follower.target)?;
+        let target = shared.repeating_target(settings.step_time_max());
+        let seen = self.read_lock(&target)?;
         let is_refused =
             seen.record.as_ref().is_some_and(|lock| self.note.is_refused(lock.history));
-        if is_refused && self.serves_own_likes() {
+        if is_refused && self.shared.serves_own_likes() {
             return Err(Trouble::Rival);
         }
         if self.lock_facts(&seen).is_proven() {
@@ -85,35 +96,45 @@ impl Owner {
             // Listing the target would only slow the rest of the start down.
             self.wait_for_node()?;
         }
-        let seen = self.wait_for_silence(seen)?;
+        let seen = self.wait_for_silence(seen, &target)?;
         start.tell(format!("listing the backup {}", follower.target), 0, settings.step_time_max());
-        let catalog = Catalog::read(&follower.target)?;
+        let catalog = Catalog::read(&target)?;
         let record = seen.record.as_ref();
         let history = History::latest(&catalog, record.map(|record| record.history))?;
-        let id = self.claim(history.as_ref(), &seen)?;
-        follower.metrics.resume(history.as_ref().and_then(History::complete));
+        let id = self.claim(history.as_ref(), &seen, &catalog)?;
+        let complete = history.as_ref().and_then(History::complete);
+        follower.metrics.resume(complete);
+        shared.point_at_start.get_or_init(|| complete?.point(Timestamp::MAX));
 
         let mut merged = None;
-        if let Some(history) = history {
+        if let Some(history) = &history {
             let is_announced = record.is_some_and(|record| record.covers(history.end()));
             let has_all = is_announced && self.lock_facts(&seen).is_proven();
             if !has_all && start.is_waiting() {
-                merged = Some(self.merge(&history)?);
+                merged = Some(self.merge(history)?);
             } else if !has_all {
-                self.compare(&history, &seen)?;
+                self.compare(history, &seen)?;
             }
         }
         // The lock comes after the merge. So a target that can only be read is still merged, and a node that fails in the
         // merge keeps no other node out.
-        let lock = self.take_lock(&seen, id)?;
+        let lock = self.take_lock(&seen, id, complete)?;
+        drop(history);
         let result = self.own(&lock, id, merged, catalog);
-        lock.release();
+        *shared.saved.lock() = None;
+        if lock.release() == Holding::GoneBack {
+            self.may_have_gone_back = true;
+        }
         result
     }
 
-    /// Whether the node serves, or will serve, likes that are not from the target.
-    fn serves_own_likes(&self) -> bool {
-        self.shared.has_likes || !self.shared.start.is_waiting()
+    /// Until the target has answered once, its address may be wrong, and a node with likes must not wait long for it.
+    fn read_lock(&mut self, repeating: &Target) -> Result<Sighting, Trouble> {
+        let Shared { follower, writer_file, .. } = &*self.shared;
+        let seen =
+            writer_file.read(if self.has_read_lock { repeating } else { &follower.target })?;
+        self.has_read_lock = true;
+        Ok(seen)
     }
 
     fn lock_facts(&self, seen: &Sighting) -> LockFacts {
@@ -129,6 +150,7 @@ impl Owner {
                 && record.folder_identity == self.claimant.folder_identity,
             has_owned_history: self.owned == Some(record.history),
             passes_proof,
+            may_have_gone_back: self.may_have_gone_back,
         }
     }
 
@@ -140,22 +162,38 @@ impl Owner {
     }
 
     /// The id of the history that this node continues or begins. Fails if the node must keep out of the target.
-    fn claim(&mut self, history: Option<&History<'_>>, seen: &Sighting) -> Result<u64, Trouble> {
+    fn claim(
+        &self,
+        history: Option<&History<'_>>,
+        seen: &Sighting,
+        catalog: &Catalog<'_>,
+    ) -> Result<u64, Trouble> {
         // A copy of a data folder has the id of the node too, so a new history must not take that id.
         let id = history.map_or_else(random_id, History::id);
-        if self.owned == Some(id) && self.lock_facts(seen).was_replaced() {
-            self.note.refuse(id);
-        }
+        let record = seen.record.clone().unwrap_or_default();
+        let missing_point = record.missing_point(catalog);
         let facts = HistoryFacts {
             exists: history.is_some(),
             is_complete: history.and_then(History::complete).is_some(),
-            was_complete: seen.record.as_ref().is_some_and(|record| record.has_stored),
+            was_complete: record.has_stored,
+            lacks_last_point: record.is_released && missing_point.is_some(),
             is_own: self.note.is_own(id) || history.is_some_and(|found| found.names_node(self.id)),
             is_refused: self.note.is_refused(id),
         };
-        match facts.claim(self.serves_own_likes()) {
-            Claim::Begin | Claim::Continue => Ok(id),
+        let gap = missing_point.map(Trouble::MissingPoint);
+        match facts.claim(self.shared.serves_own_likes(), self.has_peers) {
+            Claim::Begin | Claim::Continue => {
+                if let Some(gap) = gap {
+                    tracing::warn!(
+                        target = self.shared.follower.target.to_string(),
+                        "{gap}; if this node lacks their likes, run `likewise restore` with a complete copy of the target"
+                    );
+                }
+                Ok(id)
+            }
             Claim::Emptied => Err(Trouble::Emptied),
+            Claim::MissingPoint => Err(gap.expect("only a missing point gives this claim")),
+            Claim::Unfinished => Err(Trouble::Unfinished),
             Claim::Foreign => Err(Trouble::Foreign),
             Claim::Rival => Err(Trouble::Rival),
         }

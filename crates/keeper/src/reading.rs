@@ -6,7 +6,7 @@ use std::thread;
 use jiff::Timestamp;
 use likewise_archive::catalog::{Catalog, Cluster};
 use likewise_archive::error::ArchiveError;
-use likewise_archive::parallel;
+use likewise_archive::parallel::{self, IN_FLIGHT_MAX, SMALL_IN_FLIGHT_MAX};
 use likewise_archive::piece::Piece;
 use likewise_archive::reading::for_each_part;
 use likewise_archive::series::Series;
@@ -17,6 +17,10 @@ use crate::trouble::Trouble;
 
 /// Pieces are fetched together until they have this many entries. So the fetched pieces take a few megabytes.
 const FETCHED_ENTRIES_MAX: u64 = 50_000;
+
+/// A node gets one read at a time for so many bytes of its memory limit. A read takes far less, but `ulimit -d` counts the
+/// whole stacks of its threads.
+const MEMORY_PER_READ: u64 = 16 << 20;
 
 /// The decoded blocks that wait for the merge, each of at most 256 KiB.
 const WAITING_BLOCKS_MAX: usize = 8;
@@ -42,7 +46,7 @@ impl<'a> History<'a> {
         };
         let (cluster, complete) = match chosen {
             Ok((cluster, series)) => (cluster, Some(series)),
-            Err(ArchiveError::Empty { .. }) => {
+            Err(ArchiveError::Empty { .. } | ArchiveError::Unfinished { .. }) => {
                 let has_pieces = |cluster: &&Cluster<'_>| {
                     cluster.series.iter().any(|(_, series)| !series.pieces.is_empty())
                 };
@@ -91,6 +95,7 @@ impl<'a> History<'a> {
     pub(crate) fn for_each_block(
         &self,
         order: Order,
+        mut pace: Pace,
         mut visit: impl FnMut(&Delta, u8) -> Result<(), Trouble>,
     ) -> Result<(), Trouble> {
         self.series.iter().try_for_each(|series| series.check(Timestamp::MAX))?;
@@ -101,7 +106,7 @@ impl<'a> History<'a> {
             let fetching = scope.spawn(move || {
                 // Sending fails once `visit` has failed, and that error is the one to report.
                 let send = |block| sender.send(block).map_err(|_| Trouble::Late);
-                self.series.iter().try_for_each(|series| fetch(series, order, &send))
+                self.series.iter().try_for_each(|series| fetch(series, order, &mut pace, &send))
             });
             let mut done = 0;
             for block in blocks {
@@ -121,9 +126,47 @@ pub(crate) enum Order {
     NewestFirst,
 }
 
+/// How many pieces are read at once. The number grows while the store keeps up, and halves after each hiccup.
+#[derive(Clone, Copy)]
+pub(crate) struct Pace {
+    reads: usize,
+    reads_max: usize,
+}
+
+impl Pace {
+    pub(crate) fn new(memory_max: Option<u64>) -> Self {
+        let affordable = memory_max.unwrap_or(u64::MAX) / MEMORY_PER_READ;
+        let reads_max = affordable.clamp(IN_FLIGHT_MAX as u64, SMALL_IN_FLIGHT_MAX as u64);
+        Self { reads: IN_FLIGHT_MAX, reads_max: reads_max as usize }
+    }
+
+    /// The first of these pieces, and those that are read together with it.
+    fn next_group<'a>(self, pieces: &'a [&'a Piece]) -> &'a [&'a Piece] {
+        let mut entries = 0_u64;
+        let mut length = 0;
+        for piece in pieces.iter().take(self.reads) {
+            entries = entries.saturating_add(piece.entries);
+            if length > 0 && entries > FETCHED_ENTRIES_MAX {
+                break;
+            }
+            length += 1;
+        }
+        &pieces[..length]
+    }
+
+    fn adapt(&mut self, had_hiccup: bool) {
+        self.reads = if had_hiccup {
+            self.reads.div_ceil(2)
+        } else {
+            (self.reads + IN_FLIGHT_MAX / 2).min(self.reads_max)
+        };
+    }
+}
+
 fn fetch(
     series: &Series<'_>,
     order: Order,
+    pace: &mut Pace,
     send: &impl Fn(Delta) -> Result<(), Trouble>,
 ) -> Result<(), Trouble> {
     // The name of an empty piece says all that a restore needs.
@@ -131,15 +174,14 @@ fn fetch(
     if order == Order::NewestFirst {
         pieces.reverse();
     }
-    let mut entries = 0_u64;
-    let is_same_group = |piece: &&Piece, next: &&Piece| {
-        entries = entries.saturating_add(piece.entries);
-        let has_room = entries.saturating_add(next.entries) <= FETCHED_ENTRIES_MAX;
-        entries = if has_room { entries } else { 0 };
-        has_room
-    };
-    for group in pieces.chunk_by(is_same_group) {
-        for (piece, bytes) in group.iter().zip(parallel::map(group, &|piece| series.read(piece))) {
+    let mut left = &pieces[..];
+    while !left.is_empty() {
+        let group = pace.next_group(left);
+        left = &left[group.len()..];
+        let hiccups = series.target().hiccups();
+        let fetched = parallel::all(group, &|piece| series.read(piece));
+        pace.adapt(series.target().hiccups() != hiccups);
+        for (piece, bytes) in group.iter().zip(fetched) {
             let name = format!("{series}/{piece}");
             for_each_part(Reader::default(), &name, &bytes?[..], |part| match part.content {
                 Content::Block(block) => send(block),
@@ -148,4 +190,30 @@ fn fetch(
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn group_length(pace: Pace, entries: u64) -> usize {
+        let time = Timestamp::UNIX_EPOCH;
+        let piece = Piece { time, number: 0, entries, id: 0, previous: 0, is_point: true };
+        pace.next_group(&[&piece; 100]).len()
+    }
+
+    #[test]
+    fn the_memory_limits_the_reads_and_a_hiccup_halves_them() {
+        for (mebibytes, reads_max) in [(64, 8), (512, 32), (1024, 64), (1 << 20, 64)] {
+            let mut pace = Pace::new(Some(mebibytes << 20));
+            (0..20).for_each(|_| pace.adapt(false));
+            assert_eq!(group_length(pace, 1), reads_max);
+            assert_eq!(group_length(pace, 10_000), 5);
+            assert_eq!(group_length(pace, u64::MAX), 1);
+            pace.adapt(true);
+            assert_eq!(group_length(pace, 1), reads_max / 2);
+            (0..20).for_each(|_| pace.adapt(true));
+            assert_eq!(group_length(pace, 1), 1);
+        }
+    }
 }

@@ -49,9 +49,15 @@ impl Settings {
         self.tick * 5
     }
 
-    /// How long such a node waits for the list of all pieces, or for one large piece, once the target has answered.
+    /// How long a node with likes waits for one read or for the list of all pieces, once the target has answered. That node
+    /// lacks a proof, and so knows that it may be behind.
     pub(crate) fn step_time_max(&self) -> Duration {
         (self.tick * 24).max(Duration::from_secs(60))
+    }
+
+    /// How long the clock may still be wrong after a start, because the machine has just booted.
+    pub(crate) fn clock_doubt_time(&self) -> Duration {
+        self.tick * 720
     }
 
     /// The pause after a failed attempt that has read the whole backup, or may have.

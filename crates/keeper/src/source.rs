@@ -3,6 +3,7 @@
 //! The change feed of the API would not do. That feed refuses while the node is not ready or its disk is full, and may
 //! follow a peer.
 
+use std::cell::Cell;
 use std::sync::Arc;
 
 use jiff::Timestamp;
@@ -10,12 +11,14 @@ use likewise_archive::error::{ArchiveError, SourceFailure};
 use likewise_archive::piece::Piece;
 use likewise_archive::series::Series;
 use likewise_archive::source::{Members, Page, PageEnd, Source};
+use likewise_archive::writer::Proof;
 use likewise_backup::format::Header;
 use likewise_node::cluster::Cluster;
 use likewise_node::node::OwnFeedError;
+use likewise_state::digest::Digest;
 
-use crate::lock::{Lock, Proof};
-use crate::shared::Runtime;
+use crate::lock::Lock;
+use crate::shared::Shared;
 use crate::trouble::Trouble;
 
 /// What messages call the node.
@@ -27,13 +30,15 @@ pub(crate) struct OwnNode {
     pub(crate) id: u64,
     pub(crate) history: u64,
     pub(crate) lock: Arc<Lock>,
-    pub(crate) runtime: Runtime,
+    pub(crate) shared: Arc<Shared>,
+    /// The digest of the node's state just before the last page.
+    pub(crate) before_page: Cell<Option<Digest>>,
 }
 
 impl OwnNode {
     /// `None` once the node has stopped.
     fn wait_for<T>(&self, future: impl Future<Output = T>) -> Option<T> {
-        Some(self.runtime.read().as_ref()?.block_on(future))
+        Some(self.shared.runtime.read().as_ref()?.block_on(future))
     }
 
     /// `None` if the memory may be ahead of the journal, as it is while the disk is full.
@@ -47,7 +52,7 @@ impl Source for OwnNode {
     fn members(&self) -> Result<Members, ArchiveError> {
         Ok(Members {
             url: URL.to_owned(),
-            clock: None,
+            clock: self.shared.second_clock(),
             ids: vec![self.id],
             names: Vec::new(),
             cluster: Some(self.history),
@@ -62,6 +67,7 @@ impl Source for OwnNode {
         let node = self.cluster.node();
         let begun = Timestamp::now().as_millisecond().cast_unsigned();
         let was_current = node.health().is_readable() && !node.is_stale();
+        self.before_page.set(Some(node.state().root_digest()));
         let page = self.wait_for(node.read_own_page(cursor));
         let page = page.ok_or_else(|| Trouble::Late.ending_follower())?.map_err(|error| {
             let is_invalid = matches!(error, OwnFeedError::Interrupted(_));
@@ -87,7 +93,15 @@ impl Source for OwnNode {
         self.lock.note_restore_point();
     }
 
-    /// A node follows only once it has all that the target has, and a running node loses nothing.
+    fn note_stored_changes(&self, point: Timestamp) {
+        self.lock.note_stored_changes(point);
+    }
+
+    fn note_caught_up(&self) {
+        *self.shared.saved.lock() = self.before_page.get();
+    }
+
+    /// A node follows only once it has all that the target has, and the lock shows if a running node loses anything.
     fn compare(&self, _: &Series<'_>, _: bool) -> Result<(), ArchiveError> {
         Ok(())
     }
@@ -95,7 +109,7 @@ impl Source for OwnNode {
     fn permit(&self, piece: Option<&Piece>) -> Result<(), ArchiveError> {
         let permitted = match piece {
             Some(piece) => self.lock.announce(piece.time, || self.prove()),
-            None => self.lock.renew(),
+            None => self.lock.check(),
         };
         // If the lock is lost, the next page ends the follower.
         permitted

@@ -3,6 +3,7 @@
 //! The start lends its [`Store`] to the thread, and takes it back when the thread says so. A node with likes also takes it
 //! back when the target is late. The thread never waits for the target while it holds the store.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::time::{Duration, Instant};
 
@@ -41,6 +42,7 @@ pub(crate) struct Start {
     pub(crate) progress: watch::Sender<Progress>,
     /// Dropping the sender tells the thread that the node will not run.
     running: Mutex<Option<Sender<Running>>>,
+    has_succeeded: AtomicBool,
 }
 
 impl Start {
@@ -64,8 +66,14 @@ impl Start {
             store: Mutex::new(Some(store)),
             progress: watch::Sender::new(progress),
             running: Mutex::new(Some(running)),
+            has_succeeded: AtomicBool::new(false),
         };
         (start, runs)
+    }
+
+    /// Whether the node has started, and so may have changes to save.
+    pub(crate) fn has_succeeded(&self) -> bool {
+        self.has_succeeded.load(Ordering::Relaxed)
     }
 
     /// Whether the node still waits.
@@ -112,6 +120,7 @@ impl Start {
     pub(crate) fn end(&self, running: Option<Running>) {
         self.let_serve();
         if let Some((sender, running)) = self.running.lock().take().zip(running) {
+            self.has_succeeded.store(true, Ordering::Relaxed);
             // The thread of an outsider has ended already.
             let _ = sender.send(running);
         }

@@ -6,6 +6,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use likewise_archive::writer::Proof;
 use likewise_changes::log::{Bookmark, Log, Size};
 use likewise_journal::disk::file::FileDisk;
 use likewise_journal::error::JournalError;
@@ -16,7 +17,6 @@ use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;
 use likewise_state::state::State;
 
-use crate::lock::Proof;
 use crate::trouble::Trouble;
 
 /// What a node has recovered from its data folder.
@@ -43,11 +43,21 @@ impl Store {
         is_unused.then(|| self.state.empty_like())
     }
 
+    /// The limit of the memory in bytes, if the system tells how much is used.
+    pub(crate) fn memory_max(&self) -> Option<u64> {
+        self.memory.as_ref().map(|memory| memory.measure().max)
+    }
+
     /// Merges a block into a [fresh state](Self::fresh_state).
     pub(crate) fn merge_into(&self, fresh: &State, block: &Delta) -> Result<(), Trouble> {
         fresh.merge_entries(&Vec::from_iter(block.entries()), |_, _, _| {});
         // No consumer has had the likes that a deletion removes here.
         drop(fresh.take_removals());
+        if self.check_room().is_err() {
+            fresh.settle();
+            drop(fresh.take_removals());
+            release_memory(fresh);
+        }
         self.check_room()
     }
 
@@ -77,6 +87,11 @@ impl Store {
             return Ok(());
         }
         self.commit(&changes)?;
+        if self.check_room().is_err() {
+            self.state.settle();
+            self.commit(&Delta::default())?;
+            release_memory(&self.state);
+        }
         self.check_room()
     }
 
@@ -99,6 +114,12 @@ impl Store {
             _ => Ok(()),
         }
     }
+}
+
+/// Returns the memory of deleted likes. The node that has written a backup has done so between its pieces.
+fn release_memory(state: &State) {
+    state.compact();
+    memory::release();
 }
 
 /// Whether the journal of the node with this id has the records of a proof.

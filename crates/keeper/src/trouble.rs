@@ -1,11 +1,13 @@
 //! Why a node can't restore or write its backup, and what the operator can do.
 
+use jiff::Timestamp;
 use likewise_archive::error::{ArchiveError, SourceFailure};
+use likewise_archive::s3::is_hiccup;
 use likewise_journal::error::JournalError;
 use likewise_node::memory::MemoryUsage;
 
 /// The way out of a failure of the target.
-pub(crate) const MEND_OR_REPLACE: &str = "mend the cause, or set --backup to a new target";
+const MEND_OR_REPLACE: &str = "mend the cause, or set --backup to a new target";
 
 /// The same for an empty node, which must not be told that a new target has no cost.
 const MEND_OR_START_OVER: &str = "mend the cause; if you can't, set --backup to a new target, so that this node starts \
@@ -16,14 +18,22 @@ const MEND_OR_START_OVER: &str = "mend the cause; if you can't, set --backup to 
 pub(crate) enum Trouble {
     #[error(transparent)]
     Target(#[from] ArchiveError),
-    #[error("the lock in the target has changed, or its server is too slow")]
+    #[error("the lock in the target has changed")]
     Contested,
+    #[error("the server of the target is too slow")]
+    Slow,
     #[error("another node writes to the target, or has taken the target over from this node")]
     Rival,
     #[error("the target has the backups of another site, or of another node")]
     Foreign,
     #[error("the target has had a backup, but its series are gone")]
     Emptied,
+    #[error("the target lacks its newest files, which reach to {0:.3}")]
+    MissingPoint(Timestamp),
+    #[error(
+        "the target has only a part of the likes, because its first full backup was never finished"
+    )]
+    Unfinished,
     #[error("the target has likes or deletions that this node lacks")]
     Lacking,
     #[error("the backup does not fit into the memory ({0})")]
@@ -39,13 +49,23 @@ impl Trouble {
     /// `has_likes` says whether the node serves likes that are not from the target.
     pub(crate) const fn remedy(&self, has_likes: bool) -> &'static str {
         match self {
-            Self::Target(_) if !has_likes => MEND_OR_START_OVER,
+            Self::Target(_) | Self::Slow => remedy_for_target(has_likes),
+            Self::MissingPoint(_) => {
+                "put those files back; if you can't, set --backup to a new target, so that this node starts without likes, \
+                 and run `likewise restore` with the old target before you let clients in"
+            }
+            Self::Unfinished => {
+                "start this node on its old data folder; if you can't, set --backup to a new target, and run `likewise \
+                 restore --skip-damaged` with the old target before you let clients in"
+            }
             Self::Emptied if !has_likes => {
                 "put the series back, or set --backup to a new target, so that this node starts without likes"
             }
-            Self::Target(_) | Self::Contested | Self::Emptied | Self::Late => MEND_OR_REPLACE,
+            Self::Contested | Self::Emptied | Self::Late => MEND_OR_REPLACE,
             Self::Rival | Self::Foreign => {
-                "restart this node with --backup set to a new, empty target; each node needs a target of its own"
+                "restart this node with --backup set to a new, empty target; each node needs a target of its own. If the \
+                 target is this site's own backup, first stop any other writer, and run `likewise restore TARGET`. Without a \
+                 lasting disk, run `likewise backup FILE` before you restart"
             }
             Self::Lacking => "restart this node, which then merges the backup",
             Self::NoRoom(_) => "restart this node with more memory, or with a higher --memory-max",
@@ -66,13 +86,28 @@ impl Trouble {
         matches!(
             self,
             Self::Emptied
+                | Self::MissingPoint(_)
+                | Self::Unfinished
                 | Self::Lacking
                 | Self::Target(Broken { .. } | Damaged { .. } | WhichCluster { .. })
         )
+    }
+
+    /// Whether the same request may succeed a moment later.
+    pub(crate) fn is_hiccup(&self) -> bool {
+        match self {
+            Self::Target(error) => is_hiccup(error),
+            other => matches!(other, Self::Slow),
+        }
     }
 
     /// The error that ends a follower. The keeper then looks at the target anew.
     pub(crate) fn ending_follower(&self) -> ArchiveError {
         ArchiveError::Source(self.to_string(), SourceFailure::Lasting)
     }
+}
+
+/// The way out of a failure of the target. `has_likes` says whether the node serves likes that are not from the target.
+pub(crate) const fn remedy_for_target(has_likes: bool) -> &'static str {
+    if has_likes { MEND_OR_REPLACE } else { MEND_OR_START_OVER }
 }

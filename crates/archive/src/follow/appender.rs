@@ -187,7 +187,14 @@ impl Appender {
             let bytes = draft.bytes.len();
             self.write(&piece, draft.bytes, follower, nodes)?;
             follower.metrics.count_piece(&piece, bytes, is_stale);
+            let follows_part = self.last.is_some_and(|last| !last.is_point);
+            if is_point && (piece.entries > 0 || follows_part) {
+                nodes.note_stored_changes(piece.time);
+            }
             (self.last, self.written) = (Some(piece), Some(Instant::now()));
+        }
+        if is_point {
+            nodes.note_caught_up();
         }
         if draft.anonymous.0 {
             follower.reminder.call_once(|| follower.target.log(REMINDER));
@@ -232,6 +239,10 @@ impl Draft {
     /// Whether the feed has caught up.
     pub(super) const fn is_point(&self) -> bool {
         self.end.has_caught_up()
+    }
+
+    pub(super) const fn has_entries(&self) -> bool {
+        self.entries > 0
     }
 
     /// Adds the entries of a page. The piece gets the header of its first page.

@@ -14,6 +14,9 @@ use crate::series::{Series, SeriesName};
 /// minute, which shows that its cluster is a rival.
 const SILENCE_MIN: Duration = Duration::from_secs(300);
 
+/// What the metrics and the log call this work.
+pub const TASK: &str = "deleting old backups";
+
 /// One search for expired series.
 pub struct Expiry<'a> {
     /// The writer of the target.

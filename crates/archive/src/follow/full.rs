@@ -7,12 +7,13 @@ use std::time::{Duration, Instant};
 use jiff::Timestamp;
 
 use super::appender::{Appender, CurrentSeries};
-use super::expiry::Expiry;
+use super::expiry::{self, Expiry};
 use super::follower::{Failures, Follower};
 use super::others;
 use crate::catalog::{Catalog, Cluster};
 use crate::error::ArchiveError;
 use crate::piece::ago;
+use crate::s3::is_hiccup;
 use crate::series::{Series, SeriesName};
 use crate::source::{Members, Source};
 
@@ -24,6 +25,17 @@ const LACKING_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The longest time between two searches for expired series and for missing pieces.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(600);
+
+/// What the metrics and the log call this work.
+const TASK: &str = "the full backup";
+
+/// What a step has achieved, and how long to wait before the next step.
+enum Step {
+    /// A piece is stored, or no full backup is due.
+    Done(Duration),
+    /// The step has written nothing, although a full backup is due.
+    Prepared(Duration),
+}
 
 pub(super) struct FullBackups {
     follower: Arc<Follower>,
@@ -78,28 +90,36 @@ impl FullBackups {
         let follower = Arc::clone(&self.follower);
         let (mut of_backups, mut of_expiry) = (Failures::default(), Failures::default());
         let expiry_interval = EXPIRY_INTERVAL.min(follower.settings.keep);
-        let mut expired: Option<Instant> = None;
+        let mut next_expiry = Instant::now();
         while !has_ended.load(Ordering::Relaxed) {
-            if expired.is_none_or(|expired| expired.elapsed() >= expiry_interval) {
+            if Instant::now() >= next_expiry {
                 let attempt = self.expire().map(|()| Duration::ZERO);
-                of_expiry.judge(&follower, "deleting old backups", attempt)?;
-                expired = Some(Instant::now());
+                // A hiccup must not count as a failure until the next search.
+                let is_repeated = attempt.as_ref().is_err_and(is_hiccup);
+                let wait = of_expiry.judge(&follower, expiry::TASK, attempt)?;
+                next_expiry = Instant::now() + if is_repeated { wait } else { expiry_interval };
             }
-            let attempt = self.step();
-            let is_lacking = matches!(attempt, Err(ArchiveError::Lacking { .. }));
-            let wait = of_backups.judge(&follower, "the full backup", attempt)?;
-            let lacking_interval = LACKING_INTERVAL.min(follower.settings.full_every);
-            std::thread::sleep(if is_lacking { lacking_interval } else { wait });
+            let wait = match self.step() {
+                // A step that writes nothing must not end a failure, or a target that takes no pieces would seem to work.
+                Ok(Step::Prepared(wait)) => wait,
+                Ok(Step::Done(wait)) => of_backups.judge(&follower, TASK, Ok(wait))?,
+                Err(error @ ArchiveError::Lacking { .. }) => {
+                    of_backups.judge(&follower, TASK, Err(error))?;
+                    LACKING_INTERVAL.min(follower.settings.full_every)
+                }
+                Err(error) => of_backups.judge(&follower, TASK, Err(error))?,
+            };
+            std::thread::sleep(wait);
         }
         Ok(())
     }
 
-    /// Writes a piece of the next full backup if one is due, and returns how long to wait.
-    fn step(&mut self) -> Result<Duration, ArchiveError> {
+    /// Writes a piece of the next full backup if one is due.
+    fn step(&mut self) -> Result<Step, ArchiveError> {
         let follower = &self.follower;
         let was_compared = std::mem::take(&mut self.is_compared);
         if self.next.is_none() && !self.is_due() {
-            return Ok(POLL_INTERVAL.min(follower.settings.interval));
+            return Ok(Step::Done(POLL_INTERVAL.min(follower.settings.interval)));
         }
         let next = match &mut self.next {
             Some(next) => next,
@@ -120,18 +140,20 @@ impl FullBackups {
             Err(error) if !next.is_foreign => return Err(error),
             ended => {
                 self.next = None;
-                return ended.map(|_| POLL_INTERVAL);
+                return ended.map(|_| Step::Prepared(POLL_INTERVAL));
             }
         };
         if !draft.is_point() {
             self.is_compared = was_compared && !draft.end.is_replaying;
-            return next.store(draft, follower, &*self.nodes);
+            let is_written = draft.has_entries();
+            let wait = next.store(draft, follower, &*self.nodes)?;
+            return Ok(if is_written { Step::Done(wait) } else { Step::Prepared(wait) });
         }
         if !was_compared && self.reference.is_some() {
             compare(follower, &*self.nodes, self.reference, true)?;
             // A restore may have ended during the comparison, so the next step reads the last pages again.
             self.is_compared = true;
-            return Ok(Duration::ZERO);
+            return Ok(Step::Prepared(Duration::ZERO));
         }
         next.store(draft, follower, &*self.nodes)?;
         let series = next.series;
@@ -140,7 +162,7 @@ impl FullBackups {
         (self.complete, self.is_broken) = (Some(series), false);
         follower.metrics.complete_full_backup(Timestamp::now());
         follower.target.log(format!("the full backup {}/{series} is complete", follower.target));
-        Ok(Duration::ZERO)
+        Ok(Step::Done(Duration::ZERO))
     }
 
     fn is_due(&self) -> bool {

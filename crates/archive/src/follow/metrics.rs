@@ -94,11 +94,11 @@ impl Metrics {
         self.failing.lock().clear();
     }
 
-    /// A task that has been failing for at least this long, and its last error.
-    pub fn failing_for(&self, time: Duration) -> Option<(&'static str, String)> {
+    /// The tasks that have been failing for at least this long, each with its last error.
+    pub fn failing_for(&self, time: Duration) -> BTreeMap<&'static str, String> {
         let failing = self.failing.lock();
-        let (task, (_, error)) = failing.iter().find(|(_, (since, _))| since.elapsed() >= time)?;
-        Some((task, error.clone()))
+        let lasting = failing.iter().filter(|(_, (since, _))| since.elapsed() >= time);
+        lasting.map(|(task, (_, error))| (*task, error.clone())).collect()
     }
 
     /// The time of the latest restore point that was stored, if there is one.

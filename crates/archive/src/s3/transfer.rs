@@ -47,7 +47,7 @@ impl<'a> Upload<'a> {
     pub fn publish(mut self) -> Result<(), ArchiveError> {
         let (s3, last) = (self.s3, std::mem::take(&mut self.part));
         if self.multipart.is_none() {
-            return s3.write("", last);
+            return s3.write("", last, None);
         }
         let multipart = self.send(last)?;
         s3.runtime.block_on(multipart.complete()).map_err(s3.failed("write", ""))?;

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
@@ -22,6 +22,7 @@ use ureq::{Agent, AsSendBody, Proxy};
 
 use super::variables::{FALLBACK_PROXIES, PROXIES, Variables};
 use crate::error::{ArchiveError, Log};
+use crate::parallel::SMALL_IN_FLIGHT_MAX;
 
 /// How long finding the server may take, and how long opening a connection may take.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -42,11 +43,22 @@ const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 /// The largest response in bytes, several times the largest piece. A longer one is an error.
 const RESPONSE_BYTES_MAX: u64 = 64 << 20;
 
+/// An extension of a request, which replaces [`SILENCE_MAX`].
+#[derive(Clone, Copy)]
+pub(super) struct SilenceMax(pub(super) Duration);
+
+/// An answer with which the server asks for another attempt.
+#[derive(Debug, thiserror::Error)]
+#[error("the server has answered {0} {1:?}")]
+struct Unavailable(StatusCode, String);
+
 #[derive(Clone)]
 pub(super) struct Transport {
     agent: Agent,
     variables: Arc<Variables>,
     log: Log,
+    /// Counts the requests that have met a [hiccup](super::is_hiccup), even if a repetition has succeeded.
+    pub(super) hiccups: Arc<AtomicU64>,
 }
 
 /// The requests to one server: S3, or the service for credentials.
@@ -79,10 +91,14 @@ impl Transport {
         let config = Agent::config_builder()
             .http_status_as_error(false)
             .max_redirects(0)
+            // Otherwise most of the requests that run at once would need a new connection.
+            .max_idle_connections(SMALL_IN_FLIGHT_MAX)
+            .max_idle_connections_per_host(SMALL_IN_FLIGHT_MAX)
             .tls_config(tls.build())
             .timeout_resolve(Some(CONNECT_TIMEOUT))
             .timeout_connect(Some(CONNECT_TIMEOUT));
-        Ok(Self { agent: config.build().into(), variables: Arc::new(variables), log })
+        let agent = config.build().into();
+        Ok(Self { agent, variables: Arc::new(variables), log, hiccups: Arc::default() })
     }
 
     fn send(
@@ -91,7 +107,8 @@ impl Transport {
         proxy: Option<Proxy>,
         body_bytes: usize,
     ) -> Result<ureq::http::Response<Vec<u8>>, ureq::Error> {
-        let silence = Some(SILENCE_MAX + Duration::from_secs(body_bytes as u64) / UPLOAD_RATE_MIN);
+        let silence = request.extensions().get::<SilenceMax>().map_or(SILENCE_MAX, |max| max.0);
+        let silence = Some(silence + Duration::from_secs(body_bytes as u64) / UPLOAD_RATE_MIN);
         let request = self.agent.configure_request(request).proxy(proxy);
         let request = request.timeout_per_read(silence).timeout_per_write(silence).build();
         let (mut head, body) = self.agent.run(request)?.into_parts();
@@ -174,6 +191,7 @@ impl HttpService for Server {
         };
         // The library gives up at the kind `Unknown`. It retries `Request`, which is safe for all requests of this program.
         let response = sent.map_err(|error| {
+            self.transport.hiccups.fetch_add(1, Ordering::Relaxed);
             if self.has_answered.load(Ordering::Relaxed) {
                 self.warn(&error.to_string());
                 return HttpError::new(HttpErrorKind::Request, error);
@@ -190,7 +208,11 @@ impl HttpService for Server {
         if status.is_server_error()
             || matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::REQUEST_TIMEOUT)
         {
-            self.warn(&format!("{status} {:?}", String::from_utf8_lossy(response.body())));
+            self.transport.hiccups.fetch_add(1, Ordering::Relaxed);
+            let error = Unavailable(status, String::from_utf8_lossy(response.body()).into_owned());
+            self.warn(&error.to_string());
+            // The library repeats such a request too, but would hide the status in an error of a private type.
+            return Err(HttpError::new(HttpErrorKind::Request, error));
         }
         Ok(response.map(Into::into))
     }

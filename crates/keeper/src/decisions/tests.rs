@@ -11,6 +11,7 @@ fn lock(words: &str) -> LockFacts {
             "own-process" => facts.is_own_process = true,
             "own-folder" => facts.is_own_folder = true,
             "owned" => facts.has_owned_history = true,
+            "gone-back" => facts.may_have_gone_back = true,
             "passes" => facts.passes_proof = true,
             _ => panic!("unknown fact {word}"),
         }
@@ -25,6 +26,7 @@ fn history(words: &str) -> HistoryFacts {
             "exists" => facts.exists = true,
             "complete" => facts.is_complete = true,
             "was-complete" => facts.was_complete = true,
+            "lacks-point" => facts.lacks_last_point = true,
             "own" => facts.is_own = true,
             "refused" => facts.is_refused = true,
             _ => panic!("unknown fact {word}"),
@@ -45,6 +47,7 @@ fn a_lock_shows_whether_the_node_has_all_likes_and_whether_another_process_may_r
         ("a write that only seemed to fail", "held own-process", false, false),
         ("an owner without a journal", "held own-process owned", true, false),
         ("a takeover", "held owned", false, true),
+        ("a snapshot with memory", "held own-process owned passes gone-back", false, false),
     ] {
         assert_eq!(lock(facts).is_proven(), is_proven, "{situation}");
         assert_eq!(lock(facts).may_be_running(), may_be_running, "{situation}");
@@ -72,17 +75,66 @@ fn only_silence_ends_the_wait_and_only_an_empty_node_waits_for_a_running_one() {
 }
 
 #[test]
-fn a_node_with_likes_continues_only_its_own_history() {
-    for (facts, when_empty, with_likes) in [
-        ("", Claim::Begin, Claim::Begin),
-        ("was-complete", Claim::Emptied, Claim::Begin),
-        ("exists was-complete own", Claim::Emptied, Claim::Continue),
-        ("exists own", Claim::Continue, Claim::Continue),
-        ("exists complete was-complete", Claim::Continue, Claim::Foreign),
-        ("exists complete was-complete own", Claim::Continue, Claim::Continue),
-        ("exists complete was-complete own refused", Claim::Continue, Claim::Rival),
+fn a_node_with_likes_continues_only_its_own_history_and_a_lone_empty_one_only_a_whole_one() {
+    use Claim::{Begin, Continue, Emptied, Foreign, MissingPoint, Rival, Unfinished};
+    for (facts, when_empty, empty_with_peers, with_likes) in [
+        ("", Begin, Begin, Begin),
+        ("was-complete", Emptied, Emptied, Begin),
+        ("exists was-complete own", Emptied, Emptied, Continue),
+        ("exists own", Unfinished, Continue, Continue),
+        ("exists complete was-complete", Continue, Continue, Foreign),
+        ("exists complete was-complete own", Continue, Continue, Continue),
+        ("exists complete was-complete own lacks-point", MissingPoint, Continue, Continue),
+        ("exists complete was-complete own refused", Continue, Continue, Rival),
     ] {
-        assert_eq!(history(facts).claim(false), when_empty, "{facts}");
-        assert_eq!(history(facts).claim(true), with_likes, "{facts}");
+        assert_eq!(history(facts).claim(false, false), when_empty, "{facts}");
+        assert_eq!(history(facts).claim(false, true), empty_with_peers, "{facts}");
+        assert_eq!(history(facts).claim(true, false), with_likes, "{facts}");
+        assert_eq!(history(facts).claim(true, true), with_likes, "{facts}");
+    }
+}
+
+#[test]
+fn a_lack_makes_an_outsider_only_of_an_owner_that_was_replaced() {
+    for (situation, facts, decision) in [
+        ("a snapshot during an outage", "held", AfterLack::Report),
+        ("a separate follower", "passes", AfterLack::VoidProof),
+        ("a takeover", "held owned", AfterLack::KeepOut),
+        ("a takeover that has ended", "owned", AfterLack::KeepOut),
+        ("a snapshot with memory", "held own-process owned gone-back", AfterLack::VoidProof),
+    ] {
+        assert_eq!(lock(facts).after_lack(), decision, "{situation}");
+    }
+}
+
+#[test]
+fn a_failed_write_proves_no_death_and_only_a_certain_owner_deletes() {
+    use AfterFailedWrite::{DeleteExpired, Nothing, WatchAgain};
+    for (situation, facts, has_own_likes, decision) in [
+        ("a first start", "", false, Nothing),
+        ("a lost disk", "held", false, WatchAgain),
+        ("the write has arrived", "held own-process", false, Nothing),
+        ("a snapshot", "held", true, Nothing),
+        ("a copy of the disk", "held passes", true, Nothing),
+        ("a restart", "passes", true, DeleteExpired),
+        ("a stop that could not release the lock", "held own-folder passes", true, DeleteExpired),
+    ] {
+        assert_eq!(lock(facts).after_failed_write(has_own_likes), decision, "{situation}");
+    }
+}
+
+#[test]
+fn an_owner_keeps_its_lock_only_if_it_remembers_the_write_that_it_finds() {
+    let written = Record { process: 1, history: 2, beat: 10, ..Record::default() };
+    assert_eq!(holding(&written, None), Holding::Lost);
+    for (process, history, beat, expected) in [
+        (1, 2, 10, Holding::Held),
+        (1, 2, 9, Holding::Held),
+        (1, 2, 11, Holding::GoneBack),
+        (1, 3, 10, Holding::Lost),
+        (4, 2, 11, Holding::Lost),
+    ] {
+        let found = Record { process, history, beat, ..Record::default() };
+        assert_eq!(holding(&written, Some(&found)), expected, "{process} {history} {beat}");
     }
 }

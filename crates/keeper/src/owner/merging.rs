@@ -6,9 +6,10 @@ use jiff::Timestamp;
 use likewise_state::state::State;
 
 use super::Owner;
-use crate::lock::Sighting;
+use crate::decisions::AfterLack;
 use crate::reading::{History, Order};
-use crate::shared::Shared;
+use crate::shared::{Shared, TASK};
+use crate::sighting::Sighting;
 use crate::store::Store;
 use crate::trouble::Trouble;
 
@@ -28,7 +29,7 @@ impl Owner {
         let Shared { settings, follower, start, .. } = &*self.shared;
         let began = Instant::now();
         let fresh = start.with_store(|store| Ok(store.fresh_state()))?;
-        let merged = history.for_each_block(Order::OldestFirst, |block, percent| {
+        let merged = history.for_each_block(Order::OldestFirst, self.pace, |block, percent| {
             let doing = format!("restoring the backup {}, {percent}% done", follower.target);
             start.tell(doing, percent, settings.step_time_max());
             start.with_store(|store| match &fresh {
@@ -50,16 +51,27 @@ impl Owner {
         seen: &Sighting,
     ) -> Result<(), Trouble> {
         let cluster = self.wait_for_node()?.cluster;
-        let compared = history.for_each_block(Order::NewestFirst, |block, _| {
+        let compared = history.for_each_block(Order::NewestFirst, self.pace, |block, _| {
+            self.shared.follower.metrics.succeed(TASK);
             if cluster.node().state().lacking(block) == 0 { Ok(()) } else { Err(Trouble::Lacking) }
         });
-        // A separate follower has written after the proof, so the next start would not merge.
-        if matches!(compared, Err(Trouble::Lacking)) && self.lock_facts(seen).is_proven() {
-            let lock = self.take_lock(seen, history.id())?;
-            lock.void_proof()?;
-            lock.release();
+        if !matches!(compared, Err(Trouble::Lacking)) {
+            return compared;
         }
-        compared
+        let has_proof = seen.record.as_ref().is_some_and(|record| record.proof.is_some());
+        match self.lock_facts(seen).after_lack() {
+            AfterLack::KeepOut => {
+                self.note.refuse(history.id());
+                return Err(Trouble::Rival);
+            }
+            AfterLack::VoidProof if has_proof => {
+                let lock = self.take_lock(seen, history.id(), None)?;
+                lock.void_proof()?;
+                lock.release();
+            }
+            AfterLack::VoidProof | AfterLack::Report => {}
+        }
+        Err(Trouble::Lacking)
     }
 
     /// Makes the merged likes of an empty node durable, and tells the operator of the merge.

@@ -1,7 +1,9 @@
 //! Writes to a target whose lock this process has.
 
+use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Instant;
 
 use likewise_archive::catalog::Catalog;
 use likewise_archive::follow;
@@ -26,9 +28,14 @@ impl Owner {
     ) -> Result<(), Trouble> {
         let shared = Arc::clone(&self.shared);
         let Shared { settings, follower, start, end, .. } = &*shared;
-        if !self.serves_own_likes() {
+        if !shared.serves_own_likes() {
             std::thread::sleep(settings.read_back_delay());
-            lock.renew()?;
+            while let Err(trouble) = lock.renew() {
+                if !trouble.is_hiccup() {
+                    return Err(trouble);
+                }
+                self.outlast(trouble, Instant::now())?;
+            }
         }
         // The note comes first, because a folder with likes and without the note would find the history foreign.
         self.note.adopt(history);
@@ -41,18 +48,28 @@ impl Owner {
         start.let_serve();
 
         let Running { cluster, first_cursor } = self.wait_for_node()?;
-        // A node that had likes before the merge may have more than the series, and so it replays them.
-        let cursor = has_merged.then(|| first_cursor.unwrap_or_else(|| START.to_owned()));
+        let cursor = if std::mem::take(&mut self.may_have_gone_back) {
+            // The cursor of the series may count records that the journal has lost, and would skip their successors.
+            Some(START.to_owned())
+        } else if has_merged {
+            // A node that had likes before the merge may have more than the series, and so it replays them.
+            Some(first_cursor.unwrap_or_else(|| START.to_owned()))
+        } else {
+            None
+        };
         let source = OwnNode {
             cluster,
             id: self.id,
             history,
             lock: Arc::clone(lock),
-            runtime: Arc::clone(&shared.runtime),
+            shared: Arc::clone(&shared),
+            before_page: Cell::new(None),
         };
         let sources: [Box<dyn Source>; 2] = [Box::new(source.clone()), Box::new(source)];
+        // The follower of a lost lock may have left its error here.
+        self.ended.try_iter().for_each(drop);
         if shared.is_stopping.load(Ordering::Relaxed) {
-            // A pause may have taken the first message.
+            // The first message may be gone.
             let _ = end.send(Ok(()));
         }
         Ok(follow::run(follower, catalog, cursor, sources, (end.clone(), &self.ended))?)

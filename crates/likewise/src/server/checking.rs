@@ -125,10 +125,9 @@ impl Checker {
             certificate_days: certificate_end.map(days_until),
             has_unloaded_file: self.api.stale_files.get() > 0,
             digests: self.digests(),
-            own_backup: self
-                .backup
-                .as_ref()
-                .map(|backup| backup.facts(self.has_backup_on_data_disk)),
+            own_backup: self.backup.as_ref().map(|backup| {
+                backup.facts(self.cluster.node().state(), self.has_backup_on_data_disk)
+            }),
         });
     }
 

@@ -35,7 +35,7 @@ pub(super) async fn restore(
     config: &Config,
 ) -> Result<(Keeper, Data), StartError> {
     let store = Store { state: state.clone(), journal, memory, folder: config.data.clone() };
-    let keeper = Keeper::start(backup, me.node.0, &me.name, store);
+    let keeper = Keeper::start(backup, me.node.0, &me.name, config.cluster.is_some(), store);
     if timeout(UNATTENDED_TIME, keeper.wait(|_, _| {})).await.is_err() {
         let stand_in = StandIn::start(config, me.clone(), address, Arc::new(state.empty_like()));
         let node = stand_in.node().clone();
