@@ -17,6 +17,7 @@ use likewise_archive::reading::for_each_entry;
 use likewise_archive::s3::transfer::Download;
 use likewise_archive::s3::{RETRY_TIMEOUT, S3};
 use likewise_archive::target::Target;
+use likewise_archive::writer::Record;
 use likewise_args::backup::RestoreArgs;
 use serde_json::{Value, json};
 
@@ -116,7 +117,7 @@ fn from_target(
     client: Option<&Client>,
     target: &Target,
 ) -> Result<(), ClientError> {
-    let catalog = Catalog::read(target)?;
+    let catalog = read_catalog(target)?;
     if args.skip_damaged {
         return from_remains(args, client, target, &catalog);
     }
@@ -162,6 +163,20 @@ fn from_target(
     let Some(client) = client else { return report_check(args, &summary, &sentence) };
     let sender = send(client, target, |visit| selection.for_each_entry(visit))?;
     sender.report(args, summary, &sentence)
+}
+
+/// Lists the series of a target, and warns if the newest files of a node's own backup are gone.
+fn read_catalog(target: &Target) -> Result<Catalog<'_>, ArchiveError> {
+    // A restore needs only the pieces, and a key may allow nothing else.
+    let record = Record::read(target).ok().flatten();
+    let catalog = Catalog::read(target)?;
+    if let Some(point) = record.and_then(|record| record.missing_point(&catalog)) {
+        note(&format!(
+            "warning: {target} lacks its newest files: its node has stored a restore point at {point:.3}, but the target \
+             has only older changes; if you have a more complete copy of the target, restore that copy too"
+        ));
+    }
+    Ok(catalog)
 }
 
 /// Restores the readable pieces of a continuous backup. Without a client, the gaps are only named.

@@ -7,7 +7,7 @@ use likewise_harness::client::{agent, fetch, metric};
 use likewise_harness::command::{output, run};
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::site::{
-    Site, TICK_FLAG, Unmounted, likes_of, restored, set_flag, target, wait_for_reason,
+    Site, TICK_FLAG, Unmounted, likes_of, pieces, restored, set_flag, target, wait_for_reason,
 };
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::writes::{monday, tuesday, wednesday};
@@ -58,6 +58,37 @@ fn a_clean_stop_stores_the_last_writes_and_an_ordinary_restart_merges_nothing() 
     site.boot();
     site.assert_whole();
     site.node().expect_log("restored the backup");
+}
+
+#[test]
+fn a_restore_warns_if_the_newest_files_of_the_target_are_gone() {
+    let mut site = site();
+    let target = target(site.node());
+    site.stop();
+    let of_monday = pieces(&target).len();
+    site.boot();
+    site.write(tuesday());
+    site.stop();
+    let node = Node::in_memory();
+    let assert_warns = |is_expected: bool| {
+        for more in [&[][..], &["--check"], &["--skip-damaged"]] {
+            let ended = run(&node.url, &[&["restore", &target], more].concat());
+            assert_eq!(ended.code, Some(0), "{more:?}: {ended:?}");
+            let warns = ended.stderr.contains("lacks its newest files");
+            assert_eq!(warns, is_expected, "{more:?}: {ended:?}");
+        }
+    };
+    assert_warns(false);
+    for piece in &pieces(&target)[of_monday..] {
+        std::fs::remove_file(piece).unwrap();
+    }
+    assert_warns(true);
+
+    // A folder in place of the file can't be read.
+    let writer = Path::new(&target).join("writer");
+    std::fs::remove_file(&writer).unwrap();
+    std::fs::create_dir(&writer).unwrap();
+    assert_warns(false);
 }
 
 #[test]
