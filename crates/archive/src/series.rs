@@ -189,8 +189,7 @@ impl<'a> Series<'a> {
     pub(crate) fn last_readable(&self) -> Result<Option<Ending>, ArchiveError> {
         for piece in self.pieces.iter().rev().take(UNREADABLE_PIECES_MAX) {
             match self.ending(piece) {
-                Err(ArchiveError::Broken { .. }) => {}
-                Err(error) if is_denied(&error) => {}
+                Err(error) if error.is_damage() || is_denied(&error) => {}
                 result => return result.map(Some),
             }
         }

@@ -49,7 +49,7 @@ pub(super) struct SilenceMax(pub(super) Duration);
 
 /// An answer with which the server asks for another attempt.
 #[derive(Debug, thiserror::Error)]
-#[error("the server has answered {0} {1:?}")]
+#[error("{0} {1:?}")]
 struct Unavailable(StatusCode, String);
 
 #[derive(Clone)]
