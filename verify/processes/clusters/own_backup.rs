@@ -9,6 +9,7 @@ use likewise_harness::command::run;
 use likewise_harness::site::{Site, TICK, set_flag, target};
 use likewise_harness::writes::{Write, likes, monday, wednesday};
 
+mod in_bucket;
 mod disks;
 mod targets;
 mod staging;
@@ -16,6 +17,13 @@ mod clusters;
 mod commands;
 mod replacing;
 mod seeded;
+mod throttling;
+mod lock;
+mod gaps;
+mod expiry;
+mod hiccups;
+#[cfg(feature = "update")]
+mod update;
 
 /// How long a node is watched that must not serve. A node with likes would serve after two ticks.
 const WATCH_TIME: Duration = TICK.saturating_mul(4);

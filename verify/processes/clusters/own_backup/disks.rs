@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use likewise_harness::binary::keygen;
 use likewise_harness::client::{agent, send};
 use likewise_harness::site::{
-    Site, TICK_FLAG, Unmounted, filler_of, likes_of, serves_within, set_flag, target,
+    Site, TICK_FLAG, Unmounted, filler_of, likes_of, pieces, serves_within, set_flag, target,
     wait_for_reason,
 };
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
-use likewise_harness::writes::{monday, tuesday};
+use likewise_harness::writes::{Write, monday, tuesday};
 use serde_json::Value;
 
 use super::{WATCH_TIME, assert_recovers, site_on_monday};
@@ -201,4 +201,42 @@ fn an_anonymous_visitor_can_unlike_after_the_loss_of_the_disk() {
     site.replace_disk(0, None);
     site.boot();
     assert_eq!(click("DELETE"), 2);
+}
+
+#[test]
+fn a_node_restores_deleted_floods_that_would_not_fit_into_its_memory_together() {
+    const FLOOD: usize = 60_000;
+    let mut site = Site::new(1);
+    set_flag(site.node_mut(), "--memory-max", Some("96MiB"));
+    site.boot();
+    let (agent, url) = (agent(TIMEOUT), format!("{}/v1/likes", site.node().url));
+    let padding = "x".repeat(240);
+    for flood in 0..4 {
+        let post = format!("flood-{flood}");
+        let line = |bot| format!("{{\"post\":\"{post}\",\"user\":\"{flood}-{bot}{padding}\"}}\n");
+        for first in (0..FLOOD).step_by(250) {
+            let lines = String::from_iter((first..first + 250).map(line));
+            // The node needs some time to free the previous flood.
+            wait_until("the node takes the likes", TIMEOUT, || {
+                let (status, body) = send(&agent, "POST", &url, &lines)?;
+                check(status == 200, || body)
+            });
+        }
+        wait_until("the pieces have the flood", TIMEOUT, || {
+            let pieces = pieces(&target(site.node()));
+            let entries: usize = pieces.iter().map(|piece| entries_of(piece)).sum();
+            check(entries >= (flood + 1) * FLOOD, || format!("they have {entries} entries"))
+        });
+        site.write([Write::Delete(post)]);
+    }
+    site.save(monday());
+    site.stop();
+    site.replace_disk(0, None);
+    site.boot();
+    site.assert_whole();
+}
+
+/// The number of entries in the name of a piece.
+fn entries_of(piece: &Path) -> usize {
+    piece.file_name().unwrap().to_str().unwrap().split('_').nth(2).unwrap().parse().unwrap()
 }

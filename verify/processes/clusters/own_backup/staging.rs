@@ -1,8 +1,8 @@
 //! Other sites that have the target of production in their settings.
 
-use likewise_harness::command::output;
+use likewise_harness::command::{output, run};
 use likewise_harness::site::{
-    Site, pieces, serves_within, target, wait_for_reason, wait_until_backup_stopped,
+    Site, pieces, serves_within, set_flag, target, wait_for_reason, wait_until_backup_stopped,
 };
 use likewise_harness::writes::tuesday;
 
@@ -97,4 +97,43 @@ fn a_frozen_node_that_was_replaced_writes_no_more_pieces() {
     output(&old.url, &["delete", "photo"]);
     wait_until_backup_stopped(&old, NEW_TARGET);
     assert_survives_loss_of_disk(&mut site);
+}
+
+#[test]
+fn a_copy_that_replaces_production_is_told_how_to_get_the_likes_since_the_snapshot() {
+    let mut site = site_on_monday(1);
+    let snapshot = site.snapshot(0);
+    site.save(tuesday());
+    let mut copy = other_site_with(&target(site.node()));
+    copy.replace_disk(0, Some(&snapshot));
+    copy.boot();
+    wait_until_backup_stopped(copy.node(), "another node writes to the target");
+    assert_advice_restores(&mut site, &copy);
+}
+
+#[test]
+fn a_node_that_finds_its_site_foreign_is_told_how_to_get_the_likes() {
+    let mut site = site_on_monday(1);
+    site.stop();
+    // The replacement has served with a wrong target for a while.
+    let mut replacement = Site::start(1);
+    let mark = site.mark();
+    replacement.write([mark.clone()]);
+    site.history.push(mark);
+    replacement.stop();
+    set_flag(replacement.node_mut(), "--backup", Some(&target(site.node())));
+    replacement.boot();
+    wait_until_backup_stopped(replacement.node(), "the backups of another site");
+    assert_advice_restores(&mut site, &replacement);
+}
+
+/// Follows the advice that the check of an outsider gives, after which the outsider must have the likes of the site.
+fn assert_advice_restores(site: &mut Site, outsider: &Site) {
+    for advice in ["stop any other writer", "`likewise restore ", "`likewise backup "] {
+        wait_until_backup_stopped(outsider.node(), advice);
+    }
+    site.stop();
+    let restore = run(&outsider.node().url, &["restore", &target(site.node())]);
+    assert_eq!(restore.code, Some(0), "{restore:?}");
+    site.assert_at(outsider.node());
 }

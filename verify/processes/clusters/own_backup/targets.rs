@@ -8,19 +8,15 @@ use std::time::Instant;
 use likewise_harness::command::output;
 use likewise_harness::node::ANY_PORT;
 use likewise_harness::site::{
-    Site, TICK, TICK_FLAG, Unmounted, pieces, serves_within, set_flag, target, use_s3,
-    wait_for_reason, wait_until_backup_stopped,
+    Site, TICK, TICK_FLAG, Unmounted, pieces, serves_within, set_flag, target, wait_for_reason,
+    wait_until_backup_stopped,
 };
 use likewise_harness::wait::TIMEOUT;
 use likewise_harness::writes::{monday, tuesday};
 
+use super::in_bucket::use_bucket;
 use super::{WATCH_TIME, assert_recovers, flip_byte, site_on_monday, time_of, use_new_target};
 use crate::bucket::Bucket;
-
-fn use_bucket(site: &mut Site, endpoint: &str) {
-    use_s3(&mut site.node_mut().setup, endpoint, "dummy", "dummy");
-    set_flag(site.node_mut(), "--backup", Some("s3://b/likes"));
-}
 
 #[test]
 fn an_outage_of_the_target_is_reported_and_ends_without_a_restart() {
