@@ -5,7 +5,7 @@
 # are selected by their target. `cargo test` and `cargo verify` share features: see .cargo/config.toml.
 
 # In the order in which they run.
-change=(dependencies tidy lint build test examples clients drills simulator)
+change=(dependencies tidy lint build test examples clients drills hiccups simulator)
 # These stages take long, rarely break, need the binary of a release, or check outside tools.
 release=(
     smoke clusters long-clusters long-drills wheels npm nextjs mirror imports s3 browser history fuzz harness counts macos model
@@ -70,7 +70,7 @@ stage_lint() { .ci/lint; }
 stage_tidy() { cargo test -p likewise-tidy; }
 
 # The server and the simulator are each a chain of crates that wait for each other. In one build, the two chains run side by side.
-stage_build() { test_workspace --no-run --test corpus --test it --test drills --test simulator; }
+stage_build() { test_workspace --no-run --test corpus --test it --test drills --test clusters --test simulator; }
 
 stage_test() {
     install_for_nodes
@@ -96,12 +96,13 @@ long_tests=(
     gray:: histories:: partition:: choices:: memory:: large_imports:: interrupted_joins:: clicks::balancer::
     images:: moving:: shards:: mixed::deletions:: _follow_the_model
     own_backup::seeded:: own_backup::disks::a_node_with_a_full_disk own_backup::disks::a_node_with_too_little_memory
+    own_backup::disks::a_node_restores_deleted_floods
 )
 
 stage_clusters() {
     install_for_nodes
     use_unoptimized_binary
-    test_workspace --test clusters -- "${long_tests[@]/#/--skip=}"
+    test_workspace --test clusters -- --skip=own_backup::hiccups:: "${long_tests[@]/#/--skip=}"
 }
 
 stage_long_clusters() {
@@ -130,6 +131,12 @@ stage_drills() {
     test_workspace --test drills -- --rounds 1 kill- disk closed-shard damage-rejoin malformed wrong-key
 }
 
+# A sample of the runs, unless LIKEWISE_HICCUPS names others.
+stage_hiccups() {
+    use_unoptimized_binary
+    test_workspace --test clusters own_backup::hiccups:: -- --nocapture
+}
+
 stage_long_drills() {
     install_for_nodes
     use_optimized_binary
@@ -148,7 +155,7 @@ stage_update() {
     LIKEWISE_PREVIOUS_BINARY=$(.ci/previous-release)
     LIKEWISE_0_2_BINARY=$(.ci/previous-release 0.2.0)
     export LIKEWISE_PREVIOUS_BINARY LIKEWISE_0_2_BINARY
-    test_workspace --features likewise-processes/update --test clusters mixed::update -- --test-threads 3
+    test_workspace --features likewise-processes/update --test clusters -- mixed::update own_backup::update:: --test-threads 3
 }
 
 stage_compatibility() { use_release_binary; verify/applications/compatibility/run; }
