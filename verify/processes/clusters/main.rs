@@ -39,6 +39,8 @@ mod bucket;
 mod continuous_backup;
 #[cfg(target_os = "linux")]
 mod own_backup;
+#[cfg(target_os = "linux")]
+mod backup_advice;
 mod large_imports;
 mod merges;
 mod rejected_peers;
