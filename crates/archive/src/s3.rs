@@ -14,6 +14,7 @@ use object_store::path::{DELIMITER, Path as Key};
 use object_store::{
     BackoffConfig, Extensions, GetOptions, ObjectStore, ObjectStoreExt, PutOptions, RetryConfig,
 };
+use parking_lot::Mutex;
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 
@@ -33,7 +34,8 @@ pub const RETRY_TIMEOUT: Duration = Duration::from_secs(600);
 const BACKOFF_MAX: Duration = Duration::from_secs(10);
 
 /// Gets a [hiccup](is_hiccup) of a read, and the time of the read's first attempt. Waits, and says whether to repeat the read.
-pub type Repeat = Arc<dyn Fn(&ArchiveError, Instant) -> bool + Send + Sync>;
+/// Only the thread that holds the mutex repeats its read, so a store that asks for fewer requests gets one at a time.
+pub(crate) type Repeat = Arc<Mutex<dyn Fn(&ArchiveError, Instant) -> bool + Send>>;
 
 /// An object or a prefix in a bucket. Its methods take names below that, or `""` for the object itself.
 #[derive(Clone)]
@@ -190,11 +192,21 @@ impl S3 {
         mut read: impl FnMut() -> Result<T, ArchiveError>,
     ) -> Result<T, ArchiveError> {
         let began = Instant::now();
+        let mut turn = None;
         loop {
             let result = read();
             let (Err(error), Some(repeat)) = (&result, &self.repeat) else { return result };
-            if !is_hiccup(error) || !repeat(error, began) {
+            if !is_hiccup(error) {
                 return result;
+            }
+            if turn.is_none() {
+                turn = repeat.try_lock();
+            }
+            match &turn {
+                Some(decide) if !decide(error, began) => return result,
+                Some(_) => {}
+                // The other thread lets go when the store answers again, so this read needs no further pause.
+                None => turn = Some(repeat.lock()),
             }
         }
     }

@@ -5,11 +5,14 @@ use std::fs::DirBuilder;
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 use crate::error::{ArchiveError, Log};
 use crate::file::{PendingFile, sync_folder};
-use crate::s3::{Repeat, S3, is_denied};
+use crate::s3::{S3, is_denied};
 
 /// Only the owner may look into a folder of backups.
 const MODE: u32 = 0o700;
@@ -45,12 +48,16 @@ impl Target {
         Self { place: Place::S3(Box::new(s3)), is_created: false, log }
     }
 
-    /// The same target, whose reads and lists are repeated after a hiccup for as long as `repeat` says so.
+    /// The same target, whose reads and lists are repeated after a hiccup for as long as `repeat` says so. That function gets
+    /// the error and the time of the first attempt, and waits before it returns.
     #[must_use]
-    pub fn repeating(&self, repeat: Repeat) -> Self {
+    pub fn repeating(
+        &self,
+        repeat: impl Fn(&ArchiveError, Instant) -> bool + Send + 'static,
+    ) -> Self {
         let mut target = self.clone();
         if let Place::S3(s3) = &mut target.place {
-            s3.repeat = Some(repeat);
+            s3.repeat = Some(Arc::new(Mutex::new(repeat)));
         }
         target
     }

@@ -180,13 +180,17 @@ impl Owner {
             is_own: self.note.is_own(id) || history.is_some_and(|found| found.names_node(self.id)),
             is_refused: self.note.is_refused(id),
         };
-        let gap = missing_point.map(Trouble::MissingPoint);
+        let is_unfinished = facts.exists && !facts.is_complete;
+        let gap = match missing_point {
+            Some(point) => Some(Trouble::MissingPoint(point)),
+            None => is_unfinished.then_some(Trouble::Unfinished),
+        };
         match facts.claim(self.shared.serves_own_likes(), self.has_peers) {
             Claim::Begin | Claim::Continue => {
                 if let Some(gap) = gap {
                     tracing::warn!(
                         target = self.shared.follower.target.to_string(),
-                        "{gap}; if this node lacks their likes, run `likewise restore` with a complete copy of the target"
+                        "{gap}; if this node lacks likes, run `likewise restore` with a complete backup"
                     );
                 }
                 Ok(id)

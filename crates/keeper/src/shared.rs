@@ -72,9 +72,9 @@ impl Shared {
     /// The target, with reads that outlast hiccups. A node with likes waits for each read for `time_max`.
     pub(crate) fn repeating_target(self: &Arc<Self>, time_max: Duration) -> Target {
         let shared = Arc::clone(self);
-        self.follower.target.repeating(Arc::new(move |error, began| {
-            shared.pause_after(&error.to_string(), began + time_max)
-        }))
+        self.follower
+            .target
+            .repeating(move |error, began| shared.pause_after(&error.to_string(), began + time_max))
     }
 
     /// The time by the target, while this machine's clock may still be wrong. No series expires ahead of that time.
