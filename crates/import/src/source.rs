@@ -226,17 +226,20 @@ fn has_old_mac_lines(head: &[u8]) -> bool {
     returns > 0 && returns >= feeds
 }
 
-/// Whether the text before the first line feed has a carriage return, and the separators of at least two rows like the next
-/// one. A carriage return within a value adds no separators.
+/// Whether carriage returns divide the text before the first line feed into at least two rows like the next one.
 fn has_rows_before_first_feed(head: &[u8]) -> bool {
     let unquoted = Vec::from_iter(head.split(|&byte| byte == b'"').step_by(2)).concat();
     let lines = unquoted.split(|&byte| byte == b'\n');
     let mut lines = lines.filter(|line| !line.trim_ascii().is_empty());
     let (Some(first), Some(next)) = (lines.next(), lines.next()) else { return false };
-    let separators = |line: &[u8]| line.iter().filter(|byte| b",;|\t".contains(byte)).count();
-    first.trim_ascii().contains(&b'\r')
-        && separators(next) > 0
-        && separators(first) >= 2 * separators(next)
+    for separator in b",;|\t" {
+        let count = |row: &[u8]| row.iter().filter(|byte| *byte == separator).count();
+        let rows = first.split(|&byte| byte == b'\r').filter(|row| count(row) == count(next));
+        if count(next) > 0 && rows.count() >= 2 {
+            return true;
+        }
+    }
+    false
 }
 
 /// Replaces carriage returns, the line ends of old Macs.

@@ -221,8 +221,10 @@ fn a_table_that_changes_from_carriage_returns_to_line_feeds_gives_all_likes() {
 
 #[test]
 fn a_carriage_return_in_a_value_of_the_first_row_is_no_line_end() {
-    let table = "a\t7\tone\rtwo, three\nb\t8\tx\nc\t9\ty\n";
+    let table = "a\t7\tone\rtwo, three, four\nb\t8\tx\nc\t9\ty\n";
     assert_eq!(likes(table, "--post 1 --user 2"), ["a<7", "b<8", "c<9"]);
+    let table = "post,user\r,note,tag\na,7\r\nb,8\r\nc,9\r,x,y\n";
+    assert_eq!(likes(table, ""), ["a<7", "b<8", "c<9"]);
 }
 
 #[test]
