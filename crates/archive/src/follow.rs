@@ -118,8 +118,12 @@ fn follow(
         let wait = failures.judge(follower, "saving changes", appended)?;
         if let Ok(result) = ended.recv_timeout(wait.saturating_sub(started.elapsed())) {
             result?;
+            if follower.settings.finishes {
+                // After an error, the caller may still have the time to begin again.
+                return finish(follower, current, nodes);
+            }
             // Nodes that stop at the same time are no reason to fail.
-            if let Err(error) = append_last(follower, current, nodes) {
+            if let Err(error) = append(follower, current, nodes) {
                 follower.target.log(format!("warning: the last changes are not saved: {error}"));
             }
             return Ok(());
@@ -127,11 +131,8 @@ fn follow(
     }
 }
 
-/// Stores the changes since the last piece.
-fn append_last(follower: &Follower, current: &CurrentSeries, nodes: &dyn Source) -> End {
-    if !follower.settings.finishes {
-        return append(follower, current, nodes).map(drop);
-    }
+/// Stores all changes since the last piece, and outlasts failures of the target for that.
+fn finish(follower: &Follower, current: &CurrentSeries, nodes: &dyn Source) -> End {
     loop {
         let had_series = current.lock().is_some();
         let appended = append(follower, current, nodes);

@@ -20,9 +20,18 @@ pub fn map<T: Sync, R: Send>(
 pub fn all<T: Sync, R: Send>(items: &[T], request: &(impl Fn(&T) -> R + Sync)) -> Vec<R> {
     assert!(items.len() <= SMALL_IN_FLIGHT_MAX, "each request takes a thread and a connection");
     thread::scope(|scope| {
-        let spawn = |item| scope.spawn(move || request(item));
-        let threads = Vec::from_iter(items.iter().map(spawn));
-        let results = threads.into_iter().map(|thread| thread.join());
-        Vec::from_iter(results.map(|result| result.expect("a panic aborts the process")))
+        let mut threads = Vec::new();
+        for item in items {
+            threads.push(thread::Builder::new().spawn_scoped(scope, move || request(item)));
+        }
+        let mut results = Vec::new();
+        for (thread, item) in threads.into_iter().zip(items) {
+            results.push(match thread {
+                Ok(thread) => thread.join().expect("a panic aborts the process"),
+                // A container may allow only a few threads.
+                Err(_) => request(item),
+            });
+        }
+        results
     })
 }

@@ -1,6 +1,8 @@
 //! The format of the file `writer`, which a node with `--backup` keeps in its target. The file is the lock of the target,
 //! has the proof for the node's next start, and says how far the backup must reach.
 
+use std::time::Duration;
+
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -52,9 +54,9 @@ pub struct Proof {
 }
 
 impl Record {
-    /// The file of a target, if there is one.
-    pub fn read(target: &Target) -> Result<Option<Self>, ArchiveError> {
-        Ok(target.read_top(NAME, None)?.as_deref().map(Self::parse))
+    /// The file of a target, if there is one. `silence_max` shortens the wait for an answer of S3.
+    pub fn read(target: &Target, silence_max: Duration) -> Result<Option<Self>, ArchiveError> {
+        Ok(target.read_top(NAME, Some(silence_max))?.as_deref().map(Self::parse))
     }
 
     /// A file that can't be parsed has the defaults, which prove nothing.

@@ -7,6 +7,7 @@
 
 use std::fs::File;
 use std::io::{self, Read, Seek};
+use std::time::Duration;
 
 use indicatif::ProgressBar;
 use likewise_archive::anonymous::Anonymous;
@@ -15,7 +16,7 @@ use likewise_archive::error::ArchiveError;
 use likewise_archive::piece::Piece;
 use likewise_archive::reading::for_each_entry;
 use likewise_archive::s3::transfer::Download;
-use likewise_archive::s3::{RETRY_TIMEOUT, S3};
+use likewise_archive::s3::{RETRY_TIMEOUT, S3, is_hiccup};
 use likewise_archive::target::Target;
 use likewise_archive::writer::Record;
 use likewise_args::backup::RestoreArgs;
@@ -36,6 +37,9 @@ mod remains;
 mod sender;
 mod anew;
 mod undeletion;
+
+/// How long the command tries to read the file `writer`, which it needs only for a warning.
+const WRITER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Runs `likewise restore`.
 ///
@@ -117,7 +121,7 @@ fn from_target(
     client: Option<&Client>,
     target: &Target,
 ) -> Result<(), ClientError> {
-    let catalog = read_catalog(target)?;
+    let catalog = read_catalog(args, target)?;
     if args.skip_damaged {
         return from_remains(args, client, target, &catalog);
     }
@@ -166,15 +170,19 @@ fn from_target(
 }
 
 /// Lists the series of a target, and warns if the newest files of a node's own backup are gone.
-fn read_catalog(target: &Target) -> Result<Catalog<'_>, ArchiveError> {
-    // A restore needs only the pieces, and a key may allow nothing else.
-    let record = Record::read(target).ok().flatten();
+fn read_catalog<'a>(args: &RestoreArgs, target: &'a Target) -> Result<Catalog<'a>, ArchiveError> {
+    let record = Record::read(&Target::at(&args.file, WRITER_TIMEOUT, |_| {})?, WRITER_TIMEOUT);
     let catalog = Catalog::read(target)?;
-    if let Some(point) = record.and_then(|record| record.missing_point(&catalog)) {
-        note(&format!(
+    match record.map(|record| record?.missing_point(&catalog)) {
+        Ok(Some(point)) => note(&format!(
             "warning: {target} lacks its newest files: its node has stored a restore point at {point:.3}, but the target \
              has only older changes; if you have a more complete copy of the target, restore that copy too"
-        ));
+        )),
+        Err(error) if is_hiccup(&error) => {
+            note(&format!("warning: can't tell whether {target} has its newest files: {error}"));
+        }
+        // A restore needs only the pieces, and a key may allow nothing else.
+        Ok(None) | Err(_) => {}
     }
     Ok(catalog)
 }

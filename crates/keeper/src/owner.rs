@@ -131,8 +131,10 @@ impl Owner {
     /// Until the target has answered once, its address may be wrong, and a node with likes must not wait long for it.
     fn read_lock(&mut self, repeating: &Target) -> Result<Sighting, Trouble> {
         let Shared { follower, writer_file, .. } = &*self.shared;
-        let seen =
-            writer_file.read(if self.has_read_lock { repeating } else { &follower.target })?;
+        if self.has_read_lock {
+            return Ok(writer_file.read(repeating)?);
+        }
+        let seen = writer_file.read_first(&follower.target)?;
         self.has_read_lock = true;
         Ok(seen)
     }

@@ -4,6 +4,8 @@
 //! answer, unless the previous request has shown that the store is slower than that.
 
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc;
+use std::thread;
 use std::time::{Duration, Instant};
 
 use likewise_archive::error::ArchiveError;
@@ -20,6 +22,17 @@ pub(crate) struct Sighting {
 }
 
 impl Sighting {
+    fn read(target: &Target, limit: Option<Duration>) -> Result<Self, ArchiveError> {
+        let time = Instant::now();
+        let bytes = target.read_top(NAME, limit)?;
+        // A disk that is not mounted is an outage, and no empty target.
+        if bytes.is_none() && target.lacks_folder() {
+            return Err(ArchiveError::NoFolder { target: target.to_string() });
+        }
+        let record = bytes.as_deref().map(Record::parse);
+        Ok(Self { bytes, record, time })
+    }
+
     pub(crate) fn is_same_as(&self, other: &Self) -> bool {
         self.bytes == other.bytes
     }
@@ -38,15 +51,24 @@ impl WriterFile {
         Self { tick, are_reads_slow: false.into(), are_writes_slow: false.into() }
     }
 
-    pub(crate) fn read(&self, target: &Target) -> Result<Sighting, ArchiveError> {
-        let time = Instant::now();
-        let bytes = self.timed(&self.are_reads_slow, |limit| target.read_top(NAME, limit))?;
-        // A disk that is not mounted is an outage, and no empty target.
-        if bytes.is_none() && target.lacks_folder() {
-            return Err(ArchiveError::NoFolder { target: target.to_string() });
+    /// The first read of a start, for which a node with likes waits only two ticks. The request may be lost, or the store may
+    /// be slow. So a second request begins after one tick, and the first answer counts.
+    pub(crate) fn read_first(&self, target: &Target) -> Result<Sighting, ArchiveError> {
+        let (sender, answers) = mpsc::channel();
+        let begin_request = || {
+            let (target, sender) = (target.clone(), sender.clone());
+            thread::spawn(move || sender.send(Sighting::read(&target, None)).is_ok());
+        };
+        begin_request();
+        if let Ok(answer) = answers.recv_timeout(self.tick) {
+            return answer;
         }
-        let record = bytes.as_deref().map(Record::parse);
-        Ok(Sighting { bytes, record, time })
+        begin_request();
+        answers.recv().expect("this thread has a sender")
+    }
+
+    pub(crate) fn read(&self, target: &Target) -> Result<Sighting, ArchiveError> {
+        self.timed(&self.are_reads_slow, |limit| Sighting::read(target, limit))
     }
 
     pub(crate) fn write(&self, target: &Target, record: &Record) -> Result<(), ArchiveError> {

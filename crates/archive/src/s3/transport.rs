@@ -95,7 +95,6 @@ impl Transport {
             .max_idle_connections(SMALL_IN_FLIGHT_MAX)
             .max_idle_connections_per_host(SMALL_IN_FLIGHT_MAX)
             .tls_config(tls.build())
-            .timeout_resolve(Some(CONNECT_TIMEOUT))
             .timeout_connect(Some(CONNECT_TIMEOUT));
         let agent = config.build().into();
         Ok(Self { agent, variables: Arc::new(variables), log, hiccups: Arc::default() })
@@ -106,10 +105,17 @@ impl Transport {
         request: Request<impl AsSendBody>,
         proxy: Option<Proxy>,
         body_bytes: usize,
+        has_answered: bool,
     ) -> Result<ureq::http::Response<Vec<u8>>, ureq::Error> {
-        let silence = request.extensions().get::<SilenceMax>().map_or(SILENCE_MAX, |max| max.0);
-        let silence = Some(silence + Duration::from_secs(body_bytes as u64) / UPLOAD_RATE_MIN);
-        let request = self.agent.configure_request(request).proxy(proxy);
+        let shortened = request.extensions().get::<SilenceMax>().map(|max| max.0);
+        // A limit for finding the server takes another thread for each request, which a container may not allow. The
+        // system's own limit is enough for a name that has worked, unless the request is urgent.
+        let resolving = (!has_answered || shortened.is_some()).then_some(CONNECT_TIMEOUT);
+        let silence = Some(
+            shortened.unwrap_or(SILENCE_MAX)
+                + Duration::from_secs(body_bytes as u64) / UPLOAD_RATE_MIN,
+        );
+        let request = self.agent.configure_request(request).proxy(proxy).timeout_resolve(resolving);
         let request = request.timeout_per_read(silence).timeout_per_write(silence).build();
         let (mut head, body) = self.agent.run(request)?.into_parts();
         let mut body = body.into_with_config().limit(RESPONSE_BYTES_MAX).read_to_vec()?;
@@ -183,11 +189,15 @@ impl HttpService for Server {
             let sum = HeaderValue::try_from(STANDARD.encode(Md5::digest(&body)));
             head.headers.insert("content-md5", sum.expect("base64 is valid in a header"));
         }
+        let has_answered = self.has_answered.load(Ordering::Relaxed);
         let sent = match head.method {
-            Method::PUT | Method::POST => {
-                self.transport.send(Request::from_parts(head, &body[..]), proxy, body.len())
-            }
-            _ => self.transport.send(Request::from_parts(head, ()), proxy, 0),
+            Method::PUT | Method::POST => self.transport.send(
+                Request::from_parts(head, &body[..]),
+                proxy,
+                body.len(),
+                has_answered,
+            ),
+            _ => self.transport.send(Request::from_parts(head, ()), proxy, 0, has_answered),
         };
         // The library gives up at the kind `Unknown`. It retries `Request`, which is safe for all requests of this program.
         let response = sent.map_err(|error| {

@@ -118,6 +118,48 @@ fn a_store_may_deny_the_read_of_each_missing_object() {
     assert!(!serves_within(&second, WATCH_TIME));
 }
 
+#[test]
+fn a_node_that_was_rolled_back_waits_for_a_store_whose_reads_take_more_than_a_tick() {
+    let slow_reads = Arc::new(AtomicU32::new(0));
+    let for_rule = Arc::clone(&slow_reads);
+    let bucket = Bucket::start(move |request| {
+        let take = |left: u32| left.checked_sub(1);
+        if request.is_for_writer("GET")
+            && for_rule.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()
+        {
+            std::thread::sleep(LONG_TICK * 6 / 5);
+        }
+        None
+    });
+    let mut site = site_in(&bucket);
+    use_long_tick(&mut site);
+    let mut site = booted_on_monday(site, &bucket);
+    let snapshot = site.snapshot(0);
+    site.send(tuesday());
+    site.stop();
+    site.replace_disk(0, Some(&snapshot));
+    slow_reads.store(2, Ordering::Relaxed);
+    site.boot();
+    site.assert_whole();
+}
+
+#[test]
+fn a_node_that_finds_a_late_write_during_its_stop_still_stores_its_last_changes() {
+    let bucket = Bucket::start(|_| None);
+    let mut site = site_in(&bucket);
+    use_long_tick(&mut site);
+    let mut site = booted_on_monday(site, &bucket);
+    let late_write = bucket.objects()[WRITER].clone();
+    site.stop();
+    assert_restores(&mut site);
+    // The next piece is a whole tick away, so only the stop finds the late write.
+    save(&mut site, &bucket, []);
+    site.send(tuesday());
+    bucket.objects().insert(WRITER.to_owned(), late_write);
+    site.stop();
+    assert_restores(&mut site);
+}
+
 /// A bucket, and a function that runs a change while the node is frozen between two renewals of its lock.
 fn bucket_that_can_freeze() -> (Bucket, impl Fn(&Site, &mut dyn FnMut())) {
     let is_refusing = Arc::new(AtomicBool::new(false));
