@@ -25,8 +25,9 @@ pub trait Source: Send {
     /// Is called when a restore point is stored that has changes, or that completes the changes of earlier pieces.
     fn note_stored_changes(&self, _point: Timestamp) {}
 
-    /// Is called when the target has all changes up to the last page, and the feed has no more.
-    fn note_caught_up(&self) {}
+    /// Is called when all changes up to the last page were stored, and the feed has no more. `has_all_pieces` lists the series,
+    /// and says whether its pieces are still there.
+    fn note_caught_up(&self, _has_all_pieces: &dyn Fn() -> bool) {}
 
     /// Fails with [`ArchiveError::Lacking`] if the cluster lacks something of a series. Unless the comparison
     /// `is_thorough`, a sample is enough.

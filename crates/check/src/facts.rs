@@ -81,7 +81,7 @@ pub struct OwnBackup {
     pub is_on_data_disk: bool,
     /// Why the node can't write its backup.
     pub trouble: Option<BackupTrouble>,
-    /// Whether the backup is being written, and the target has all that the memory of the node has.
+    /// Whether the node's disk takes no writes, the backup is being written, and the target has all that the memory has.
     pub has_all: bool,
     /// The error with which deleting old backups fails. No like is missing then, so it is not a `trouble`.
     pub expiry_error: Option<String>,

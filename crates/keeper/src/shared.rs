@@ -37,7 +37,7 @@ pub(crate) struct Shared {
     pub(crate) has_likes: bool,
     /// Why the thread writes nothing, if the cause will not go away by itself.
     pub(crate) trouble: Mutex<Option<BackupTrouble>>,
-    /// The digest of the latest state that the target is known to have completely.
+    /// The digest of the latest state that the target is known to have completely, while the node's disk takes no writes.
     pub(crate) saved: Mutex<Option<Digest>>,
     /// When the lock of a process that has died can be taken.
     pub(crate) lock_due: Mutex<Option<Instant>>,

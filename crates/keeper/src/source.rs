@@ -97,8 +97,10 @@ impl Source for OwnNode {
         self.lock.note_stored_changes(point);
     }
 
-    fn note_caught_up(&self) {
-        *self.shared.saved.lock() = self.before_page.get();
+    fn note_caught_up(&self, has_all_pieces: &dyn Fn() -> bool) {
+        // Only a node whose disk has failed needs to know this, so only such a node pays for the list.
+        let has_all = self.cluster.node().disk_problem().is_some() && has_all_pieces();
+        *self.shared.saved.lock() = self.before_page.get().filter(|_| has_all);
     }
 
     /// A node follows only once it has all that the target has, and the lock shows if a running node loses anything.

@@ -76,6 +76,24 @@ fn a_restart_is_advised_for_a_lost_folder_once_the_backup_has_all_likes() {
 }
 
 #[test]
+fn a_restart_is_advised_only_while_the_target_has_all_its_pieces() {
+    let (mut site, bucket, _) = site_that_may_deny("PUT", "7d");
+    site.write(monday());
+    fs::remove_dir_all(&site.node().setup.data).unwrap();
+    wait_for_findings(site.node(), SAFE);
+
+    let is_piece = |key: &&String| !key.ends_with("writer");
+    let newest = bucket.objects().keys().rfind(is_piece).unwrap().clone();
+    let piece = bucket.objects().remove(&newest).unwrap();
+    let found = wait_for_findings(site.node(), "Leave likes-1 running");
+    assert!(!found.contains(SAFE), "{found}");
+
+    bucket.objects().insert(newest, piece);
+    wait_for_findings(site.node(), SAFE);
+    assert_restart_mends(&mut site);
+}
+
+#[test]
 fn a_restart_is_advised_only_while_no_part_of_the_folder_is_left() {
     for size in [1, 3] {
         let mut site = Site::start(size);

@@ -194,7 +194,7 @@ impl Appender {
             (self.last, self.written) = (Some(piece), Some(Instant::now()));
         }
         if is_point {
-            nodes.note_caught_up();
+            nodes.note_caught_up(&|| self.has_all_pieces(follower));
         }
         if draft.anonymous.0 {
             follower.reminder.call_once(|| follower.target.log(REMINDER));
@@ -213,6 +213,13 @@ impl Appender {
             (false, true) => follower.settings.interval,
             (false, false) => follower.settings.interval.min(UNAVAILABLE_INTERVAL),
         })
+    }
+
+    /// Whether the target lists the last piece, and all pieces before it.
+    fn has_all_pieces(&self, follower: &Follower) -> bool {
+        let Ok(series) = Series::list(&follower.target, self.series) else { return false };
+        let has_last = self.last.is_some_and(|last| series.pieces.contains(&last));
+        has_last && series.sound_point().is_some()
     }
 
     fn write(

@@ -220,7 +220,8 @@ impl Node {
     }
 
     /// Why the disk of this node makes writes fail, if it does.
-    pub(crate) fn disk_problem(&self) -> Option<String> {
+    #[must_use]
+    pub fn disk_problem(&self) -> Option<String> {
         // A slow disk counts only with `--min-copies` above 1. Such writes have a deadline, and would fail. Other writes
         // have none, and only take longer.
         let has_deadline = self.copy_status().wanted > 1;
