@@ -59,6 +59,16 @@ impl S3 {
         retry_timeout: Duration,
         log: Log,
     ) -> Result<Option<Self>, ArchiveError> {
+        Self::with_variables(path, variables::of_process(), retry_timeout, log)
+    }
+
+    /// Like [`Self::of`], with these variables in place of the environment of the process.
+    pub fn with_variables(
+        path: &Path,
+        variables: impl IntoIterator<Item = (String, String)>,
+        retry_timeout: Duration,
+        log: Log,
+    ) -> Result<Option<Self>, ArchiveError> {
         let Some(address) = path.to_str().and_then(|path| path.strip_prefix("s3://")) else {
             return Ok(None);
         };
@@ -66,7 +76,7 @@ impl S3 {
         let address = format!("s3://{}", address.trim_end_matches('/'));
         let backoff = BackoffConfig { max_backoff: BACKOFF_MAX, ..BackoffConfig::default() };
         let retry = RetryConfig { backoff, max_retries: usize::MAX, retry_timeout };
-        let variables = variables::Variables::of_process();
+        let variables = variables::Variables::of(variables.into_iter());
         // Not all stores can delete several objects with one request.
         let builder = variables.builder()?.with_disable_bulk_delete(true);
         let builder = builder.with_bucket_name(bucket).with_retry(retry);

@@ -62,7 +62,7 @@ impl SeriesName {
         Ok(names)
     }
 
-    fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         let (begun, random) = text.split_once('_')?;
         let name =
             Self { begun: begun.parse().ok()?, random: u32::from_str_radix(random, 16).ok()? };

@@ -134,6 +134,15 @@ impl Target {
         }
     }
 
+    /// Deletes a file beside the folders.
+    pub(crate) fn delete_top(&self, name: &str) -> Result<(), ArchiveError> {
+        match &self.place {
+            Place::Folder(root) => std::fs::remove_file(root.join(name))
+                .map_err(ArchiveError::file(format!("delete {self}/{name}"))),
+            Place::S3(s3) => s3.delete("", &[name.to_owned()]),
+        }
+    }
+
     /// The content of a file, if it exists.
     pub(crate) fn read(&self, folder: &str, name: &str) -> Result<Option<Vec<u8>>, ArchiveError> {
         match &self.place {

@@ -19,15 +19,15 @@ pub(super) const FALLBACK_PROXIES: [&str; 2] = ["http_proxy", "HTTP_PROXY"];
 /// The variables that are not empty, without the white space around them. There is no `Debug`, because some are secret.
 pub(super) struct Variables(BTreeMap<String, String>);
 
-impl Variables {
-    pub(super) fn of_process() -> Self {
-        let variables = std::env::vars_os();
-        Self::of(variables.filter_map(|(name, value)| {
-            Some((name.into_string().ok()?, value.into_string().ok()?))
-        }))
-    }
+/// The names and values in the environment of this process.
+pub(super) fn of_process() -> impl Iterator<Item = (String, String)> {
+    let variables = std::env::vars_os();
+    variables
+        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
+}
 
-    fn of(variables: impl Iterator<Item = (String, String)>) -> Self {
+impl Variables {
+    pub(super) fn of(variables: impl Iterator<Item = (String, String)>) -> Self {
         let trimmed = variables.map(|(name, value)| (name, value.trim().to_owned()));
         Self(trimmed.filter(|(_, value)| !value.is_empty()).collect())
     }

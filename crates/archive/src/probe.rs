@@ -1,0 +1,61 @@
+//! Tries a target before a node gets it. A person waits for the result, so each request has a short time limit.
+
+use std::io::{self, ErrorKind};
+use std::sync::mpsc;
+use std::time::Duration;
+
+use crate::error::ArchiveError;
+use crate::series::SeriesName;
+use crate::target::Target;
+use crate::writer;
+
+/// The retry timeout for a target that is probed.
+pub const RETRY_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How long a request may take, with its retries. A server that is silent for longer fails the probe.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// The file that is written, read and deleted.
+const NAME: &str = "init-probe";
+
+const CONTENT: &[u8] = b"`likewise init` has tried this target. You can delete this file.\n";
+
+/// Whether the target has a backup, or the file `writer` of a node.
+pub fn is_used(target: &Target) -> Result<bool, ArchiveError> {
+    let names = in_time("list", target, |target| target.list(""))?;
+    Ok(names.iter().any(|name| name == writer::NAME || SeriesName::parse(name).is_some()))
+}
+
+/// Writes, reads and deletes a file. The error names the first request that has failed.
+pub fn try_requests(target: &Target) -> Result<(), ArchiveError> {
+    in_time("write to", target, |target| target.write_top(NAME, CONTENT.to_vec(), None))?;
+    let read = in_time("read from", target, |target| {
+        if target.read_top(NAME, None)?.as_deref() == Some(CONTENT) {
+            return Ok(());
+        }
+        let problem = io::Error::other("the target does not return the file that was just written");
+        Err(ArchiveError::file(format!("read {target}/{NAME}"))(problem))
+    });
+    let deleted = in_time("delete from", target, |target| target.delete_top(NAME));
+    read.and(deleted)
+}
+
+/// A request can't be cancelled, so it gets a thread, which is abandoned at the time limit.
+fn in_time<T: Send + 'static>(
+    action: &str,
+    target: &Target,
+    request: fn(&Target) -> Result<T, ArchiveError>,
+) -> Result<T, ArchiveError> {
+    let (sender, receiver) = mpsc::channel();
+    let asked = target.clone();
+    let thread = std::thread::Builder::new().spawn(move || sender.send(request(&asked)).is_ok());
+    thread.map_err(ArchiveError::file("start a thread"))?;
+    receiver.recv_timeout(REQUEST_TIMEOUT).unwrap_or_else(|_| {
+        let problem = format!(
+            "no answer within {} seconds; check the disk, or for S3 AWS_ENDPOINT_URL and the network",
+            REQUEST_TIMEOUT.as_secs()
+        );
+        let timeout = io::Error::new(ErrorKind::TimedOut, problem);
+        Err(ArchiveError::file(format!("{action} {target}"))(timeout))
+    })
+}
