@@ -14,6 +14,7 @@ use likewise_demo::args::DemoArgs;
 use crate::config::settings::Settings;
 
 mod help;
+pub mod init;
 
 /// The version and, in a release, its commit.
 pub const VERSION: &str = env!("LIKEWISE_VERSION");
@@ -52,6 +53,12 @@ pub struct Args {
 /// The commands.
 #[derive(Debug, Subcommand)]
 pub enum Command {
+    /// Set up a node for a blog, or for a site with logins
+    ///
+    /// The command tries the target of the backup, writes the settings, the secrets and the lines for Caddy, and prints the
+    /// remaining steps. It starts nothing, and never replaces a secret or an edited file.
+    #[command(subcommand, after_help = init::EXAMPLES)]
+    Init(init::InitCommand),
     /// Run a node, which is one Likewise server
     Serve(Box<ServeArgs>),
     /// The client commands.

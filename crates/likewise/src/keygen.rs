@@ -20,8 +20,7 @@ pub fn run(args: &KeygenArgs) -> Result<(), ClientError> {
     if let Some(path) = args.file.as_ref().filter(|path| args.keep && path.exists()) {
         return check(path, args.jwt);
     }
-    let text = if args.jwt { jwks::generate() } else { key_file::generate() }
-        .map_err(|error| ClientError::file("get random numbers")(io::Error::other(error)))?;
+    let text = generate(args.jwt)?;
     let Some(path) = &args.file else { return print(text) };
     let failed = |error: io::Error| match error.kind() {
         io::ErrorKind::AlreadyExists => {
@@ -36,9 +35,15 @@ pub fn run(args: &KeygenArgs) -> Result<(), ClientError> {
         .map_err(|error| ClientError::file(format!("create {}", path.display()))(failed(error)))
 }
 
+/// The text of a file with a new key.
+pub(crate) fn generate(is_for_jwts: bool) -> Result<String, ClientError> {
+    if is_for_jwts { jwks::generate() } else { key_file::generate() }
+        .map_err(|error| ClientError::file("get random numbers")(io::Error::other(error)))
+}
+
 /// Checks that an existing file has a valid key. After a crash it may be truncated, which is easier to fix here than on
 /// every node.
-fn check(path: &Path, is_for_jwts: bool) -> Result<(), ClientError> {
+pub(crate) fn check(path: &Path, is_for_jwts: bool) -> Result<(), ClientError> {
     let checked = if is_for_jwts {
         fs::read(path)
             .and_then(|bytes| Keys::parse(path, &bytes).map(drop).map_err(io::Error::other))

@@ -9,6 +9,7 @@ pub mod server;
 pub mod data;
 pub mod keygen;
 pub mod token;
+pub mod init;
 pub mod signals;
 pub mod banner;
 pub mod logging;

@@ -9,7 +9,8 @@ use likewise::config::LogFormat;
 use likewise::logging::LogQueue;
 use likewise::signals::{self, Reading};
 use likewise::{
-    Config, Server, StartError, data, demo, hosting, keygen, logging, open_files, token, variables,
+    Config, Server, StartError, data, demo, hosting, init, keygen, logging, open_files, token,
+    variables,
 };
 use likewise_cli::commands;
 use likewise_cli::error::ClientError;
@@ -33,6 +34,10 @@ fn main() -> ExitCode {
         Command::Data(command) => (1, data::run(&command).err().map(Into::into)),
         Command::Completions { shell } => outcome(print(args::completions(shell))),
         Command::Client(command) => outcome(commands::run(&command)),
+        Command::Init(command) => match init::run(&command) {
+            Ok(()) => (0, None),
+            Err(error) => (error.exit_code(), Some(error.into())),
+        },
         Command::Keygen(args) => outcome(keygen::run(&args)),
         Command::Token(args) => outcome(token::run(&args)),
         Command::Demo(args) => outcome(demo::run(&args)),

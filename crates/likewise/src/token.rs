@@ -48,7 +48,7 @@ pub fn run(args: &TokenArgs) -> Result<(), ClientError> {
 }
 
 /// Appends a line to a tokens file, unless a node would then refuse the file. Returns whether the file had any text.
-fn add(path: &Path, line: &str) -> io::Result<bool> {
+pub(crate) fn add(path: &Path, line: &str) -> io::Result<bool> {
     let mut file = OpenOptions::new().read(true).append(true).create(true).open(path)?;
     // Commands that run at the same time take turns.
     file.lock()?;

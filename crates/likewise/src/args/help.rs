@@ -16,7 +16,7 @@ const COMMAND_GROUPS: [(&str, &[&str]); 7] = [
         "Monitor and manage nodes",
         &["check", "health", "top", "members", "leave", "forget", "shard", "bench"],
     ),
-    ("Set up", &["token", "keygen", "completions"]),
+    ("Set up", &["init", "token", "keygen", "completions"]),
 ];
 
 /// The headings of `likewise serve -h`, each with its flags. The summary shows the first sentence of each flag's help.

@@ -22,6 +22,7 @@ mod cli;
 mod behind_proxy;
 mod remarks;
 mod tokens_file;
+mod init;
 mod help;
 mod import;
 mod watch;

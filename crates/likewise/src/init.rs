@@ -1,0 +1,74 @@
+//! `likewise init`: writes the settings, the secrets and Caddy's lines for one site on one server.
+//!
+//! The arguments become a `plan`. The command then checks the existing `settings_file`, the port and the `target`, writes
+//! the `files`, and prints the remaining `steps`. Without `--dir`, it works for the `service` of the Debian package.
+
+use std::io::ErrorKind;
+use std::net::TcpListener;
+
+use likewise_cli::output::{note, print};
+
+use crate::args::init::InitCommand;
+
+pub mod error;
+mod quoting;
+mod origin;
+mod environment_file;
+mod service;
+mod plan;
+mod settings_file;
+mod caddyfile;
+mod target;
+mod files;
+mod steps;
+
+use error::InitError;
+use plan::Plan;
+use settings_file::Needed;
+
+/// Sets up a site, and prints the remaining steps.
+///
+/// # Errors
+/// If an argument is invalid, or a check fails. No settings or secrets are written then.
+pub fn run(command: &InitCommand) -> Result<(), InitError> {
+    let plan = Plan::of(command)?;
+    let folder = &plan.folder;
+    let outcome = match settings_file::needed(&plan)? {
+        Needed::Nothing => {
+            if let Some(warning) = caddyfile::warning(&plan) {
+                note(&warning);
+            }
+            format!("{folder} already has these settings, so nothing has changed.")
+        }
+        Needed::Text(settings) => {
+            set_up(&plan, &settings)?;
+            format!("The backup's target works, and the settings and secrets are in {folder}.")
+        }
+    };
+    Ok(print(format!("{outcome}\n\n{}", steps::text(&plan)))?)
+}
+
+fn set_up(plan: &Plan, settings: &str) -> Result<(), InitError> {
+    files::check_existing(plan)?;
+    check_port(plan)?;
+    let target = target::unused(plan)?;
+    // The folder comes first, because it may be the parent of the target.
+    files::create_folder(plan)?;
+    target::prepare(plan, &target)?;
+    files::write(plan, settings)
+}
+
+fn check_port(plan: &Plan) -> Result<(), InitError> {
+    let address = plan.http();
+    let Err(error) = TcpListener::bind(&address) else { return Ok(()) };
+    let remedy = match (error.kind(), &plan.service) {
+        (ErrorKind::AddrInUse, Some(_)) => {
+            "choose another port with --port, or run `systemctl stop likewise` if that service has the port"
+        }
+        _ => "choose another port with --port",
+    };
+    Err(InitError::Refused(format!("can't listen on {address}: {error}; {remedy}")))
+}
+
+#[cfg(test)]
+mod tests;

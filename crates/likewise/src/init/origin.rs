@@ -1,0 +1,132 @@
+//! Turns the addresses on the command line into origins, in the form that browsers send.
+
+use std::fmt;
+
+use url::{Host, Url};
+
+use super::error::InitError;
+use super::quoting::is_visible;
+
+/// A scheme, a host and a port. The text has no character that is special in a Caddyfile.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Origin(Url);
+
+impl Origin {
+    /// The origin of a site. The address may have a path.
+    pub(super) fn of_site(address: &str) -> Result<Self, InitError> {
+        let url = parse("SITE", address, "https://blog.example")?;
+        Ok(Self(url.join("/").expect("an HTTP address can have the path /")))
+    }
+
+    /// The origin of the node that serves a blog.
+    pub(super) fn of_node(address: &str, blog: &Self) -> Result<Self, InitError> {
+        let node = Self(parse("--at", address, "https://likes.example")?);
+        let remedy = if node.0.as_str() != format!("{node}/") {
+            "remove the path, because the node needs a name of its own, such as https://likes.example"
+        } else if blog.with_twin().contains(&node) {
+            "that is the blog's own address; give the node another name, such as https://likes.example"
+        } else if blog.0.scheme() == "https" && node.0.scheme() == "http" && !node.is_loopback() {
+            "use https://, because browsers don't let a page with HTTPS send requests without it"
+        } else {
+            return Ok(node);
+        };
+        Err(invalid("--at", address, remedy))
+    }
+
+    /// This origin, and then the same with or without `www.`. An IP address or `localhost` has no such twin.
+    pub(super) fn with_twin(&self) -> Vec<Self> {
+        let mut origins = vec![self.clone()];
+        let Some(name) = self.0.domain().filter(|&name| name != "localhost") else {
+            return origins;
+        };
+        let other = name.strip_prefix("www.").map_or_else(|| format!("www.{name}"), str::to_owned);
+        let mut twin = self.0.clone();
+        if twin.set_host(Some(&other)).is_ok() {
+            origins.push(Self(twin));
+        }
+        origins
+    }
+
+    fn is_loopback(&self) -> bool {
+        match self.0.host() {
+            Some(Host::Domain(name)) => name.rsplit('.').next() == Some("localhost"),
+            Some(Host::Ipv4(address)) => address.is_loopback(),
+            Some(Host::Ipv6(address)) => address.is_loopback(),
+            None => false,
+        }
+    }
+}
+
+impl fmt::Display for Origin {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0.origin().ascii_serialization())
+    }
+}
+
+fn parse(argument: &str, address: &str, example: &str) -> Result<Url, InitError> {
+    let remedy = format!("use an address with http:// or https:// and a host, such as {example}");
+    let authority = address.split_once("//").map_or(address, |(_, rest)| rest).split('/').next();
+    if authority.is_some_and(|authority| authority.contains('@')) {
+        // The error does not repeat the address, which may have a password.
+        return Err(InitError::Usage(format!("{argument} has a user or a password; {remedy}")));
+    }
+    // The parser of URLs drops line breaks, and allows quotes, braces and `$` in a host.
+    let is_label = |label: &str| {
+        !label.is_empty() && label.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
+    };
+    let is_valid = |url: &Url| {
+        is_visible(address)
+            && matches!(url.scheme(), "http" | "https")
+            && url.port() != Some(0)
+            && url.domain().is_none_or(|name| name.split('.').all(is_label))
+    };
+    Url::parse(address).ok().filter(is_valid).ok_or_else(|| invalid(argument, address, &remedy))
+}
+
+fn invalid(argument: &str, address: &str, remedy: &str) -> InitError {
+    InitError::Usage(format!("{argument} is {address:?}: {remedy}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_site_has_the_origins_that_browsers_send() {
+        for (address, expected) in [
+            ("https://Blog.Example:443/@ann/?a#b", "https://blog.example https://www.blog.example"),
+            ("http://www.blog.example:81", "http://www.blog.example:81 http://blog.example:81"),
+            (
+                "https://bücher.example",
+                "https://xn--bcher-kva.example https://www.xn--bcher-kva.example",
+            ),
+            ("http://localhost:1313/", "http://localhost:1313"),
+            ("http://192.0.2.1", "http://192.0.2.1"),
+            ("http://[::1]:1313", "http://[::1]:1313"),
+        ] {
+            let origins = Origin::of_site(address).unwrap().with_twin();
+            assert_eq!(Vec::from_iter(origins.iter().map(Origin::to_string)).join(" "), expected);
+        }
+    }
+
+    #[test]
+    fn the_node_of_a_blog_needs_another_origin_that_the_blog_can_reach() {
+        let blog = Origin::of_site("https://blog.example").unwrap();
+        for address in
+            ["https://likes.example/", "https://blog.example:8443", "http://127.0.0.1:81"]
+        {
+            assert!(Origin::of_node(address, &blog).is_ok(), "{address}");
+        }
+        for (address, remedy) in [
+            ("https://likes.example/likes", "remove the path"),
+            ("https://likes.example?a", "remove the path"),
+            ("https://blog.example/", "another name"),
+            ("https://www.blog.example", "another name"),
+            ("http://likes.example", "use https://"),
+            ("https://ann:hunter2@likes.example", "password"),
+        ] {
+            let error = Origin::of_node(address, &blog).unwrap_err().to_string();
+            assert!(error.contains(remedy) && !error.contains("hunter2"), "{error}");
+        }
+    }
+}

@@ -1,0 +1,76 @@
+//! The steps that remain for the operator. Each command stands alone on its line, so that it can be copied.
+
+use super::plan::{ADMIN_TOKEN, CADDYFILE, Form, Plan, SETTINGS, TOKENS};
+use super::quoting::{for_caddy, for_shell};
+
+/// The steps, which name the files with secrets, and never show a secret.
+pub(super) fn text(plan: &Plan) -> String {
+    let steps = [start(plan), proxy(plan), save(plan), check(plan), dashboard(plan)];
+    let numbered = (1..).zip(steps).map(|(number, step)| format!("{number}. {step}\n"));
+    Vec::from_iter(numbered).join("\n")
+}
+
+fn start(plan: &Plan) -> String {
+    if plan.service.is_some() {
+        return "Start the node:\n     systemctl enable likewise && systemctl restart likewise"
+            .to_owned();
+    }
+    let condition =
+        if plan.backup_folder().is_some() { "" } else { ", with the same AWS_ variables" };
+    let settings = for_shell(&plan.file(SETTINGS));
+    format!("Start the node{condition}:\n     likewise serve --config {settings}")
+}
+
+fn proxy(plan: &Plan) -> String {
+    let import = format!("     import {}", for_caddy(&plan.file(CADDYFILE)));
+    let edit = match plan.form {
+        Form::Blog { .. } => format!("Add this line to the end of /etc/caddy/Caddyfile:\n{import}"),
+        Form::Logins => format!(
+            "In /etc/caddy/Caddyfile, add this line inside the block of your site:\n{import}\n   \
+             If that block has `try_files` or `rewrite`, they must be inside a `handle`."
+        ),
+    };
+    format!("{edit}\n   Then reload Caddy:\n     systemctl reload caddy")
+}
+
+fn save(plan: &Plan) -> String {
+    let files = if plan.service.is_some() {
+        "-C /etc likewise".to_owned()
+    } else {
+        // The folder may also have the likes.
+        let names = [SETTINGS, CADDYFILE, TOKENS, ADMIN_TOKEN, plan.key_name()].join(" ");
+        format!("-C {} {names}", for_shell(&plan.folder))
+    };
+    format!(
+        "The backup has neither the settings nor the secrets. Pack them, and copy the archive to another machine:\n     \
+         (umask 077 && tar -czf ~/likewise-settings.tar.gz {files})"
+    )
+}
+
+fn check(plan: &Plan) -> String {
+    let token = for_shell(&plan.file(ADMIN_TOKEN));
+    format!(
+        "Check the node:\n     likewise check --url http://{} --token-file {token}",
+        plan.http()
+    )
+}
+
+fn dashboard(plan: &Plan) -> String {
+    let (address, signing) = match &plan.form {
+        Form::Blog { node } => (format!("{node}/"), String::new()),
+        Form::Logins => (
+            format!("{}/likes/", plan.site),
+            format!(
+                "\n   Your site signs the JWTs of its users with the key in {}.\n   \
+                 Their claim `iss` must be {}, and their claim `aud` must be likes.",
+                plan.file(plan.key_name()),
+                plan.site
+            ),
+        ),
+    };
+    format!(
+        "Open the dashboard, which shows the lines for your pages:\n     {address}\n   \
+         Log in with the content of {}.{signing}",
+        plan.file(ADMIN_TOKEN)
+    )
+}

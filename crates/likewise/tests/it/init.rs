@@ -1,0 +1,130 @@
+//! `likewise init`, always with `--dir`: both forms lead to a like, and existing files stay.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use likewise_harness::{binary, jwt};
+use serde_json::{Value, json};
+
+mod site;
+mod refusals;
+mod special_characters;
+
+use site::{BLOG, LOGINS, Site};
+
+/// The modes of the folder and of its files.
+fn assert_modes(site: &Site, key: &str) {
+    let mode = |name: &str| site.folder.join(name).metadata().unwrap().permissions().mode() & 0o777;
+    assert_eq!(site.files().len(), 5, "{:?}", site.files().keys());
+    assert_eq!([".", "likewise.toml", "Caddyfile"].map(mode), [0o755, 0o644, 0o644]);
+    assert_eq!(["admin.token", "tokens", key].map(mode), [0o600; 3]);
+    assert_eq!(mode(&site.backup), 0o700);
+}
+
+#[test]
+fn a_reader_of_a_blog_likes_a_post_after_the_printed_steps() {
+    let site = Site::new();
+    let steps =
+        site.set_up(&["blog", "https://blog.example/ann/", "--at", "https://likes.example"]);
+    assert_modes(&site, "anonymous.key");
+    assert!(steps.contains(" https://likes.example/\n"), "{steps}");
+    assert!(!steps.contains(site.read("admin.token").trim()), "{steps}");
+    let origins = site.settings().cors_origins.unwrap();
+    assert_eq!(origins, ["https://blog.example", "https://www.blog.example"]);
+    let proxy = format!(
+        "\nhttps://likes.example {{\n\trespond /metrics 404\n\treverse_proxy {} {{",
+        site.http
+    );
+    assert!(site.read("Caddyfile").contains(&proxy));
+
+    let _node = site.start(&steps);
+    let (_, visitor) = site.send("POST", "/v1/visitors", None);
+    let [user, token] = ["user", "token"].map(|field| visitor[field].as_str().unwrap());
+    let like = |post| site.send("PUT", &format!("/v1/posts/{post}/likes/{user}"), Some(token)).0;
+    assert_eq!([like("blog%2Fbread"), like("other")], [200, 403]);
+    assert_eq!(site.send("GET", "/v1/posts/blog%2Fbread", None).1["likes"], 1);
+    site.check(&steps);
+}
+
+#[test]
+fn a_user_with_a_jwt_likes_any_post_after_the_printed_steps() {
+    let site = Site::new();
+    let steps = site.set_up(LOGINS);
+    assert_modes(&site, "jwks.json");
+    assert!(steps.contains(" https://shop.example/likes/\n"), "{steps}");
+    assert!(site.read("Caddyfile").contains("\nredir /likes /likes/\nhandle_path /likes/* {\n"));
+
+    let _node = site.start(&steps);
+    let keys: Value = serde_json::from_str(&site.read("jwks.json")).unwrap();
+    let key = URL_SAFE_NO_PAD.decode(keys["keys"][0]["k"].as_str().unwrap()).unwrap();
+    let claims = json!({ "sub": "7", "iss": "https://shop.example", "aud": "likes", "exp": jwt::now() + 600 });
+    let token = jwt::signed_by(&key, &json!({ "alg": "HS256" }), &claims);
+    let like = |token| site.send("PUT", "/v1/posts/book%2F77/likes/7", token).0;
+    assert_eq!([like(None), like(Some(&token))], [401, 200]);
+    assert_ne!(site.send("POST", "/v1/visitors", None).0, 200);
+    site.check(&steps);
+}
+
+#[test]
+fn default_settings_are_replaced_and_an_interrupted_run_keeps_its_secrets() {
+    let site = Site::new();
+    let example = include_str!("../../../../docs/likewise.example.toml");
+    let packaged = example.replace("\"./likewise-data\"", "\"/srv/likes\"");
+    site.write("likewise.toml", &packaged);
+    site.set_up(BLOG);
+    assert_eq!(site.settings().data, Some("/srv/likes".into()));
+    let first = site.files();
+    site.write("likewise.toml", &packaged);
+    site.set_up(BLOG);
+    assert_eq!(site.files(), first);
+}
+
+#[test]
+fn a_repeated_run_changes_nothing() {
+    let site = Site::new();
+    let steps = site.set_up(BLOG);
+    let _node = site.start(&steps);
+    site.write("Caddyfile", &format!("# Edited.\n{}", site.read("Caddyfile")));
+    let before = site.files();
+    let repeated = site.set_up(BLOG);
+    assert_eq!(repeated.split_once('\n').unwrap().1, steps.split_once('\n').unwrap().1);
+    let moved =
+        site.init(&["blog", "https://blog.example", "--at", "https://new.example"]).output();
+    let warning = String::from_utf8(moved.unwrap().stderr).unwrap();
+    assert!(warning.contains("does not have the address https://new.example"), "{warning}");
+    assert_eq!(site.files(), before);
+}
+
+#[test]
+fn other_settings_and_other_lines_for_caddy_stay() {
+    let site = Site::new();
+    site.set_up(BLOG);
+    let second_blog = ["blog", "https://travel.example", "--at", "https://likes.example"];
+    site.assert_refused(&mut site.init(&second_blog), 1, "likewise.toml");
+    let edited = format!("{}access-log = true\n", site.read("likewise.toml"));
+    for settings in [&edited, "durability = \"never\"", "durability ="] {
+        site.write("likewise.toml", settings);
+        site.assert_refused(&mut site.init(BLOG), 1, "likewise.toml");
+    }
+    fs::remove_file(site.folder.join("likewise.toml")).unwrap();
+    site.write("Caddyfile", "# Edited.\n");
+    site.assert_refused(&mut site.init(BLOG), 1, "Caddyfile");
+}
+
+#[test]
+fn existing_tokens_stay_and_a_revoked_token_does_not_return() {
+    let site = Site::new();
+    let line = String::from_utf8(binary::run(&["token", "read"]).stderr).unwrap();
+    site.write("tokens", &line);
+    site.set_up(BLOG);
+    assert!(site.read("tokens").strip_prefix(&line).unwrap().starts_with("admin sha256:"));
+
+    fs::remove_file(site.folder.join("likewise.toml")).unwrap();
+    site.write("tokens", &line);
+    site.assert_refused(&mut site.init(BLOG), 1, "admin.token");
+    fs::remove_file(site.folder.join("admin.token")).unwrap();
+    site.write("anonymous.key", "");
+    site.assert_refused(&mut site.init(BLOG), 1, "anonymous.key");
+}
