@@ -11,8 +11,12 @@ use likewise_args::ExportArgs;
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::output::print;
-use crate::transfer::{copy, is_dash};
+use crate::output::{note, print, wants_remarks};
+use crate::transfer::{TABLE_ENDINGS, copy, has_ending, is_dash};
+
+/// A command that converts an export to CSV.
+const TO_CSV: &str =
+    r#"jq -r 'select(.liked) | [.post, .user, .kind // "like", .at] | @csv' FILE > NEW_FILE"#;
 
 /// Runs `likewise export`. The file appears only when it is complete.
 ///
@@ -31,5 +35,12 @@ pub(crate) fn run(args: &ExportArgs) -> Result<(), ClientError> {
     if is_dash(&args.file) {
         return copy(&client, input, |block| print(block));
     }
-    file::replace(&args.file, |pending| copy(&client, input, |block| Ok(pending.write(block)?)))
+    file::replace(&args.file, |pending| copy(&client, input, |block| Ok(pending.write(block)?)))?;
+    if wants_remarks(false) && has_ending(&args.file, &TABLE_ENDINGS) {
+        let file = args.file.display();
+        note(&format!(
+            "warning: despite its name, {file} has one JSON object per line. To convert it to CSV, run:\n  {TO_CSV}"
+        ));
+    }
+    Ok(())
 }

@@ -33,6 +33,15 @@ pub(crate) fn is_dash(path: &Path) -> bool {
     path.as_os_str() == "-"
 }
 
+/// The endings of files that a spreadsheet opens.
+pub(crate) const TABLE_ENDINGS: [&str; 5] = ["csv", "tsv", "xls", "xlsx", "ods"];
+
+/// Whether the name of a file has one of these endings, also before another ending, as in `likes.csv.gz`.
+pub(crate) fn has_ending(path: &Path, endings: &[&str]) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+    name.split('.').skip(1).any(|ending| endings.contains(&ending))
+}
+
 /// A progress bar on standard error, which is invisible if that is not a terminal. Dropping the bar clears it.
 pub(crate) fn progress(bytes: Option<u64>) -> ProgressBar {
     let (bar, template) = match bytes {

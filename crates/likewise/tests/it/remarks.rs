@@ -141,6 +141,33 @@ fn only_a_terminal_gets_remarks_and_only_without_json() {
 }
 
 #[test]
+fn a_file_whose_name_promises_another_format_gets_a_remark_at_a_terminal() {
+    let node = in_memory();
+    output(&node.url, &["like", "p", "ann"]);
+    let folder = tempfile::tempdir().unwrap();
+    let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
+    let exported = output(&node.url, &["export", "-"]);
+    for name in ["likes.csv", "LIKES.CSV", "likes.xlsx", "likes.tsv.gz"] {
+        let shown = remark(&node, &format!("export {}", path(name)));
+        assert!(shown.contains(name) && shown.contains("JSON") && shown.contains("jq"), "{shown}");
+        assert_eq!(std::fs::read_to_string(path(name)).unwrap().trim_end(), exported.trim_end());
+    }
+    for name in ["likes.ndjson", "likes.json", "csv"] {
+        // The terminal also shows the progress.
+        let shown = remark(&node, &format!("export {}", path(name)));
+        assert!(!shown.contains("warning"), "{shown}");
+    }
+    for (name, is_misleading) in [("copy.csv", true), ("copy.json", true), ("copy.backup", false)] {
+        let shown = remark(&node, &format!("backup {}", path(name)));
+        assert_eq!(shown.contains("`likewise export`"), is_misleading, "{shown}");
+    }
+    for (command, name) in [("export", "quiet.csv"), ("backup", "quiet.json")] {
+        let ended = run(&node.url, &[command, &path(name)]);
+        assert_eq!((ended.code, ended.stderr.as_str()), (Some(0), ""), "{command}");
+    }
+}
+
+#[test]
 fn a_command_says_why_it_waits() {
     let folder = tempfile::tempdir().unwrap();
     let node = copies::setup("a1", folder.path()).start();
