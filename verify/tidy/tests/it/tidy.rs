@@ -252,3 +252,23 @@ fn the_figures_in_the_readme_are_those_of_the_benchmarks() {
         assert!(benchmarks.lines().any(has_all), "no row of bench/README.md has {figures:?}");
     }
 }
+
+/// Without an encoding, a browser may garble the emoji in `kinds`, and a node stores likes under the garbled names.
+#[test]
+fn each_whole_page_of_the_manual_and_the_examples_names_its_encoding() {
+    let mut pages = 0;
+    let mut offenders = Vec::new();
+    for (name, text) in [".md", ".html", ".py"].into_iter().flat_map(files) {
+        if name != "README.md" && !name.starts_with("docs/") && !name.starts_with("examples/") {
+            continue;
+        }
+        for page in text.to_lowercase().split("<!doctype html>").skip(1) {
+            pages += 1;
+            if !page.lines().take(4).any(|line| line.contains(r#"<meta charset="utf-8">"#)) {
+                offenders.push(name.clone());
+            }
+        }
+    }
+    assert!(pages >= 4, "only {pages} pages were found");
+    assert_none(r#"begin the page with <meta charset="utf-8">"#, &offenders);
+}
