@@ -29,6 +29,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          # The check of the Debian package builds the previous release from the history.
+          fetch-depth: 0
       - if: github.event_name == 'push'
         run: deploy/package/check-tag "$GITHUB_REF_NAME"
       - uses: ./.github/actions/prepare
