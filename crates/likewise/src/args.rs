@@ -13,6 +13,7 @@ use likewise_demo::args::DemoArgs;
 
 use crate::config::settings::Settings;
 
+mod guesses;
 mod help;
 pub mod init;
 
@@ -21,6 +22,7 @@ pub const VERSION: &str = env!("LIKEWISE_VERSION");
 
 const EXAMPLES: &str = "\
 Examples:
+  likewise init --help            Show how to set up a blog, or a site with logins
   likewise serve                  Run a node at http://127.0.0.1:8080
   likewise like hello ann         Like the post `hello` as the user `ann`
   likewise count hello            Show how many likes the post has
@@ -180,8 +182,9 @@ impl Args {
     /// Parses the command line of this process. Invalid arguments end it with a message and exit code 2.
     #[must_use]
     pub fn from_command_line() -> Self {
-        let matches =
-            command().try_get_matches().unwrap_or_else(|error| safe_to_show(error).exit());
+        let matches = command()
+            .try_get_matches()
+            .unwrap_or_else(|error| guesses::with_hint(safe_to_show(error)).exit());
         Self::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
     }
 }

@@ -6,22 +6,20 @@ use clap::{Arg, Command};
 use crate::config::settings::{HEADINGS, Settings};
 
 /// The headings of `likewise --help`, each with its commands. A test checks that no command is missing.
-const COMMAND_GROUPS: [(&str, &[&str]); 7] = [
+const COMMAND_GROUPS: [(&str, &[&str]); 8] = [
+    ("Set up", &["init", "token", "keygen", "completions"]),
     ("Run Likewise", &["serve", "demo"]),
+    ("Monitor", &["check", "health", "top", "bench"]),
     ("Write likes", &["like", "unlike", "delete", "erase", "merge"]),
     ("Read likes", &["count", "users", "likes", "received", "total", "history", "watch"]),
     ("Exchange data with other systems", &["import", "export", "changes", "mirror"]),
     ("Back up and recover", &["backup", "restore", "undo", "data"]),
-    (
-        "Monitor and manage nodes",
-        &["check", "health", "top", "members", "leave", "forget", "shard", "bench"],
-    ),
-    ("Set up", &["init", "token", "keygen", "completions"]),
+    ("Manage a cluster", &["members", "leave", "forget", "shard"]),
 ];
 
 /// The headings of `likewise serve -h`, each with its flags. The summary shows the first sentence of each flag's help.
 const COMMON_SETTINGS: [(&str, &[&str]); 2] = [
-    ("Common settings", &["http", "data", "tokens-file", "memory-max", "log", "config"]),
+    ("Common settings", &["http", "data", "backup", "tokens-file", "memory-max", "log", "config"]),
     (
         "Settings for a cluster",
         &["name", "cluster", "join", "cluster-key-file", "expect-nodes", "min-copies", "zone"],
@@ -31,14 +29,16 @@ const COMMON_SETTINGS: [(&str, &[&str]); 2] = [
 const SERVE_EXAMPLES: &str = "\
 Examples:
   # One node that requires a token; `likewise token -h` shows how to create the file
-  likewise serve --http 10.0.0.1:8080 --data /var/lib/likewise --tokens-file tokens
+  likewise serve --http 10.0.0.1:8080 --data /var/lib/likewise --tokens-file tokens \\
+    --backup s3://backups/likes
 
-  # One of three nodes; on the other two machines, change --http and --cluster
+  # One of three nodes; on the other two machines, change --http, --cluster and --backup
   likewise serve --http 10.0.0.1:8080 --data /var/lib/likewise --tokens-file tokens \\
     --cluster 10.0.0.1:9293 --join 10.0.0.1:9293,10.0.0.2:9293,10.0.0.3:9293 \\
-    --cluster-key-file cluster.key --expect-nodes 3 --min-copies 2";
+    --cluster-key-file cluster.key --expect-nodes 3 --min-copies 2 --backup s3://backups/likes-1";
 
 const SERVE_MORE: &str = "\
+`likewise init` writes the settings for a blog, or for a site with logins.
 `likewise serve --help` explains all settings, including TLS, Redis clients and browsers.
 Each setting is also an environment variable: --memory-max is LIKEWISE_MEMORY_MAX.";
 
