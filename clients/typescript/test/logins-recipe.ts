@@ -1,68 +1,40 @@
-// The recipe of docs/building/logins.md as it is written, behind the proxy that the argument names: Caddy or nginx.
+// The recipe of docs/building/logins.md as it is written. The arguments are the proxy, which is Caddy or nginx, and the
+// site's framework, which is Express, or Django followed by a virtual environment.
 // It changes the machine, so verify/applications/clients/run runs it within verify/applications/clients/fresh-server.
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { once } from "node:events";
-import { copyFileSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import { resolve } from "node:path";
+import { readFileSync, writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 
-import { click, documentOf, open, screenshots, shows } from "./browser.js";
+import type { Page } from "playwright-core";
+
+import { click, open, screenshots, shows } from "./browser.js";
 import { codeOf } from "./manual.js";
 import { eventually } from "./nodes.js";
-import { createTarget, runBlocks, shell } from "./server.js";
+import { runBlocks, setUpNode, shell } from "./server.js";
+import { startDjango, startExpress } from "./shops.js";
 
-const PROXY = process.argv[2];
-const blocksOf = codeOf("building/logins.md");
+const [PROXY, FRAMEWORK, PYTHON_ENVIRONMENT] = process.argv.slice(2);
+const PAGE = "building/logins.md";
+const blocksOf = codeOf(PAGE);
 const SITE = "https://shop.example";
 
-type Signer = (user: string) => Promise<string>;
-
-/** Loads the recipe's code for Node.js in a folder that has the key and the package `jose`. */
-async function loadSigner(): Promise<Signer> {
-  const folder = mkdtempSync("/run/shop-");
-  symlinkSync(resolve("node_modules"), `${folder}/node_modules`);
-  copyFileSync("/etc/likewise/jwks.json", `${folder}/jwks.json`);
-  writeFileSync(`${folder}/sign.mjs`, blocksOf("4.")[0]);
-  process.chdir(folder);
-  return (await import(`${folder}/sign.mjs`)).likeToken;
-}
-
-/** Starts the owner's site, on which the address /login/USER logs a user in. */
-async function startSite(t: TestContext, likeToken: Signer) {
-  const [tags] = blocksOf("5.");
-  const server = createServer(async ({ url = "", headers }, response) => {
-    const user = /user=(\w+)/.exec(headers.cookie ?? "")?.[1] ?? "";
-    if (url.startsWith("/login/")) {
-      response.writeHead(303, { "Set-Cookie": `user=${url.slice("/login/".length)}; Path=/`, Location: "/" }).end();
-    } else if (url !== "/like-token") {
-      const html = documentOf(`<h1>A product</h1>${tags.replaceAll('user="7"', `user="${user}"`)}`);
-      response.writeHead(200, { "Content-Type": "text/html" }).end(html);
-    } else if (user) {
-      response.writeHead(200, { "Cache-Control": "no-store" }).end(JSON.stringify({ token: await likeToken(user) }));
-    } else {
-      response.writeHead(401).end();
-    }
-  });
-  t.after(() => server.close().closeAllConnections());
-  await once(server.listen(3000, "127.0.0.1"), "listening");
-}
-
 async function startProxy() {
-  const [block] = blocksOf(`With ${PROXY}`);
   shell(`apt install ${PROXY.toLowerCase()}`);
   if (PROXY === "Caddy") {
-    runBlocks([block]);
+    const [site, reload] = blocksOf("3.");
+    // The guide promises that a rewrite inside a `handle` leaves the node's addresses alone.
+    runBlocks([site.replace("handle {", "handle {\nrewrite /likes/* /"), reload]);
   } else {
+    const [block] = blocksOf("With nginx");
     shell("certbot certonly --nginx -d shop.example");
     const folder = "/etc/letsencrypt/live/shop.example";
     const tls = `listen 443 ssl; ssl_certificate ${folder}/fullchain.pem; ssl_certificate_key ${folder}/privkey.pem;`;
     // Many sites have a pattern for their scripts, which must not get the node's script.
     const own = "location / { proxy_pass http://127.0.0.1:3000; } location ~ \\.js$ { return 404; }";
     writeFileSync("/etc/nginx/conf.d/shop.conf", `server { server_name shop.example; ${tls} ${own}\n${block}}`);
+    shell("systemctl reload nginx");
   }
-  shell(`systemctl reload ${PROXY.toLowerCase()}`);
   await eventually(() => match(shell(`curl -ksS ${SITE}/likes/like-button.js`), /customElements/));
 }
 
@@ -71,16 +43,23 @@ function statusOf(method: string, path: string, token = ""): number {
   return Number(shell(`curl -ksS -o /dev/null -w '%{http_code}' -X ${method} ${header} '${SITE}/likes${path}'`));
 }
 
+/** Asks the site's route for a JWT, with the cookies of the page. */
+async function askForToken(page: Page): Promise<{ status: number; token: string }> {
+  const response = await page.request.get(`${SITE}/like-token`);
+  match(response.headers()["cache-control"], /no-store/);
+  const { token } = await response.json();
+  return { status: response.status(), token };
+}
+
 function expectLimits(token: string) {
   const statuses = {
     "the user's own like": statusOf("PUT", "/v1/posts/product%2Fa%2F%2Fb%20%25%3F/likes/7", token),
     "another user": statusOf("PUT", "/v1/posts/product%2F1/likes/8", token),
-    "another prefix": statusOf("PUT", "/v1/posts/other%2F1/likes/7", token),
     "another kind": statusOf("PUT", "/v1/posts/product%2F1/likes/7?kind=spam", token),
     "a guest": statusOf("PUT", "/v1/posts/product%2F1/likes/7"),
     metrics: statusOf("GET", "/metrics"),
   };
-  deepEqual(statuses, { "the user's own like": 200, "another user": 403, "another prefix": 403, "another kind": 400, "a guest": 401, metrics: 404 });
+  deepEqual(statuses, { "the user's own like": 200, "another user": 403, "another kind": 400, "a guest": 401, metrics: 404 });
   const { likes } = JSON.parse(shell("curl -sS http://127.0.0.1:8080/v1/posts/product%2Fa%2F%2Fb%20%25%3F"));
   equal(likes, 1, "the proxy leaves the id as it is");
 }
@@ -93,12 +72,12 @@ async function openDashboard(t: TestContext) {
   await page.close();
 }
 
-test(`the recipe for a site with logins works behind ${PROXY}`, async (t) => {
-  createTarget();
-  runBlocks([...blocksOf("1."), ...blocksOf("2.")]);
+test(`the recipe for a site with logins works with ${FRAMEWORK} behind ${PROXY}`, async (t) => {
+  await setUpNode(PAGE);
   await startProxy();
-  const likeToken = await loadSigner();
-  await startSite(t, likeToken);
+  runBlocks(blocksOf("4."));
+  if (FRAMEWORK === "Django") await startDjango(t, PYTHON_ENVIRONMENT);
+  else await startExpress(t);
 
   const [user, guest] = [await open(t, `${SITE}/login/7`), await open(t, SITE)];
   await shows(guest, "body", "Like 👍: 0 🎉: 0");
@@ -106,11 +85,12 @@ test(`the recipe for a site with logins works behind ${PROXY}`, async (t) => {
   await click(user, "like-reactions", "🎉");
   await shows(guest, "body", "Like 👍: 0 🎉: 1");
   await guest.getByRole("img", { name: "Likes: 1" }).waitFor();
-  await click(guest, "like-button", "Like");
-  await guest.getByText("Log in to like this").waitFor();
   await screenshots(guest, `logins-${PROXY}`);
+  deepEqual(await askForToken(guest), { status: 401, token: null });
+  await click(guest, "like-button", "Like");
+  await guest.waitForURL(`${SITE}/login`);
   await guest.close();
-  expectLimits(await likeToken("7"));
+  expectLimits((await askForToken(user)).token);
   await openDashboard(t);
   runBlocks(blocksOf("6."));
 

@@ -31,7 +31,7 @@ const LIKES_OF_ANN = [
 
 async function start(t: TestContext, settings = "") {
   const { folder, bash } = openShell(t);
-  const token = bash("likewise token write --add-to tokens | tee owner.token").trim();
+  const token = bash("likewise token write --add-to tokens | tee admin.token").trim();
   const config = join(folder, "likewise.toml");
   writeFileSync(config, settings);
   const { url } = await startNode(t, ...FLAGS, "--config", config, "--tokens-file", join(folder, "tokens"), "--jwks-file", writeKeys(folder));

@@ -8,12 +8,13 @@ import { type TestContext, test } from "node:test";
 import type { Page } from "playwright-core";
 
 import { click, documentOf, logs, open, screenshots, shows } from "./browser.js";
-import { codeOf } from "./manual.js";
+import { codeOf, inlineCode } from "./manual.js";
 import { eventually } from "./nodes.js";
-import { createTarget, runBlocks, shell } from "./server.js";
+import { runBlocks, setUpNode, shell } from "./server.js";
 
 const PROXY = process.argv[2];
-const blocksOf = codeOf("building/blog.md");
+const PAGE = "building/blog.md";
+const blocksOf = codeOf(PAGE);
 const POST = "https://blog.example/posts/hello/";
 const SETTINGS_FILE = "/etc/likewise/likewise.toml";
 const NGINX_FILE = "/etc/nginx/conf.d/likewise.conf";
@@ -22,9 +23,16 @@ function follow(...headings: string[]) {
   runBlocks(headings.flatMap(blocksOf));
 }
 
+function addCaddy() {
+  const [install, reload] = blocksOf("3.");
+  shell(install);
+  appendFileSync("/etc/caddy/Caddyfile", `${inlineCode(PAGE, "3.", "import")}\n`);
+  shell(reload);
+}
+
 /** Lets the same proxy serve a blog with the tags of the recipe. */
 async function publishBlog() {
-  const tags = blocksOf("5.").join("");
+  const tags = blocksOf("4.").join("");
   mkdirSync("/run/blog/posts/hello", { recursive: true });
   writeFileSync("/run/blog/posts/hello/index.html", documentOf(`<h1>Hello, world</h1><p>A static page.</p>${tags}`));
   if (PROXY === "Caddy") {
@@ -57,7 +65,7 @@ async function putCdnInFront() {
 
 async function openDashboard(t: TestContext) {
   const page = await open(t, "https://likes.example/");
-  await page.locator("input[type=password]").fill(readFileSync("/etc/likewise/owner.token", "utf8").trim());
+  await page.locator("input[type=password]").fill(readFileSync("/etc/likewise/admin.token", "utf8").trim());
   await page.keyboard.press("Enter");
   await page.getByText("blog/posts/hello").first().waitFor();
   await page.close();
@@ -71,8 +79,9 @@ async function moveToNewServer(reader: Page) {
 }
 
 test(`the recipe for a blog works behind ${PROXY}`, async (t) => {
-  createTarget();
-  follow("1.", "2.", "3.", `With ${PROXY}`);
+  await setUpNode(PAGE);
+  if (PROXY === "Caddy") addCaddy();
+  else follow("With nginx");
   await publishBlog();
   await useUpIdsOfAnotherAddress();
   await putCdnInFront();
@@ -89,7 +98,7 @@ test(`the recipe for a blog works behind ${PROXY}`, async (t) => {
   equal(script.headers()["content-encoding"], "gzip");
   await openDashboard(t);
 
-  follow("7.", "8.");
+  follow("5.");
   await moveToNewServer(reader);
   await shows(reader, "body", "[Like] 👍: 0 ❤️: 0 [🎉: 1]");
   await click(reader, "like-reactions", "🎉");
