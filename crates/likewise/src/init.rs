@@ -42,7 +42,7 @@ pub fn run(command: &InitCommand) -> Result<(), InitError> {
         }
         Needed::Text(settings) => {
             set_up(&plan, &settings)?;
-            format!("The backup's target works, and the settings and secrets are in {folder}.")
+            format!("The backup's target works, and {folder} now has the settings and the secrets.")
         }
     };
     Ok(print(format!("{outcome}\n\n{}", steps::text(&plan)))?)

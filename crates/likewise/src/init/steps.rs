@@ -61,8 +61,8 @@ fn dashboard(plan: &Plan) -> String {
         Form::Logins => (
             format!("{}/likes/", plan.site),
             format!(
-                "\n   Your site signs the JWTs of its users with the key in {}.\n   \
-                 Their claim `iss` must be {}, and their claim `aud` must be likes.",
+                "\n   The file {} has the key with which your site signs the JWTs of its users.\n   \
+                 A JWT needs the claims \"iss\": \"{}\" and \"aud\": \"likes\".",
                 plan.file(plan.key_name()),
                 plan.site
             ),
@@ -70,7 +70,7 @@ fn dashboard(plan: &Plan) -> String {
     };
     format!(
         "Open the dashboard, which shows the lines for your pages:\n     {address}\n   \
-         Log in with the content of {}.{signing}",
+         The file {} has the token for its login.{signing}",
         plan.file(ADMIN_TOKEN)
     )
 }
