@@ -18,6 +18,8 @@ const SHOWN_CHARS_MAX: usize = 100;
 pub struct KindList {
     /// The listed spelling of each kind and group, by its name without variation selectors.
     spellings: BTreeMap<String, String>,
+    /// The entries in the operator's order.
+    configured: Vec<String>,
     /// The beginning of the list, for errors.
     shown: String,
 }
@@ -62,13 +64,19 @@ impl KindList {
         self.spellings.values()
     }
 
+    /// The same entries, in the operator's order.
+    #[must_use]
+    pub fn as_configured(&self) -> &[String] {
+        &self.configured
+    }
+
     /// A list of kinds, and of groups with all their choices.
     ///
     /// # Errors
     /// If an entry is invalid.
     pub fn new(entries: &[String]) -> Result<Self, KindListError> {
         let mut spellings = BTreeMap::new();
-        let mut quoted = Vec::new();
+        let mut configured = Vec::new();
         for entry in entries {
             let name = parse(entry)?.named().ok_or(KindListError::All)?.as_str();
             if let Some(other) = spellings.insert(without_selectors(name), name.to_owned())
@@ -76,13 +84,14 @@ impl KindList {
             {
                 return Err(KindListError::Spellings(other, name.to_owned()));
             }
-            quoted.push(format!("\"{name}\""));
+            configured.push(name.to_owned());
         }
+        let quoted: Vec<String> = configured.iter().map(|name| format!("\"{name}\"")).collect();
         let mut shown = quoted.join(", ");
         if let Some((end, _)) = shown.char_indices().nth(SHOWN_CHARS_MAX) {
             shown.replace_range(end.., "...");
         }
-        Ok(Self { spellings, shown })
+        Ok(Self { spellings, configured, shown })
     }
 
     /// The listed kind that differs from `kind` at most by variation selectors, and else `kind` itself.

@@ -170,6 +170,12 @@ impl Access {
         verifier.rules().into_iter().map(String::into_bytes).chain(keys).collect()
     }
 
+    /// Whether the node has a file or a URL with the keys of JWTs.
+    #[must_use]
+    pub const fn has_jwts(&self) -> bool {
+        self.jwts.is_some()
+    }
+
     /// What visitors may see and like.
     #[must_use]
     pub const fn visitors(&self) -> &VisitorRules {

@@ -32,6 +32,7 @@ mod pages;
 pub(crate) mod cluster;
 mod cluster_events;
 pub(crate) mod shards;
+mod settings;
 mod monitoring;
 
 // A row has the path, its `Shedding`, and any `Property` of the route. After the colon, each method has its
@@ -85,6 +86,7 @@ routes! {
     "/v1/cluster/members/{name}", AlwaysServed: DELETE Admin => cluster::forget;
     "/v1/cluster/shards", AlwaysServed: GET Read => shards::list;
     "/v1/cluster/shards/{name}", AlwaysServed: PUT Admin => shards::open, DELETE Admin => shards::close;
+    "/v1/settings", AlwaysServed: GET Admin => settings::read;
     "/livez", AlwaysServed: GET Public => monitoring::livez;
     "/readyz", AlwaysServed: GET Public => monitoring::readyz;
     "/readyz/reads", AlwaysServed: GET Public => monitoring::ready_for_reads;

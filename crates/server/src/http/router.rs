@@ -195,6 +195,7 @@ impl Router {
         let requester = Requester::new(api, caller, exchange.presence.clone());
         let answer = (method.handler)(Call {
             api,
+            cors: self.middleware.cors.as_ref(),
             requester: &requester,
             visitor: exchange.visitor.as_ref(),
             client: exchange.client,

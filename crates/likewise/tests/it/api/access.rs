@@ -15,6 +15,7 @@ use sha2::{Digest, Sha256};
 
 use super::client::{Answer, Served};
 
+mod settings;
 mod without_account;
 
 /// The post of each request.

@@ -35,6 +35,15 @@ pub enum CorsOrigins {
 }
 
 impl CorsOrigins {
+    /// The entries of the setting, in their order.
+    pub(crate) fn as_configured(&self) -> Vec<String> {
+        let text = |origin: &HeaderValue| String::from_utf8_lossy(origin.as_bytes()).into_owned();
+        match self {
+            Self::Any => vec!["*".to_owned()],
+            Self::Listed(list) => list.iter().map(text).collect(),
+        }
+    }
+
     /// The value of `Access-Control-Allow-Origin` for `origin`, if it is allowed.
     pub(super) fn allowed(&self, origin: Option<&HeaderValue>) -> Option<HeaderValue> {
         match (self, origin) {

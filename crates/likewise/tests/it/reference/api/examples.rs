@@ -146,6 +146,7 @@ pub(super) const EXAMPLES: &[Example] = &[
     example("checkReadiness", &[Show("Check a healthy node.", "GET /readyz")]),
     example("checkReadinessForReads", &[Show("Check a healthy node.", "GET /readyz/reads")]),
     example("getMetrics", &[Show("Read one metric.", "GET /metrics | grep likewise_posts")]),
+    on(Stage::Empty, "getSettings", &[Show("Ask a node without access control.", "GET /v1/settings")]),
     on(Stage::Empty, "getCluster", &[Show("Ask a node that runs alone.", "GET /v1/cluster")]),
     on(Stage::Empty, "checkSetup", &[Show("Save the result of a check.", "GET /v1/cluster/check > check.json")]),
     on(Stage::Pair, "streamCluster", &[
