@@ -5,8 +5,8 @@ import { choice } from "./choice.js";
 import { connection } from "./connection.js";
 import { byId, find, h, say } from "./dom.js";
 import { PAGES, PLACE, keepSite, rule, siteOrigin } from "./links.js";
-import { loadAbilities, showSettings } from "./settings.js";
-import { firstReaders, offerCopy, snippetOf } from "./snippet.js";
+import { allowsKind, firstReaders, loadServer, showSettings } from "./settings.js";
+import { READER_HINTS, offerCopy, snippetOf } from "./snippet.js";
 import { LikeButton } from "../like-button.js";
 
 /** Events on the page. Older ones are removed. */
@@ -28,32 +28,34 @@ document.addEventListener("like-error", (event) => {
 
 /* The snippet. */
 
-/** What each choice of readers means. @type {Record<string, string>} */
-const HINTS = {
-  anyone: "Readers need no account. Each browser gets an id at its first click.",
-  members: "Replace USER_ID with the id of the reader. Your site needs a route /like-token, which returns a JWT for that reader.",
-  me: "Every click counts for the user “me”. This works only on a server without access control, so keep that server private.",
-};
-
 const [element, readers, post] = ["element", "readers", "post"].map((name) => choice(find(name), showSnippet));
-/** What the node allows, once the page knows that. @type {import("./settings.js").Abilities | null} */
-let node = null;
+/** What the node allows, once the page knows that. @type {import("./settings.js").Server | null} */
+let server = null;
 /** The id of a post that has likes already, or "". */
 let example = "";
 
 /** Whether the owner's links say that an id is the path of its page, after a prefix. Then a snippet can make the same ids. */
 const areIdsPaths = [PLACE, `${PLACE}/`].some((end) => rule.pattern === `${siteOrigin()}/${end}`);
-const prefix = () => (areIdsPaths && example && !example.startsWith(PAGES) ? rule.prefix : PAGES);
+
+/** What the node demands at the beginning of an id, or "". */
+const demandedPrefix = () => server?.settings.visitor_prefixes[0] ?? "";
+const prefix = () => demandedPrefix() || (areIdsPaths && example && !example.startsWith(PAGES) ? rule.prefix : PAGES);
 
 /** Whether ids from the address would differ from those that the posts have so far. */
 const wouldSplitCounts = () => Boolean(example) && !example.startsWith(prefix());
 
 /** @param {boolean} isByAddress */
 function hintOnPosts(isByAddress) {
-  if (!isByAddress) return `Replace POST_ID with the id of each post, such as ${example || "post/42"}.`;
+  if (!isByAddress) return `Replace POST_ID with the id of each post, such as ${example.slice(demandedPrefix().length) || "post/42"}.`;
   const naming = `The same snippet works on every page. The page /posts/hello gets the id ${prefix()}posts/hello.`;
   if (wouldSplitCounts()) return `${naming} Your posts have ids such as ${example}, so their pages would start again at 0.`;
   return prefix() ? naming : `${naming} A button on the home page won’t work, because its id would be empty.`;
+}
+
+/** Two sites with the same prefix would share the likes of pages with the same path. */
+function hintOnOtherPrefixes() {
+  const [first, ...others] = server?.settings.visitor_prefixes ?? [];
+  return others.length ? ` For another site, replace ${first} with ${others.join(" or ")}.` : "";
 }
 
 /** @type {HTMLInputElement} */
@@ -71,12 +73,12 @@ function typedOrigin() {
 
 function showSnippet() {
   const isByAddress = post.value() === "page";
-  const choices = { element: element.value(), readers: readers.value(), page: isByAddress ? prefix() : null, origin: typedOrigin() };
+  const choices = { element: element.value(), readers: readers.value(), isByAddress, prefix: isByAddress ? prefix() : demandedPrefix(), origin: typedOrigin() };
   say(byId("snippet"), snippetOf(choices));
   say(byId("copied"), "");
-  if (node) showSettings(choices, node);
-  say(byId("readers-hint"), HINTS[choices.readers]);
-  say(byId("post-hint"), hintOnPosts(isByAddress));
+  if (server) showSettings(choices, server);
+  say(byId("readers-hint"), READER_HINTS[choices.readers]);
+  say(byId("post-hint"), hintOnPosts(isByAddress) + hintOnOtherPrefixes());
   byId("post-hint").classList.toggle("problem", isByAddress && wouldSplitCounts());
   const isWrong = Boolean(site.value.trim()) && !choices.origin;
   say(byId("site-hint"), isWrong ? `“${site.value}” is no web address. Write it like ${site.placeholder}.` : "Step 3 uses this address, and says if anything is left to do.");
@@ -92,18 +94,24 @@ offerCopy();
 
 /** Presses the choices that work on this node, and that keep the counts of its posts. */
 async function fitToNode() {
-  /** A guest can't list the posts. @type {Promise<{ posts: { post: string }[] }>} */
-  const top = get("v1/top?kind=*&limit=2").catch(() => ({ posts: [] }));
-  node = await loadAbilities();
-  example = (await top).posts.find(({ post }) => post !== "button-example")?.post ?? "";
-  byId("only-me").hidden = !node.isOpen;
-  if (!hasChosen || (readers.value() === "me" && !node.isOpen)) readers.choose(firstReaders(node.isOpen));
-  if (!hasChosen && wouldSplitCounts()) post.choose("id");
+  server = await loadServer();
+  const { settings, whyUnseen } = server;
+  const scope = demandedPrefix() && `&prefix=${encodeURIComponent(demandedPrefix())}`;
+  /** A guest can't list the posts. @type {{ posts: { post: string }[] }} */
+  const { posts } = await get(`v1/top?kind=*&limit=2${scope}`).catch(() => ({ posts: [] }));
+  example = posts.find(({ post }) => post !== "button-example")?.post ?? "";
+  const refusesMe = settings.access_control && whyUnseen !== "old";
+  byId("only-me").hidden = refusesMe;
+  if (!hasChosen || (readers.value() === "me" && refusesMe)) readers.choose(firstReaders(settings));
+  // Behind a demanded prefix, both sorts of ids look alike. A site with logins usually has ids of its own.
+  const mayHaveOwnIds = example && demandedPrefix() && readers.value() === "members" && !areIdsPaths;
+  if (!hasChosen && (wouldSplitCounts() || mayHaveOwnIds)) post.choose("id");
+  if (!allowsKind(settings, "star")) byId("star").removeAttribute("kind");
   showSnippet();
 }
 let hasChosen = false;
 for (const name of ["readers", "post"]) find(name).addEventListener("click", () => (hasChosen = true));
-readers.choose(firstReaders(!token()));
+readers.choose(token() ? "anyone" : "me");
 fitToNode().catch(() => say(byId("settings-title"), "Can’t reach the server. Reload this page."));
 
 /* The examples. */

@@ -1,15 +1,26 @@
-// The settings that a snippet needs, and which of them this node lacks. A node tells no settings, so the page finds out
-// what a reader without a token may do.
+// The settings that a snippet needs, and which of them this node lacks.
 
-import { base, get, isDenied, keep } from "./api.js";
+import { base, get, isDenied, token } from "./api.js";
 import { byId, find, h, say } from "./dom.js";
+import { kindsOf } from "./snippet.js";
+
+/** @typedef {import("./snippet.js").Choices} Choices */
 
 /**
- * @typedef {object} Abilities
- * @property {boolean} isOpen whether the node has no access control
- * @property {boolean} showsCounts whether a reader without a token gets the counts
- * @property {boolean} takesVisitors whether the node gives out anonymous ids
- * @property {"all" | "some" | "none"} origins the sites that may call the node; it does not say which ones are "some"
+ * @typedef {object} Settings The answer to GET /v1/settings.
+ * @property {boolean} access_control
+ * @property {string | null} public
+ * @property {boolean} anonymous
+ * @property {boolean} jwts
+ * @property {string[]} cors_origins
+ * @property {string[]} visitor_prefixes
+ * @property {string[]} kinds
+ */
+
+/**
+ * @typedef {object} Server What the page knows about the node.
+ * @property {Settings} settings those of the node, or else `UNSEEN`
+ * @property {"denied" | "old" | null} whyUnseen why the page can't see the settings, or null if it can
  * @property {boolean} isInMemory whether a restart is known to lose the likes
  */
 
@@ -19,44 +30,59 @@ import { byId, find, h, say } from "./dom.js";
  * @property {string} line the same for a settings file
  * @property {string} why
  * @property {string} [first] the command that makes the file which the setting names
- * @property {boolean} [isUnsure] whether the node may have the setting already
  */
 
-const VISITORS = "likewise-takes-visitors";
+/** Stands in for settings that the page can't see. It allows readers nothing, so the page lists all that a snippet needs. @type {Settings} */
+const UNSEEN = { access_control: true, public: null, anonymous: false, jwts: false, cors_origins: [], visitor_prefixes: [], kinds: [] };
 
-/** Milliseconds that the answer to a reader may take. */
-const TIMEOUT = 10_000;
-
-/** Sends a request without the owner's token. @type {(method: string, path: string) => Promise<Response>} */
-const asReader = (method, path) => fetch(new URL(path, base), { method, cache: "no-store", signal: AbortSignal.timeout(TIMEOUT) });
-
-/** An address gets only a few anonymous ids a day, so a tab that has got one asks for no other. */
-async function takesVisitors() {
-  if (keep("sessionStorage", VISITORS)) return true;
-  const { status } = await asReader("POST", "v1/visitors");
-  const isOn = status === 200 || status === 429;
-  if (isOn) keep("sessionStorage", VISITORS, "true");
-  return isOn;
+/** @returns {Promise<Server>} */
+export async function loadServer() {
+  try {
+    const settings = await get("v1/settings");
+    /** @type {{ findings: { name: string }[] }} */
+    const { findings } = await get("v1/cluster/check").catch(() => ({ findings: [] }));
+    return { settings, whyUnseen: null, isInMemory: findings.some(({ name }) => name === "in-memory") };
+  } catch (error) {
+    // Nodes up to release 0.8.0 don't have the route.
+    if (error.status !== 404 && !isDenied(error)) throw error;
+    return { settings: UNSEEN, whyUnseen: isDenied(error) ? "denied" : "old", isInMemory: false };
+  }
 }
 
-/** @returns {Promise<Abilities>} */
-export async function loadAbilities() {
-  const [cluster, counts] = await Promise.all(["v1/cluster", "v1/posts/button-example?consistency=local"].map((path) => asReader("GET", path)));
-  const isOpen = !isDenied(cluster);
-  const hasList = /\borigin\b/i.test(counts.headers.get("vary") ?? "");
-  /** Only the permission `admin` gets the check. @type {{ findings: { name: string }[] }} */
-  const { findings } = await get("v1/cluster/check").catch(() => ({ findings: [] }));
-  return {
-    isOpen,
-    showsCounts: !isOpen && !isDenied(counts),
-    takesVisitors: !isOpen && (await takesVisitors()),
-    origins: counts.headers.get("access-control-allow-origin") === "*" ? "all" : hasList ? "some" : "none",
-    isInMemory: findings.some(({ name }) => name === "in-memory"),
-  };
+/** The readers who need the fewest further settings. Only an open node lets a page name its user. @param {Settings} settings */
+export function firstReaders({ access_control, anonymous, jwts }) {
+  if (!access_control) return "me";
+  return jwts && !anonymous ? "members" : "anyone";
 }
+
+/** The node ignores the variation selector of an emoji when it compares kinds. @param {string} kind */
+const plain = (kind) => kind.replaceAll("\uFE0F", "");
+
+/** Whether the node takes likes of a kind. An entry that ends with a colon allows a whole group. @type {(settings: Settings, kind: string) => boolean} */
+export function allowsKind({ kinds }, kind) {
+  return kinds.length === 0 || kinds.some((entry) => (entry.endsWith(":") ? kind.startsWith(entry) : plain(entry) === plain(kind)));
+}
+
+/** The sites on which buttons work. A node under a path, such as /likes/, shares its origin with a site. @param {Settings} settings */
+const sitesOf = ({ cors_origins }) => [...new Set([...(base.pathname === "/" ? [] : [base.origin]), ...cors_origins])];
+
+/** Whether buttons work on a site. If its origin is unknown, any allowed site counts. @type {(settings: Settings, origin: string) => boolean} */
+function allowsSite(settings, origin) {
+  const sites = sitesOf(settings);
+  return origin ? origin === base.origin || sites.includes(origin) || sites.includes("*") : sites.length > 0;
+}
+
+/** A text as one word of a shell command. @param {string} text */
+const quoted = (text) => (/^[\w.,:/\u00A1-\uFFFF-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 /** @type {(name: string, value: string, why: string, first?: string) => Setting} */
 const setting = (name, value, why, first) => ({ flag: `--${name} ${value}`, line: `${name} = "${value}"`, why, first });
+
+/** @type {(name: string, values: string[], why: string) => Setting} */
+function listSetting(name, values, why) {
+  const entries = values.map((value) => JSON.stringify(value));
+  return { flag: `--${name} ${quoted(values.join(","))}`, line: `${name} = [${entries.join(", ")}]`, why };
+}
 
 const COUNTS = setting("public", "counts", "Lets everyone see the counts.");
 const ANONYMOUS = [
@@ -66,44 +92,64 @@ const ANONYMOUS = [
 const KEYS = setting("jwks-file", "jwks.json", "Checks the JWTs, which your site signs with the same file.", "likewise keygen --jwt jwks.json");
 const TOKENS = setting("tokens-file", "tokens", "Lets you log in here, because the other settings turn on access control.", "likewise token admin --add-to tokens");
 
-/** The settings that the node lacks, or may lack. @type {(choices: import("./snippet.js").Choices, node: Abilities) => Setting[]} */
-function lackingOf({ readers, origin }, node) {
+/** The settings that the node lacks. A list keeps its present entries. @type {(choices: Choices, settings: Settings) => Setting[]} */
+function missingOf({ element, readers, origin }, settings) {
   /** @type {Setting[]} */
-  const settings = [];
-  const site = origin || "https://example.com";
-  if (node.origins !== "all" && site !== base.origin) {
+  const missing = [];
+  if (!allowsSite(settings, origin)) {
     const why = origin ? "Allows buttons on your site." : "Allows buttons on your site. Put in the address of your site, without a path.";
-    settings.push({ flag: `--cors-origins ${site}`, line: `cors-origins = ["${site}"]`, why, isUnsure: node.origins === "some" });
+    missing.push(listSetting("cors-origins", [...settings.cors_origins, origin || "https://example.com"], why));
   }
-  if (readers === "me") return settings;
-  if (!node.showsCounts) settings.push(COUNTS);
-  if (readers === "anyone" && !node.takesVisitors) settings.push(...ANONYMOUS);
-  if (readers === "members") settings.push({ ...KEYS, isUnsure: !node.isOpen });
-  if (node.isOpen) settings.push(TOKENS);
-  return settings;
+  const refused = kindsOf(element).filter((kind) => !allowsKind(settings, kind));
+  if (refused.length) missing.push(listSetting("kinds", [...settings.kinds, ...refused], `Also allows ${refused.join(" and ")}.`));
+  if (readers === "me") return missing;
+  if (!settings.public) missing.push(COUNTS);
+  if (readers === "anyone" && !settings.anonymous) missing.push(...ANONYMOUS);
+  if (readers === "members" && !settings.jwts) missing.push(KEYS);
+  if (!settings.access_control) missing.push(TOKENS);
+  return missing;
 }
+
+/** @param {string} text */
+const code = (text) => h("code", { text });
 
 /** @param {Setting[]} settings */
 const listOf = (settings) => h("dl", {}, ...settings.flatMap(({ flag, why, first }) => [
-  h("dt", {}, h("code", { text: flag })),
-  h("dd", {}, why, ...(first ? [" Make the file with ", h("code", { text: first }), "."] : [])),
+  h("dt", {}, code(flag)),
+  h("dd", {}, why, ...(first ? [" Make the file with ", code(first), "."] : [])),
 ]));
 
 /** @type {(summary: string, ...parts: Element[]) => Element} */
 const fold = (summary, ...parts) => h("details", {}, h("summary", { text: summary }), ...parts);
 
-/** Shows what is left to do on the server. @type {(choices: import("./snippet.js").Choices, node: Abilities) => void} */
-export function showSettings(choices, node) {
-  const lacking = lackingOf(choices, node);
-  const [missing, unsure] = [lacking.filter(({ isUnsure }) => !isUnsure), lacking.filter(({ isUnsure }) => isUnsure)];
-  say(byId("settings-title"), missing.length ? "For whoever runs the server" : "The server is already set up");
-  const ofMissing = [
-    h("p", { text: "Restart the server with these settings added:" }),
+/** @type {(title: string, ...parts: Element[]) => void} */
+function show(title, ...parts) {
+  say(byId("settings-title"), title);
+  find("settings").replaceChildren(...parts);
+}
+
+/** @type {(whyUnseen: string, needed: Setting[]) => void} */
+function showUnseen(whyUnseen, needed) {
+  const logIn = token() ? "Log out, and log in" : h("a", { href: "./", text: "Log in" });
+  const remedy = whyUnseen === "old"
+    ? ["The server runs an older release, which does not tell its settings."]
+    : [logIn, " with a token that has the permission “admin”, and the snippet will fit this server."];
+  show("This page can’t see the server’s settings",
+    h("p", {}, ...remedy),
+    fold("What the snippet needs", listOf(needed),
+      h("p", {}, "If the server has ", code("--visitor-prefixes"), " or ", code("--kinds"), ", they must allow the ids and the kinds of the snippet.")));
+}
+
+/** Shows what is left to do on the server. @type {(choices: Choices, server: Server) => void} */
+export function showSettings(choices, { settings, whyUnseen, isInMemory }) {
+  const missing = missingOf(choices, settings);
+  if (whyUnseen) return showUnseen(whyUnseen, missing);
+  const sites = choices.origin ? [choices.origin] : sitesOf(settings);
+  const where = sites.includes("*") ? "any site" : sites.join(" and ");
+  if (missing.length === 0) return show("The server is already set up", h("p", { text: `The server allows this snippet on ${where}.` }));
+  show("For whoever runs the server",
+    h("p", { text: "Restart the server with these settings, and keep its other settings:" }),
     listOf(missing),
-    ...(node.isInMemory ? [h("p", { class: "problem", text: "This server keeps its likes only in memory, so a restart loses them." })] : []),
-    fold("The same for a settings file", h("pre", { text: missing.map(({ line }) => line).join("\n") })),
-  ];
-  const ofUnsure = fold("If the button doesn’t work",
-    h("p", { text: "This page can’t see the following settings. Whoever runs the server can add them to the present ones." }), listOf(unsure));
-  find("settings").replaceChildren(...(missing.length ? ofMissing : [h("p", { text: "Nothing is missing, as far as this page can tell." })]), ...(unsure.length ? [ofUnsure] : []));
+    ...(isInMemory ? [h("p", { class: "problem", text: "This server keeps its likes only in memory, so a restart loses them." })] : []),
+    fold("The same for a settings file", h("pre", { text: missing.map(({ line }) => line).join("\n") })));
 }

@@ -7,23 +7,31 @@ import { byId, copy, say } from "./dom.js";
  * @typedef {object} Choices
  * @property {string} element "button", "reactions" or "votes"
  * @property {string} readers who can click: "me" in a first try, "anyone", or "members" with a login
- * @property {string | null} page what the ids of pages begin with, or null if the site gives each post an id
+ * @property {boolean} isByAddress whether the id of a post comes from the address of its page, and not from the site
+ * @property {string} prefix what the ids begin with
  * @property {string} origin the origin of the site, or "" if it is unknown
  */
 
-/** The readers who need the fewest settings. Only an open node lets a page name its user. @param {boolean} isOpen */
-export const firstReaders = (isOpen) => (isOpen ? "me" : "anyone");
+/** What each choice of readers means. @type {Record<string, string>} */
+export const READER_HINTS = {
+  anyone: "Readers need no account. Each browser gets an id at its first click.",
+  members: "Replace USER_ID with the id of the reader. Your site needs a route /like-token, which returns a JWT for that reader.",
+  me: "Every click counts for the user “me”. This works only on a server without access control, so keep that server private.",
+};
 
 /** These rules reserve the room of an element, so that the page does not jump when the script arrives. */
 const BUTTON_ROOM = "like-button { display: inline-flex; vertical-align: middle; min-width: 5em; min-height: 2.25em; margin-block: .125em }";
 const REACTIONS_ROOM = "like-reactions { display: flex; min-height: 2.25em; margin-block: .125em }";
 
-/** @type {Record<string, { tag: string, room: string, attributes: string[] }>} */
+/** @type {Record<string, { tag: string, room: string, kinds?: string[], label?: string }>} */
 const ELEMENTS = {
-  button: { tag: "like-button", room: BUTTON_ROOM, attributes: [] },
-  reactions: { tag: "like-reactions", room: REACTIONS_ROOM, attributes: ['kinds="👍 ❤️ 🎉"'] },
-  votes: { tag: "like-reactions", room: REACTIONS_ROOM, attributes: ['kinds="vote:up vote:down"', 'label="Votes"'] },
+  button: { tag: "like-button", room: BUTTON_ROOM },
+  reactions: { tag: "like-reactions", room: REACTIONS_ROOM, kinds: ["👍", "❤️", "🎉"] },
+  votes: { tag: "like-reactions", room: REACTIONS_ROOM, kinds: ["vote:up", "vote:down"], label: "Votes" },
 };
+
+/** The kinds that an element writes. @param {string} element */
+export const kindsOf = (element) => ELEMENTS[element].kinds ?? ["like"];
 
 /** @type {Record<string, string>} */
 const USERS = { me: 'user="me"', anyone: "anonymous", members: 'user="USER_ID"' };
@@ -32,15 +40,17 @@ const USERS = { me: 'user="me"', anyone: "anonymous", members: 'user="USER_ID"' 
 const escaped = (text) => text.replace(/[&"<]/g, (mark) => `&#${mark.charCodeAt(0)};`);
 
 /** @param {Choices} choices */
-export function snippetOf({ element, readers, page }) {
-  const { tag, room, attributes } = ELEMENTS[element];
+export function snippetOf({ element, readers, isByAddress, prefix }) {
+  const { tag, room, kinds, label } = ELEMENTS[element];
   const module = new URL("like-button.js", base).href;
   const script = readers === "members"
     ? ['<script type="module" async>', `  import { LikeButton } from "${module}";`, '  LikeButton.tokenUrl = "/like-token";', "</script>"]
     : [`<script type="module" async src="${module}"></script>`];
   // An empty value would look like a blank to fill in.
-  const byAddress = page ? `page="${escaped(page)}"` : "page";
-  const all = [page === null ? 'post="POST_ID"' : byAddress, USERS[readers], ...attributes];
+  const byAddress = prefix ? `page="${escaped(prefix)}"` : "page";
+  const all = [isByAddress ? byAddress : `post="${escaped(prefix)}POST_ID"`, USERS[readers]];
+  if (kinds) all.push(`kinds="${kinds.join(" ")}"`);
+  if (label) all.push(`label="${label}"`);
   return ["<style>", `  ${room}`, "</style>", ...script, "", `<${tag} ${all.join(" ")}></${tag}>`].join("\n");
 }
 

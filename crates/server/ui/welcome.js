@@ -1,19 +1,20 @@
-// What a node without likes shows: the snippet that works with the fewest settings.
+// What a node without likes shows: the snippet that works with the fewest further settings.
 
 import { byId, say } from "./dom.js";
 import { PAGES, siteOrigin } from "./links.js";
-import { loadAbilities, showSettings } from "./settings.js";
-import { firstReaders, offerCopy, snippetOf } from "./snippet.js";
+import { firstReaders, loadServer, showSettings } from "./settings.js";
+import { READER_HINTS, offerCopy, snippetOf } from "./snippet.js";
 
 let isShown = false;
 
 export async function welcome() {
   if (isShown) return;
-  const node = await loadAbilities();
-  const choices = { element: "button", readers: firstReaders(node.isOpen), page: PAGES, origin: siteOrigin() };
+  const server = await loadServer();
+  const [prefix = PAGES] = server.settings.visitor_prefixes;
+  const choices = { element: "button", readers: firstReaders(server.settings), isByAddress: true, prefix, origin: siteOrigin() };
   say(byId("snippet"), snippetOf(choices));
-  showSettings(choices, node);
-  byId("first-try").hidden = choices.readers !== "me";
+  say(byId("readers-hint"), READER_HINTS[choices.readers]);
+  showSettings(choices, server);
   offerCopy();
   isShown = true;
 }

@@ -337,8 +337,7 @@ fn the_page_of_the_button_asks_for_a_token_at_a_click() {
     browse(name, start, |browser, (site, _, token)| {
         browser.console.expect("status of 401");
         browser.console.expect("Likewise:");
-        browser.console.expect("v1/visitors");
-        browser.console.expect("v1/cluster/check");
+        browser.console.expect("v1/settings");
         browser.console.expect("v1/top");
         browser.open(&site.page("button.html"));
         browser.click_within("#ann", "[part=button]");

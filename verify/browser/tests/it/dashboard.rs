@@ -109,7 +109,6 @@ fn the_owner_logs_out_on_any_page() {
     let start = || node_with_token("admin");
     browse("the_owner_logs_out_on_any_page", start, |browser, (site, _, token)| {
         browser.console.expect("status of 401");
-        browser.console.expect("v1/visitors");
         for page in ["post.html?post=hello", "user.html?user=ann", "server.html", ""] {
             browser.open(&site.page(page));
             log_in(browser, token);
@@ -128,7 +127,6 @@ fn the_dashboard_asks_for_a_token_if_required() {
         || node_with_token("read"),
         |browser, (site, _, token)| {
             browser.console.expect("status of 401");
-            browser.console.expect("v1/visitors");
             browser.open(&site.page(""));
             wait_for_login_form(browser);
             accessibility::check(browser, "the dashboard that asks for a token");
@@ -142,6 +140,7 @@ fn the_dashboard_asks_for_a_token_if_required() {
                 check(invalid == "true", || invalid)
             });
             browser.console.expect("v1/cluster/check");
+            browser.console.expect("v1/settings");
             browser.fill(&at("token"), token.as_str());
             browser.press(ENTER);
             wait_until_equal(browser);

@@ -19,6 +19,15 @@ pub(crate) struct Relay {
 impl Relay {
     /// Forwards requests to the node with this URL until the test ends.
     pub(crate) fn to(node: &str) -> Self {
+        Self::start(node, true)
+    }
+
+    /// Like [`Self::to`], but answers `GET /v1/settings` with 404, as a node of release 0.8.0 does.
+    pub(crate) fn without_settings(node: &str) -> Self {
+        Self::start(node, false)
+    }
+
+    fn start(node: &str, has_settings: bool) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let relay = Self { url, ..Self::default() };
@@ -28,7 +37,9 @@ impl Relay {
             for client in listener.incoming().map_while(Result::ok) {
                 let (node, drops, writes) = (node.clone(), Arc::clone(&drops), Arc::clone(&writes));
                 // An error closes the connection, which the browser handles.
-                std::thread::spawn(move || drop(forward(&client, &node, &drops, &writes)));
+                std::thread::spawn(move || {
+                    drop(forward(&client, &node, has_settings, &drops, &writes))
+                });
             }
         });
         relay
@@ -49,6 +60,7 @@ impl Relay {
 fn forward(
     mut client: &TcpStream,
     node: &str,
+    has_settings: bool,
     drops: &AtomicUsize,
     writes: &Mutex<Vec<String>>,
 ) -> std::io::Result<()> {
@@ -69,6 +81,11 @@ fn forward(
     if head.starts_with("GET /metrics ") {
         return client.write_all(
             b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n",
+        );
+    }
+    if !has_settings && head.starts_with("GET /v1/settings ") {
+        return client.write_all(
+            b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\nConnection: close\r\n\r\n",
         );
     }
     let mut upstream = TcpStream::connect(node)?;

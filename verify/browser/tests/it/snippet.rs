@@ -1,23 +1,37 @@
 //! The snippets of an empty node and of the page "Add to your site", pasted into a page of another origin.
 
-use likewise_harness::binary::run;
+use likewise_harness::binary::{keygen, run};
 use likewise_harness::client::get;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use crate::browser::{Browser, ENTER, browse};
-use crate::dashboard::node_with_token;
+use crate::dashboard::{log_in, node_with_token};
 use crate::page::at;
+use crate::relay::Relay;
 use crate::site::{Site, like, serve_page_with_policy};
 use crate::{accessibility, screenshots};
 
-fn choose(browser: &Browser, question: &str, answer: &str) {
+pub(crate) fn choose(browser: &Browser, question: &str, answer: &str) {
     browser.click(&format!("{} [value={answer}]", at(question)));
 }
 
 /// The settings that the open page names.
-fn flags(browser: &Browser) -> String {
+pub(crate) fn flags(browser: &Browser) -> String {
     let all = "return [...document.querySelectorAll('.settings > dl dt')].map((flag) => flag.textContent).join(' ')";
     browser.script(all, vec![]).unwrap().as_str().unwrap().to_owned()
+}
+
+/// Clicks the element of the open page, and waits until the node has the first like of this post.
+pub(crate) fn click_the_snippet(browser: &Browser, tag: &str, node: &str, post: &str) {
+    let has_count = "return /\\d/.test(document.querySelector(arguments[0]).shadowRoot?.querySelector('[part=count]')?.textContent)";
+    wait_until("the element shows a count", TIMEOUT, || {
+        check(browser.script(has_count, vec![tag.into()])? == true, String::new)
+    });
+    browser.click_within(tag, "[aria-pressed]");
+    wait_until("the node has the like", TIMEOUT, || {
+        let post = get(&format!("{node}/v1/posts/{post}?kind=*"))?;
+        check(post["likes"] == 1, || post.to_string())
+    });
 }
 
 /// Pastes the snippet of the open page into a site, starts a node with the flags that the page names, and clicks there.
@@ -35,15 +49,7 @@ fn assert_that_the_snippet_works(browser: &Browser, site: &Site, tag: &str) {
     let snippet = snippet.replace(&site.nodes[0].url, &node.url);
     let html = format!("<!doctype html><html lang=en><title>A site</title>{snippet}");
     browser.open(&format!("{}hello", serve_page_with_policy(&html, "script-src *")));
-    let has_count = "return /\\d/.test(document.querySelector(arguments[0]).shadowRoot?.querySelector('[part=count]')?.textContent)";
-    wait_until("the element shows a count", TIMEOUT, || {
-        check(browser.script(has_count, vec![tag.into()])? == true, String::new)
-    });
-    browser.click_within(tag, "[aria-pressed]");
-    wait_until("the node has the like", TIMEOUT, || {
-        let post = get(&format!("{}/v1/posts/site%2Fhello?kind=*", node.url))?;
-        check(post["likes"] == 1, || post.to_string())
-    });
+    click_the_snippet(browser, tag, &node.url, "site%2Fhello");
     // The page would report that the node has stopped.
     browser.open("about:blank");
 }
@@ -71,17 +77,21 @@ fn an_empty_node_leads_to_a_working_button() {
 fn the_choices_give_a_snippet_and_the_settings_that_it_needs() {
     let name = "the_choices_give_a_snippet_and_the_settings_that_it_needs";
     let site = || node_with_token("admin");
-    browse(name, site, |browser, (site, _, _)| {
+    browse(name, site, |browser, (site, _, token)| {
         browser.console.expect("status of 401");
         browser.console.expect("Likewise:");
-        browser.console.expect("v1/visitors");
+        browser.open(&site.page(""));
+        log_in(browser, token);
         browser.open(&site.page("button.html"));
         browser.wait_for_text("#settings", "for whoever runs the server");
         assert!(!browser.is_visible("#only-me").unwrap(), "this node would refuse that snippet");
         choose(browser, "readers", "members");
         browser.wait_for_text("#snippet", "tokenUrl");
         browser.fill("#site", "shop.example/cart");
-        assert_eq!(flags(browser), "--cors-origins https://shop.example --public counts");
+        assert_eq!(
+            flags(browser),
+            "--cors-origins https://shop.example --public counts --jwks-file jwks.json"
+        );
         browser.fill("#site", "https://a;b");
         browser.wait_for_text("#site-hint", "no web address");
 
@@ -91,19 +101,95 @@ fn the_choices_give_a_snippet_and_the_settings_that_it_needs() {
     });
 }
 
-#[test]
-fn a_node_that_has_the_settings_needs_no_restart() {
+/// Starts a node for anonymous readers with further flags, and returns it with its folder and a token.
+fn node_for_readers(permission: &str, more: &[&str]) -> (Site, tempfile::TempDir, String) {
     let folder = tempfile::tempdir().unwrap();
-    let secret = folder.path().join("anonymous.key").display().to_string();
-    run(&["keygen", &secret]);
-    let flags = ["--public", "counts", "--anonymous", "--anonymous-secret-file", &secret];
-    let flags = [&flags[..], &["--cors-origins", "https://shop.example"]].concat();
-    let site = || Site::start_without_waiting(1, &flags);
-    browse("a_node_that_has_the_settings_needs_no_restart", site, |browser, site| {
+    let secret = keygen(folder.path(), "anonymous.key");
+    let tokens = folder.path().join("tokens").display().to_string();
+    let token = String::from_utf8(run(&["token", permission, "--add-to", &tokens]).stdout).unwrap();
+    let files = ["--anonymous-secret-file", &secret, "--tokens-file", &tokens];
+    let flags = [&["--public", "counts", "--anonymous"], &files[..], more].concat();
+    let site = Site::start_without_waiting(1, &flags);
+    site.nodes[0].wait_until_ready();
+    (site, folder, token.trim().to_owned())
+}
+
+#[test]
+fn the_first_snippet_has_the_prefix_that_the_node_demands() {
+    let name = "the_first_snippet_has_the_prefix_that_the_node_demands";
+    let more = ["--cors-origins", "*", "--visitor-prefixes", "a\"<b/,blog/"];
+    let site = || node_for_readers("admin", &more);
+    browse(name, site, |browser, (site, _, token)| {
         browser.console.expect("status of 401");
-        site.nodes[0].wait_until_ready();
+        browser.open(&site.page(""));
+        log_in(browser, token);
+        browser.wait_for_attribute("main", "data-likes", "none");
+        browser.wait_for_text("#settings-title", "already set up");
+        let html = format!("<!doctype html>{}", browser.text("#snippet").unwrap());
+        browser.open(&format!("{}hello", serve_page_with_policy(&html, "script-src *")));
+        click_the_snippet(browser, "like-button", &site.nodes[0].url, "a%22%3Cb%2Fhello");
+
         browser.open(&site.page("button.html"));
-        browser.wait_for_text("#settings", "already set up");
+        browser.wait_for_text("#post-hint", "with blog/");
+        choose(browser, "post", "id");
+        browser.wait_for_text("#snippet", "post=\"a&#34;&#60;b/POST_ID\"");
+    });
+}
+
+#[test]
+fn a_list_that_lacks_an_entry_is_named_with_its_present_entries() {
+    let name = "a_list_that_lacks_an_entry_is_named_with_its_present_entries";
+    let more = ["--cors-origins", "https://shop.example", "--kinds", "vote:,👍,\u{2764},it's"];
+    let site = || node_for_readers("admin", &more);
+    browse(name, site, |browser, (site, _, token)| {
+        browser.console.expect("status of 401");
+        browser.open(&site.page(""));
+        log_in(browser, token);
+        browser.open(&site.page("button.html"));
+        browser.wait_for_text("#settings", "for whoever runs the server");
+        assert_eq!(flags(browser), "--kinds 'vote:,👍,\u{2764},it'\\''s,like'");
+        choose(browser, "element", "reactions");
+        assert_eq!(flags(browser), "--kinds 'vote:,👍,\u{2764},it'\\''s,🎉'");
+        choose(browser, "element", "votes");
+        browser.wait_for_text("#settings", "allows this snippet on https://shop.example");
+        browser.fill("#site", "blog.example");
+        assert_eq!(flags(browser), "--cors-origins https://shop.example,https://blog.example");
+    });
+}
+
+#[test]
+fn without_admin_the_pages_say_that_they_cannot_see_the_settings() {
+    let name = "without_admin_the_pages_say_that_they_cannot_see_the_settings";
+    let site = || node_for_readers("read", &["--cors-origins", "*"]);
+    browse(name, site, |browser, (site, _, token)| {
+        browser.console.expect("status of 401");
+        browser.console.expect("status of 403");
+        browser.open(&site.page("button.html"));
+        browser.wait_for_text("#settings-title", "can’t see the server’s settings");
+        browser.click(".settings a");
+        log_in(browser, token);
+        browser.wait_for_attribute("main", "data-likes", "none");
+        browser.wait_for_text("#settings-title", "can’t see the server’s settings");
+        browser.wait_for_text(".settings", "the permission “admin”");
+        browser.click(".settings summary");
+        accessibility::check(browser, "an empty node whose settings are unseen");
+        screenshots::take(browser, "unseen");
+    });
+}
+
+#[test]
+fn the_pages_say_that_they_cannot_see_the_settings_of_an_older_node() {
+    let site = || Site::start(1, &[]);
+    let name = "the_pages_say_that_they_cannot_see_the_settings_of_an_older_node";
+    browse(name, site, |browser, site| {
+        browser.console.expect("/metrics ");
+        browser.console.expect("/v1/settings ");
+        let relay = Relay::without_settings(&site.nodes[0].url);
+        for page in ["", "button.html"] {
+            browser.open(&format!("{}/ui/{page}", relay.url));
+            browser.wait_for_text("#settings-title", "can’t see the server’s settings");
+            browser.wait_for_text(".settings", "an older release");
+        }
     });
 }
 
