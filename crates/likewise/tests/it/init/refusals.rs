@@ -6,6 +6,7 @@ use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use likewise_harness::node::Node;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
@@ -126,4 +127,23 @@ fn an_endpoint_that_refuses_or_stays_silent_is_named() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let mut init = init_at(&site, &silent.local_addr().unwrap().to_string());
     site.assert_refused(&mut init, 1, "can't list s3://backups/likes: no answer within 8 seconds");
+}
+
+#[test]
+fn a_server_that_lists_at_once_may_be_slow_to_write() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    std::thread::spawn(move || {
+        let mut object = None;
+        for (number, connection) in listener.incoming().enumerate() {
+            // The second request is the write. The delay is longer than the limit for a silent server.
+            if number == 1 {
+                std::thread::sleep(Duration::from_secs(9));
+            }
+            answer(&connection.unwrap(), "nothing", &mut object);
+        }
+    });
+    let site = site_in_s3();
+    let output = init_at(&site, &address).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
 }
