@@ -57,6 +57,7 @@ find_init() {
 boot() {
     local mount controllers own
     cp -a "$system" "$work/root"
+    echo "127.0.0.1 localhost" >"$work/root/etc/hosts"
     # systemd takes over the cgroup that it starts in, so it gets a new one in each hierarchy that it manages.
     while read -r mount controllers; do
         own=$(awk -F: -v controllers="$controllers" '$2 == controllers { print $3 }' /proc/self/cgroup)
