@@ -1,4 +1,4 @@
-//! Finds Chromium and its driver, and starts the driver.
+//! Finds Chromium, its driver and Caddy, and starts the driver.
 
 use std::env;
 use std::io::{BufRead, BufReader, Write};
@@ -35,10 +35,23 @@ impl Programs {
             "no {missing} on PATH (apt-get install chromium chromium-driver, or {}=...)",
             missing.to_uppercase()
         );
-        assert!(env::var_os("CI").is_none(), "browser tests must not be skipped in CI: {remedy}");
-        std::io::stderr().write_all(format!("{test} skipped: {remedy}\n").as_bytes()).unwrap();
+        skip(test, &remedy);
         None
     }
+}
+
+/// Finds Caddy. If it is missing, prints that the test is skipped, or panics if `CI` is set.
+pub(crate) fn find_caddy(test: &str) -> Option<PathBuf> {
+    let caddy = program("CADDY", &["caddy"]);
+    if caddy.is_none() {
+        skip(test, "no caddy on PATH (apt-get install caddy, or CADDY=...)");
+    }
+    caddy
+}
+
+fn skip(test: &str, remedy: &str) {
+    assert!(env::var_os("CI").is_none(), "browser tests must not be skipped in CI: {remedy}");
+    std::io::stderr().write_all(format!("{test} skipped: {remedy}\n").as_bytes()).unwrap();
 }
 
 /// The program named by a variable, or else the first of `names` in `PATH`.

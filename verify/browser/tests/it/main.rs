@@ -22,6 +22,7 @@ mod owner;
 mod overview;
 mod ranking;
 mod snippet;
+mod init;
 mod sample;
 mod playground;
 mod lab;
