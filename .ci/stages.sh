@@ -20,9 +20,9 @@ build_ahead() {
     case $1 in
         smoke | wheels | npm | nextjs | long-clusters | mirror | imports | long-drills | s3) use_optimized_binary ;;
         browser) use_optimized_binary && .ci/lab ;;
-        proxies | generated-clients | redis-clients | http2-clients | bench | package | image | cluster-guide) use_release_binary ;;
+        proxies | generated-clients | redis-clients | http2-clients | bench | image | cluster-guide) use_release_binary ;;
         update) use_release_binary && .ci/previous-release && .ci/previous-release 0.2.0 ;;
-        compatibility | kubernetes) use_release_binary && .ci/previous-release ;;
+        compatibility | package | kubernetes) use_release_binary && .ci/previous-release ;;
     esac
 }
 
@@ -162,7 +162,7 @@ stage_compatibility() { use_release_binary; verify/applications/compatibility/ru
 
 stage_browser() {
     install_for_nodes
-    from_debian chromium chromedriver:chromium-driver :fonts-dejavu-core :fonts-noto-color-emoji
+    from_debian caddy chromium chromedriver:chromium-driver :fonts-dejavu-core :fonts-noto-color-emoji
     use_optimized_binary
     .ci/lab
     cargo test --no-fail-fast -p likewise-browser
