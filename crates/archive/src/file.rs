@@ -8,6 +8,8 @@ use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
+use rustix::fs::OFlags;
+
 use crate::error::ArchiveError;
 
 /// Only the owner may read a backup: it shows who likes what.
@@ -104,7 +106,8 @@ fn lock(partial: &Path) -> io::Result<File> {
     let busy = || io::Error::other("another process is writing this file; wait for it to finish");
     let mut options = OpenOptions::new();
     let options = options.create(true).truncate(false).write(true).mode(MODE);
-    let file = options.open(partial)?;
+    // `likewise init` writes as root into a folder of the service, where a link could lead anywhere.
+    let file = options.custom_flags(OFlags::NOFOLLOW.bits().cast_signed()).open(partial)?;
     match file.try_lock() {
         Ok(()) => {}
         Err(TryLockError::WouldBlock) => return Err(busy()),
@@ -128,6 +131,14 @@ mod tests {
     fn names(folder: &Path) -> Vec<String> {
         let entries = std::fs::read_dir(folder).unwrap();
         entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect()
+    }
+
+    #[test]
+    fn a_link_in_place_of_the_partial_file_is_not_followed() {
+        let folder = tempfile::tempdir().unwrap();
+        std::os::unix::fs::symlink("elsewhere", folder.path().join("f.partial")).unwrap();
+        assert!(PendingFile::begin(&folder.path().join("f"), true).is_err());
+        assert_eq!(names(folder.path()), ["f.partial"]);
     }
 
     #[test]
