@@ -17,9 +17,9 @@ pub(super) struct Fault {
 pub(super) const FAULTS: [Fault; 5] = [
     Fault { name: "busy", effect: Effect::Busy },
     Fault { name: "hang", effect: Effect::Hang },
-    Fault { name: "late", effect: Effect::Late(Arrival::AfterNextWrite) },
-    Fault { name: "late-at-takeover", effect: Effect::Late(Arrival::AfterTakeover) },
-    Fault { name: "late-after-takeover", effect: Effect::Late(Arrival::AfterPieceOfSuccessor) },
+    Fault { name: "late", effect: Effect::Late(ArrivalAfter::NextWrite) },
+    Fault { name: "late-at-takeover", effect: Effect::Late(ArrivalAfter::Takeover) },
+    Fault { name: "late-after-takeover", effect: Effect::Late(ArrivalAfter::PieceOfSuccessor) },
 ];
 
 #[derive(Clone, Copy)]
@@ -29,20 +29,20 @@ enum Effect {
     /// A request for `writer` is never answered.
     Hang,
     /// A write of `writer` gets 504, and is stored later.
-    Late(Arrival),
+    Late(ArrivalAfter),
 }
 
 /// When a late write is stored. That happens just before a read of `writer`, so no other write can hide the late one.
 #[derive(Clone, Copy)]
-enum Arrival {
-    AfterNextWrite,
-    AfterTakeover,
-    AfterPieceOfSuccessor,
+enum ArrivalAfter {
+    NextWrite,
+    Takeover,
+    PieceOfSuccessor,
 }
 
 /// A write of `writer` on its way.
 struct LateWrite {
-    arrival: Arrival,
+    arrival: ArrivalAfter,
     body: Vec<u8>,
     /// The content of `writer` when the write was sent.
     previous: Vec<u8>,
@@ -79,9 +79,9 @@ impl LateWrite {
         self.has_successor_stored |= is_taken_over && request.is_for_piece("PUT");
         let is_due = match self.arrival {
             // A repetition of the failed write has the same content.
-            Arrival::AfterNextWrite => *present != self.previous && *present != self.body,
-            Arrival::AfterTakeover => is_taken_over,
-            Arrival::AfterPieceOfSuccessor => self.has_successor_stored,
+            ArrivalAfter::NextWrite => *present != self.previous && *present != self.body,
+            ArrivalAfter::Takeover => is_taken_over,
+            ArrivalAfter::PieceOfSuccessor => self.has_successor_stored,
         };
         let arrives = is_due && request.is_for_writer("GET");
         if arrives {
