@@ -261,7 +261,7 @@ fn the_lock_and_the_note_keep_their_fields() {
     let lock = read(target(site.node()).as_ref(), "writer");
     let note = read(&site.node().setup.data, "backup");
     for (file, expected) in [
-        (&lock, "announced beat has_stored history is_released name process proof seat"),
+        (&lock, "announced beat has_stored history is_released name process proof seat stored"),
         (&lock["proof"], "node run seen"),
         (&note, "own refused"),
     ] {
