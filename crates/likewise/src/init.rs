@@ -35,7 +35,7 @@ pub fn run(command: &InitCommand) -> Result<(), InitError> {
     let folder = &plan.folder;
     let outcome = match settings_file::needed(&plan)? {
         Needed::Nothing => {
-            if let Some(warning) = caddyfile::warning(&plan) {
+            for warning in files::warnings(&plan).into_iter().chain(caddyfile::warnings(&plan)) {
                 note(&warning);
             }
             format!("{folder} already has these settings, so nothing has changed.")

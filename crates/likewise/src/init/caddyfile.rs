@@ -38,16 +38,21 @@ pub(super) fn is_written(plan: &Plan) -> bool {
     std::fs::read_to_string(plan.file(CADDYFILE)).is_ok_and(|found| found == text(plan))
 }
 
-/// A warning for a repeated run. The settings don't have the value of `--at`, so only this file shows that it has changed.
-pub(super) fn warning(plan: &Plan) -> Option<String> {
-    let Form::Blog { node } = &plan.form else { return None };
+/// The warnings for a repeated run. The settings don't have the value of `--at`, and their port may have been edited.
+pub(super) fn warnings(plan: &Plan) -> Vec<String> {
     let file = plan.file(CADDYFILE);
-    let found = std::fs::read_to_string(&file).unwrap_or_default();
-    let address = node.to_string();
-    let has_address = found.split([' ', '\t', '\n', ',']).any(|word| word == address);
-    (!has_address).then(|| {
-        format!(
-            "warning: {file} does not have the address {node}; to use that address, edit the file"
-        )
-    })
+    let Ok(found) = std::fs::read_to_string(&file) else { return Vec::new() };
+    let mut addresses = vec![plan.http()];
+    if let Form::Blog { node } = &plan.form {
+        addresses.push(node.to_string());
+    }
+    let mut warnings = Vec::new();
+    for address in addresses {
+        if !found.split([' ', '\t', '\n', ',']).any(|word| word == address) {
+            warnings.push(format!(
+                "warning: {file} does not have the address {address}; to use that address, edit the file"
+            ));
+        }
+    }
+    warnings
 }

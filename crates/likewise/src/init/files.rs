@@ -34,6 +34,12 @@ pub(super) fn check_existing(plan: &Plan) -> Result<(), InitError> {
     if let Some(service) = &plan.service {
         service.check_entry(Path::new(&plan.folder))?;
     }
+    let settings = plan.file(SETTINGS);
+    if Path::new(&settings).is_symlink() {
+        return Err(InitError::Refused(format!(
+            "{settings} is a symbolic link, and `likewise init` never replaces one; move that link away"
+        )));
+    }
     if exists(plan, CADDYFILE) && !caddyfile::is_written(plan) {
         return Err(InitError::Refused(format!(
             "{} already has other lines, and `likewise init` never replaces them; move that file away",
@@ -52,6 +58,19 @@ pub(super) fn check_existing(plan: &Plan) -> Result<(), InitError> {
         )));
     }
     Ok(())
+}
+
+/// The warnings for a repeated run, which makes no file again. A new secret would hide the loss of the old one.
+pub(super) fn warnings(plan: &Plan) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for name in plan.file_names() {
+        if !exists(plan, name) {
+            let file = plan.file(name);
+            warnings
+                .push(format!("warning: {file} is missing; put it back from your saved settings"));
+        }
+    }
+    warnings
 }
 
 /// Creates the folder of the settings, so that Caddy can enter it whatever the umask is.

@@ -27,6 +27,11 @@ impl Origin {
             "that is the blog's own address; give the node another name, such as https://likes.example"
         } else if blog.0.scheme() == "https" && node.0.scheme() == "http" && !node.is_loopback() {
             "use https://, because browsers don't let a page with HTTPS send requests without it"
+        } else if matches!(
+            (node.0.scheme(), node.0.port()),
+            ("https", Some(80)) | ("http", Some(443))
+        ) {
+            "remove the port, because Caddy keeps 80 for http:// and 443 for https://"
         } else {
             return Ok(node);
         };
@@ -45,6 +50,10 @@ impl Origin {
             origins.push(Self(twin));
         }
         origins
+    }
+
+    pub(super) fn port(&self) -> Option<u16> {
+        self.0.port_or_known_default()
     }
 
     fn is_loopback(&self) -> bool {
@@ -123,6 +132,8 @@ mod tests {
             ("https://blog.example/", "another name"),
             ("https://www.blog.example", "another name"),
             ("http://likes.example", "use https://"),
+            ("https://likes.example:80", "remove the port"),
+            ("http://localhost:443", "remove the port"),
             ("https://ann:hunter2@likes.example", "password"),
         ] {
             let error = Origin::of_node(address, &blog).unwrap_err().to_string();

@@ -45,6 +45,15 @@ impl Plan {
         };
         let backup = backup(&args.backup)?;
         let port = args.port;
+        let served_by_caddy = match &form {
+            Form::Blog { node } => node,
+            Form::Logins => &site,
+        };
+        if served_by_caddy.port() == Some(port) {
+            return Err(InitError::Usage(format!(
+                "--port is {port}: Caddy needs that port for {served_by_caddy}; give the node another port with --port"
+            )));
+        }
         let (folder, service) = match &args.dir {
             Some(path) => (folder(path)?, None),
             None if port < service::PORT_MIN => {
@@ -69,6 +78,11 @@ impl Plan {
             Form::Blog { .. } => "anonymous.key",
             Form::Logins => "jwks.json",
         }
+    }
+
+    /// The names of all files that `init` writes.
+    pub(super) const fn file_names(&self) -> [&'static str; 5] {
+        [SETTINGS, CADDYFILE, TOKENS, ADMIN_TOKEN, self.key_name()]
     }
 
     /// The address on which the node listens.

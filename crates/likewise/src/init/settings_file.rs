@@ -54,12 +54,27 @@ pub(super) fn needed(plan: &Plan) -> Result<Needed, InitError> {
     let mut chosen = existing.table();
     chosen.retain(|name, value| name != "data" && defaults.get(name) != Some(value));
     if chosen.is_empty() {
+        check_place_of_backup(plan, &data)?;
         return Ok(Needed::Text(text));
     }
     Err(InitError::Refused(format!(
         "{file} already has other settings, and `likewise init` never replaces them; to change a setting or to add a \
          site, edit that file and restart the node"
     )))
+}
+
+/// The node and `init` write files of their own into these places.
+fn check_place_of_backup(plan: &Plan, data: &str) -> Result<(), InitError> {
+    let Some(backup) = plan.backup_folder() else { return Ok(()) };
+    let mut places = Vec::from(plan.file_names().map(|name| plan.file(name)));
+    places.push(data.to_owned());
+    match places.iter().find(|place| backup.starts_with(place)) {
+        Some(place) => Err(InitError::Usage(format!(
+            "--backup is {:?}: the node needs {place} for other files; give the backup a folder of its own, on another disk",
+            plan.backup
+        ))),
+        None => Ok(()),
+    }
 }
 
 fn text(plan: &Plan, data: &str) -> String {

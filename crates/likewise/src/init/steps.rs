@@ -1,6 +1,6 @@
 //! The steps that remain for the operator. Each command stands alone on its line, so that it can be copied.
 
-use super::plan::{ADMIN_TOKEN, CADDYFILE, Form, Plan, SETTINGS, TOKENS};
+use super::plan::{ADMIN_TOKEN, CADDYFILE, Form, Plan, SETTINGS};
 use super::quoting::{for_caddy, for_shell};
 
 /// The steps, which name the files with secrets, and never show a secret.
@@ -38,7 +38,7 @@ fn save(plan: &Plan) -> String {
         "-C /etc likewise".to_owned()
     } else {
         // The folder may also have the likes.
-        let names = [SETTINGS, CADDYFILE, TOKENS, ADMIN_TOKEN, plan.key_name()].join(" ");
+        let names = plan.file_names().join(" ");
         format!("-C {} {names}", for_shell(&plan.folder))
     };
     format!(
@@ -62,6 +62,7 @@ fn dashboard(plan: &Plan) -> String {
             format!("{}/likes/", plan.site),
             format!(
                 "\n   The file {} has the key with which your site signs the JWTs of its users.\n   \
+                 Other users can't read that file, so give the user of your site a copy.\n   \
                  A JWT needs the claims \"iss\": \"{}\" and \"aud\": \"likes\".",
                 plan.file(plan.key_name()),
                 plan.site

@@ -98,6 +98,51 @@ fn a_repeated_run_changes_nothing() {
 }
 
 #[test]
+fn a_repeated_run_names_each_missing_file_and_makes_no_new_secret() {
+    let site = Site::new();
+    site.set_up(LOGINS);
+    for name in ["jwks.json", "Caddyfile"] {
+        fs::remove_file(site.folder.join(name)).unwrap();
+    }
+    let before = site.files();
+    let output = site.init(LOGINS).output().unwrap();
+    let warnings = String::from_utf8(output.stderr).unwrap();
+    assert!(warnings.contains("jwks.json is missing"), "{warnings}");
+    assert!(warnings.contains("Caddyfile is missing"), "{warnings}");
+    assert_eq!(site.files(), before);
+}
+
+#[test]
+fn a_repeated_run_warns_if_caddy_has_another_port() {
+    let site = Site::new();
+    site.set_up(LOGINS);
+    site.write("Caddyfile", &site.read("Caddyfile").replace(&site.http, "127.0.0.1:1"));
+    let warning = String::from_utf8(site.init(LOGINS).output().unwrap().stderr).unwrap();
+    assert!(warning.contains(&format!("does not have the address {}", site.http)), "{warning}");
+}
+
+#[test]
+fn the_node_shares_no_port_with_caddy_and_no_place_with_its_backup() {
+    let mut site = Site::new();
+    let own_address = format!("http://{}", site.http);
+    let blog = ["blog", "http://localhost:1313", "--at", &own_address];
+    site.assert_refused(&mut site.init(&blog), 2, "Caddy needs that port");
+    site.assert_refused(&mut site.init(&["logins", &own_address]), 2, "Caddy needs that port");
+    for place in ["data", "data/backup", "likewise.toml"] {
+        site.backup = site.folder.join(place).to_str().unwrap().to_owned();
+        site.assert_refused(&mut site.init(BLOG), 2, "a folder of its own");
+    }
+}
+
+#[test]
+fn a_link_to_the_settings_stays() {
+    let site = Site::new();
+    site.write("linked.toml", "");
+    std::os::unix::fs::symlink("linked.toml", site.folder.join("likewise.toml")).unwrap();
+    site.assert_refused(&mut site.init(BLOG), 1, "symbolic link");
+}
+
+#[test]
 fn other_settings_and_other_lines_for_caddy_stay() {
     let site = Site::new();
     site.set_up(BLOG);
