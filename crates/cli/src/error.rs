@@ -232,7 +232,7 @@ fn connection_remedy(url: &str, error: &ureq::Error) -> &'static str {
     } else if matches!(error, ureq::Error::Protocol(_)) {
         "this port does not answer in HTTP; set --url to the node's --http address, with https:// if the node has TLS"
     } else {
-        "start a node with `likewise serve`, or set its URL with --url"
+        "if the node is starting, try again in a moment; otherwise start a node with `likewise serve`, or set its URL with --url"
     }
 }
 

@@ -91,7 +91,7 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     }
     find_outdated_files(survey, report);
     if is_guarded {
-        report.answer(Question::Access, "Only those whom you have allowed.");
+        report.answer(Question::Access, "Only the clients and visitors that your settings allow.");
     } else {
         report.answer(Question::Access, "Any program on the same machine.");
     }

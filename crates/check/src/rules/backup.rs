@@ -16,6 +16,7 @@ const POINT_AGE_MAX: Duration = Duration::from_mins(5);
 
 pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     let mut ages = Vec::new();
+    let mut target = "";
     let mut has_own = false;
     let mut is_on_data_disk = false;
     for (member, facts) in survey.facts() {
@@ -23,14 +24,17 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
         let clock = survey.now + member.clock_lead.unwrap_or_default();
         let age = own.stored.map(|stored| clock.saturating_sub(stored).max(0).cast_unsigned());
         judge_own(member, own, age, report);
-        ages.extend(age);
+        if let Some(age) = age {
+            ages.push(age);
+            target = &own.target;
+        }
         has_own = true;
         is_on_data_disk |= own.is_on_data_disk;
     }
     if let Some(&oldest) = ages.iter().max() {
         let age = counted(oldest, "second");
         let mut answer = match ages.len() {
-            1 => format!("The last restore point was stored {age} ago."),
+            1 => format!("The last restore point was stored {age} ago, in {target}."),
             nodes => format!("{nodes} nodes stored a restore point within {age}."),
         };
         if is_on_data_disk {
