@@ -37,25 +37,38 @@ let example = "";
 /** Whether the owner's links say that an id is the path of its page, after a prefix. Then a snippet can make the same ids. */
 const areIdsPaths = [PLACE, `${PLACE}/`].some((end) => rule.pattern === `${siteOrigin()}/${end}`);
 
-/** What the node demands at the beginning of an id, or "". */
-const demandedPrefix = () => server?.settings.visitor_prefixes[0] ?? "";
+const allowedPrefixes = () => server?.settings.visitor_prefixes ?? [];
+
+/** A beginning of an id that meets the node's demand, or "". The prefix of the owner's links wins, if the node allows it. */
+function demandedPrefix() {
+  if (areIdsPaths && allowedPrefixes().some((allowed) => rule.prefix.startsWith(allowed))) return rule.prefix;
+  return allowedPrefixes()[0] ?? "";
+}
 const prefix = () => demandedPrefix() || (areIdsPaths && example && !example.startsWith(PAGES) ? rule.prefix : PAGES);
 
-/** Whether ids from the address would differ from those that the posts have so far. */
-const wouldSplitCounts = () => Boolean(example) && !example.startsWith(prefix());
+/** Says why the snippet could give the posts other ids than they have so far, or returns "". @param {boolean} isByAddress */
+function cautionOnCounts(isByAddress) {
+  if (!example) return "";
+  const present = ` Your posts have ids such as ${example}`;
+  if (!example.startsWith(isByAddress ? prefix() : demandedPrefix())) return `${present}, so their pages would start again at 0.`;
+  // Behind a demanded prefix, a path and an id of the site's own look alike.
+  const areKnownPaths = !demandedPrefix() || (areIdsPaths && prefix() === rule.prefix);
+  if (!isByAddress || areKnownPaths) return "";
+  return `${present}. Unless that post is at /${example.slice(prefix().length)}, their pages would start again at 0.`;
+}
 
 /** @param {boolean} isByAddress */
 function hintOnPosts(isByAddress) {
-  if (!isByAddress) return `Replace POST_ID with the id of each post, such as ${example.slice(demandedPrefix().length) || "post/42"}.`;
+  const ownId = example.startsWith(demandedPrefix()) ? example.slice(demandedPrefix().length) : "";
+  if (!isByAddress) return `Replace POST_ID with the id of each post, such as ${ownId || "post/42"}.`;
   const naming = `The same snippet works on every page. The page /posts/hello gets the id ${prefix()}posts/hello.`;
-  if (wouldSplitCounts()) return `${naming} Your posts have ids such as ${example}, so their pages would start again at 0.`;
   return prefix() ? naming : `${naming} A button on the home page won’t work, because its id would be empty.`;
 }
 
 /** Two sites with the same prefix would share the likes of pages with the same path. */
 function hintOnOtherPrefixes() {
-  const [first, ...others] = server?.settings.visitor_prefixes ?? [];
-  return others.length ? ` For another site, replace ${first} with ${others.join(" or ")}.` : "";
+  const others = allowedPrefixes().filter((allowed) => allowed !== demandedPrefix());
+  return allowedPrefixes().length > 1 ? ` For another site, replace ${demandedPrefix()} with ${others.join(" or ")}.` : "";
 }
 
 /** @type {HTMLInputElement} */
@@ -78,8 +91,9 @@ function showSnippet() {
   say(byId("copied"), "");
   if (server) showSettings(choices, server);
   say(byId("readers-hint"), READER_HINTS[choices.readers]);
-  say(byId("post-hint"), hintOnPosts(isByAddress) + hintOnOtherPrefixes());
-  byId("post-hint").classList.toggle("problem", isByAddress && wouldSplitCounts());
+  const caution = cautionOnCounts(isByAddress);
+  say(byId("post-hint"), hintOnPosts(isByAddress) + caution + hintOnOtherPrefixes());
+  byId("post-hint").classList.toggle("problem", Boolean(caution));
   const isWrong = Boolean(site.value.trim()) && !choices.origin;
   say(byId("site-hint"), isWrong ? `“${site.value}” is no web address. Write it like ${site.placeholder}.` : "Step 3 uses this address, and says if anything is left to do.");
   byId("site-hint").classList.toggle("problem", isWrong);
@@ -92,20 +106,24 @@ site.addEventListener("change", () => keepSite(typedOrigin()));
 byId("local").hidden = !/^(localhost|127\.[\d.]+|\[::1\])$/.test(base.hostname);
 offerCopy();
 
+/** The id of a post that has likes and begins with `start`, or "". @param {string} start */
+async function findExample(start) {
+  const scope = start && `&prefix=${encodeURIComponent(start)}`;
+  /** A guest can't list the posts. @type {{ posts: { post: string }[] }} */
+  const { posts } = await get(`v1/top?kind=*&limit=2${scope}`).catch(() => ({ posts: [] }));
+  return posts.find(({ post }) => post !== "button-example")?.post ?? "";
+}
+
 /** Presses the choices that work on this node, and that keep the counts of its posts. */
 async function fitToNode() {
   server = await loadServer();
   const { settings, whyUnseen } = server;
-  const scope = demandedPrefix() && `&prefix=${encodeURIComponent(demandedPrefix())}`;
-  /** A guest can't list the posts. @type {{ posts: { post: string }[] }} */
-  const { posts } = await get(`v1/top?kind=*&limit=2${scope}`).catch(() => ({ posts: [] }));
-  example = posts.find(({ post }) => post !== "button-example")?.post ?? "";
+  example = await findExample(demandedPrefix());
+  if (!example && demandedPrefix()) example = await findExample("");
   const refusesMe = settings.access_control && whyUnseen !== "old";
   byId("only-me").hidden = refusesMe;
   if (!hasChosen || (readers.value() === "me" && refusesMe)) readers.choose(firstReaders(settings));
-  // Behind a demanded prefix, both sorts of ids look alike. A site with logins usually has ids of its own.
-  const mayHaveOwnIds = example && demandedPrefix() && readers.value() === "members" && !areIdsPaths;
-  if (!hasChosen && (wouldSplitCounts() || mayHaveOwnIds)) post.choose("id");
+  if (!hasChosen && cautionOnCounts(true) && !cautionOnCounts(false)) post.choose("id");
   if (!allowsKind(settings, "star")) byId("star").removeAttribute("kind");
   showSnippet();
 }

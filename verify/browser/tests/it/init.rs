@@ -127,6 +127,8 @@ fn the_snippets_work_after_init_blog() {
         let snippet = server.first_snippet(browser, "init-blog");
         server.click(browser, &snippet, "like-button", "blog%2Flike-button");
         let snippet = server.snippet_of_reactions(browser, "init-blog-votes");
+        // The blog has a like by now, and the page can't know that the id of that post is a path.
+        let snippet = snippet.replace("POST_ID", "like-reactions");
         server.click(browser, &snippet, "like-reactions", "blog%2Flike-reactions");
     });
 }

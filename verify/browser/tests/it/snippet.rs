@@ -1,7 +1,7 @@
 //! The snippets of an empty node and of the page "Add to your site", pasted into a page of another origin.
 
 use likewise_harness::binary::{keygen, run};
-use likewise_harness::client::get;
+use likewise_harness::client::{agent, get};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use crate::browser::{Browser, ENTER, browse};
@@ -203,14 +203,96 @@ fn a_snippet_keeps_the_counts_of_posts_that_have_likes() {
         choose(browser, "post", "page");
         browser.wait_for_text("#post-hint", "would start again at 0");
 
-        browser.open(&site.page("post.html?post=blog/bread"));
-        browser.click("#link");
-        browser.fill("#link-pattern", "https://blog.example/bread/");
-        browser.press(ENTER);
-        browser.wait_for_attribute("#visit", "href", "https://blog.example/bread/");
-        browser.open(&site.page("button.html"));
+        link(browser, site, "blog/bread", "https://blog.example/bread/");
         browser.wait_for_text("#snippet", "page=\"blog/\"");
         assert_eq!(flags(browser), "--cors-origins https://blog.example");
+    });
+}
+
+/// Gives a post a like, logs in, and opens the page "Add to your site".
+fn open_with_a_like(browser: &Browser, site: &Site, token: &str, post: &str) {
+    let request = agent(TIMEOUT).put(format!("{}/v1/posts/{post}/likes/ann", site.nodes[0].url));
+    let answer = request.header("Authorization", format!("Bearer {token}")).send_empty();
+    assert_eq!(answer.unwrap().status(), 200);
+    browser.console.expect("status of 401");
+    browser.open(&site.page(""));
+    log_in(browser, token);
+    browser.open(&site.page("button.html"));
+}
+
+/// Links the post to this address, and opens the page "Add to your site" again.
+fn link(browser: &Browser, site: &Site, post: &str, address: &str) {
+    browser.open(&site.page(&format!("post.html?post={post}")));
+    browser.click("#link");
+    browser.fill("#link-pattern", address);
+    browser.press(ENTER);
+    browser.wait_for_attribute("#visit", "href", address);
+    browser.open(&site.page("button.html"));
+}
+
+#[test]
+fn ids_behind_a_demanded_prefix_are_not_taken_for_paths() {
+    let name = "ids_behind_a_demanded_prefix_are_not_taken_for_paths";
+    let site = || node_for_readers("admin", &["--visitor-prefixes", "blog/"]);
+    browse(name, site, |browser, (site, _, token)| {
+        open_with_a_like(browser, site, token, "blog%2F42");
+        browser.wait_for_text("#snippet", "post=\"blog/POST_ID\" anonymous");
+        browser.wait_for_text("#post-hint", "such as 42.");
+        choose(browser, "post", "page");
+        browser.wait_for_text("#post-hint", "is at /42, their pages would start again at 0");
+
+        // The whole id is the path, so the snippet `page="blog/"` would repeat the prefix.
+        link(browser, site, "blog/42", "https://blog.example/blog/42");
+        browser.wait_for_text("#snippet", "post=\"blog/POST_ID\"");
+    });
+}
+
+#[test]
+fn a_snippet_keeps_the_longer_prefix_of_the_links() {
+    let name = "a_snippet_keeps_the_longer_prefix_of_the_links";
+    let site = || node_for_readers("admin", &["--visitor-prefixes", "blog/"]);
+    browse(name, site, |browser, (site, _, token)| {
+        open_with_a_like(browser, site, token, "blog%2Fen%2Fbread");
+        link(browser, site, "blog/en/bread", "https://blog.example/bread/");
+        browser.wait_for_text("#snippet", "page=\"blog/en/\"");
+        let hint = browser.text("#post-hint").unwrap();
+        assert!(hint.ends_with("gets the id blog/en/posts/hello."), "{hint}");
+    });
+}
+
+#[test]
+fn likes_outside_the_first_prefix_get_a_caution() {
+    let name = "likes_outside_the_first_prefix_get_a_caution";
+    let site = || node_for_readers("admin", &["--visitor-prefixes", "x/,site/"]);
+    browse(name, site, |browser, (site, _, token)| {
+        open_with_a_like(browser, site, token, "site%2Fbread");
+        let caution = "site/bread, so their pages would start again at 0.";
+        browser.wait_for_text("#post-hint", caution);
+        browser.wait_for_text("#post-hint", "replace x/ with site/");
+        browser.wait_for_text("#snippet", "page=\"x/\"");
+        choose(browser, "post", "id");
+        browser.wait_for_text("#snippet", "post=\"x/POST_ID\"");
+        browser.wait_for_text("#post-hint", caution);
+    });
+}
+
+#[test]
+fn a_site_with_logins_and_likes_keeps_its_own_ids() {
+    let folder = tempfile::tempdir().unwrap();
+    let jwks = folder.path().join("jwks.json").display().to_string();
+    let key = serde_json::json!({ "kty": "oct", "alg": "HS256", "k": "abcd".repeat(12) });
+    std::fs::write(&jwks, serde_json::json!({ "keys": [key] }).to_string()).unwrap();
+    let tokens = folder.path().join("tokens").display().to_string();
+    let token = String::from_utf8(run(&["token", "admin", "--add-to", &tokens]).stdout).unwrap();
+    let files = ["--jwks-file", &jwks, "--tokens-file", &tokens];
+    let flags = [&files[..], &["--public", "counts", "--visitor-prefixes", "site/"]].concat();
+    let site = || Site::start_without_waiting(1, &flags);
+    browse("a_site_with_logins_and_likes_keeps_its_own_ids", site, |browser, site| {
+        site.nodes[0].wait_until_ready();
+        open_with_a_like(browser, site, token.trim(), "site%2F42");
+        browser.wait_for_text("#snippet", "post=\"site/POST_ID\" user=\"USER_ID\"");
+        choose(browser, "post", "page");
+        browser.wait_for_text("#post-hint", "would start again at 0");
     });
 }
 
