@@ -55,16 +55,19 @@ fn main() -> Result<(), Box<dyn Error>> {
         ),
         ("href=\"icon.svg\"", format!("href=\"{icon}\"")),
         (
-            "<link rel=\"stylesheet\" href=\"base.css\">",
-            format!("<style>\n{}</style>", read("base.css")?),
+            "<link rel=\"stylesheet\" href=\"shared/base.css\">",
+            format!("<style>\n{}</style>", read("shared/base.css")?),
         ),
         (
-            "<link rel=\"stylesheet\" href=\"playground.css\">",
-            format!("<style>\n{}\n{styles}</style>", read("playground.css")?),
+            "<link rel=\"stylesheet\" href=\"playground/page.css\">",
+            format!("<style>\n{}\n{styles}</style>", read("playground/page.css")?),
         ),
-        ("<script src=\"theme.js\"></script>", format!("<script>\n{}</script>", read("theme.js")?)),
         (
-            "<script type=\"module\" src=\"playground.js\"></script>",
+            "<script src=\"shared/theme.js\"></script>",
+            format!("<script>\n{}</script>", read("shared/theme.js")?),
+        ),
+        (
+            "<script type=\"module\" src=\"playground/page.js\"></script>",
             format!(
                 "<script type=\"text/plain\" id=\"module\">{module}</script>\n\
                  <script type=\"importmap\">{imports}</script>\n\

@@ -1,9 +1,9 @@
 // The first story of the lab: a retry and a split, with a plain counter next to Likewise, and the board that judges both.
 
-import { find, h, mark, say } from "../../crates/server/ui/dom.js";
-import { likes, partition } from "../../crates/server/ui/stories.js";
+import { find, h, mark, say } from "../../crates/server/ui/shared/dom.js";
+import { likes, partition } from "../../crates/server/ui/playground/stories.js";
 
-/** The story for these nodes. @returns {import("../../crates/server/ui/stories.js").Story} */
+/** The story for these nodes. @returns {import("../../crates/server/ui/playground/stories.js").Story} */
 export function counterStory(nodes) {
   const [first, last, user] = [nodes[0], nodes[nodes.length - 1], 1];
   return {

@@ -1,9 +1,9 @@
 // The entry of the lab. The builder puts the WebAssembly module into the page, compressed and in Base64, because a page
 // that is opened from a file can't load other files.
 
-import { byId, find } from "../../crates/server/ui/dom.js";
-import { experiment } from "../../crates/server/ui/experiment.js";
-import { stories } from "../../crates/server/ui/stories.js";
+import { byId, find } from "../../crates/server/ui/shared/dom.js";
+import { experiment } from "../../crates/server/ui/playground/experiment.js";
+import { stories } from "../../crates/server/ui/playground/stories.js";
 import { comparison, counterStory } from "./comparison.js";
 import { scenario, simulation } from "./simulation.js";
 

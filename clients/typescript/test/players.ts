@@ -116,7 +116,7 @@ async function elements(t: TestContext, url: string): Promise<Player> {
   };
 }
 
-/** What ui/own.js of a node returns. */
+/** What ui/post/own.js of a node returns. */
 interface OwnLikes {
   load(): Promise<void>;
   write(kind: string, liked: boolean, onRetry: () => void): Promise<Result>;
@@ -124,14 +124,14 @@ interface OwnLikes {
 
 async function pagesOfNode(t: TestContext, url: string): Promise<Player> {
   // Any document of the node can import its modules.
-  const tab = await open(t, `${url}/ui/base.css`);
+  const tab = await open(t, `${url}/ui/shared/base.css`);
   await tab.evaluate(() => void Object.assign(globalThis, { page: {} }));
   const show = async ({ post, module }: { post: string; module: string }) => {
     if (page.post !== post) Object.assign(page, { post, own: (await import(module)).ownLikes(post, "ann") });
   };
   const write = ({ kind, liked }: { kind: string; liked: boolean }) =>
     (page.own as OwnLikes).write(kind, liked, () => {}).catch(() => "error" as const);
-  const module = `${url}/ui/own.js`;
+  const module = `${url}/ui/post/own.js`;
   return {
     hasAnswers: true,
     read: (post) => tab.evaluate(show, { post, module }).then(() => tab.evaluate(() => page.own?.load())),

@@ -131,7 +131,7 @@ fn router(app: App) -> Router {
         .route("/", get(|| async { Redirect::to("ui/playground.html") }))
         .route("/ui", get(|| async { Redirect::to("ui/playground.html") }))
         .route("/ui/", get(|| async { Redirect::to(PAGE) }))
-        .route("/ui/{file}", get(file))
+        .route("/ui/{*file}", get(file))
         .route("/playground", get(state))
         .route("/playground/{action}", post(command))
         .route("/nodes/{name}/", any(forward))

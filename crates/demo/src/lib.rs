@@ -44,7 +44,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The name of the cluster. By this name, the web pages know that nobody can mend the settings: see
-/// `crates/server/ui/health.js`.
+/// `crates/server/ui/shared/health.js`.
 const CLUSTER_NAME: &str = "likewise-demo";
 
 /// The default number of nodes.

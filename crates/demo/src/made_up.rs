@@ -14,7 +14,7 @@ use serde::Serialize;
 
 use crate::{Cluster, wait};
 
-/// The name of a cluster with made-up likes. The web pages label its likes: see `crates/server/ui/connection.js`.
+/// The name of a cluster with made-up likes. The web pages label its likes: see `crates/server/ui/shared/connection.js`.
 pub(crate) const CLUSTER_NAME: &str = "made-up-sample";
 
 const HOUR: u64 = 3_600;

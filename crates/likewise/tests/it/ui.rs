@@ -46,9 +46,9 @@ fn files_are_complete_and_have_a_content_security_policy() {
         ("/ui/", "text/html; charset=utf-8", "<!doctype html>"),
         ("/ui/index.html", "text/html; charset=utf-8", "<!doctype html>"),
         ("/ui/index.html?any=query", "text/html; charset=utf-8", "<!doctype html>"),
-        ("/ui/base.css", "text/css; charset=utf-8", ":root"),
-        ("/ui/api.js", "text/javascript; charset=utf-8", "export const base"),
-        ("/ui/client.js", "text/javascript; charset=utf-8", "\nclass Connection {"),
+        ("/ui/shared/base.css", "text/css; charset=utf-8", ":root"),
+        ("/ui/shared/api.js", "text/javascript; charset=utf-8", "export const base"),
+        ("/ui/shared/client.js", "text/javascript; charset=utf-8", "\nclass Connection {"),
         ("/ui/icon.svg", "image/svg+xml", "<svg"),
     ] {
         let answer = ask(&served, path, &[]);
@@ -80,14 +80,14 @@ fn a_cached_file_is_not_sent_again() {
         );
         tag
     };
-    let (page, style) = (tag_of("/ui/"), tag_of("/ui/base.css"));
+    let (page, style) = (tag_of("/ui/"), tag_of("/ui/shared/base.css"));
     assert_eq!(page, tag_of("/ui/index.html"), "the same content has different tags");
     assert_ne!(page, style);
-    let cached = ask(&served, "/ui/base.css", &[("if-none-match", &style)]);
+    let cached = ask(&served, "/ui/shared/base.css", &[("if-none-match", &style)]);
     assert_eq!((cached.status, cached.header("etag")), (304, Some(style.as_str())));
     assert!(cached.body.is_empty());
     assert!(cached.header("content-security-policy").is_some());
-    let other = ask(&served, "/ui/base.css", &[("if-none-match", &page)]);
+    let other = ask(&served, "/ui/shared/base.css", &[("if-none-match", &page)]);
     assert_eq!(other.status, 200);
 }
 
@@ -95,7 +95,7 @@ fn a_cached_file_is_not_sent_again() {
 fn files_are_compressed_for_clients_that_accept_it() {
     let served = Served::start();
     let gzip = ("accept-encoding", "br, gzip");
-    for path in ["/like-button.js", "/ui/base.css"] {
+    for path in ["/like-button.js", "/ui/shared/base.css"] {
         let plain = ask(&served, path, &[("accept-encoding", "gzip;q=0")]);
         let compressed = ask(&served, path, &[gzip]);
         assert_eq!(plain.header("content-encoding"), None);
@@ -114,8 +114,8 @@ fn files_are_compressed_for_clients_that_accept_it() {
 #[test]
 fn head_returns_the_headers_of_get() {
     let served = Served::start();
-    let whole = ask(&served, "/ui/base.css", &[]);
-    let head = served.client().request("HEAD", "/ui/base.css", &[], b"");
+    let whole = ask(&served, "/ui/shared/base.css", &[]);
+    let head = served.client().request("HEAD", "/ui/shared/base.css", &[], b"");
     assert_eq!(head.status, 200);
     assert!(head.body.is_empty());
     for name in ["content-type", "content-length", "etag", "content-security-policy"] {
@@ -126,11 +126,12 @@ fn head_returns_the_headers_of_get() {
 #[test]
 fn a_missing_page_is_a_problem_that_names_the_dashboard() {
     let served = Served::start();
-    for path in ["/ui/nowhere.html", "/ui/INDEX.HTML", "/ui/..%2Fapi.js", "/ui/%2e%2e"] {
+    let in_folders = ["/ui/deep/api.js", "/ui/shared/", "/ui/shared/../index.html"];
+    let at_top = ["/ui/nowhere.html", "/ui/INDEX.HTML", "/ui/..%2Fapi.js", "/ui/%2e%2e"];
+    for path in at_top.into_iter().chain(in_folders) {
         let detail = served.client().get(path).problem(404, "not-found");
         assert_eq!(detail, format!("there is no page at {path:?}; start at /ui/"));
     }
-    served.client().get("/ui/deep/api.js").problem(404, "not-found");
     let detail = ask(&served, "/ui/%ff", &[]).problem(400, "invalid-id");
     assert!(detail.starts_with("file \"%ff\" is not valid UTF-8"), "{detail}");
     served.client().post("/ui/", "{}").problem(405, "method-not-allowed");
@@ -162,7 +163,7 @@ fn other_origins_may_load_only_the_button() {
         let headers = [("origin", "https://other.example"), ("if-none-match", tag)];
         let cached = ask(&served, "/like-button.js", &headers);
         assert_eq!((cached.status, cached.header("access-control-allow-origin")), (304, Some("*")));
-        for path in ["/ui/", "/ui/api.js", "/ui/button.html", "/v1/posts/p", "/"] {
+        for path in ["/ui/", "/ui/shared/api.js", "/ui/button.html", "/v1/posts/p", "/"] {
             assert_eq!(from(path).header("access-control-allow-origin"), None, "{path}");
         }
     }
@@ -183,7 +184,7 @@ fn pages_need_no_token() {
     };
     let served = Served::start_with(Config::new(settings).unwrap());
     assert_eq!(ask(&served, "/v1/cluster", &[]).status, 401);
-    for path in ["/ui/", "/ui/index.html", "/ui/api.js", "/like-button.js"] {
+    for path in ["/ui/", "/ui/index.html", "/ui/shared/api.js", "/like-button.js"] {
         assert_eq!(ask(&served, path, &[]).status, 200, "{path}");
     }
 }

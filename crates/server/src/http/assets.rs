@@ -1,5 +1,8 @@
 //! The web pages: the files of the folder `ui`, compiled into the binary, and the script of the [`elements`].
 //!
+//! The pages are at the top of that folder. The scripts and styles of a page are in a folder of their own, where `page.js`
+//! begins; `likes` is the folder of `index.html`. What several pages use is in `shared`.
+//!
 //! Nodes and the playground of `likewise demo` serve them. The files refer to each other by relative paths only, so
 //! they also work behind a proxy that adds a path prefix. This module does not depend on the node.
 
@@ -47,77 +50,78 @@ macro_rules! assets {
 
 // Sorted.
 assets! {
-    "activity.js"
-    "ago.js"
-    "api.js"
-    "base.css"
-    "button.css"
     "button.html"
-    "button.js"
-    "calendar.js"
-    "check.js"
-    "choice.js"
-    "clicks.js"
-    "client.js"
-    "connection.js"
-    "counter.js"
-    "csv.js"
-    "dashboard.css"
-    "dashboard.js"
-    "details.js"
-    "dom.js"
-    "experiment.js"
-    "fold.js"
-    "format.js"
-    "frame.css"
-    "health.js"
-    "history.css"
-    "history.js"
+    "button/page.css"
+    "button/page.js"
     "icon.svg"
     "index.html"
-    "kinds.js"
-    "latest.js"
-    "likes.css"
-    "likes.js"
-    "links.js"
-    "load.js"
-    "member.js"
-    "metrics.js"
-    "overview.js"
-    "own.js"
-    "pattern.js"
-    "period.js"
-    "playground.css"
+    "likes/csv.js"
+    "likes/latest.js"
+    "likes/overview.js"
+    "likes/page.css"
+    "likes/page.js"
+    "likes/top-panel.js"
+    "likes/top-requests.js"
+    "likes/welcome.js"
     "playground.html"
-    "playground.js"
-    "plot.js"
-    "poll.js"
+    "playground/details.js"
+    "playground/experiment.js"
+    "playground/page.css"
+    "playground/page.js"
+    "playground/processes.js"
+    "playground/stage.js"
+    "playground/stories.js"
     "post.html"
-    "post.js"
-    "processes.js"
-    "ranking.js"
-    "reference.css"
+    "post/clicks.js"
+    "post/counter.js"
+    "post/own.js"
+    "post/page.js"
+    "post/period-removal.js"
+    "post/zoom.js"
     "reference.html"
-    "reference.js"
-    "removal.js"
-    "server.css"
+    "reference/fold.js"
+    "reference/page.css"
+    "reference/page.js"
     "server.html"
-    "server.js"
-    "settings.css"
-    "settings.js"
-    "shards.js"
-    "snippet.js"
-    "stage.js"
-    "stories.js"
-    "stream.js"
-    "subject.js"
-    "theme.js"
-    "tiles.js"
-    "top.js"
+    "server/check.js"
+    "server/load.js"
+    "server/metrics.js"
+    "server/page.css"
+    "server/page.js"
+    "server/plot.js"
+    "server/shards.js"
+    "server/tiles.js"
+    "shared/ago.js"
+    "shared/api.js"
+    "shared/bar-chart.js"
+    "shared/base.css"
+    "shared/chart.css"
+    "shared/choice.js"
+    "shared/client.js"
+    "shared/connection.js"
+    "shared/dom.js"
+    "shared/format.js"
+    "shared/frame.css"
+    "shared/health.js"
+    "shared/kinds.js"
+    "shared/like-list.js"
+    "shared/link-button.js"
+    "shared/link-dialog.js"
+    "shared/links.js"
+    "shared/member.js"
+    "shared/periods.js"
+    "shared/poll.js"
+    "shared/removal.js"
+    "shared/settings.css"
+    "shared/settings.js"
+    "shared/snippet.js"
+    "shared/stream.js"
+    "shared/subject.css"
+    "shared/subject.js"
+    "shared/theme.js"
     "user.html"
-    "user.js"
-    "welcome.js"
-    "zoom.js"
+    "user/activity.js"
+    "user/page.js"
 }
 
 static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
@@ -225,6 +229,19 @@ mod tests {
     /// The API reference, which a test generates. Browsers get its long text compressed, so that text does not count.
     const REFERENCE: &str = "reference.html";
 
+    /// The files that a file names after one of these marks, by their paths from the folder `ui`.
+    fn named_by(name: &str, text: &str, marks: &[&str]) -> Vec<String> {
+        let folder = name.rsplit_once('/').map(|(folder, _)| folder);
+        let rests = marks.iter().flat_map(|mark| text.split(mark).skip(1));
+        let targets = rests.map(|rest| rest.split(['"', '?', '#']).next().unwrap());
+        let from_top = |target: &str| match (folder, target.strip_prefix("../")) {
+            (Some(_), Some(path)) => path.to_owned(),
+            (Some(folder), None) if target.starts_with("./") => format!("{folder}{}", &target[1..]),
+            _ => target.to_owned(),
+        };
+        targets.map(from_top).collect()
+    }
+
     /// The page and all files that it loads, directly or through other files. Links to other pages don't count, and
     /// neither do scripts that the page loads only when it needs them, with `import()`.
     fn loads(page: &str) -> BTreeSet<&'static str> {
@@ -232,21 +249,31 @@ mod tests {
         let mut found: Vec<_> = TEXTS.iter().filter(|(name, _)| *name == page).collect();
         while let Some((name, text)) = found.pop() {
             if loaded.insert(*name) {
-                let names = |name: &str| {
-                    let quoted = [format!("\"{name}\""), format!("from \"./{name}\"")];
-                    !name.ends_with(".html") && quoted.iter().any(|quoted| text.contains(quoted))
-                };
-                found.extend(TEXTS.iter().filter(|(name, _)| names(name)));
+                let named = named_by(name, text, &["src=\"", "href=\"", "from \""]);
+                let files = TEXTS.iter().filter(|(name, _)| !name.ends_with(".html"));
+                found.extend(files.filter(|(name, _)| named.iter().any(|named| named == name)));
             }
         }
         loaded
     }
 
+    /// The paths of the files in a folder and in the folders below it, each after `prefix`.
+    fn files_in(folder: &Path, prefix: &str) -> BTreeSet<String> {
+        let mut files = BTreeSet::new();
+        for entry in std::fs::read_dir(folder).unwrap().map(Result::unwrap) {
+            let name = format!("{prefix}{}", entry.file_name().to_str().unwrap());
+            if entry.path().is_dir() {
+                files.extend(files_in(&entry.path(), &format!("{name}/")));
+            } else {
+                files.insert(name);
+            }
+        }
+        files
+    }
+
     #[test]
     fn the_table_lists_exactly_the_files_of_the_folder() {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("ui");
-        let names = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name());
-        let files: BTreeSet<String> = names.map(|name| name.into_string().unwrap()).collect();
+        let files = files_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("ui"), "");
         let table: BTreeSet<String> = TEXTS.iter().map(|(name, _)| (*name).to_owned()).collect();
         assert_eq!(files, table, "add the file to the table in src/http/assets.rs");
         assert!(TEXTS.is_sorted(), "keep the table sorted");
@@ -266,7 +293,7 @@ mod tests {
     #[test]
     fn every_page_is_small_including_the_files_that_it_loads() {
         let dashboard = loads(INDEX);
-        for name in ["base.css", "dashboard.js", "member.js", "client.js", "icon.svg"] {
+        for name in ["shared/base.css", "likes/page.js", "shared/client.js", "icon.svg"] {
             assert!(dashboard.contains(name), "{dashboard:?}");
         }
         for (page, _) in TEXTS.iter().filter(|(name, _)| name.ends_with(".html")) {
@@ -340,21 +367,30 @@ mod tests {
     #[test]
     fn files_refer_to_existing_files_by_relative_paths() {
         let mut wrong = Vec::new();
-        for (name, text) in
-            TEXTS.iter().filter(|(name, _)| name.ends_with(".html") || name.ends_with(".js"))
-        {
-            for mark in ["src=\"", "href=\"", "from \"./", "from '/", "from \"/"] {
-                for rest in text.split(mark).skip(1) {
-                    let target = rest.split(['"', '\'', '?', '#']).next().unwrap();
-                    let is_api = target.starts_with("../") && !target.starts_with("../ui");
-                    let is_file = TEXTS.iter().any(|(name, _)| *name == target);
-                    let is_template = target.contains("${");
-                    if !(target.is_empty() || target == "./" || is_api || is_file || is_template) {
-                        wrong.push(format!("{name}: {mark}{target}"));
-                    }
+        for (name, text) in TEXTS {
+            for target in named_by(name, text, &["src=\"", "href=\"", "from \"", "import(\""]) {
+                let is_api = target.starts_with("../") && !target.starts_with("../ui");
+                let is_file = TEXTS.iter().any(|(name, _)| *name == target);
+                let is_template = target.contains("${");
+                if !(target.is_empty() || target == "./" || is_api || is_file || is_template) {
+                    wrong.push(format!("{name}: {target}"));
                 }
             }
         }
         assert!(wrong.is_empty(), "{wrong:#?}");
+    }
+
+    #[test]
+    fn a_script_imports_only_from_its_own_folder_and_from_shared() {
+        for (name, text) in TEXTS {
+            let Some((folder, _)) = name.split_once('/') else { continue };
+            for target in named_by(name, text, &["from \"", "import(\""]) {
+                let Some((target_folder, _)) = target.split_once('/') else { continue };
+                assert!(
+                    [folder, "shared", ".."].contains(&target_folder),
+                    "{name} imports {target}"
+                );
+            }
+        }
     }
 }

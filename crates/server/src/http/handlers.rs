@@ -77,7 +77,7 @@ routes! {
     "/", ShedsOverload: GET Public => original::node;
     "/ui", AlwaysServed: GET Public => pages::folder;
     "/ui/", AlwaysServed: GET Public => pages::index;
-    "/ui/{file}", AlwaysServed: GET Public => pages::file;
+    "/ui/{file}", AlwaysServed, TakesRest: GET Public => pages::file;
     "/like-button.js", AlwaysServed: GET Public => pages::like_button;
     "/v1/cluster", AlwaysServed: GET Read => cluster::read;
     "/v1/cluster/check", AlwaysServed, Polled: GET Admin => cluster::check;

@@ -46,6 +46,8 @@ pub(crate) enum Property {
     ChangeFeed,
     /// An open dashboard reads the route every few seconds, and gets no likes from it. The audit log leaves the route out.
     Polled,
+    /// The last parameter of the template takes the rest of the path, with its slashes.
+    TakesRest,
 }
 
 /// A method of a route.

@@ -73,7 +73,13 @@ impl Router {
         };
         let mut routes = matchit::Router::new();
         for route in handlers::routes() {
-            let inserted = routes.insert(route.template, with_meter(route));
+            let pattern = match route.template.rsplit_once('{') {
+                Some((start, last)) if route.has(Property::TakesRest) => {
+                    format!("{start}{{*{last}")
+                }
+                _ => route.template.to_owned(),
+            };
+            let inserted = routes.insert(pattern, with_meter(route));
             inserted.expect("no two templates match the same path");
         }
         let unknown = with_meter(Route::unknown());

@@ -143,7 +143,7 @@ fn request_about(
     let path = endpoint
         .template
         .replace("{slug}", "forbidden")
-        .replace("{file}", "base.css")
+        .replace("{file}", "icon.svg")
         .replace("{user}", user)
         .replace("{post}", POST)
         .replace(['{', '}'], "");

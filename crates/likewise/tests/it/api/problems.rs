@@ -149,7 +149,7 @@ fn an_undocumented_method_is_405_with_allow() {
     for (template, operations) in paths {
         let path = template
             .replace("{slug}", "not-found")
-            .replace("{file}", "base.css")
+            .replace("{file}", "icon.svg")
             .replace(['{', '}'], "");
         for method in METHODS {
             // HEAD is allowed wherever GET is.

@@ -3,26 +3,26 @@
 //! One file needs one request and no further route for other origins, and a site can keep a copy of it. Joining the
 //! modules here keeps Node.js out of the build. The folder `elements` is a link into `clients/typescript`.
 //!
-//! The node's own pages use a few of the same modules, which are joined in the same way into `ui/client.js` and
-//! `ui/clicks.js`.
+//! The node's own pages use a few of the same modules, which are joined in the same way into `ui/shared/client.js` and
+//! `ui/post/clicks.js`.
 
 /// The name of the script.
 pub(crate) const FILE: &str = "like-button.js";
 
 /// The name of the file through which the pages import modules.
-pub(super) const CLIENT_FILE: &str = "client.js";
+pub(super) const CLIENT_FILE: &str = "shared/client.js";
 
 /// The number of modules, from the start of the table, that the pages need.
 const CLIENT_MODULES: usize = 7;
 
 /// The name of the file through which the pages with buttons import the rule for clicks.
-pub(super) const CLICKS_FILE: &str = "clicks.js";
+pub(super) const CLICKS_FILE: &str = "post/clicks.js";
 
 /// The modules of [`CLICKS_FILE`].
 const CLICKS_MODULES: [&str; 3] = ["kind.js", "knowledge.js", "clicks.js"];
 
 /// What those modules need of `connection.js`. With a copy of that class, they would not recognize the errors of the pages.
-const CLICKS_IMPORT: &str = "import { LikewiseError } from \"./client.js\";\n";
+const CLICKS_IMPORT: &str = "import { LikewiseError } from \"../shared/client.js\";\n";
 
 macro_rules! modules {
     ($($name:literal)*) => {
@@ -160,7 +160,8 @@ mod tests {
         for (name, text) in MODULES.iter().filter(|(name, _)| CLICKS_MODULES.contains(name)) {
             for line in text.lines().filter(|line| line.starts_with("import ")) {
                 let is_from = |from: &&str| line.ends_with(&format!("\"./{from}\";"));
-                let is_shared = line.replace("connection.js", CLIENT_FILE) == CLICKS_IMPORT.trim();
+                let is_shared = line.replace("./connection.js", &format!("../{CLIENT_FILE}"))
+                    == CLICKS_IMPORT.trim();
                 assert!(is_shared || CLICKS_MODULES.iter().any(is_from), "{name}: {line}");
             }
         }

@@ -54,7 +54,13 @@ pub(crate) async fn index(call: Call<'_>) -> Result<Response, ApiError> {
 )]
 pub(crate) async fn file(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { uri, headers, .. } = call;
-    asset(&FILE.segment(uri)?.unwrap_or_default(), uri, headers)
+    let first = FILE.segment(uri)?.unwrap_or_default();
+    // If the path goes on, then its first part is a folder.
+    let name = match uri.path().splitn(4, '/').nth(3) {
+        Some(rest) => format!("{first}/{rest}").into(),
+        None => first,
+    };
+    asset(&name, uri, headers)
 }
 
 /// Returns the like button, a JavaScript module that pages of any origin can load. Its requests still need permission.

@@ -1,0 +1,279 @@
+// The page of a post: its live counts, buttons for the kinds, and the users who like it.
+
+import { get, segment } from "../shared/api.js";
+import { during, loadPeriod, periodMenu, sumOf } from "../shared/periods.js";
+import { connection, labelSample } from "../shared/connection.js";
+import { counter } from "./counter.js";
+import { byId, find, h, say } from "../shared/dom.js";
+import { capitalized, count, dayAndTime, sentence } from "../shared/format.js";
+import { showFailure, showSteps } from "../shared/bar-chart.js";
+import { DOWNVOTE, chip, kindMenu, nounOf, selects } from "../shared/kinds.js";
+import { likes } from "../shared/like-list.js";
+import { offerSetup } from "../shared/link-button.js";
+import { hasPattern, showLink } from "../shared/links.js";
+import { poll, sparing } from "../shared/poll.js";
+import { removal } from "../shared/removal.js";
+import { open } from "../shared/stream.js";
+import { query, subject } from "../shared/subject.js";
+import { followDrags, loadRange, showBand } from "./zoom.js";
+
+/** Milliseconds between two updates of what the stream does not send. */
+const REFRESH_INTERVAL = 2_000;
+
+/** Milliseconds between two requests for the state of the cluster. */
+const COPIES_INTERVAL = 5_000;
+
+const post = subject("post");
+const path = `v1/posts/${segment(post)}`;
+
+/** @type {ReturnType<typeof poll> | null} */
+let opening = null;
+/** @type {ReturnType<typeof open> | null} */
+let stream = null;
+const retry = () => (stream ?? opening)?.now();
+const connected = connection({ badge: find("connection"), place: byId("notices"), retry });
+
+/* The counts. Voters agree neither on all kinds together nor on times, so the page reads with consistency `local`. */
+
+const menu = kindMenu(find("kind"), () => {
+  showCounts();
+  likers.restart();
+  reloadPlot();
+});
+const counts = counter({
+  post,
+  selector: menu.value,
+  onSaved(like) {
+    if (selects(menu.value(), like.kind ?? "like")) likers.change(like, true);
+    scheduleCounts();
+  },
+  onRefused: (problem) => connected.lost(problem),
+});
+
+async function loadCounts() {
+  await counts.load(() => get(`${path}${query({ kind: "*", consistency: "local" })}`));
+  showCounts();
+}
+
+let isScheduled = false;
+
+function showCounts() {
+  isScheduled = false;
+  const before = menu.value();
+  menu.offer(counts.kinds());
+  // The first kind that a post gets becomes the selected one.
+  if (stream && menu.value() !== before) likers.restart();
+  counts.show();
+  likers.total(counts.total());
+  say(byId("likes-title"), menu.value() === "like" ? "Liked by" : `${capitalized(nounOf(menu.value()))} by user`);
+}
+
+/** Shows counts that arrive together at once. */
+function scheduleCounts() {
+  if (!isScheduled) queueMicrotask(showCounts);
+  isScheduled = true;
+}
+
+/* Who likes it, and since when. */
+
+const likers = likes({
+  type: "user",
+  selector: menu.value,
+  /** @param {object} parameters */
+  request: (parameters) => get(`${path}/likes${query({ ...parameters, consistency: "local" })}`),
+});
+/** Loaded only for those who may remove likes. @type {ReturnType<typeof import("./period-removal.js").periodRemoval> | undefined} */
+let period;
+const periods = periodMenu(find("period"), () => zoomTo(null));
+
+/** The part of the period that the chart shows, or null for the whole period. @type {import("./zoom.js").Range | null} */
+let range = null;
+/** @type {import("../shared/periods.js").Step[]} */
+let steps = [];
+
+/** @param {typeof range} next */
+function zoomTo(next) {
+  range = next;
+  byId("zoom-out").hidden = !range;
+  reloadPlot();
+}
+byId("zoom-out").addEventListener("click", () => zoomTo(null));
+followDrags({
+  onDrag: (first, last) => period?.isOpen() || showBand(first, last),
+  onEnd: (first, last) => period?.isOpen() || zoomTo({ since: Date.parse(steps[first].since), until: Date.parse(steps[last].until) }),
+});
+
+async function loadPlot() {
+  const [all, kind, span, part] = [counts.total(), menu.value(), periods.value(), range];
+  const history = `${path}/history`;
+  const loaded = part ? await loadRange(history, { kind }, part) : (await loadPeriod(history, { kind }, span)).steps;
+  // The user may have selected something else meanwhile.
+  if (kind !== menu.value() || span !== periods.value() || part !== range) return loadPlot();
+  steps = loaded;
+  const noun = capitalized(nounOf(kind));
+  // Likes without a time are in no step.
+  const figure = span === "all" && !part ? all : sumOf(steps);
+  say(byId("figure-title"), `${noun} ${part ? "in the zoomed chart" : during(span)}`);
+  say(find("figure"), count(figure));
+  say(byId("history-title"), `${noun} by ${steps[0].unit}`);
+  showSteps(steps, figure, kind);
+  byId("history-plot").hidden = sumOf(steps) === 0;
+  period?.show(steps);
+}
+
+/** What to load again: the stream has no history, and leaves out changes if there are many at once. @type {Set<Function>} */
+const stale = new Set([loadPlot]);
+/** @type {ReturnType<typeof poll> | null} */
+let refreshing = null;
+
+function reloadPlot() {
+  stale.add(loadPlot);
+  refreshing?.now();
+}
+
+async function refresh() {
+  const loads = [...stale];
+  stale.clear();
+  try {
+    await Promise.all(loads.map((load) => load()));
+  } catch (error) {
+    if (error.isTemporary) loads.forEach((load) => stale.add(load));
+    throw error;
+  }
+}
+
+/* The stream: counts and changes as they happen. */
+
+/** By kind: the last count with the changes since, and how many changes that were. */
+const tallies = new Map();
+
+function onEvent(type, data) {
+  const kind = data.kind ?? "like";
+  const { expected, received } = tallies.get(kind) ?? { expected: 0, received: 0 };
+  if (type === "change") {
+    tallies.set(kind, { expected: expected + (data.liked ? 1 : -1), received: received + 1 });
+    counts.change({ ...data, kind });
+    if (selects(menu.value(), kind)) likers.change(data);
+    return;
+  }
+  if (type === "count") {
+    tallies.set(kind, { expected: data.likes, received: 0 });
+    counts.count(kind, data.likes);
+    scheduleCounts();
+  }
+  stale.add(loadPlot);
+  // Changes are missing after a gap, and before the first count of a connection, which has no `changes`. A kind that has
+  // lost all its likes may have no count.
+  const isExplained = type === "count" && data.changes === received && data.likes >= expected;
+  if (!isExplained) stale.add(loadCounts).add(counts.loadOwn).add(likers.load);
+}
+
+/** The chart and the list show only after these requests have ended, because each answer adds lines that would move them. */
+const awaited = new Set(["plot", "cluster"]);
+
+/** @param {"plot" | "cluster"} ended */
+function reveal(ended) {
+  awaited.delete(ended);
+  if (awaited.size === 0) byId("history").removeAttribute("aria-busy");
+}
+
+/** Loads the current state and then opens the stream. */
+async function begin() {
+  // The counts decide which kind the list shows.
+  await loadCounts();
+  const [mayList] = await Promise.all([likers.load(), counts.loadOwn()]);
+  opening?.stop();
+  connected.live();
+  // Changes name users, as the list does.
+  stream = open(`${path}/events${query({ kind: "*", changes: mayList })}`, {
+    onEvent,
+    onState: (state, problem) => (state === "lost" && problem ? connected.lost(problem, 1_000) : connected.live()),
+  });
+  refreshing = poll(sparing(refresh), {
+    interval: REFRESH_INTERVAL,
+    onLive: () => reveal("plot"),
+    onLost(problem) {
+      showFailure(problem);
+      reveal("plot");
+    },
+  });
+  const copies = poll(showCopies, {
+    interval: COPIES_INTERVAL,
+    onLive: () => reveal("cluster"),
+    onLost(error) {
+      if (!error.isTemporary) copies.stop();
+      reveal("cluster");
+    },
+  });
+}
+
+/* Does another user like it? */
+
+/** @type {HTMLInputElement} */
+const asked = byId("asked");
+byId("ask").addEventListener("submit", async (event) => {
+  event.preventDefault();
+  const user = asked.value;
+  try {
+    const { likesOf } = await import("./own.js");
+    const { kinds = {} } = await likesOf(post, user);
+    const chosen = Object.keys(kinds).filter((kind) => kinds[kind].liked);
+    const given = chosen.filter((kind) => kind !== DOWNVOTE);
+    const name = h("bdi", { text: user });
+    if (given.length === 0) return byId("answer").replaceChildren("No, user ", name, chosen.length ? " has downvoted this." : " doesn’t like this.");
+    const { at } = given.length > 1 ? { at: "" }
+      : await get(`${path}/likes/${segment(user)}${query({ kind: given[0], consistency: "local" })}`);
+    const chips = given.join() === "like" ? ["."] : [":", ...given.flatMap((kind) => [" ", chip(kind)])];
+    byId("answer").replaceChildren("Yes, user ", name, ` likes this${at ? ` since ${dayAndTime(at)}` : ""}`, ...chips);
+  } catch (error) {
+    say(byId("answer"), sentence(error.message));
+  }
+});
+
+/* The post on the owner's site. */
+
+function showSite() {
+  showLink(byId("visit"), post);
+  const isSetUp = hasPattern() || !byId("visit").hidden;
+  say(byId("link"), isSetUp ? "Change links" : "Open on your site …");
+  byId("link").classList.toggle("quiet", isSetUp);
+}
+offerSetup(() => post, showSite);
+showSite();
+
+/* The other nodes, and deletion. */
+
+async function showCopies() {
+  const cluster = await get("v1/cluster");
+  const { members, sync, verdict, may_write: mayWrite } = cluster;
+  labelSample(cluster);
+  allowRemoval(mayWrite);
+  if (mayWrite && !period) {
+    const { periodRemoval } = await import("./period-removal.js");
+    period ??= periodRemoval({ post, selector: menu.value, onRemoved: reloadPlot });
+    period.show(steps);
+  }
+  period?.allow(mayWrite);
+  const others = members.filter(({ state }) => state !== "left").length;
+  say(byId("copies"), others < 2 ? "" : sync === "in-sync" ? `The same on all ${others} nodes` : verdict);
+}
+
+const allowRemoval = removal({
+  path: `v1/posts/${segment(post)}`,
+  question: () => `Delete the post “${post}” with all its likes? Only a backup can bring the likes back.`,
+  verb: "Delete post",
+  onDone: () => say(byId("outcome"), "This post was deleted. It takes no likes."),
+});
+
+if (post) {
+  opening = poll(begin, {
+    interval: 1_000,
+    onLost(error, milliseconds) {
+      connected.lost(error, milliseconds);
+      // A retry can't fix an invalid id or a missing token.
+      if (!error.isTemporary) opening?.stop();
+    },
+  });
+} else {
+  say(byId("outcome"), "Choose a post on the page “Likes”, or add ?post=ID to the address.");
+}
