@@ -60,6 +60,7 @@ assets! {
     "likes/overview.js"
     "likes/page.css"
     "likes/page.js"
+    "likes/status.js"
     "likes/top-panel.js"
     "likes/top-requests.js"
     "likes/welcome.js"
