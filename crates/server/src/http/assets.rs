@@ -75,6 +75,8 @@ assets! {
     "post.html"
     "post/clicks.js"
     "post/counter.js"
+    "post/deletion.js"
+    "post/lookup.js"
     "post/own.js"
     "post/page.js"
     "post/period-removal.js"
@@ -122,6 +124,7 @@ assets! {
     "shared/theme.js"
     "user.html"
     "user/activity.js"
+    "user/moderation.js"
     "user/page.js"
 }
 

@@ -63,7 +63,7 @@ export function counter({ post, selector, onSaved, onRefused }) {
   function show() {
     if (!isLoaded) return;
     say(find("count"), count(total()));
-    say(byId("unit"), nounOf(selector(), total()));
+    say(byId("unit"), nounOf(selector()));
     heart.disabled = false;
     heart.hidden = !selects(selector(), heartKind());
     showPressed(heart, heartKind());
@@ -82,10 +82,13 @@ export function counter({ post, selector, onSaved, onRefused }) {
         say(button.lastChild, count(countOf(kind)));
       },
     });
-    list(find("tally"), all.filter((kind) => countOf(kind) && kind !== selector()).slice(0, KINDS_SHOWN), {
+    const others = all.filter((kind) => countOf(kind) && kind !== selector());
+    // The item after the last shown kind stands for all the rest. No kind is empty.
+    const rest = others.length > KINDS_SHOWN ? [""] : [];
+    list(find("tally"), [...others.slice(0, KINDS_SHOWN), ...rest], {
       key: (kind) => kind,
-      make: (kind) => h("li", {}, chip(kind, 0), " ", h("span")),
-      fill: (item, kind) => say(item.lastChild, count(countOf(kind))),
+      make: (kind) => (kind ? h("li", {}, chip(kind, 0), " ", h("strong")) : h("li", {}, "and ", h("span"))),
+      fill: (item, kind) => say(item.lastChild, kind ? count(countOf(kind)) : counted(others.length - KINDS_SHOWN, "more kind")),
     });
     say(byId("kinds-note"), all.length > shown.length ? `and ${counted(all.length - shown.length, "more kind")}` : "");
   }

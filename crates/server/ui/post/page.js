@@ -4,15 +4,14 @@ import { get, segment } from "../shared/api.js";
 import { during, loadPeriod, periodMenu, sumOf } from "../shared/periods.js";
 import { connection, labelSample } from "../shared/connection.js";
 import { counter } from "./counter.js";
-import { byId, find, h, say } from "../shared/dom.js";
-import { capitalized, count, dayAndTime, sentence } from "../shared/format.js";
+import { byId, find, say } from "../shared/dom.js";
+import { capitalized, count, sentence } from "../shared/format.js";
 import { showFailure, showSteps } from "../shared/bar-chart.js";
-import { DOWNVOTE, chip, kindMenu, nounOf, selects } from "../shared/kinds.js";
+import { kindMenu, nounOf, selects } from "../shared/kinds.js";
 import { likes } from "../shared/like-list.js";
 import { offerSetup } from "../shared/link-button.js";
 import { hasPattern, showLink } from "../shared/links.js";
 import { poll, sparing } from "../shared/poll.js";
-import { removal } from "../shared/removal.js";
 import { open } from "../shared/stream.js";
 import { query, subject } from "../shared/subject.js";
 import { followDrags, loadRange, showBand } from "./zoom.js";
@@ -44,7 +43,7 @@ const counts = counter({
   post,
   selector: menu.value,
   onSaved(like) {
-    if (selects(menu.value(), like.kind ?? "like")) likers.change(like, true);
+    showChange(like, true);
     scheduleCounts();
   },
   onRefused: (problem) => connected.lost(problem),
@@ -64,7 +63,10 @@ function showCounts() {
   // The first kind that a post gets becomes the selected one.
   if (stream && menu.value() !== before) likers.restart();
   counts.show();
-  likers.total(counts.total());
+  likers.total(listed.since ? sumOf(steps) : counts.total(), listed.name);
+  const hasOthers = Boolean(listed.since) && counts.total() > 0;
+  say(byId("nobody"), hasOthers ? `Nobody ${listed.name}.` : "Nobody yet.");
+  byId("all-time").hidden = !hasOthers;
   say(byId("likes-title"), menu.value() === "like" ? "Liked by" : `${capitalized(nounOf(menu.value()))} by user`);
 }
 
@@ -76,12 +78,37 @@ function scheduleCounts() {
 
 /* Who likes it, and since when. */
 
+/**
+ * The period of the list, which is that of the chart. Without `since` the list has all likes, also those without a time,
+ * and without `until` the period is still running.
+ */
+let listed = { name: "", since: "", until: "" };
+
 const likers = likes({
   type: "user",
   selector: menu.value,
   /** @param {object} parameters */
-  request: (parameters) => get(`${path}/likes${query({ ...parameters, consistency: "local" })}`),
+  request: (parameters) => get(`${path}/likes${query({ ...parameters, since: listed.since, until: listed.until, consistency: "local" })}`),
 });
+
+/** @type {(like: { kind?: string, liked: boolean, at?: string }, isOwn?: boolean) => void} */
+function showChange(like, isOwn = false) {
+  if (!selects(menu.value(), like.kind ?? "like")) return;
+  // The answer to the visitor's own click may have no time.
+  const at = isOwn && !like.at ? Date.now() : Date.parse(like.at ?? "");
+  const hasBegun = !listed.since || at >= Date.parse(listed.since);
+  const hasEnded = listed.until && at >= Date.parse(listed.until);
+  likers.change({ ...like, liked: like.liked && hasBegun && !hasEnded }, isOwn);
+}
+
+byId("all-time").addEventListener("click", () => {
+  /** @type {HTMLSelectElement} */
+  const select = find("period");
+  select.value = "all";
+  select.dispatchEvent(new Event("change"));
+  select.focus();
+});
+
 /** Loaded only for those who may remove likes. @type {ReturnType<typeof import("./period-removal.js").periodRemoval> | undefined} */
 let period;
 const periods = periodMenu(find("period"), () => zoomTo(null));
@@ -97,7 +124,10 @@ function zoomTo(next) {
   byId("zoom-out").hidden = !range;
   reloadPlot();
 }
-byId("zoom-out").addEventListener("click", () => zoomTo(null));
+byId("zoom-out").addEventListener("click", () => {
+  zoomTo(null);
+  find("period").focus();
+});
 followDrags({
   onDrag: (first, last) => period?.isOpen() || showBand(first, last),
   onEnd: (first, last) => period?.isOpen() || zoomTo({ since: Date.parse(steps[first].since), until: Date.parse(steps[last].until) }),
@@ -112,13 +142,21 @@ async function loadPlot() {
   steps = loaded;
   const noun = capitalized(nounOf(kind));
   // Likes without a time are in no step.
-  const figure = span === "all" && !part ? all : sumOf(steps);
-  say(byId("figure-title"), `${noun} ${part ? "in the zoomed chart" : during(span)}`);
+  const isAllTime = span === "all" && !part;
+  const figure = isAllTime ? all : sumOf(steps);
+  const name = part ? "in the zoomed chart" : during(span);
+  say(byId("figure-title"), `${noun} ${name}`);
   say(find("figure"), count(figure));
   say(byId("history-title"), `${noun} by ${steps[0].unit}`);
   showSteps(steps, figure, kind);
   byId("history-plot").hidden = sumOf(steps) === 0;
   period?.show(steps);
+
+  const before = listed;
+  const { until } = steps[steps.length - 1];
+  listed = { name, since: isAllTime ? "" : steps[0].since, until: isAllTime || Date.parse(until) > Date.now() ? "" : until };
+  if (listed.since !== before.since || listed.until !== before.until) await likers.restart();
+  showCounts();
 }
 
 /** What to load again: the stream has no history, and leaves out changes if there are many at once. @type {Set<Function>} */
@@ -153,7 +191,7 @@ function onEvent(type, data) {
   if (type === "change") {
     tallies.set(kind, { expected: expected + (data.liked ? 1 : -1), received: received + 1 });
     counts.change({ ...data, kind });
-    if (selects(menu.value(), kind)) likers.change(data);
+    showChange(data);
     return;
   }
   if (type === "count") {
@@ -215,16 +253,8 @@ byId("ask").addEventListener("submit", async (event) => {
   event.preventDefault();
   const user = asked.value;
   try {
-    const { likesOf } = await import("./own.js");
-    const { kinds = {} } = await likesOf(post, user);
-    const chosen = Object.keys(kinds).filter((kind) => kinds[kind].liked);
-    const given = chosen.filter((kind) => kind !== DOWNVOTE);
-    const name = h("bdi", { text: user });
-    if (given.length === 0) return byId("answer").replaceChildren("No, user ", name, chosen.length ? " has downvoted this." : " doesn’t like this.");
-    const { at } = given.length > 1 ? { at: "" }
-      : await get(`${path}/likes/${segment(user)}${query({ kind: given[0], consistency: "local" })}`);
-    const chips = given.join() === "like" ? ["."] : [":", ...given.flatMap((kind) => [" ", chip(kind)])];
-    byId("answer").replaceChildren("Yes, user ", name, ` likes this${at ? ` since ${dayAndTime(at)}` : ""}`, ...chips);
+    const { lookUp } = await import("./lookup.js");
+    byId("answer").replaceChildren(...await lookUp(post, user));
   } catch (error) {
     say(byId("answer"), sentence(error.message));
   }
@@ -243,27 +273,24 @@ showSite();
 
 /* The other nodes, and deletion. */
 
+/** Loaded only for those who may delete the post. @type {((mayWrite: boolean) => void) | undefined} */
+let allowDeletion;
+
 async function showCopies() {
   const cluster = await get("v1/cluster");
   const { members, sync, verdict, may_write: mayWrite } = cluster;
   labelSample(cluster);
-  allowRemoval(mayWrite);
   if (mayWrite && !period) {
-    const { periodRemoval } = await import("./period-removal.js");
+    const [{ periodRemoval }, { deletion }] = await Promise.all([import("./period-removal.js"), import("./deletion.js")]);
+    allowDeletion ??= deletion(post, path);
     period ??= periodRemoval({ post, selector: menu.value, onRemoved: reloadPlot });
     period.show(steps);
   }
   period?.allow(mayWrite);
+  allowDeletion?.(mayWrite);
   const others = members.filter(({ state }) => state !== "left").length;
   say(byId("copies"), others < 2 ? "" : sync === "in-sync" ? `The same on all ${others} nodes` : verdict);
 }
-
-const allowRemoval = removal({
-  path: `v1/posts/${segment(post)}`,
-  question: () => `Delete the post “${post}” with all its likes? Only a backup can bring the likes back.`,
-  verb: "Delete post",
-  onDone: () => say(byId("outcome"), "This post was deleted. It takes no likes."),
-});
 
 if (post) {
   opening = poll(begin, {

@@ -4,7 +4,7 @@ import { get, post as send, segment } from "../shared/api.js";
 import { byId, find, h, list, mark, say } from "../shared/dom.js";
 import { count, dayAndTime, sentence } from "../shared/format.js";
 import { amountOf } from "../shared/kinds.js";
-import { confirmRemoval } from "../shared/removal.js";
+import { askFirst } from "../shared/removal.js";
 import { query } from "../shared/subject.js";
 import { followDrags, showBand } from "./zoom.js";
 
@@ -59,13 +59,18 @@ async function offerRemoval(post, selection, onRemoved) {
   const amount = amountOf(likes.length, selection.kind);
   const [oldest, newest] = [likes[0], likes[likes.length - 1]].map(({ at }) => dayAndTime(at));
   const when = oldest === newest ? `on ${oldest}` : `between ${oldest} and ${newest}`;
-  const rest = hasMore ? " The period has more likes; repeat this to remove them too." : "";
-  confirmRemoval({
-    question: `Remove ${amount} given ${when}? You can undo this only with a continuous backup, but the users can like the post again.${rest}`,
+  askFirst({
+    question: `Remove ${amount} given ${when}?`,
+    consequences: [
+      "You can undo this only with a continuous backup, but the users can like the post again.",
+      ...(hasMore ? ["The period has more likes; repeat this to remove them too."] : []),
+    ],
     verb: `Remove ${amount}`,
-    async remove() {
-      await unlike(post, selection.kind, likes);
+    act: () => unlike(post, selection.kind, likes),
+    onDone() {
       say(outcome, `Removed ${amount}.`);
+      // The pressed button is disabled once the period is empty.
+      find("cleanup").focus();
       onRemoved();
     },
   });

@@ -3,10 +3,10 @@
 import { showAgo } from "./ago.js";
 import { choice } from "./choice.js";
 import { byId, find, h, list, say } from "./dom.js";
-import { capitalized, count, sentence } from "./format.js";
+import { count, sentence } from "./format.js";
 import { chip, isSeveral } from "./kinds.js";
 import { showLink, siteLink } from "./links.js";
-import { nameOfPost, nameOfUser, pageOf } from "./subject.js";
+import { nameOfPost, pageOf } from "./subject.js";
 
 /** Likes in the list at first, and how many more are added at a time. */
 const PAGE = 30;
@@ -17,19 +17,14 @@ const LIKES_MAX = 300;
 /** Milliseconds between two updates of the ages. */
 const INTERVAL = 10_000;
 
-/** @param {string} user */
-function userParts(user) {
-  const [role, name] = nameOfUser(user);
-  return [h("span", { class: "muted", text: `${capitalized(role)} ` }), h("bdi", { text: name })];
-}
-
 /**
  * Controls the list. New likes wait behind a button, so that the list does not move while the visitor reads it.
  *
  * `type` says what it names and links to: "user" or "post". `request({kind, order, limit})` returns likes from the API,
- * and `selector()` says of which kinds. Returns `{load(), restart(), change(like), total(n)}`: `load` requests the list
+ * and `selector()` says of which kinds. Returns `{load(), restart(), change(like), total(n, when)}`: `load` requests the list
  * and returns whether the node permits that, `restart` does so for another selection, `change` applies a like or unlike
- * from an event, or one of the visitor, which shows at once, and `total` sets the number of all likes, or null.
+ * from an event, or one of the visitor, which shows at once, and `total` sets the number of all likes, or null,
+ * and names their period. `restart` returns a promise that never fails.
  */
 export function likes({ type, selector, request }) {
   const order = choice(find("order"), restart);
@@ -42,6 +37,7 @@ export function likes({ type, selector, request }) {
   let isLoaded = false;
   /** @type {number | null} */
   let all = null;
+  let period = "";
   /** Why the node refuses the list. */
   let refusal = "";
   /** Whether the likes in the list are those of an earlier selection. */
@@ -101,16 +97,18 @@ export function likes({ type, selector, request }) {
   /** Loads the list because the visitor has asked for another one. */
   function reload() {
     isOutdated = true;
-    load().catch((error) => say(byId("likes-note"), sentence(error.message)));
+    return load().catch((error) => say(byId("likes-note"), sentence(error.message)));
   }
 
   function restart() {
     limit = PAGE;
-    reload();
+    return reload();
   }
 
   /** Updates the page. New likes get into the list if `isAsked`, or if it has none. */
   function show(isAsked = false) {
+    const focused = document.activeElement;
+    const lengthBefore = shown.size;
     const isNewest = order.value() === "newest";
     // Times have the same format, so they are sorted as text. Those of the same second stay in the order of their arrival.
     const sorted = [...items].sort(([, a], [, b]) => (isNewest ? -1 : 1) * a.at.localeCompare(b.at));
@@ -118,12 +116,13 @@ export function likes({ type, selector, request }) {
     items = new Map(sorted.slice(0, limit));
     const fresh = [...items.keys()].filter((key) => !shown.has(key)).length;
     if (isAsked || shown.size === 0 || fresh === 0) shown = items;
-    say(byId("fresh"), shown === items ? "" : `Show ${count(fresh)} new`);
+    const mayBeMore = hasMore && fresh === items.size;
+    say(byId("fresh"), shown === items ? "" : `Show ${count(fresh)}${mayBeMore ? "+" : ""} new`);
     find("likes").classList.toggle("only-likes", !isSeveral(selector()) || [...shown.values()].every(({ kind }) => kind === "like"));
     list(find("likes"), [...shown], {
       key: ([key]) => key,
       make: ([, { id, kind, isNew }]) => h("li", { class: isNew ? "new" : null, "data-id": id, "data-kind": kind },
-        h("a", { class: "id", title: id }, ...(type === "post" ? [nameOfPost(id)] : userParts(id))),
+        h("a", { class: "id", title: id }, type === "post" ? nameOfPost(id) : h("bdi", { text: id })),
         type === "post" ? siteLink() : "", chip(kind), h("time")),
       fill(element, [, { id, at }]) {
         element.firstChild.href = pageOf(type, id);
@@ -133,10 +132,22 @@ export function likes({ type, selector, request }) {
     });
     byId("empty").hidden = !isLoaded || Boolean(all || refusal) || items.size > 0;
     byId("more").hidden = !hasMore || limit >= LIKES_MAX;
-    const isPart = shown.size > 0 && all !== null && all > shown.size;
-    const listed = `${isNewest ? "Newest" : "Oldest"} ${count(shown.size)}`;
-    const part = isPart ? `${listed} of ${count(all ?? 0)}` : "";
-    say(byId("likes-note"), refusal || part);
+    byId("cut").hidden = !hasMore || limit < LIKES_MAX;
+    say(byId("likes-note"), refusal || extent());
+
+    // A button that disappears hands the focus to the first like that it has added.
+    const focusLike = (/** @type {number} */ index) => find("likes").children[index]?.querySelector("a")?.focus();
+    if (focused === byId("more") && byId("more").hidden) focusLike(lengthBefore);
+    if (focused === byId("fresh") && shown === items) focusLike(0);
+  }
+
+  /** Says which part of the likes the list has. */
+  function extent() {
+    if (shown.size === 0) return "";
+    const listed = `${order.value() === "newest" ? "Newest" : "Oldest"} ${count(shown.size)}`;
+    if (all !== null && all > shown.size) return `${listed} of ${count(all)} ${period}`;
+    if (hasMore) return `Only the ${listed.toLowerCase()} ${period}`;
+    return period && `${count(shown.size)} ${period}`;
   }
 
   /** Shows changes that arrive together at once. */
@@ -168,8 +179,9 @@ export function likes({ type, selector, request }) {
       apply(like);
       schedule(isOwn);
     },
-    total(n) {
+    total(n, when = "") {
       all = n;
+      period = when;
       schedule();
     },
   };

@@ -1,50 +1,51 @@
-// Removing for good: the question before it, and the button that deletes a post or erases a user.
+// The question before an owner removes likes, deletes a post, or blocks or unblocks a user.
 
-import { del } from "./api.js";
-import { byId, h, say } from "./dom.js";
+import { h, say } from "./dom.js";
 import { sentence } from "./format.js";
 
 /**
- * Asks a question, and calls `remove()` if the user presses the button with the text `verb`. The dialog shows a
- * failure, and lets the user try again.
- * @param {{ question: string, verb: string, remove: () => Promise<void> }} options
+ * Asks a question, below which each of the `consequences` has a paragraph. Calls `act()` if the owner presses the
+ * button with the text `verb`. The dialog shows a failure, and lets the owner try again. `onDone()` follows after the
+ * dialog has closed, so that it can move the focus.
+ * @param {{
+ *   question: string, consequences: string[], verb: string, act: () => Promise<unknown>, onDone: () => void,
+ * }} options
  */
-export function confirmRemoval({ question, verb, remove }) {
-  const outcome = h("p", { class: "small", role: "status" });
+export function askFirst({ question, consequences, verb, act, onDone }) {
+  const outcome = h("p", { id: "removal-outcome", role: "status" });
   const no = /** @type {HTMLButtonElement} */ (h("button", { type: "button", id: "removal-no", text: "Cancel", onclick: () => dialog.close() }));
-  const dialog = /** @type {HTMLDialogElement} */ (h("dialog", { "aria-labelledby": "removal-question", onclose: () => dialog.remove() },
-    h("p", { id: "removal-question", text: question }),
+  const labels = { "aria-labelledby": "removal-question", "aria-describedby": "removal-consequences" };
+  const dialog = /** @type {HTMLDialogElement} */ (h("dialog", { ...labels, class: "question", onclose: () => dialog.remove() },
+    h("h2", { id: "removal-question", text: question }),
+    h("div", { id: "removal-consequences" }, ...consequences.map((text) => h("p", { text }))),
     outcome,
     h("div", { class: "row" },
       no,
       h("button", { type: "button", id: "removal-yes", class: "main", text: verb, onclick: confirmed }))));
-  // A removal that has begun can't be cancelled.
+  // A request that has begun can't be cancelled.
   dialog.addEventListener("cancel", (event) => no.disabled && event.preventDefault());
 
   async function confirmed() {
     if (no.disabled) return;
     no.disabled = true;
-    say(outcome, "Removing …");
+    outcome.classList.remove("problem");
+    say(outcome, "Working …");
     try {
-      await remove();
-      dialog.close();
+      await act();
     } catch (error) {
-      say(outcome, sentence(error.message));
+      // A request without an answer may still have run.
+      const words = error.isTemporary
+        ? `Couldn’t confirm that this has worked. ${sentence(error.message)} Try again now.`
+        : `That didn’t work. ${sentence(error.message)}`;
+      outcome.classList.add("problem");
+      say(outcome, words);
+      no.disabled = false;
+      return;
     }
-    no.disabled = false;
+    dialog.close();
+    onDone();
   }
-  byId("main").append(dialog);
+  // The login form hides everything else in `main`, and a hidden dialog would still block the page.
+  document.body.append(dialog);
   dialog.showModal();
-}
-
-/**
- * Sets the button up. `path` is what to delete, `question()` what to ask, `verb` the text of the button, and `onDone()` is called afterwards. Returns
- * `allow(mayWrite)`, which shows or hides the button.
- */
-export function removal({ path, question, verb, onDone }) {
-  const remove = () => del(path).then(onDone);
-  byId("remove").addEventListener("click", () => confirmRemoval({ question: question(), verb, remove }));
-  return (mayWrite) => {
-    byId("remove").hidden = !mayWrite;
-  };
 }

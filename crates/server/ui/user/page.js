@@ -1,6 +1,7 @@
 // The page of a user: how many likes the user has given, when, and to which posts.
 
 import { loadActivity } from "./activity.js";
+import { moderation } from "./moderation.js";
 import { showAgo } from "../shared/ago.js";
 import { get, segment } from "../shared/api.js";
 import { connection, labelSample } from "../shared/connection.js";
@@ -9,7 +10,6 @@ import { capitalized, count, sentence } from "../shared/format.js";
 import { kindMenu, nounOf } from "../shared/kinds.js";
 import { likes } from "../shared/like-list.js";
 import { poll, sparing } from "../shared/poll.js";
-import { removal } from "../shared/removal.js";
 import { parameter, query, remember, subject } from "../shared/subject.js";
 
 /** Milliseconds between two requests. There is no event stream for a user. */
@@ -35,10 +35,31 @@ const liked = likes({
   },
 });
 
+const showModeration = moderation({ user, path, onChange: restart });
+
+/** Whether the token permits to remove likes and users; undefined until the node has said so. @type {boolean | undefined} */
+let mayWrite;
+
+async function loadPermission() {
+  if (mayWrite !== undefined) return;
+  try {
+    const cluster = await get("v1/cluster");
+    labelSample(cluster);
+    mayWrite = cluster.may_write;
+  } catch (error) {
+    // Tokens of users can’t read the state of the cluster, and don’t permit to erase users.
+    if (!error.isTemporary) mayWrite = false;
+  }
+}
+
+/** Counts the selections and actions. An answer from before the latest one is outdated. */
+let generation = 0;
+
 async function loadCount() {
-  const kind = menu.value();
-  const [all, plain] = await Promise.all([get(`${path}${query({ kind })}`), kind === "*" ? get(path) : null]);
-  if (kind !== menu.value()) return;
+  const [kind, began] = [menu.value(), generation];
+  const [all, plain] = await Promise.all([get(`${path}${query({ kind })}`), kind === "*" ? get(path) : null, loadPermission()]);
+  if (began !== generation) return;
+  showModeration({ isErased: Boolean(all.erased), mayWrite: Boolean(mayWrite) });
   const noun = plain?.likes === all.likes ? "like" : kind;
   say(find("count"), count(all.likes));
   say(byId("unit"), `${capitalized(nounOf(noun))} of all time`);
@@ -51,11 +72,13 @@ async function loadCount() {
 
 /** Shows when the user has given likes of this kind. @type {(kind: string, noun: string) => Promise<void>} */
 async function loadTimes(kind, noun) {
+  const began = generation;
   const orders = ["oldest", "newest"];
   const ends = orders.map((order) => get(`${path}/likes${query({ kind, order, limit: 1 })}`));
-  const [showActivity, ...pages] = await Promise.all([loadActivity(path, kind), ...ends]);
-  if (kind !== menu.value()) return;
-  showActivity(noun);
+  const [activity, ...pages] = await Promise.all([loadActivity(path, kind), ...ends]);
+  if (began !== generation) return;
+  menu.offer(activity.kinds);
+  activity.show(noun);
   pages.forEach(({ likes: [like] }, end) => (like ? showAgo(find(orders[end]), like.at) : say(find(orders[end]), "–")));
 }
 
@@ -64,6 +87,7 @@ async function load() {
 }
 
 function restart() {
+  generation += 1;
   liked.restart();
   loadCount().catch((error) => connected.lost(error));
 }
@@ -85,16 +109,3 @@ const polling = user ? poll(sparing(load), {
   },
 }) : null;
 byId("hint").hidden = Boolean(user);
-const allowRemoval = removal({
-  path: `v1/users/${segment(user)}`,
-  question: () => `Erase the user “${user}” and all their likes? Only a backup can bring the likes back.`,
-  verb: "Erase user",
-  onDone: () => polling?.now(),
-});
-// Tokens of users can’t read the state of the cluster, and don’t permit to erase users.
-if (user) {
-  get("v1/cluster").then((cluster) => {
-    labelSample(cluster);
-    allowRemoval(cluster.may_write);
-  }, () => allowRemoval(false));
-}
