@@ -14,6 +14,7 @@ const LOSS = "This removes all likes, reactions and votes of the user, on all po
  */
 export function moderation({ user, path, onChange }) {
   let shown = { isErased: false, mayWrite: false };
+  const focusAction = () => byId(shown.isErased ? "unblock" : "remove").focus();
 
   /** @param {typeof shown} state */
   function show(state) {
@@ -27,17 +28,20 @@ export function moderation({ user, path, onChange }) {
     byId("actions").hidden = isErased || !mayWrite;
     byId("unblock").hidden = !mayWrite;
     if (hasChanged) say(byId("outcome"), "");
-    if (losesFocus) byId(isErased ? "unblock" : "remove").focus();
+    if (losesFocus) focusAction();
   }
 
   /** @type {(isErased: boolean, outcome: string) => void} */
   function finish(isErased, outcome) {
     show({ ...shown, isErased });
     say(byId("outcome"), outcome);
-    // The page's own update may have hidden the pressed button while the dialog was open.
-    if (!document.activeElement?.closest("#actions:not([hidden])")) byId(isErased ? "unblock" : "remove").focus();
     onChange();
   }
+
+  // A dialog can't return the focus to a button that an update of the page has hidden meanwhile.
+  document.addEventListener("close", () => {
+    if (!document.activeElement?.closest("#actions:not([hidden]), dialog[open]")) focusAction();
+  }, { capture: true });
 
   byId("clear").addEventListener("click", () => askFirst({
     question: `Remove the likes of “${user}”?`,
