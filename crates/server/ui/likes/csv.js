@@ -17,13 +17,16 @@ function isTakenForValue(text) {
   return /\d/.test(text) && !SMALL_INTEGER.test(text) && !/\p{L}/u.test(text.replace(PARTS_OF_VALUES, ""));
 }
 
+/** @param {string} text */
+export const needsApostrophe = (text) => FORMULA.test(text) || isTakenForValue(text);
+
 /** Without this mark, Excel does not read a file as UTF-8. */
 const BYTE_ORDER_MARK = "\uFEFF";
 
 /** A number stays a number, and a text stays text. @param {string | number} value */
 function cellOf(value) {
   if (typeof value === "number") return String(value);
-  const text = FORMULA.test(value) || isTakenForValue(value) ? `'${value}` : value;
+  const text = needsApostrophe(value) ? `'${value}` : value;
   return `"${text.replaceAll('"', '""')}"`;
 }
 

@@ -1,9 +1,29 @@
 // What a node without likes shows: the snippet that works with the fewest further settings.
 
-import { byId, say } from "../shared/dom.js";
+import { byId, h, say } from "../shared/dom.js";
 import { PAGES, siteOrigin } from "../shared/links.js";
 import { firstReaders, loadServer, showSettings } from "../shared/settings.js";
-import { READER_HINTS, offerCopy, snippetOf } from "../shared/snippet.js";
+import { READER_HINTS, offerCopy, showCode, snippetOf } from "../shared/snippet.js";
+import { addStyle } from "./later.js";
+
+await Promise.all(["shared/settings.css", "likes/welcome.css"].map(addStyle));
+
+byId("history").before(h("section", { class: "panel stack", id: "welcome", "aria-labelledby": "welcome-title" },
+  h("div", {},
+    h("h2", { id: "welcome-title", text: "Get your first like" }),
+    h("p", { class: "muted", text: "There are no likes yet. Two steps put a button on your site." })),
+  h("div", { class: "stack" },
+    h("div", { class: "row" },
+      h("h3", { id: "paste", text: "1. Paste this into a page" }),
+      h("span", {}, h("span", { class: "small", id: "copied", role: "status" }), " ", h("button", { type: "button", class: "main", id: "copy", text: "Copy" }))),
+    h("pre", { id: "snippet" }),
+    h("p", { class: "small muted", id: "readers-hint" })),
+  h("div", { class: "stack" },
+    h("h3", {}, "2. ", h("span", { id: "settings-title" })),
+    h("div", { class: "settings", "data-test": "settings" })),
+  h("div", { class: "row" },
+    h("p", { class: "badge", text: "Waiting for the first like" }),
+    h("a", { class: "button", href: "button.html", text: "More choices" }))));
 
 let isShown = false;
 
@@ -12,7 +32,7 @@ export async function welcome() {
   const server = await loadServer();
   const [prefix = PAGES] = server.settings.visitor_prefixes;
   const choices = { element: "button", readers: firstReaders(server.settings), isByAddress: true, prefix, origin: siteOrigin() };
-  say(byId("snippet"), snippetOf(choices));
+  showCode(byId("snippet"), snippetOf(choices));
   say(byId("readers-hint"), READER_HINTS[choices.readers]);
   showSettings(choices, server);
   offerCopy();

@@ -31,8 +31,8 @@ export function stepAt({ clientX }) {
   return Math.min(Math.max(Math.floor(((clientX - left) / width) * length), 0), length - 1);
 }
 
-/** @param {number} number */
-function point(number) {
+/** Shows the name and the count of a step above its bar, or none for -1. @param {number} number */
+export function point(number) {
   pointed = number;
   const step = drawn.steps[number];
   picture.querySelectorAll("rect").forEach((bar, index) => bar.classList.toggle("pointed", index === number));

@@ -22,6 +22,9 @@ const NOUNS = new Map([
   ["*", ["like, reaction or vote", "likes, reactions and votes"]],
 ]);
 
+/** The texts in a menu that differ from the names of the selectors. The empty selector ends a full menu. */
+const OPTIONS = new Map([["like", "Only likes"], ["", "Rarer kinds are not listed"]]);
+
 /** Whether a selector names several kinds. @param {string} selector */
 export const isSeveral = (selector) => selector === "*" || selector === groupOf(selector);
 
@@ -73,9 +76,9 @@ export function kindMenu(menu, onChange, preset = "") {
     }
     const known = [...NOUNS.keys()].filter((selector) => offered.has(selector) && selector !== "*");
     const invented = [...offered].filter((selector) => !NOUNS.has(selector)).sort();
-    list(menu, [...known, ...invented, "*"], {
+    list(menu, [...known, ...invented, ...(offered.size > KINDS_MAX ? [""] : []), "*"], {
       key: (/** @type {string} */ selector) => selector,
-      make: (/** @type {string} */ selector) => h("option", { value: selector, text: labelOf(selector) }),
+      make: (/** @type {string} */ selector) => h("option", { value: selector, text: OPTIONS.get(selector) ?? labelOf(selector), disabled: !selector }),
       fill() {},
     });
     if (menu.value !== value()) menu.value = value();

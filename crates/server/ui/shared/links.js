@@ -1,49 +1,89 @@
-// Links from posts to their pages on the owner's site. The node knows only ids, so the browser keeps the rule.
+// Links from posts to their pages on the owner's site. The node knows only ids, so the browser keeps the rules.
+//
+// A node can serve several sites, and an id does not show which of its parts are a path. So a post without a rule has no link.
 
 import { keep } from "./api.js";
 import { h, mark } from "./dom.js";
 
-/** @typedef {{ pattern: string, prefix: string }} Rule The address has the id in place of {id}, without the prefix. */
+/**
+ * @typedef {object} Rule
+ * @property {string} scope the beginning of the ids that the rule is for, "" for the ids without a slash, or "*" for all ids
+ * @property {string} pattern the address, with {id} in place of the id
+ * @property {string} prefix the beginning of the id that the address leaves out
+ */
 
 export const PLACE = "{id}";
 
 /** The beginning of the ids that our snippet gives to pages. The rest of such an id is the path of the page. */
 export const PAGES = "site/";
 
-const KEYS = { pattern: "likewise-link-pattern", prefix: "likewise-link-prefix", site: "likewise-site" };
+const KEYS = { rules: "likewise-links", pages: "likewise-site", origin: "likewise-origin" };
 
-/** @type {Rule} */
-export let rule = { pattern: keep("localStorage", KEYS.pattern) ?? "", prefix: keep("localStorage", KEYS.prefix) ?? "" };
+/** @type {(key: string, text?: string) => string} */
+const kept = (key, text) => keep("localStorage", key, text) ?? "";
 
 /** Only http and https count, and the id comes after the host, so that no id can lead to another site. @param {string} pattern */
 export function isValid(pattern) {
   return /^https?:\/\/[^\s/\\?#{}]+[/?#]/i.test(pattern) && pattern.includes(PLACE) && URL.canParse(pattern);
 }
 
-export const hasPattern = () => isValid(rule.pattern);
+/** The rule for the ids of our snippet. @type {(origin: string) => Rule} */
+const ruleOfPages = (origin) => ({ scope: PAGES, pattern: `${origin}/${PLACE}`, prefix: PAGES });
+
+/** Release 0.8.0 kept one rule for all posts, except those of our snippet. @returns {Rule[]} */
+function oldRules() {
+  const [pattern, prefix] = [kept("likewise-link-pattern"), kept("likewise-link-prefix")];
+  if (!isValid(pattern)) return [];
+  const pages = ruleOfPages(new URL(pattern).origin);
+  // That release guessed this pattern from the address of a site. The guess is wrong for ids with a prefix such as blog/.
+  const isGuess = pattern === pages.pattern;
+  return [{ scope: prefix || (isGuess ? "" : "*"), pattern, prefix }, pages];
+}
+
+/** The newest rule comes first. @type {Rule[]} */
+export let rules = JSON.parse(kept(KEYS.rules) || "null") ?? oldRules();
+
+/** The newest rule when the page was opened. */
+export const rule = rules[0] ?? { pattern: "", prefix: "" };
+
+export const hasPattern = () => rules.length > 0;
 
 /** The origin of the owner's site, or "". */
-export const siteOrigin = ({ pattern } = rule) => (isValid(pattern) ? new URL(pattern).origin : keep("localStorage", KEYS.site) ?? "");
+export const siteOrigin = () => (hasPattern() ? new URL(rules[0].pattern).origin : kept(KEYS.pages) || kept(KEYS.origin));
 
-/** @param {string} origin */
-export const keepSite = (origin) => keep("localStorage", KEYS.site, origin);
+/** `arePaths` says that each id that begins with site/ is the path of a page there. @param {string} origin */
+export function keepSite(origin, arePaths = true) {
+  kept(KEYS.origin, origin);
+  kept(KEYS.pages, arePaths ? origin : "");
+}
 
-/** @param {Rule} next */
-export function keepRule(next) {
-  rule = next;
-  keep("localStorage", KEYS.pattern, rule.pattern);
-  keep("localStorage", KEYS.prefix, rule.prefix);
-  keepSite("");
+/** @param {Rule[]} next */
+export function keepRules(next) {
+  rules = next;
+  kept(KEYS.rules, JSON.stringify(rules));
+  if (!hasPattern()) keepSite("");
+}
+
+/** @type {(rule: Rule, post: string) => boolean} */
+export const isFor = ({ scope }, post) => scope === "*" || (scope ? post.startsWith(scope) : !post.includes("/"));
+
+/** The rule of a post. The longest scope wins, and "*" comes last. @param {string} post */
+export function ruleFor(post, given = rules) {
+  const all = kept(KEYS.pages) ? [...given, ruleOfPages(kept(KEYS.pages))] : given;
+  const length = (/** @type {Rule} */ { scope }) => (scope === "*" ? -1 : scope.length);
+  return all.filter((one) => isFor(one, post)).sort((a, b) => length(b) - length(a))[0];
 }
 
 /** The address of a post on the owner's site, or null. The slashes of an id stay, as those of a path. @param {string} post */
-export function linkOf(post, given = rule) {
-  const isOfPage = post.startsWith(PAGES) && !given.prefix.startsWith(PAGES);
-  const { pattern, prefix } = isOfPage ? { pattern: `${siteOrigin(given)}/${PLACE}`, prefix: PAGES } : given;
-  const parts = post.slice(post.startsWith(prefix) ? prefix.length : 0).split("/");
+export function linkOf(post, given = rules) {
+  const { pattern, prefix } = ruleFor(post, given) ?? { pattern: "", prefix: "" };
+  const parts = post.slice(prefix.length).split("/");
   // A browser would remove these parts from the path, and open another page.
   if (!isValid(pattern) || parts.includes(".") || parts.includes("..")) return null;
-  return pattern.split(PLACE).join(parts.map(encodeURIComponent).join("/"));
+  const path = parts.map(encodeURIComponent).join("/");
+  // The home page and a file get no final slash, even if the other pages have one.
+  const fitted = /^$|\.html?$/.test(path) ? pattern.replace(/(\{id\})\/($|[?#])/, "$1$2") : pattern;
+  return fitted.split(PLACE).join(path);
 }
 
 /** The link beside a post in a list, for `showLink`. */
