@@ -29,6 +29,10 @@ pub struct ClusterAnswer<'a> {
     #[serde(default)]
     #[schema(required, example = "All 3 nodes are in sync.")]
     pub verdict: String,
+    /// Present while new likes that are sent to this node fail, for all posts or for those of a shard.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub outage: Option<OutageAnswer>,
     /// Whether the token of this request permits to write, and to delete posts and users.
     #[serde(default)]
     #[schema(required)]
@@ -56,6 +60,19 @@ pub struct ClusterAnswer<'a> {
     /// persists what it has synced) or `active` (it votes). Null if it is not a voter.
     #[schema(example = "active")]
     pub standing: Option<&'a str>,
+}
+
+/// Why new likes fail.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Outage)]
+pub struct OutageAnswer {
+    /// The effect and the cause, in one sentence for people.
+    #[schema(example = "New likes can't be saved, because the memory is full.")]
+    pub summary: String,
+    /// The reason that `/readyz` gives. Left out unless this node itself can't store likes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub detail: Option<String>,
 }
 
 /// The copies of writes, as one node sees them.

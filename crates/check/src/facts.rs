@@ -21,6 +21,8 @@ pub struct Facts {
     pub not_current: Option<String>,
     /// Why the disk of the node takes no writes.
     pub not_writable: Option<String>,
+    /// Why the node can't store a new like, whatever the cause, as in "the memory is full".
+    pub refusal: Option<String>,
     /// The zones that would get a write of the node now.
     pub zones: usize,
     /// Whether posts are moving to or from the node.

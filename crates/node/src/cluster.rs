@@ -26,6 +26,7 @@
 //! | [`handshake`], [`stream`] | open an encrypted link, and frame the messages on it |
 //! | [`moves`] | opening and closing a shard |
 //! | [`verdict`] | whether the cluster is in sync |
+//! | `outage` | whether new likes fail at this node, and why |
 //! | `copies` | how many copies a write can get |
 //! | `facts`, `survey` | what nodes tell each other about their setup, and the check of that setup |
 //!
@@ -98,6 +99,7 @@ pub mod joining;
 pub mod image;
 pub mod leaving;
 pub mod twins;
+mod outage;
 mod gossip;
 pub(crate) mod hello;
 mod handshake_limit;

@@ -80,6 +80,11 @@ impl KnownFacts {
         peers.insert(peer, (message, Instant::now()));
     }
 
+    /// Whether the data folder of this node is gone or emptied.
+    pub(super) fn is_folder_gone(&self) -> bool {
+        self.setup.lock().as_ref().is_some_and(|setup| setup.is_folder_gone)
+    }
+
     fn forget(&self, peer: NodeId) {
         self.of_peers.lock().remove(&peer);
     }
@@ -118,6 +123,7 @@ impl Shared {
             setup,
             not_current,
             not_writable: node.disk_problem(),
+            refusal: self.refusal().map(str::to_owned),
             zones: node.copy_status().reachable,
             is_moving: node.move_status().is_some_and(|status| status.is_moving()),
             has_served_backup: has_own_backup

@@ -39,7 +39,7 @@ impl Node {
     }
 
     /// What this node refuses because its memory is full, if it is.
-    pub(super) fn memory_problem(&self) -> Option<String> {
+    pub(crate) fn memory_problem(&self) -> Option<String> {
         let (level, usage) = self.memory()?;
         memory::problem(level, usage, self.state())
     }

@@ -18,6 +18,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::api::Api;
+use crate::consistency::Consistency;
 use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, segment};
 use crate::http::request::parameters::Parameters;
@@ -131,6 +132,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
             Some(reason) => format!("{}: {reason}.", api.node.name()),
             None => [vec![verdict.sentence], api.cluster.newcomers()].concat().join(" "),
         },
+        outage: api.cluster.outage(api.consistency != Consistency::Local),
         may_write: requester.may_write(),
         members,
         shards: shards.into_iter().map(shard_answer).collect(),
