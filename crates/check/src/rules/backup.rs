@@ -1,10 +1,11 @@
 //! Is there a backup? Any node serves the likes of all shards, so one node that has served a backup is enough.
 //! A node that keeps its own backup knows more: when the last restore point was stored.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use likewise_api::check::names::{Name, Question};
-use likewise_api::wording::counted;
+use likewise_api::wording::{counted, listed};
 
 use super::Texts;
 use crate::facts::{BACKUP_AGE_MAX, OwnBackup};
@@ -16,8 +17,8 @@ const POINT_AGE_MAX: Duration = Duration::from_mins(5);
 
 pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     let mut ages = Vec::new();
-    let mut target = "";
-    let mut has_own = false;
+    let mut stored_in = BTreeSet::new();
+    let mut targets = BTreeSet::new();
     let mut is_on_data_disk = false;
     for (member, facts) in survey.facts() {
         let Some(own) = &facts.setup.own_backup else { continue };
@@ -26,28 +27,33 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
         judge_own(member, own, age, report);
         if let Some(age) = age {
             ages.push(age);
-            target = &own.target;
+            stored_in.insert(own.target.clone());
         }
-        has_own = true;
+        targets.insert(own.target.clone());
         is_on_data_disk |= own.is_on_data_disk;
     }
     if let Some(&oldest) = ages.iter().max() {
         let age = counted(oldest, "second");
+        let places = listed(stored_in.into_iter());
         let mut answer = match ages.len() {
-            1 => format!("The last restore point was stored {age} ago, in {target}."),
-            nodes => format!("{nodes} nodes stored a restore point within {age}."),
+            1 => format!("The last restore point was stored {age} ago, in {places}."),
+            nodes => format!("{nodes} nodes stored a restore point within {age}, in {places}."),
         };
         if is_on_data_disk {
             answer.push_str(" But a backup is on the disk of its node's data folder; move it.");
             report.notes.insert(Question::Backup);
         }
         report.answer(Question::Backup, answer);
-    } else if has_own {
-        report.answers.insert(Question::Backup, None);
-        let text = "The age of the backup. No restore point is known yet.";
+        let text = "Whether the files of the backup are undamaged. No node verifies them, so run \
+                    `likewise restore --check TARGET` from time to time.";
         report.unknown.push((Question::Backup, text.to_owned()));
-    } else {
+    } else if targets.is_empty() {
         judge_served(survey, report);
+    } else {
+        report.answers.insert(Question::Backup, None);
+        let places = listed(targets.into_iter());
+        let text = format!("The age of the backup in {places}. No restore point is known yet.");
+        report.unknown.push((Question::Backup, text));
     }
 }
 
