@@ -6,7 +6,7 @@ import { connection } from "../shared/connection.js";
 import { byId, find, h, say } from "../shared/dom.js";
 import { PAGES, PLACE, keepSite, rule, siteOrigin } from "../shared/links.js";
 import { allowsKind, firstReaders, loadServer, showSettings } from "../shared/settings.js";
-import { READER_HINTS, offerCopy, snippetOf } from "../shared/snippet.js";
+import { READER_HINTS, offerCopy, showCode, snippetOf } from "../shared/snippet.js";
 import { LikeButton } from "../../like-button.js";
 
 /** Events on the page. Older ones are removed. */
@@ -87,7 +87,7 @@ function typedOrigin() {
 function showSnippet() {
   const isByAddress = post.value() === "page";
   const choices = { element: element.value(), readers: readers.value(), isByAddress, prefix: isByAddress ? prefix() : demandedPrefix(), origin: typedOrigin() };
-  say(byId("snippet"), snippetOf(choices));
+  showCode(byId("snippet"), snippetOf(choices));
   say(byId("copied"), "");
   if (server) showSettings(choices, server);
   say(byId("readers-hint"), READER_HINTS[choices.readers]);
@@ -134,14 +134,19 @@ fitToNode().catch(() => say(byId("settings-title"), "Can’t reach the server. R
 
 /* The examples. */
 
-byId("styles").textContent = `like-button {
+showCode(byId("styles"), `like-button {
   --like-color: #8a5300;
   --like-radius: 8px;
   --like-border: currentcolor;
   --like-gap: 0.5em;
 }
 like-button::part(count) { font-weight: 700; }
-like-button[liked] svg { fill: currentcolor; }`;
+like-button[liked] svg { fill: currentcolor; }`);
+
+showCode(byId("listener"), `document.addEventListener("like-change", (event) => {
+  const { liked, likes } = event.detail;
+  console.log(liked, likes);
+});`);
 
 const log = byId("log");
 for (const name of ["like-change", "like-error", "like-login"]) {

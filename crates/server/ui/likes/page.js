@@ -51,7 +51,7 @@ const polling = poll(
     interval: INTERVAL,
     onLive: connected.live,
     onLost(error, milliseconds) {
-      showLost();
+      showLost(error);
       connected.lost(error, milliseconds);
       if (isDenied(error)) polling.stop();
     },

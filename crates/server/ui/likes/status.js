@@ -3,7 +3,7 @@
 import { get, isDenied } from "../shared/api.js";
 import { byId, find, mark, say } from "../shared/dom.js";
 import { counted } from "../shared/format.js";
-import { isDemo, loadMetrics, lookOf, verdictOf, warningsOf } from "../shared/health.js";
+import { isDemo, loadMetrics, lookOf, verdictOf, verdictOfFailure, warningsOf } from "../shared/health.js";
 
 /** @typedef {import("../shared/health.js").Cluster} Cluster */
 
@@ -53,4 +53,8 @@ export async function updateStatus(cluster) {
   showStatus(cluster.sync, look, words);
 }
 
-export const showLost = () => showStatus("unknown", "bad", "Can’t reach the server.");
+/** @param {{ status: number }} error */
+export function showLost(error) {
+  const [look, words] = verdictOfFailure(error);
+  showStatus("unknown", look, words);
+}

@@ -29,8 +29,12 @@ const withCode = (text) => text.split("`").map((part, place) => (place % 2 ? h("
 
 /** @param {Finding} finding */
 function describe({ name, problem, harm, remedy }) {
+  // A problem may go on after a colon with its cause, which is often a long error of the system.
+  const [headline, ...causes] = problem.split(": ");
+  const cause = causes.join(": ");
   return h("div", { class: "finding" },
-    h("p", {}, h("strong", {}, ...withCode(problem)), ` ${harm}`),
+    h("p", {}, h("strong", {}, ...withCode(cause ? `${headline}.` : headline)), ` ${harm}`),
+    cause && h("p", { class: "cause" }, "Details: ", ...withCode(cause)),
     h("p", {}, ...withCode(remedy), " ", h("code", { class: "muted", text: `(${name})` })));
 }
 

@@ -4,8 +4,8 @@ import { get, isDenied } from "../shared/api.js";
 import { watchSetup } from "./check.js";
 import { connection, labelSample } from "../shared/connection.js";
 import { byId, find, h, list, mark, say } from "../shared/dom.js";
-import { age, count, counted, dayAndTime, time } from "../shared/format.js";
-import { isDemo, isSingle, lacksMajority, loadMetrics, lookOf, verdictOf, warningsOf } from "../shared/health.js";
+import { age, count, counted, dayAndTime, sentence, time } from "../shared/format.js";
+import { isDemo, isSingle, lacksMajority, loadMetrics, lookOf, verdictOf, verdictOfFailure, warningsOf } from "../shared/health.js";
 import { loadTiles } from "./load.js";
 import { lag, nameOf, standing } from "../shared/member.js";
 import { poll } from "../shared/poll.js";
@@ -37,21 +37,22 @@ let shown = { sync: "", kind: "", at: 0 };
 let node = "";
 
 /** @type {Record<string, string>} */
-const MARKS = { good: "✓", warn: "≠", bad: "!", "": "…" };
+const MARKS = { good: "✓", warn: "!", bad: "✕", "": "…" };
 
 /** @param {Cluster} cluster */
 function showVerdict(cluster) {
   const kind = lookOf(cluster);
+  say(find("cause"), cluster.outage?.detail ? sentence(cluster.outage.detail) : "");
   if (cluster.sync === shown.sync && kind === shown.kind && Date.now() - shown.at < SENTENCE_INTERVAL) return;
   node = cluster.node;
   showSentence(cluster.sync, verdictOf(cluster), kind);
 }
 
-/** @type {(sync: string, sentence: string, kind?: string) => void} */
-function showSentence(sync, sentence, kind = "") {
+/** @type {(sync: string, words: string, kind: string) => void} */
+function showSentence(sync, words, kind) {
   shown = { sync, kind, at: Date.now() };
   const place = find("verdict");
-  say(place, sentence);
+  say(place, words);
   mark(place, { "data-sync": sync });
   mark(byId("status"), { class: `panel ${kind}`, "data-mark": MARKS[kind] });
   document.title = `${MARKS[kind]} ${node || "Server"} · Likewise`;
@@ -72,8 +73,11 @@ function showFacts(cluster) {
   say(byId("whose"), isSingle(cluster) ? "" : `Cluster ${cluster.cluster}, seen from ${cluster.node}`);
 }
 
-/** @param {string[]} warnings */
-function showWarnings(warnings) {
+/** @type {(cluster: Cluster, metrics: string | null) => void} */
+function showWarnings(cluster, metrics) {
+  // The cause of an outage already stands under the verdict.
+  const cause = cluster.outage?.detail;
+  const warnings = warningsOf(cluster, metrics).filter((words) => !cause || !words.includes(cause));
   list(find("copies"), warnings, { key: (words) => words, make: () => h("p", { class: "notice warn" }), fill: say });
 }
 
@@ -246,6 +250,7 @@ function showLoad(metrics, cluster, seconds) {
   // One failed request does not replace the tiles of the metrics.
   else if (!fromMetrics) (fromApi ??= loadTiles(byId("tiles")))(seconds);
   find("no-metrics").hidden = metrics !== null;
+  find("metrics").hidden = !fromMetrics;
 }
 
 /* Polling. */
@@ -262,7 +267,7 @@ const polling = poll(
     labelSample(cluster);
     showVerdict(cluster);
     showFacts(cluster);
-    showWarnings(warningsOf(cluster, metrics));
+    showWarnings(cluster, metrics);
     showMembers(cluster);
     showNodes(cluster);
     // The module shows its panel, once.
@@ -273,7 +278,9 @@ const polling = poll(
     interval: INTERVAL,
     onLive: connected.live,
     onLost(error, milliseconds) {
-      if (shown.sync) showSentence("unknown", "Can’t reach this node, so the state of the server is unknown.");
+      const [look, words] = verdictOfFailure(error);
+      showSentence("unknown", words, look);
+      say(find("cause"), "");
       connected.lost(error, milliseconds);
       if (isDenied(error)) polling.stop();
     },

@@ -13,6 +13,7 @@ import { KINDS, isSick } from "./member.js";
  * @property {string} digest
  * @property {keyof typeof KINDS} sync
  * @property {string} verdict
+ * @property {{ summary: string, detail?: string }} [outage] present while new likes fail
  * @property {boolean} may_write
  * @property {Member[]} members
  * @property {Shard[]} [shards]
@@ -34,14 +35,28 @@ export const isSingle = ({ members, shards }) => members.length === 1 && !shards
  */
 export const lacksMajority = ({ voters, majority }) => voters.length > 0 && voters.filter(({ state }) => state === "active").length < (majority ?? 0);
 
-/** "good", "warn", "bad", or "" while the members have not reported. @param {Cluster} cluster */
+/** "bad" only while new likes fail. Otherwise "good", "warn", or "" while the members have not reported. @param {Cluster} cluster */
 export function lookOf(cluster) {
-  const { sync, members } = cluster;
-  return sync !== "unreachable" && (members.some(isSick) || lacksMajority(cluster)) ? "warn" : KINDS[sync];
+  const { outage, sync, members } = cluster;
+  if (outage) return "bad";
+  return sync === "unreachable" || members.some(isSick) || lacksMajority(cluster) ? "warn" : KINDS[sync];
 }
 
-/** A single node has nobody to be in sync with. @param {Cluster} cluster */
-export const verdictOf = (cluster) => (isSingle(cluster) && lookOf(cluster) === "good" ? "The server is running." : cluster.verdict);
+/** The most important fact about the server. @param {Cluster} cluster */
+export function verdictOf(cluster) {
+  if (cluster.outage) return cluster.outage.summary;
+  // A single node has nobody to be in sync with.
+  return isSingle(cluster) && lookOf(cluster) === "good" ? "The server is running." : cluster.verdict;
+}
+
+/**
+ * The look and the words for a failed request of /v1/cluster. A proxy answers with 502 to 504 for a node that is down.
+ * @param {{ status: number }} error
+ */
+export function verdictOfFailure({ status }) {
+  const isRefused = status >= 400 && status < 500;
+  return isRefused ? ["warn", "The state of the server is unknown."] : ["bad", "Can’t reach the server. While it is down, new likes can’t be saved."];
+}
 
 let areMetricsBlocked = false;
 
@@ -57,8 +72,7 @@ export async function loadMetrics() {
 
 /** What harms clients right now, in sentences. @type {(cluster: Cluster, metrics: string | null) => string[]} */
 export function warningsOf({ copies, warnings = [] }, metrics) {
-  const isOn = (/** @type {string} */ gauge) => metrics?.includes(`\nlikewise_${gauge} 1\n`);
-  const ofMemory = isOn("memory_full") ? ["The memory of this node is full, so it refuses new likes."] : [];
-  const ofLoad = isOn("overloaded") ? ["This node is overloaded, so some clients can’t connect. Add CPU, or a shard of three nodes."] : [];
-  return [...ofMemory, ...ofLoad, ...copies.warnings, ...warnings];
+  const isOverloaded = metrics?.includes("\nlikewise_overloaded 1\n");
+  const ofLoad = isOverloaded ? ["This node is overloaded, so some clients can’t connect. Add CPU, or a shard of three nodes."] : [];
+  return [...ofLoad, ...copies.warnings, ...warnings];
 }

@@ -1,7 +1,7 @@
 // The HTML that puts a button on the owner's site.
 
 import { base } from "./api.js";
-import { byId, copy, say } from "./dom.js";
+import { byId, copy, h, say } from "./dom.js";
 
 /**
  * @typedef {object} Choices
@@ -51,7 +51,15 @@ export function snippetOf({ element, readers, isByAddress, prefix }) {
   const all = [isByAddress ? byAddress : `post="${escaped(prefix)}POST_ID"`, USERS[readers]];
   if (kinds) all.push(`kinds="${kinds.join(" ")}"`);
   if (label) all.push(`label="${label}"`);
-  return ["<style>", `  ${room}`, "</style>", ...script, "", `<${tag} ${all.join(" ")}></${tag}>`].join("\n");
+  const style = ["<style>", "  /* Keeps the page from jumping while the script loads. */", `  ${room}`, "</style>"];
+  return [...script, `<${tag} ${all.join(" ")}></${tag}>`, "", ...style].join("\n");
+}
+
+/** Shows code whose lines break only at spaces. A browser would also break at hyphens. @type {(place: Element, code: string) => void} */
+export function showCode(place, code) {
+  if (place.textContent === code) return;
+  const parts = code.split(/(\s+)/);
+  place.replaceChildren(...parts.map((part) => (part.trim() ? h("span", { class: "word", text: part }) : part)));
 }
 
 /** Lets the button "Copy" of the page copy its snippet. */
