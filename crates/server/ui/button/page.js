@@ -102,7 +102,8 @@ function showSnippet() {
   }
 }
 site.addEventListener("input", showSnippet);
-site.addEventListener("change", () => keepSite(typedOrigin()));
+// Behind a demanded prefix, a path and an id of the site's own look alike, so the origin alone gives no links.
+site.addEventListener("change", () => keepSite(typedOrigin(), !demandedPrefix()));
 byId("local").hidden = !/^(localhost|127\.[\d.]+|\[::1\])$/.test(base.hostname);
 offerCopy();
 
