@@ -154,6 +154,16 @@ test("counts become likes, and a later file from a spreadsheet adds only the dif
   equal(shell("likewise received --since 30d --json"), "");
 });
 
+test("a count that is not in plain digits is reported, and adds no likes", async (t) => {
+  const { folder, shell, stored } = await start(t);
+  const refused = ['blog/a,"1,200"', "blog/b,1,200", "blog/c,1.200", "blog/d,1 200", "blog/e,1.2k", "blog/f,"];
+  writeFileSync(join(folder, "counts.csv"), ["post,likes", ...refused, "", "blog/bread,1200"].join("\r\n"));
+  const output = shell(`exec 2>&1; ${blocksOf("Start from counts")[1]}`);
+  const skipped = [...output.matchAll(/^skipped line (\d+), .*plain digits: (.*)/gm)].map(([, line, row]) => [Number(line), row]);
+  deepEqual(skipped, refused.map((row, index) => [index + 2, row]));
+  deepEqual(stored().map((like) => like.split(" ")[1]), Array(1200).fill("blog/bread"));
+});
+
 test("a closed post shows its count on a disabled button", async (t) => {
   const { url, owner } = await start(t);
   await owner.like("blog/hello", "ann");

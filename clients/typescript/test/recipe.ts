@@ -1,7 +1,7 @@
 // The recipe of docs/building/blog.md as it is written, behind the proxy that the argument names: Caddy or nginx.
 // It changes the machine, so verify/applications/clients/run runs it within verify/applications/clients/fresh-server.
 
-import { equal, match } from "node:assert/strict";
+import { deepEqual, equal, match } from "node:assert/strict";
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 
@@ -71,6 +71,17 @@ async function openDashboard(t: TestContext) {
   await page.close();
 }
 
+/** Publishes the list of the most liked posts with as many posts as the recipe allows. Only one of them has likes. */
+async function listMostLiked(t: TestContext) {
+  const posts = [...Array.from({ length: 999 }, (_, number) => `a-post-with-a-long-address-${number}`), "hello"];
+  const items = posts.map((post) => `<li data-post="blog/posts/${post}">${post}</li>`).join("");
+  writeFileSync("/run/blog/index.html", documentOf(blocksOf("List the most liked")[0].replace(/<li.*<\/li>/s, items)));
+  const page = await open(t, "https://blog.example/");
+  await page.locator("#most-liked").waitFor();
+  deepEqual(await page.getByRole("listitem").allTextContents(), ["hello"]);
+  await page.close();
+}
+
 async function moveToNewServer(reader: Page) {
   await reader.goto("about:blank");
   shell("systemctl stop likewise; rm -r /var/lib/likewise /etc/likewise/*");
@@ -97,6 +108,7 @@ test(`the recipe for a blog works behind ${PROXY}`, async (t) => {
   const script = await reader.request.get("https://likes.example/like-button.js");
   equal(script.headers()["content-encoding"], "gzip");
   await openDashboard(t);
+  await listMostLiked(t);
 
   follow("5.");
   await moveToNewServer(reader);
