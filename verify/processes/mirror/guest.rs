@@ -47,9 +47,9 @@ impl Application {
 
 /// Adds the table `posts` with 20 rows, and the counter column of the manual.
 pub(crate) fn add_counter_column(site: &Site) {
-    let [table, _, _, _, trigger, ..] = manual::statements();
+    let [table, .., trigger, _, _, _] = manual::statements();
     site.postgres.query(&format!("{table} {trigger}"));
-    site.postgres.query("INSERT INTO posts SELECT generate_series(1, 20), 'title'");
+    site.postgres.query("INSERT INTO posts SELECT generate_series(1, 20), 'title', 'ann'");
 }
 
 #[test]
@@ -156,7 +156,7 @@ fn a_mirror_that_freezes_in_a_transaction_soon_releases_the_posts() {
         &["1"],
     );
     mirror.process.signal(Signal::STOP);
-    site.postgres.query("INSERT INTO posts VALUES (21, 'ends the pause')");
+    site.postgres.query("INSERT INTO posts VALUES (21, 'ends the pause', 'ann')");
     site.postgres.query("SET statement_timeout = '8s'; UPDATE posts SET title = 'new'");
     mirror.process.signal(Signal::CONT);
     site.wait_for_rows("SELECT sum(like_count) FROM posts", &["1"]);
