@@ -19,7 +19,7 @@ use likewise_state::query::{
 use likewise_state::scope::Scope;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
-use likewise_state::top::{Ranking, ScoreRanking};
+use likewise_state::top::{PastRanking, Ranking, ScoreRanking};
 use serde::{Deserialize, Serialize};
 
 use self::node_request::NodeRequest;
@@ -126,6 +126,7 @@ table! {
     46 => bundle::Bundle<'_>,
     47 => entries::Lacking<'_>,
     48 => ScoreRanking<'_>,
+    49 => PastRanking<'_>,
 }
 
 type Answered = Result<Option<Vec<u8>>, QueryError>;

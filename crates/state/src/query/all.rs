@@ -11,7 +11,7 @@ use crate::algebra::value::Time;
 use crate::reads::like_list::LikeList;
 use crate::reads::page::PageRequest;
 use crate::reads::scope::{Scope, Total};
-use crate::reads::top::{Ranking, ScoreRanking, Scored};
+use crate::reads::top::{PastRanking, Ranking, ScoreRanking, Scored};
 use crate::state::State;
 use crate::storage::slot::Slots;
 
@@ -175,6 +175,32 @@ impl GlobalQuery for ScoreRanking<'_> {
         });
         posts.truncate(self.limit);
         posts
+    }
+}
+
+impl Query for PastRanking<'_> {
+    type Answer = Vec<Scored>;
+
+    const IS_ABOUT_ALL: bool = true;
+
+    fn work(&self, state: &State) -> u64 {
+        // The search is always long, because it may have to read all times of any post.
+        state.work_of_past(self) + SHORT_WORK_MAX + 1
+    }
+
+    fn answer(&self, state: &State) -> Self::Answer {
+        state.top_of_past(self)
+    }
+
+    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
+        let scope = self.0.scope.within(slots);
+        state.top_of_past(&PastRanking(ScoreRanking { scope, ..self.0.clone() }))
+    }
+}
+
+impl GlobalQuery for PastRanking<'_> {
+    fn combine(&self, answers: Vec<Self::Answer>) -> Self::Answer {
+        self.0.combine(answers)
     }
 }
 

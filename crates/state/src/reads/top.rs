@@ -3,7 +3,8 @@
 //! | query | candidates |
 //! |---|---|
 //! | with the prefix of a few posts | those in its [scope](crate::indexes::scopes) |
-//! | with a period | those that the [ladders](crate::indexes::ladders) show to have enough likes in it: see `period` |
+//! | with a period that has ended | those that the [bounds](crate::indexes::bounds) show to be liked since its start: see `past` |
+//! | with a period until now | those that the [ladders](crate::indexes::ladders) show to have enough likes in it: see `period` |
 //! | any other, the first time, and later pages | those that the [bounds](crate::indexes::bounds) show to have enough likes |
 //! | from then on | those on its [board](crate::indexes::leaderboards), and those that have changed since |
 //!
@@ -18,6 +19,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+pub use self::past::PastRanking;
 use self::search::{Candidates, Search};
 use crate::algebra::id::Kinds;
 use crate::algebra::value::Time;
@@ -31,6 +33,7 @@ use crate::storage::slot::{PostRef, SLOTS};
 
 mod search;
 mod period;
+mod past;
 
 /// Reading a post of a scope takes as long as passing this many in a slot.
 const SCOPE_COST: u64 = 16;

@@ -292,6 +292,14 @@ impl<'a> Likers<'a> {
         }
     }
 
+    /// Like [`Self::count_within`], but always O(likes). It sorts no times, so it leaves no work to the writers of the post.
+    pub(crate) fn count_by_reading(self, times: &RangeInclusive<Time>) -> u64 {
+        match self.large {
+            Some(large) => large.sections().map(|section| section.count_by_reading(times)).sum(),
+            None => self.count_within(times),
+        }
+    }
+
     /// Calls `visit` with the times of the likes from `since` on, and with how many likes each time stands for. A very popular
     /// post reports its likes in groups, each with its newest time.
     #[inline]

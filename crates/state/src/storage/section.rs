@@ -120,6 +120,12 @@ impl Section {
         if let Some(sorted) = self.sorted_since(*times.start()) {
             return sorted.count_within(times);
         }
+        self.count_by_reading(times)
+    }
+
+    /// How many likes were given within these times. O(n), and nothing is sorted.
+    #[inline]
+    pub(super) fn count_by_reading(&self, times: &RangeInclusive<Time>) -> u64 {
         let mut likes: u32 = 0;
         self.times.visit_since(*times.start(), |block| {
             likes += block.iter().map(|&time| one_if_within(time, times)).sum::<u32>();

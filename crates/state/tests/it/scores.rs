@@ -8,7 +8,7 @@ use likewise_state::length::CausalLength;
 use likewise_state::query::{Query, SHORT_WORK_MAX};
 use likewise_state::scope::Scope;
 use likewise_state::state::{Keys, State};
-use likewise_state::top::ScoreRanking;
+use likewise_state::top::{PastRanking, ScoreRanking};
 use likewise_state::value::{Time, Value};
 
 /// Gives a post this many votes of a kind. Every second vote is at second 1, and the others are at second 2.
@@ -37,7 +37,9 @@ fn the_huge_side_of_a_post_is_counted_within_a_period() {
     let second = Time::new(2).unwrap();
     for (kinds, prefix) in [("vote:up", ""), ("vote:up", "a/"), ("*", "")] {
         let ranking = ScoreRanking { times: Some(second..=second), ..first_ten(kinds, prefix) };
+        let of_past = state.top_of_past(&PastRanking(ranking.clone()));
         let top = state.top_by_score(&ranking);
+        assert_eq!(of_past, top);
         let top = Vec::from_iter(top.iter().map(|one| (one.post.as_str(), one.likes, one.score)));
         assert_eq!(top, [("a/loved", 35_000, 34_998), ("a/small", 4, 3), ("a/hated", 3, -34_997)]);
     }
@@ -62,4 +64,21 @@ fn a_search_that_will_read_all_posts_is_long() {
     }
     assert!(ranking.work(&state) > 20_000, "a search whose board has lost most of its posts");
     assert_eq!(state.top_by_score(&ranking)[0].post, posts[25]);
+}
+
+#[test]
+fn a_past_period_is_a_long_search_that_leaves_the_trees_alone() {
+    let state = State::new(Keys::for_tests());
+    for number in 0..20_000 {
+        vote(&state, &format!("post-{number:05}"), "vote:up", 2);
+    }
+    let second = Time::new(1).unwrap();
+    let ranking = ScoreRanking { times: Some(second..=second), ..first_ten("vote:up", "") };
+    let work_without_tree = ranking.work(&state);
+    let past = PastRanking(ranking.clone());
+    let top = state.top_of_past(&past);
+    assert_eq!(ranking.work(&state), work_without_tree, "no tree was made");
+    assert_eq!(state.top_by_score(&ranking), top);
+    assert!(ranking.work(&state) < work_without_tree / 4, "now there is a tree");
+    assert!(past.work(&state) > 20_000, "the estimate still counts each post");
 }

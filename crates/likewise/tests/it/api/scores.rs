@@ -1,4 +1,4 @@
-//! `GET /v1/top` with `minus`: the ranking by score.
+//! `GET /v1/top` with `minus` and `until`: the ranking by score, and the ranking of a past period.
 
 use serde_json::{Value, json};
 
@@ -57,6 +57,48 @@ fn posts_are_ranked_by_the_difference_of_two_kinds() {
     let of_bob = ranked(&mut client, "kind=*&minus=vote:down&prefix=bob/");
     assert_eq!(of_bob, ["bob/liked 3 2", "bob/bad 2 -19"]);
     assert_eq!(ranked(&mut client, "minus=vote:"), ["bob/liked 3 2"]);
+}
+
+#[test]
+fn a_period_ends_just_before_until() {
+    let (_served, mut client) = filled();
+    let votes = "kind=vote:up&minus=vote:down";
+    let early = ranked(&mut client, &format!("{votes}&until=2024-03-01T00:00:00Z"));
+    assert_eq!(early, ["ann/good 8 8", "bob/bad 2 2"]);
+    let one_second = "since=2024-03-01T00:00:00Z&until=2024-03-01T00:00:01Z";
+    let late = ranked(&mut client, &format!("{votes}&{one_second}"));
+    assert_eq!(late, ["ann/bad 1 1", "ann/even 9 0"]);
+    let without_minus = ranked(&mut client, &format!("kind=*&prefix=bob/&{one_second}"));
+    assert_eq!(without_minus, ["bob/bad 21 null", "bob/liked 4 null", "bob/only-down 1 null"]);
+}
+
+#[test]
+fn a_future_until_means_now() {
+    let (_served, mut client) = filled();
+    let likes = json!([
+        {"post": "new", "user": "ann", "kind": "heart"},
+        {"post": "new", "user": "bob", "kind": "heart", "at": "2020-03-01T00:00:00Z"},
+    ]);
+    assert_eq!(client.post("/v1/likes", &likes.to_string()).json()["changed"], 2);
+    let future = "kind=heart&until=2100-01-01T00:00:00Z";
+    assert_eq!(ranked(&mut client, future), ["new 2 null"]);
+    assert_eq!(ranked(&mut client, &format!("{future}&since=1h")), ["new 1 null"]);
+}
+
+#[test]
+fn an_empty_period_has_no_posts_and_a_reversed_one_is_an_error() {
+    let (_served, mut client) = filled();
+    for period in [
+        "since=2024-03-01T00:00:00Z&until=2024-03-01T00:00:00Z",
+        "since=2099-01-01T00:00:00Z&until=2100-01-01T00:00:00Z",
+        "until=1970-01-01T00:00:01Z",
+        "until=100y",
+    ] {
+        let top = client.get(&format!("/v1/top?kind=*&{period}")).json();
+        assert_eq!(top["posts"], json!([]), "{period}");
+    }
+    let detail = client.get("/v1/top?since=1d&until=2d").problem(400, "invalid-parameter");
+    assert!(detail.contains("before `since`"), "{detail}");
 }
 
 #[test]

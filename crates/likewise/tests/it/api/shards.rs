@@ -51,6 +51,7 @@ const REQUESTS: &[(&str, usize)] = &[
     ("GET /v1/top?kind=vote:&limit=3", 2),
     ("GET /v1/top?kind=vote:up&minus=vote:down&limit=2", 2),
     ("GET /v1/top?kind=*&minus=like&limit=2&since=<time>", 2),
+    ("GET /v1/top?kind=*&minus=like&limit=2&until=2100-01-01T00:00:00Z", 2),
     ("GET /v1/total?kind=*", 2),
     ("GET /v1/history?kind=*&since=<time>&step=1000w", 2),
     ("GET /v1/likes?kind=*&limit=9", 2),

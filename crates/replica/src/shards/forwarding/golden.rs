@@ -16,7 +16,7 @@ use likewise_state::query::{all, kinds, post_batch, posts, scans, users};
 use likewise_state::scope::{Scope, Total};
 use likewise_state::slot::Slots;
 use likewise_state::state::{Keys, State, Totals};
-use likewise_state::top::{Ranking, ScoreRanking, Scored};
+use likewise_state::top::{PastRanking, Ranking, ScoreRanking, Scored};
 use likewise_state::value::{Time, Value};
 
 use super::{Question, Received, Reply};
@@ -210,7 +210,9 @@ fn queries_about_several_kinds_keep_their_bytes() {
     let minus = Kinds::new("vote:down").ok();
     let by_score = ScoreRanking { minus, after: Some(("p", -301)), ..ranking.by_score() };
     query(ranking, vec![("post".into(), 300)]);
-    query(by_score, vec![Scored { post: "post".into(), likes: 300, score: -302 }]);
+    let scored = vec![Scored { post: "post".into(), likes: 300, score: -302 }];
+    query(PastRanking(by_score.clone()), scored.clone());
+    query(by_score, scored);
     let listed = Listed { post: "p".into(), user: "al".into(), kind: "vote:up".into(), at };
     for order in [Order::Newest, Order::Oldest, Order::ById] {
         let page =

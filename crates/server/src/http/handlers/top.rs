@@ -1,16 +1,19 @@
 //! `GET /v1/top`: the most liked posts, or those with the highest scores.
 
+use std::ops::RangeInclusive;
+
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
 use likewise_api::scopes::{TopAnswer, TopPost};
 use likewise_state::id::Kinds;
 use likewise_state::scope::Scope;
-use likewise_state::top::{Ranking, ScoreRanking, Scored};
+use likewise_state::top::{PastRanking, Ranking, ScoreRanking, Scored};
 use likewise_state::value::Time;
 
 use crate::http::limits::TOP_DEFAULT;
 use crate::http::request::call::Call;
 use crate::http::request::cursor;
+use crate::http::request::page::UNTIL;
 use crate::http::request::parameter::{
     CURSOR, Form, KINDS, LIMIT, PREFIX, Parameter, SINCE, parameters, query,
 };
@@ -25,12 +28,12 @@ const MINUS: Parameter = query(
     "A kind or a group whose likes count against a post, such as `vote:down`. The posts are then ranked by their `score`",
 );
 
-parameters!(ToRank: LIMIT.about("Number of posts, 10 by default"), SINCE, PREFIX, KINDS, CURSOR, MINUS);
+parameters!(ToRank: LIMIT.about("Number of posts, 10 by default"), SINCE, PREFIX, KINDS, CURSOR, MINUS, UNTIL);
 
 /// Lists the most liked posts, as known to this node.
 ///
-/// With `since`, only likes count that were given between then and now. Several kinds are added up. A post whose count
-/// changes between two pages may be on both or on neither.
+/// With `since` or `until`, only likes count that were given in that period, and were not removed later. The period ends now
+/// at the latest. Several kinds are added up. A post whose count changes between two pages may be on both or on neither.
 ///
 /// With `minus`, the posts that have a like of `kind` are ranked by their score: the likes of `kind` minus those of `minus`.
 /// The likes of `minus` never count for `kind`, so `kind=*&minus=vote:down` adds up all other kinds.
@@ -45,21 +48,29 @@ pub(crate) async fn list(call: Call<'_>) -> Result<Response, ApiError> {
     let (kinds, limit) =
         (parameters.kinds(requester, Disclosure::Counts)?, parameters.limit(TOP_DEFAULT)?);
     let minus = parameters.text(&MINUS).map(|text| against(text, kinds, requester)).transpose()?;
-    let since = parameters.time(&SINCE)?.and_then(|since| Time::new(since.max(1)));
+    let (since, until) = parameters.since_and_until()?;
+    let now = now();
     let last = parameters.text(&CURSOR).map(|text| cursor::read(text, true, [true])).transpose()?;
     let ranking = Ranking {
         scope: Scope::new(parameters.text(&PREFIX).unwrap_or_default(), kinds),
-        times: since.zip(Time::new(now().max(1))).map(|(since, now)| since..=now),
+        times: counted_times(since, until, now),
         after: last.as_ref().map(|(number, [post])| (post.as_str(), *number)),
         // One more shows whether there is a next page.
         limit: limit + 1,
     };
-    let mut posts: Vec<TopPost> = if minus.is_some() {
+    let by_score = || {
         // The number in a cursor has no sign, so a negative score is its two's complement there.
         let after = ranking.after.map(|(post, number)| (post, number.cast_signed()));
-        let top = api.node.read_all(&ScoreRanking { minus, after, ..ranking.by_score() }).await?;
-        let listed = |Scored { post, likes, score }| TopPost { post, likes, score: Some(score) };
-        top.into_iter().map(listed).collect()
+        ScoreRanking { minus, after, ..ranking.by_score() }
+    };
+    let listed =
+        |Scored { post, likes, score }| TopPost { post, likes, score: minus.map(|_| score) };
+    // A period without a start is also searched like a past one, because its index would have to cover every like.
+    let is_past = until.is_some_and(|until| until <= now || since.is_none());
+    let mut posts: Vec<TopPost> = if is_past {
+        api.node.read_all(&PastRanking(by_score())).await?.into_iter().map(listed).collect()
+    } else if minus.is_some() {
+        api.node.read_all(&by_score()).await?.into_iter().map(listed).collect()
     } else {
         let top = api.node.read_all(&ranking).await?;
         top.into_iter().map(|(post, likes)| TopPost { post, likes, score: None }).collect()
@@ -71,6 +82,15 @@ pub(crate) async fn list(call: Call<'_>) -> Result<Response, ApiError> {
         cursor::write(Some(number), &[&last.post])
     });
     Ok(json(&TopAnswer { kind: non_default(kinds), posts, next }))
+}
+
+/// The times of the likes that count, or `None` if all likes count.
+fn counted_times(since: Option<u32>, until: Option<u32>, now: u32) -> Option<RangeInclusive<Time>> {
+    since.or(until)?;
+    let first = Time::new(since.unwrap_or(0).max(1))?;
+    let last = until.map_or(now, |until| until.saturating_sub(1).min(now));
+    // No like is older than the first second, so a period that ends before that second is empty.
+    Some(Time::new(last).map_or(Time::MAX..=Time::new(1)?, |last| first..=last))
 }
 
 /// The kinds that the value of `minus` names, if the requester may count them, and if some of `kinds` are left.

@@ -30,12 +30,18 @@ pub(crate) enum ListOf {
 }
 
 impl<const N: usize> Parameters<'_, N> {
-    /// The page of a list. It has one like more than the client wants, which shows whether there is a next page.
-    pub(crate) fn page(&self, list: ListOf, kinds: Kinds<'_>) -> Result<PageRequest, ApiError> {
+    /// The values of `since` and `until`, in seconds since 1970.
+    pub(crate) fn since_and_until(&self) -> Result<(Option<u32>, Option<u32>), ApiError> {
         let (since, until) = (self.time(&SINCE)?, self.time(&UNTIL)?);
         if since.zip(until).is_some_and(|(since, until)| until < since) {
             return Err(UNTIL.error("is before `since`; swap them"));
         }
+        Ok((since, until))
+    }
+
+    /// The page of a list. It has one like more than the client wants, which shows whether there is a next page.
+    pub(crate) fn page(&self, list: ListOf, kinds: Kinds<'_>) -> Result<PageRequest, ApiError> {
+        let (since, until) = self.since_and_until()?;
         let times = match (since, until) {
             (None, None) => PageRequest::ALL_TIMES,
             _ => {

@@ -1,4 +1,4 @@
-//! The posts with the most likes in a period, by the [ladders](crate::indexes::ladders) of their scope.
+//! The posts with the most likes in a period until now, by the [ladders](crate::indexes::ladders) of their scope.
 //!
 //! Ladders for all posts and all times would take long to make. So a tree has only what its queries need:
 //!

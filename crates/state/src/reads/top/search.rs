@@ -1,7 +1,10 @@
 //! One pass over the candidates of a ranking: it counts their likes, and keeps the best posts.
 
+use std::ops::RangeInclusive;
+
 use super::ScoreRanking;
 use crate::algebra::id::{Kind, PostId};
+use crate::algebra::value::Time;
 use crate::indexes::bounds::Bound;
 use crate::indexes::leaderboards::{Best, Board};
 use crate::storage::likers::{Likers, Taken};
@@ -11,7 +14,7 @@ use crate::store::Store;
 
 /// One pass over the candidates of a query.
 pub(super) struct Search<'a> {
-    store: &'a Store,
+    pub(super) store: &'a Store,
     pub(super) ranking: &'a ScoreRanking<'a>,
     /// The kind, unless several are added up.
     kind: Option<Kind<'a>>,
@@ -19,6 +22,11 @@ pub(super) struct Search<'a> {
     buffer: Vec<u8>,
     pub(super) huge: Vec<HugePost>,
 }
+
+/// A way to count the likes of one kind within some times.
+pub(super) trait Counter: Fn(Likers<'_>, &RangeInclusive<Time>) -> u64 + Copy {}
+
+impl<F: Fn(Likers<'_>, &RangeInclusive<Time>) -> u64 + Copy> Counter for F {}
 
 /// What a search of the slots reads.
 #[derive(Clone, Copy)]
@@ -172,25 +180,31 @@ impl<'a> Search<'a> {
     /// Adds the likes of one kind that are within the times of the ranking. The sum becomes `None` if the kind is too huge to
     /// be counted while its slot is locked.
     #[inline]
-    fn add(&self, sum: &mut Option<u64>, likers: Likers<'_>) {
+    fn add(&self, sum: &mut Option<u64>, likers: Likers<'_>, count: impl Counter) {
         *sum = sum.and_then(|sum| match &self.ranking.times {
             None => Some(sum + likers.count()),
             Some(_) if likers.are_huge() => None,
-            Some(times) => Some(sum + likers.count_within(times)),
+            Some(times) => Some(sum + count(likers, times)),
         });
     }
 
     /// Counts the likes of a record, and selects its post if that is among the best so far.
     #[inline]
     pub(super) fn offer(&mut self, posts: &Posts, post: PostRef) {
+        self.offer_with(posts, post, |likers, times| likers.count_within(times));
+    }
+
+    /// Like [`Self::offer`], with any way to count.
+    #[inline]
+    pub(super) fn offer_with(&mut self, posts: &Posts, post: PostRef, count: impl Counter) {
         let likes_min = self.best.likes_min();
         let mut likes = Some(0);
-        self.for_each_kind(posts, post, likes_min, |likers| self.add(&mut likes, likers));
+        self.for_each_kind(posts, post, likes_min, |likers| self.add(&mut likes, likers, count));
         if likes.is_some_and(|likes| likes < likes_min) {
             return;
         }
         let mut against = Some(0);
-        self.for_each_against(posts, post, |likers| self.add(&mut against, likers));
+        self.for_each_against(posts, post, |likers| self.add(&mut against, likers, count));
         let Some((likes, against)) = likes.zip(against) else {
             return self.copy_huge(posts, post);
         };
@@ -220,10 +234,15 @@ impl<'a> Search<'a> {
 
     /// Finishes [`Self::offer`] for the posts that it has copied. No slot may be locked.
     pub(super) fn offer_huge(&mut self) {
+        self.offer_huge_with(|likers, times| likers.count_within(times));
+    }
+
+    /// Like [`Self::offer_huge`], with any way to count.
+    #[inline]
+    pub(super) fn offer_huge_with(&mut self, count: impl Counter) {
         let Some(times) = &self.ranking.times else { return };
-        let count = |kinds: &[Taken]| -> u64 {
-            kinds.iter().map(|kind| kind.likers().count_within(times)).sum()
-        };
+        let count =
+            |kinds: &[Taken]| -> u64 { kinds.iter().map(|kind| count(kind.likers(), times)).sum() };
         for HugePost { at, id, kinds, against } in self.huge.drain(..) {
             let likes = count(&kinds);
             if likes < self.best.likes_min() {
