@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use jiff::civil::Date;
+
 use crate::{ConsistencyArgs, NodeArgs};
 
 /// The times and the order of a list.
@@ -10,12 +12,12 @@ pub struct TimeArgs {
     /// Begin with the oldest like
     #[arg(long)]
     pub oldest: bool,
-    /// List only the likes since this time. Give a duration before now, such as 24h, or a time such as
-    /// 2026-03-01T08:15:00Z
-    #[arg(long, value_name = "TIME")]
+    /// List only the likes since this time. Give a duration before now, such as 24h, a time such as
+    /// 2026-03-01T08:15:00Z, or a date such as 2026-03-01, which means 00:00 UTC
+    #[arg(long, value_name = "TIME", value_parser = time)]
     pub since: Option<String>,
     /// List only the likes before this time, which has the same format as --since
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", value_parser = time)]
     pub until: Option<String>,
 }
 
@@ -136,9 +138,9 @@ pub struct TotalArgs {
 pub struct HistoryArgs {
     /// Id of the post
     pub post: String,
-    /// When the history begins. Give a duration before now, such as 24h, or a time such as 2026-03-01T08:15:00Z
-    /// [default: 30d]
-    #[arg(long, value_name = "TIME")]
+    /// When the history begins. Give a duration before now, such as 24h, a time such as 2026-03-01T08:15:00Z, or a
+    /// date such as 2026-03-01, which means 00:00 UTC [default: 30d]
+    #[arg(long, value_name = "TIME", value_parser = time)]
     pub since: Option<String>,
     /// Period that each line of the history covers, such as 1h or 1w [default: 1d]
     #[arg(long, value_name = "TIME")]
@@ -164,10 +166,17 @@ pub struct TopArgs {
     /// Number of posts to show [default: 100 in the live view, 10 in a printed list]
     #[arg(long, value_name = "COUNT")]
     pub limit: Option<u32>,
-    /// Count only the likes since this time, and print the list once. Give a duration before now, such as 24h, or a
-    /// time such as 2026-03-01T08:15:00Z
-    #[arg(long, value_name = "TIME")]
+    /// Count only the likes since this time, and print the list once. Give a duration before now, such as 24h, a
+    /// time such as 2026-03-01T08:15:00Z, or a date such as 2026-03-01, which means 00:00 UTC
+    #[arg(long, value_name = "TIME", value_parser = time)]
     pub since: Option<String>,
+    /// Count only the likes before this time, and print the list once. The time has the same format as --since
+    #[arg(long, value_name = "TIME", value_parser = time)]
+    pub until: Option<String>,
+    /// Rank by score, and print the list once. The score is the count of --kind minus the count of this kind, such as
+    /// `vote:down`
+    #[arg(long, value_name = "KIND")]
+    pub minus: Option<String>,
     /// Include only the posts whose ids begin with this text, and print the list once
     #[arg(long)]
     pub prefix: Option<String>,
@@ -208,6 +217,19 @@ pub struct WatchArgs {
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,
+}
+
+/// Converts a date to its first second in UTC. Any other text is left to the node, which knows durations and times.
+fn time(text: &str) -> Result<String, String> {
+    let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
+    let looks_like_date = text.split('-').count() == 3 && text.split('-').all(is_number);
+    if !looks_like_date {
+        return Ok(text.to_owned());
+    }
+    match text.parse::<Date>() {
+        Ok(date) => Ok(format!("{date}T00:00:00Z")),
+        Err(_) => Err("this is not a date; write year, month and day like 2026-03-01".to_owned()),
+    }
 }
 
 fn interval(text: &str) -> Result<Duration, String> {

@@ -38,7 +38,8 @@ const REPORTS_MAX: usize = 4;
 
 /// Whether the command shows the live view. Otherwise it prints the list of posts once.
 pub(crate) fn is_live(args: &TopArgs) -> bool {
-    let wants_list = args.once || args.json || args.since.is_some() || args.prefix.is_some();
+    let only_for_lists = [&args.since, &args.until, &args.minus, &args.prefix];
+    let wants_list = args.once || args.json || only_for_lists.into_iter().any(Option::is_some);
     !wants_list && io::stdout().is_terminal() && theme::can_draw()
 }
 

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use likewise_api::posts::{HistoryAnswer, LikersAnswer};
 use likewise_api::query::{QueriedPost, QueryAnswer};
-use likewise_api::scopes::{ReceivedAnswer, TopAnswer, TotalAnswer};
+use likewise_api::scopes::{ReceivedAnswer, TopAnswer, TopPost, TotalAnswer};
 use likewise_api::time::At;
 use likewise_api::users::LikedPostsAnswer;
 use likewise_api::wording::{counted, sanitized};
@@ -52,7 +52,7 @@ pub(super) fn count(args: &CountArgs) -> Result<(), ClientError> {
     Ok(())
 }
 
-/// The posts of a query or a ranking with their counts, one per line.
+/// The posts of a query with their counts, one per line.
 pub(crate) fn counts(answer: &Answer, as_json: bool) -> Result<String, ClientError> {
     let QueryAnswer { posts, .. } = answer.read()?;
     Ok(lines(&posts, as_json, |QueriedPost { likes, post, kinds, .. }| {
@@ -158,11 +158,20 @@ pub(super) fn top(args: &TopArgs) -> Result<(), ClientError> {
     loop {
         let kind = encoded(&args.kind);
         let limit = left.min(PAGE_MAX);
-        let more =
-            parameters([("since", &args.since), ("prefix", &args.prefix), ("cursor", &cursor)]);
+        let more = parameters([
+            ("since", &args.since),
+            ("until", &args.until),
+            ("minus", &args.minus),
+            ("prefix", &args.prefix),
+            ("cursor", &cursor),
+        ]);
         let answer = client.get(&format!("/v1/top?kind={kind}&limit={limit}{more}"))?;
-        print(counts(&answer, args.json)?)?;
-        (left, cursor) = (left - limit, answer.read::<TopAnswer<'_>>()?.next);
+        let TopAnswer { posts, next, .. } = answer.read()?;
+        print(lines(&posts, args.json, |TopPost { post, likes, score }| match score {
+            Some(score) => format!("{score:>10}  {post}  ({})", counted(*likes, "like")),
+            None => format!("{likes:>10}  {post}"),
+        }))?;
+        (left, cursor) = (left - limit, next);
         if left == 0 || cursor.is_none() {
             return Ok(());
         }

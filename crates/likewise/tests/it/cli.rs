@@ -70,6 +70,72 @@ fn likes_are_written_counted_and_listed() {
     assert!(output(url, &["health"]).contains("\"ready\":true"));
 }
 
+/// A node with votes in the last second of February 2026, and in the first seconds of March and of April.
+fn node_with_votes(folder: &Path) -> Node {
+    let node = node(folder);
+    let votes = [
+        ("a/early", "vote:up", 4, "2026-02-28T23:59:59Z"),
+        ("a/good", "vote:up", 1, "2026-03-01T00:00:00Z"),
+        ("a/bad", "vote:up", 2, "2026-03-01T00:00:00Z"),
+        ("a/bad", "vote:down", 5, "2026-03-01T00:00:00Z"),
+        ("a/late", "vote:up", 3, "2026-04-01T00:00:00Z"),
+    ];
+    let mut lines = String::new();
+    for (post, kind, users, at) in votes {
+        for user in 0..users {
+            let user = format!("{kind}{user}");
+            lines += &format!("{}\n", json!({"post": post, "user": user, "kind": kind, "at": at}));
+        }
+    }
+    let file = folder.join("votes.jsonl");
+    std::fs::write(&file, lines).unwrap();
+    output(&node.url, &["import", file.to_str().unwrap()]);
+    node
+}
+
+#[test]
+fn top_ranks_a_past_month_by_score() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = node_with_votes(folder.path());
+    let top = |more: &[&str]| {
+        let march = ["top", "--kind", "vote:up", "--since", "2026-03-01", "--until", "2026-04-01"];
+        output(&node.url, &[&march, more].concat())
+    };
+    assert_eq!(top(&[]), "         2  a/bad\n         1  a/good\n");
+    let by_score = top(&["--minus", "vote:down"]);
+    assert_eq!(by_score, "         1  a/good  (1 like)\n        -3  a/bad  (2 likes)\n");
+    let rows = json_lines(&top(&["--minus", "vote:down", "--json"]));
+    assert_eq!(rows[1], json!({ "post": "a/bad", "likes": 2, "score": -3 }));
+}
+
+#[test]
+fn a_date_means_midnight_in_utc() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = node_with_votes(folder.path());
+    for command in [
+        "top --since 2026-03-01@ --until 2026-04-01@",
+        "likes vote:up0 --since 2026-03-01@ --until 2026-04-01@",
+        "users a/bad --since 2026-03-01@ --until 2026-04-01@",
+        "received --since 2026-03-01@ --until 2026-04-01@",
+        "history a/bad --since 2026-03-01@ --step 1000w",
+    ] {
+        let printed = |time_of_day| {
+            let line = format!("{} --kind vote:up", command.replace('@', time_of_day));
+            output(&node.url, &Vec::from_iter(line.split(' ')))
+        };
+        let with_dates = printed("");
+        assert!(!with_dates.is_empty(), "{command}");
+        assert_eq!(with_dates, printed("T00:00:00Z"), "{command}");
+    }
+    let refused = binary::command()
+        .args(["top", "--until", "2026-02-30"])
+        .env("LIKEWISE_URL", &node.url)
+        .output()
+        .unwrap();
+    let error = String::from_utf8_lossy(&refused.stderr);
+    assert!(error.contains("2026-02-30") && error.contains("is not a date"), "{error}");
+}
+
 #[test]
 fn commands_support_consistency_levels() {
     let folder = tempfile::tempdir().unwrap();
