@@ -25,7 +25,7 @@ function labelOf({ state, note }) {
 /** @typedef {{ questions: Question[], findings: Finding[], unknown: { question: string, text: string }[] }} Report */
 
 /** Shows the parts of a text between backticks as code. @param {string} text */
-const withCode = (text) => text.split("`").map((part, place) => (place % 2 ? h("code", { text: part }) : part));
+export const withCode = (text) => text.split("`").map((part, place) => (place % 2 ? h("code", { text: part }) : part));
 
 /** @param {Finding} finding */
 function describe({ name, problem, harm, remedy }) {

@@ -1,10 +1,10 @@
 // The page "Server": the check, the backup and the load, and in a cluster the members, as the node of this page sees them.
 
 import { get, isDenied } from "../shared/api.js";
-import { watchSetup } from "./check.js";
+import { watchSetup, withCode } from "./check.js";
 import { connection, labelSample } from "../shared/connection.js";
 import { byId, find, h, list, mark, say } from "../shared/dom.js";
-import { age, count, counted, dayAndTime, sentence, time } from "../shared/format.js";
+import { age, count, counted, dayAndTime, time } from "../shared/format.js";
 import { isDemo, isSingle, lacksMajority, loadMetrics, lookOf, verdictOf, verdictOfFailure, warningsOf } from "../shared/health.js";
 import { loadTiles } from "./load.js";
 import { lag, nameOf, standing } from "../shared/member.js";
@@ -35,6 +35,7 @@ const connected = connection({
 
 let shown = { sync: "", kind: "", at: 0 };
 let node = "";
+let shownCause = "";
 
 /** @type {Record<string, string>} */
 const MARKS = { good: "✓", warn: "!", bad: "✕", "": "…" };
@@ -42,10 +43,17 @@ const MARKS = { good: "✓", warn: "!", bad: "✕", "": "…" };
 /** @param {Cluster} cluster */
 function showVerdict(cluster) {
   const kind = lookOf(cluster);
-  say(find("cause"), cluster.outage?.detail ? sentence(cluster.outage.detail) : "");
+  showCause(cluster.outage?.detail ?? "");
   if (cluster.sync === shown.sync && kind === shown.kind && Date.now() - shown.at < SENTENCE_INTERVAL) return;
   node = cluster.node;
   showSentence(cluster.sync, verdictOf(cluster), kind);
+}
+
+/** The node's own words for an outage. Drawing the same words again would remove the user's selection. @param {string} cause */
+function showCause(cause) {
+  if (cause === shownCause) return;
+  shownCause = cause;
+  find("cause").replaceChildren(...withCode(cause && `Details: ${cause}.`));
 }
 
 /** @type {(sync: string, words: string, kind: string) => void} */
@@ -280,7 +288,7 @@ const polling = poll(
     onLost(error, milliseconds) {
       const [look, words] = verdictOfFailure(error);
       showSentence("unknown", words, look);
-      say(find("cause"), "");
+      showCause("");
       connected.lost(error, milliseconds);
       if (isDenied(error)) polling.stop();
     },
