@@ -75,6 +75,13 @@ class Reads(BothClients):
         self.assertEqual(self.likes.top("q/", kind="vote:up").page().items[0], {"post": "q/hated", "likes": 3})
         self.assertRaisesRegex(Refused, "minus", self.likes.top(minus="*").page)
 
+    def test_the_top_posts_of_a_past_month_leave_out_other_likes(self) -> None:
+        march, april = datetime(2026, 3, 1, tzinfo=UTC), datetime(2026, 4, 1, tzinfo=UTC)
+        likes = [("m/bread", march), ("m/bread", march), ("m/soup", march), ("m/soup", april), ("m/soup", april)]
+        self.likes.write({"post": post, "user": str(n), "at": at.isoformat()} for n, (post, at) in enumerate(likes))
+        top = self.likes.top("m/", since=march, until=april, page_size=1)
+        self.assertEqual(list(top), [{"post": "m/bread", "likes": 2}, {"post": "m/soup", "likes": 1}])
+
     def test_pages_are_requested_when_needed(self) -> None:
         received = self.likes.received(kind="*", page_size=2)
         self.assertEqual(len(list(islice(received, 2))), 2)

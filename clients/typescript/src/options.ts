@@ -86,7 +86,10 @@ export interface TopOptions extends ScopeOptions {
    * The list has only posts with a like of `kind`. A node older than 0.8.0 refuses this option.
    */
   minus?: string;
+  /** Only likes from this time on count. */
   since?: Time;
+  /** Only likes before this time count. A node older than 0.9.0 refuses this option. */
+  until?: Time;
   /** Posts on a page. */
   limit?: number;
 }

@@ -356,6 +356,15 @@ test("the top posts can be ranked by score", async (t) => {
   await rejects(likes.top({ minus: "*" }).page(), { status: 400, message: /minus/ });
 });
 
+test("the top posts of a past month leave out other likes", async (t) => {
+  const { likes } = await start(t);
+  const [march, april] = [new Date("2026-03-01"), new Date("2026-04-01")];
+  const given = [["bread", march], ["bread", march], ["soup", march], ["soup", april], ["soup", april]] as const;
+  await likes.write(given.map(([post, at], user) => ({ post, user, at })));
+  const top = await collect(likes.top({ since: march, until: april, limit: 1 }));
+  deepEqual(top, [{ post: "bread", likes: 2 }, { post: "soup", likes: 1 }]);
+});
+
 test("a visitor's token likes as that visitor only", async (t) => {
   const { node, likes } = await start(t, "--public", "counts", "--anonymous");
   const { user, token } = await likes.createVisitor();

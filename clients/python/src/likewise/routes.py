@@ -334,17 +334,22 @@ class Routes:
         kind: str = "like",
         minus: str | None = None,
         since: Moment = None,
+        until: Moment = None,
         page_size: int = 100,
     ) -> Pages[answers.Ranked]:
         """The most liked posts, or with `minus` the posts with the highest `score`.
 
         For example, `top(kind="vote:up", minus="vote:down")` ranks by upvotes minus downvotes. The list has only posts
         with a like of `kind`. A node older than 0.8.0 refuses `minus`.
+
+        With `since` or `until`, only the likes of that period count. A node older than 0.9.0 refuses `until`.
         """
         options = {"kind": kind, "prefix": prefix, "since": since}
-        # A subclass's `request` that does not accept `minus` must still see the calls without it.
+        # A subclass's `request` that does not accept `minus` or `until` must still see the calls without them.
         if minus is not None:
             options["minus"] = minus
+        if until is not None:
+            options["until"] = until
         return self._listing(["top"], "posts", page_size, options)
 
     def _listing(self, path: list[Id], field: str, limit: int, options: Mapping[str, object]) -> Pages[Any]:
