@@ -118,6 +118,7 @@ assets! {
     "shared/like-list.js"
     "shared/link-button.js"
     "shared/link-dialog.js"
+    "shared/link-settings.js"
     "shared/links.js"
     "shared/member.js"
     "shared/periods.js"

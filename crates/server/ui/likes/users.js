@@ -79,7 +79,8 @@ export async function showUsers(scope) {
   latest += 1;
   const number = latest;
   say(byId("users-title"), `Most active users${scope ? ` ${scope.when}` : ""}`);
-  say(byId("count-users"), scope ? "Count again" : "Show users");
+  say(byId("count-users"), scope ? "Update" : "Show users");
+  byId("lists").classList.toggle("with-users", Boolean(scope));
   show([], scope ? "Counting …" : "");
   if (!scope) return;
   say(byId("users-measure"), labelOf(scope.kind));

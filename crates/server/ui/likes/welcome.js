@@ -1,7 +1,8 @@
 // What a node without likes shows: the snippet that works with the fewest further settings.
 
 import { byId, h, say } from "../shared/dom.js";
-import { PAGES, siteOrigin } from "../shared/links.js";
+import { siteOrigin } from "../shared/link-settings.js";
+import { PAGES } from "../shared/links.js";
 import { firstReaders, loadServer, showSettings } from "../shared/settings.js";
 import { READER_HINTS, offerCopy, showCode, snippetOf } from "../shared/snippet.js";
 import { addStyle } from "./later.js";

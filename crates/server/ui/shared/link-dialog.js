@@ -2,7 +2,8 @@
 
 import { get } from "./api.js";
 import { byId, h, say } from "./dom.js";
-import { PLACE, isFor, isValid, keepRules, linkOf, ruleFor, rules } from "./links.js";
+import { keepRules } from "./link-settings.js";
+import { PLACE, isFor, isValid, linkOf, ruleFor, rules } from "./links.js";
 import { parameter } from "./subject.js";
 
 /** @typedef {import("./links.js").Rule} Rule */

@@ -17,10 +17,10 @@ export const PLACE = "{id}";
 /** The beginning of the ids that our snippet gives to pages. The rest of such an id is the path of the page. */
 export const PAGES = "site/";
 
-const KEYS = { rules: "likewise-links", pages: "likewise-site", origin: "likewise-origin" };
+export const KEYS = { rules: "likewise-links", pages: "likewise-site", origin: "likewise-origin" };
 
 /** @type {(key: string, text?: string) => string} */
-const kept = (key, text) => keep("localStorage", key, text) ?? "";
+export const kept = (key, text) => keep("localStorage", key, text) ?? "";
 
 /** Only http and https count, and the id comes after the host, so that no id can lead to another site. @param {string} pattern */
 export function isValid(pattern) {
@@ -41,28 +41,9 @@ function oldRules() {
 }
 
 /** The newest rule comes first. @type {Rule[]} */
-export let rules = JSON.parse(kept(KEYS.rules) || "null") ?? oldRules();
-
-/** The newest rule when the page was opened. */
-export const rule = rules[0] ?? { pattern: "", prefix: "" };
+export const rules = JSON.parse(kept(KEYS.rules) || "null") ?? oldRules();
 
 export const hasPattern = () => rules.length > 0;
-
-/** The origin of the owner's site, or "". */
-export const siteOrigin = () => (hasPattern() ? new URL(rules[0].pattern).origin : kept(KEYS.pages) || kept(KEYS.origin));
-
-/** `arePaths` says that each id that begins with site/ is the path of a page there. @param {string} origin */
-export function keepSite(origin, arePaths = true) {
-  kept(KEYS.origin, origin);
-  kept(KEYS.pages, arePaths ? origin : "");
-}
-
-/** @param {Rule[]} next */
-export function keepRules(next) {
-  rules = next;
-  kept(KEYS.rules, JSON.stringify(rules));
-  if (!hasPattern()) keepSite("");
-}
 
 /** @type {(rule: Rule, post: string) => boolean} */
 export const isFor = ({ scope }, post) => scope === "*" || (scope ? post.startsWith(scope) : !post.includes("/"));
