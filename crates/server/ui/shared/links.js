@@ -37,7 +37,8 @@ function oldRules() {
   const pages = ruleOfPages(new URL(pattern).origin);
   // That release guessed this pattern from the address of a site. The guess is wrong for ids with a prefix such as blog/.
   const isGuess = pattern === pages.pattern;
-  return [{ scope: prefix || (isGuess ? "" : "*"), pattern, prefix }, pages];
+  const old = { scope: prefix || (isGuess ? "" : "*"), pattern, prefix };
+  return prefix.startsWith(PAGES) ? [old] : [old, pages];
 }
 
 /** The newest rule comes first. @type {Rule[]} */
