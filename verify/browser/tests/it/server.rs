@@ -68,6 +68,10 @@ fn the_server_page_shows_the_cluster() {
             browser.wait_for_number(LIKES, all + 2);
             assert_eq!(browser.attribute(&at("connection"), "data-state").unwrap(), "live");
 
+            assert!(
+                browser.is_visible(&at("metrics")).unwrap(),
+                "the link to the metrics is hidden"
+            );
             browser.click("[data-test=latency] button");
             browser.wait_for_text("#plot-title", "write latency");
             browser.wait_for_text(&at("reading"), "median");
@@ -106,7 +110,7 @@ fn the_server_page_shows_members_that_leave_and_fail() {
             accessibility::check(browser, "the server with a node that is down");
             browser.open(&site.page(""));
             browser.wait_for_text(&at("verdict"), "can't reach node-2");
-            assert_eq!(browser.attribute("#status", "class").unwrap(), "bad");
+            assert_eq!(browser.attribute("#status", "class").unwrap(), "warn", "clicks still work");
 
             site.nodes[1].restart();
             wait_until_equal(browser);

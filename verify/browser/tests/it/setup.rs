@@ -25,6 +25,7 @@ fn the_pages_show_the_backup_and_the_load_without_the_metrics() {
             browser.wait_for_text(&at("pace"), "1 in the last hour");
             browser.wait_for_text("[data-test=answer] .figure", "s");
             assert!(browser.is_visible(&at("no-metrics")).unwrap());
+            assert!(!browser.is_visible(&at("metrics")).unwrap(), "a dead link is shown");
 
             let backup = "#backup [data-question=backup]";
             browser.wait_for_attribute(backup, "data-state", "finding");
@@ -35,4 +36,20 @@ fn the_pages_show_the_backup_and_the_load_without_the_metrics() {
             browser.wait_for_attribute(backup, "data-state", "ok");
         },
     );
+}
+
+#[test]
+fn the_backup_of_each_node_is_named_and_not_called_verified() {
+    let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
+    let targets = folders.each_ref().map(|folder| folder.path().to_str().unwrap());
+    let start = || Site::start_each(2, |number| vec!["--backup", targets[number - 1]]);
+    browse("the_backup_of_each_node_is_named_and_not_called_verified", start, |browser, site| {
+        browser.open(&site.page("server.html"));
+        browser.wait_for_text("#backup", "2 nodes stored a restore point");
+        for target in targets {
+            browser.wait_for_text("#backup", target);
+        }
+        browser.wait_for_text("#backup", "No node verifies them");
+        browser.wait_for_text("#backup code", "likewise restore --check");
+    });
 }

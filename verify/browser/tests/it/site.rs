@@ -73,7 +73,8 @@ impl Site {
         Self::start_each(size, |_| more.to_vec())
     }
 
-    fn start_each<'a>(size: usize, more: impl Fn(usize) -> Vec<&'a str>) -> Self {
+    /// Starts nodes with the arguments that `more` returns for each number, from 1 on.
+    pub(crate) fn start_each<'a>(size: usize, more: impl Fn(usize) -> Vec<&'a str>) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let mut site = Self { nodes: Vec::new(), _folder: folder };
         for number in 1..=size {

@@ -311,3 +311,34 @@ fn the_message_for_a_guest_moves_no_card() {
         assert_eq!(browser.script(measure, vec![]).unwrap(), before);
     });
 }
+
+#[test]
+fn a_snippet_begins_with_its_script_and_breaks_only_between_words() {
+    let name = "a_snippet_begins_with_its_script_and_breaks_only_between_words";
+    // The words of the snippet that stand on several lines, although they would fit on one.
+    let broken_words = "
+        const snippet = document.querySelector('#snippet');
+        const texts = document.createTreeWalker(snippet, NodeFilter.SHOW_TEXT);
+        const broken = [];
+        while (texts.nextNode()) {
+            for (const word of texts.currentNode.data.matchAll(/\\S+/g)) {
+                const range = new Range();
+                range.setStart(texts.currentNode, word.index);
+                range.setEnd(texts.currentNode, word.index + word[0].length);
+                if (word[0].length < 30 && range.getClientRects().length > 1) broken.push(word[0]);
+            }
+        }
+        return broken.join(' ');";
+    let site = || Site::start(1, &[]);
+    browse(name, site, |browser, site| {
+        for page in ["", "button.html"] {
+            browser.open(&site.page(page));
+            browser.wait_for_text("#snippet", "<like-button");
+            assert!(browser.text("#snippet").unwrap().starts_with("<script"));
+            for width in [375, 420, 500, 1280] {
+                browser.resize((width, 800));
+                assert_eq!(browser.script(broken_words, vec![]).unwrap(), "", "at {width} pixels");
+            }
+        }
+    });
+}
