@@ -6,6 +6,7 @@
 //! - `more_nodes`: how many likes and counts more nodes and more shards serve.
 //! - `scaling`: what each request costs at ten times the data.
 //! - `scores`: the ranking by score next to the plain ranking; see [`scores`].
+//! - `periods`: the ranking of a past period, and its effect on that of a current one; see [`periods`].
 //! - `growth`: a node with a hundred times the data; see [`growth`].
 //! - `recovery`: start, backup, restore, join and return next to Valkey.
 //! - `own_backup`: the start of a node with `--backup`, on an empty folder and on its own.
@@ -52,6 +53,7 @@ mod comparison;
 mod more_nodes;
 mod scaling;
 mod scores;
+mod periods;
 mod growth;
 mod recovery;
 mod import;
@@ -127,11 +129,12 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Benchmark); 17] = [
+const PARTS: [(&str, Benchmark); 18] = [
     ("comparison", comparison::run),
     ("more_nodes", more_nodes::run),
     ("scaling", scaling::run),
     ("scores", scores::run),
+    ("periods", periods::run),
     ("growth", growth::run),
     ("recovery", recovery::run),
     ("own_backup", recovery::own_backup::run),

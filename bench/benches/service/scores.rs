@@ -30,7 +30,7 @@ const BY_SCORE: &str = "/v1/top?kind=vote:up&limit=10&minus=vote:down";
 
 /// The number of the post of a vote, and whether the vote is a downvote. The arguments are the number of the vote, and how
 /// many votes there are.
-type Vote = fn(u32, u32) -> (u32, bool);
+pub(crate) type Vote = fn(u32, u32) -> (u32, bool);
 
 /// A few posts have most votes, by Zipf's law. A fifth of the votes are down.
 fn popular(number: u32, votes: u32) -> (u32, bool) {
@@ -62,7 +62,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     );
     for (name, vote) in [("Zipf's law", popular as Vote), ("100 for each post", even)] {
         for votes in sizes {
-            let node = filled(&cores, folder, vote, votes);
+            let node = filled(&cores, Setup::new("scores", folder), vote, votes);
             for (period, since) in [("", ""), (", last 30 days", "&since=30d")] {
                 let cells = compare(&node, scale, since, |number| vote(number, votes), votes);
                 print_row(&format!("{}, {name}{period}", grouped(votes)), &cells);
@@ -74,14 +74,13 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         &["votes", "a search takes", "p99 of clicks", "p99 alone"],
     );
     for votes in sizes {
-        let node = filled(&cores, folder, balanced, votes);
+        let node = filled(&cores, Setup::new("scores", folder), balanced, votes);
         print_row(&grouped(votes), &clicks_beside_searches(&node, scale, votes));
     }
 }
 
 /// A node with this many votes, which have arrived evenly during a year.
-fn filled(cores: &Cores, folder: &Path, vote: Vote, votes: u32) -> Node {
-    let setup = Setup::new("scores", folder);
+pub(crate) fn filled(cores: &Cores, setup: Setup, vote: Vote, votes: u32) -> Node {
     let node = cores.start_server(|| Node::start(setup, Durability::InMemory));
     in_bulk(node.http(), 0..votes, move |numbers, to| {
         let mut lines = Vec::new();
