@@ -1,17 +1,18 @@
-//! The ranking by score of two shards is that of a plain model, whatever happens between two reads.
+//! The rankings by score and of past periods of two shards are those of a plain model, whatever happens between two reads.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
-use likewise_replica::shards::query::{answer, decode_answer, encode};
+use likewise_replica::shards::query::{Tagged, answer, decode_answer, encode};
 use likewise_state::floor::{Floor, FloorChange};
-use likewise_state::id::{Kind, Kinds, Like, PostId};
+use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::Action;
 use likewise_state::query::GlobalQuery;
 use likewise_state::scope::Scope;
 use likewise_state::slot::{SLOTS, Slots};
 use likewise_state::state::{Keys, State};
-use likewise_state::top::{ScoreRanking, Scored};
+use likewise_state::top::{PastRanking, ScoreRanking, Scored};
 use likewise_state::value::{Time, Value};
 use proptest::prelude::*;
 
@@ -29,6 +30,10 @@ const RANKINGS: [(&str, &str, &str); 8] = [
     ("flag", "like", ""),
 ];
 
+/// Further rankings for past periods. An empty `minus` means that nothing counts against a post.
+const PLAIN_RANKINGS: [(&str, &str, &str); 3] =
+    [("vote:up", "", ""), ("*", "", "a/"), ("vote:", "", "a/1/")];
+
 /// The likes of the model have times from 1 to this.
 const LAST_SECOND: u32 = 20;
 
@@ -39,6 +44,7 @@ enum Step {
     /// Removes the likes of a group or a kind from a range of posts.
     Clear([u32; 2], &'static str),
     Delete(u32),
+    Erase(u32),
 }
 
 fn any_step() -> impl Strategy<Value = Step> {
@@ -54,7 +60,16 @@ fn any_step() -> impl Strategy<Value = Step> {
         12 => write.prop_map(|(action, (posts, users), kind, at)| Step::Write(action, posts, users, kind, at)),
         2 => (many_posts(), cleared).prop_map(|(posts, kinds)| Step::Clear(posts, kinds)),
         1 => (0..6u32).prop_map(Step::Delete),
+        1 => (0..8u32).prop_map(Step::Erase),
     ]
+}
+
+/// A period that begins within the times of the model. It may be empty, or end after the last like.
+fn any_period() -> impl Strategy<Value = RangeInclusive<u32>> {
+    (2..LAST_SECOND, 0..12u32, any::<bool>()).prop_map(|(since, length, has_start)| {
+        let first = if has_start { since } else { 1 };
+        first..=since + length - 1
+    })
 }
 
 fn post(number: u32) -> String {
@@ -74,13 +89,19 @@ struct Site {
     /// The time of each like, by post, kind and user.
     model: BTreeMap<(String, &'static str, u32), u32>,
     deleted: Vec<String>,
+    erased: Vec<u32>,
 }
 
 impl Site {
     fn new() -> Self {
         let shard =
             |parity| (State::new(Keys::for_tests()), (parity..SLOTS).step_by(2).collect::<Slots>());
-        Self { shards: [shard(0), shard(1)], model: BTreeMap::new(), deleted: Vec::new() }
+        Self {
+            shards: [shard(0), shard(1)],
+            model: BTreeMap::new(),
+            deleted: Vec::new(),
+            erased: Vec::new(),
+        }
     }
 
     /// The states that have a post. As in the middle of a move, the second shard also has some posts of the first one.
@@ -120,11 +141,23 @@ impl Site {
                 self.model.retain(|(post, ..), _| *post != deleted);
                 self.deleted.push(deleted);
             }
+            Step::Erase(erased) => {
+                let id = format!("user-{erased}");
+                for (state, _) in &self.shards {
+                    state.change_floor(
+                        Floor::User(UserId::new(&id).unwrap()),
+                        FloorChange::Close,
+                        0,
+                    );
+                }
+                self.model.retain(|&(.., user), _| user != erased);
+                self.erased.push(erased);
+            }
         }
     }
 
     fn write(&mut self, action: Action, post: String, kind: &'static str, user: u32, at: u32) {
-        if self.deleted.contains(&post) {
+        if self.deleted.contains(&post) || self.erased.contains(&user) {
             return;
         }
         let user_id = format!("user-{user}");
@@ -144,15 +177,21 @@ impl Site {
                 self.model.remove(&(post.clone(), other, user));
             }
         }
-        self.model.entry((post, kind, user)).or_insert(at);
+        // Of two times for the same like, the earlier one wins.
+        let time = self.model.entry((post, kind, user)).or_insert(at);
+        *time = at.min(*time);
     }
 
     /// The whole ranking of the model.
-    fn expected(&self, (kinds, minus, prefix): (&str, &str, &str), since: u32) -> Vec<Scored> {
+    fn expected(
+        &self,
+        (kinds, minus, prefix): (&str, &str, &str),
+        seconds: &RangeInclusive<u32>,
+    ) -> Vec<Scored> {
         let mut counts = BTreeMap::<&str, (u64, i64)>::new();
-        for ((post, kind, _), _) in self.model.iter().filter(|&(_, &at)| at >= since) {
+        for ((post, kind, _), _) in self.model.iter().filter(|&(_, at)| seconds.contains(at)) {
             let (likes, score) = counts.entry(post).or_default();
-            if kind.starts_with(minus) {
+            if !minus.is_empty() && kind.starts_with(minus) {
                 *score -= 1;
             } else if kinds == "*" || kind.starts_with(kinds) {
                 *likes += 1;
@@ -167,32 +206,50 @@ impl Site {
     }
 
     /// Asks both shards, as a node does.
-    fn ask(&self, ranking: &ScoreRanking<'_>) -> Vec<Scored> {
+    fn ask(&self, ranking: &(impl Tagged + GlobalQuery<Answer = Vec<Scored>>)) -> Vec<Scored> {
         let answers = self.shards.iter().map(|(state, slots)| {
             decode_answer(&answer(&encode(ranking), state, slots, true).unwrap().unwrap()).unwrap()
         });
         ranking.combine(answers.collect())
     }
 
-    /// Compares the first page, the second page and the last page of each ranking.
+    /// Compares the rankings of all times and of a period until now.
     fn check(&self) {
-        for (names @ (kinds, minus, prefix), since) in
-            RANKINGS.into_iter().flat_map(|names| [(names, 0), (names, 9)])
-        {
-            let all = self.expected(names, since);
-            let limit = 5;
-            for start in [0, limit.min(all.len()), all.len().saturating_sub(3)] {
-                let last = start.checked_sub(1).map(|last| &all[last]);
-                let ranking = ScoreRanking {
-                    scope: Scope::new(prefix, Kinds::new(kinds).unwrap()),
-                    minus: Some(Kinds::new(minus).unwrap()),
-                    times: Time::new(since).zip(Time::new(LAST_SECOND)).map(|(from, to)| from..=to),
-                    after: last.map(|last| (last.post.as_str(), last.score)),
-                    limit,
-                };
-                let page = &all[start..all.len().min(start + limit)];
-                assert_eq!(self.ask(&ranking), page, "{names:?} since {since}, from {start}");
+        for names in RANKINGS {
+            for since in [0, 9] {
+                self.check_pages(names, since..=LAST_SECOND, |ranking| self.ask(&ranking));
             }
+        }
+    }
+
+    /// Compares the rankings of a past period.
+    fn check_past(&self, seconds: &RangeInclusive<u32>) {
+        for names in RANKINGS.into_iter().chain(PLAIN_RANKINGS) {
+            self.check_pages(names, seconds.clone(), |ranking| self.ask(&PastRanking(ranking)));
+        }
+    }
+
+    /// Compares the first page, the second page and the last page of a ranking. Seconds from 0 on mean all times.
+    fn check_pages(
+        &self,
+        names @ (kinds, minus, prefix): (&str, &str, &str),
+        seconds: RangeInclusive<u32>,
+        ask: impl Fn(ScoreRanking<'_>) -> Vec<Scored>,
+    ) {
+        let all = self.expected(names, &seconds);
+        let ends = Time::new(*seconds.start()).zip(Time::new(*seconds.end()));
+        let limit = 5;
+        for start in [0, limit.min(all.len()), all.len().saturating_sub(3)] {
+            let last = start.checked_sub(1).map(|last| &all[last]);
+            let ranking = ScoreRanking {
+                scope: Scope::new(prefix, Kinds::new(kinds).unwrap()),
+                minus: (!minus.is_empty()).then(|| Kinds::new(minus).unwrap()),
+                times: ends.map(|(from, to)| from..=to),
+                after: last.map(|last| (last.post.as_str(), last.score)),
+                limit,
+            };
+            let page = &all[start..all.len().min(start + limit)];
+            assert_eq!(ask(ranking), page, "{names:?} in {seconds:?}, from {start}");
         }
     }
 }
@@ -208,6 +265,15 @@ proptest! {
             site.check();
         }
     }
+
+    #[test]
+    fn two_shards_rank_a_past_period_as_the_model_does(steps in prop::collection::vec((any_step(), any_period()), 4..20)) {
+        let mut site = Site::new();
+        for (step, period) in &steps {
+            site.apply(step);
+            site.check_past(period);
+        }
+    }
 }
 
 /// The upvotes of such a post have not changed, and it was not among the best posts at the last read.
@@ -219,6 +285,9 @@ fn a_post_rises_when_its_downvotes_are_taken_back() {
     site.apply(&Step::Write(Action::Like, [700, 1], [10, 9], 1, 1));
     site.check();
     site.apply(&Step::Write(Action::Unlike, [700, 1], [10, 9], 1, 1));
-    assert_eq!(site.expected(RANKINGS[0], 0)[0], Scored { post: post(700), likes: 9, score: 9 });
+    assert_eq!(
+        site.expected(RANKINGS[0], &(0..=LAST_SECOND))[0],
+        Scored { post: post(700), likes: 9, score: 9 }
+    );
     site.check();
 }
