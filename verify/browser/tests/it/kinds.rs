@@ -27,6 +27,9 @@ const LIKES: [(&str, &str, &str); 8] = [
 
 const POST: &str = "post.html?post=ann%2F1&kind=*";
 
+/// The same page for all time, because the default period has none of the [`LIKES`].
+const POST_OF_ALL_TIME: &str = "post.html?post=ann%2F1&kind=*&period=all";
+
 /// Writes likes that are a minute apart, from Sunday, 2 March 2025, 12:00 UTC on.
 fn write(site: &Site, likes: &[(&str, &str, &str)]) {
     let line = |(minute, (post, user, kind)): (usize, &(&str, &str, &str))| {
@@ -86,7 +89,7 @@ fn press(browser: &Browser, kind: &str) {
 /// Opens the page of the post as Bob, and switches his vote, also after changes from elsewhere.
 fn switch_votes(browser: &Browser, site: &mut Site) {
     let url = &site.nodes[0].url;
-    browser.open(&site.page(POST));
+    browser.open(&site.page(POST_OF_ALL_TIME));
     browser.wait_for_number(&at("count"), 4);
     unfold(browser);
     browser.fill(&at("user"), "bob");
@@ -125,7 +128,7 @@ fn a_user_switches_votes_by_quorum() {
 fn a_post_page_lists_kinds_in_both_orders() {
     let site = || start(&[]);
     browse("a_post_page_lists_kinds_in_both_orders", site, |browser, site| {
-        browser.open(&site.page(POST));
+        browser.open(&site.page(POST_OF_ALL_TIME));
         wait_for_list(browser, &["bob 🎉", "dora vote:down", "carl vote:up", "bob vote:up"]);
         accessibility::check_shift(browser);
         browser.fill("#asked", "bob");
@@ -141,7 +144,7 @@ fn a_post_page_lists_kinds_in_both_orders() {
         wait_for_list(browser, &["bob vote:up", "carl vote:up", "dora vote:down"]);
         like(&site.nodes[0].url, "ann%2F1", "fay?kind=other");
         like(&site.nodes[0].url, "ann%2F1", "fay?kind=vote:up");
-        browser.wait_for_text("#history-words", "1 vote since");
+        browser.wait_for_text("#history-words", "4 votes since");
         browser.wait_for_text("#fresh", "show 1 new");
         browser.click("#fresh");
         wait_for_list(browser, &["bob vote:up", "carl vote:up", "dora vote:down", "fay vote:up"]);
@@ -163,7 +166,7 @@ fn kinds_stay_text() {
     let site = || Site::start(1, &[]);
     browse("kinds_stay_text", site, |browser, site| {
         write(site, &kinds.map(|kind| ("ann/1", "bob", kind)));
-        for page in ["?kind=*", "user.html?user=bob", POST] {
+        for page in ["?kind=*", "user.html?user=bob", POST_OF_ALL_TIME] {
             browser.open(&site.page(page));
             let newest_first = [kinds[3], kinds[2], kinds[1], kinds[0]];
             wait_for_all(browser, "ol .kind", "one.textContent", &newest_first);

@@ -4,8 +4,10 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::json;
 
 use crate::browser::{Browser, ENTER, TAB, browse};
+use crate::kinds::wait_for_all;
+use crate::overview::choose_period;
 use crate::page::at;
-use crate::site::{RESETS, Site, like, like_earlier, likes, reset};
+use crate::site::{RESETS, Site, like, like_earlier, likes, reset, write};
 use crate::{accessibility, screenshots};
 
 /// Likes at another node that the page must show.
@@ -146,7 +148,7 @@ fn a_post_page_lists_the_newest_likes_first() {
         site
     };
     browse("a_post_page_lists_the_newest_likes_first", site, |browser, site| {
-        browser.open(&site.page("post.html?post=hello"));
+        browser.open(&site.page("post.html?post=hello&period=all"));
         wait_for_ids(browser, PAGE, "user-1");
         browser.wait_for_text(&format!("{} li", at("likes")), "1 hour ago");
         browser.wait_for_text(&format!("{} [data-id=user-3]", at("likes")), "3 hours ago");
@@ -178,6 +180,49 @@ fn wait_for_ids(browser: &Browser, count: usize, first: &str) {
     wait_until(&format!("{count} likes are listed, first {first}"), TIMEOUT, || {
         let ids = browser.attributes(&format!("{} li", at("likes")), "data-id")?;
         check(ids.len() == count && ids[0].starts_with(first), || format!("{}: {ids:?}", ids.len()))
+    });
+}
+
+#[test]
+fn the_list_of_a_post_has_the_period_of_the_chart() {
+    let site = || {
+        let site = Site::start(1, &[]);
+        let likes = [("ann", 2), ("bob", 240), ("carla", 2_400)];
+        like_earlier(&site.nodes[0].url, likes.map(|(user, hours)| ("hello", user, hours)));
+        like_earlier(&site.nodes[0].url, [("old", "carla", 2_400)]);
+        site
+    };
+    browse("the_list_of_a_post_has_the_period_of_the_chart", site, |browser, site| {
+        let wait_for_users =
+            |users: &[&str]| wait_for_all(browser, ".users a", "one.textContent", users);
+        browser.open(&site.page("post.html?post=hello"));
+        wait_for_users(&["ann", "bob"]);
+        browser.wait_for_text("#likes-note", "2 in the last 30 days");
+        choose_period(browser, "7d");
+        wait_for_users(&["ann"]);
+        // The stream also brings likes with a time before the period.
+        like_earlier(&site.nodes[0].url, [("hello", "imported", 500), ("hello", "dan", 0)]);
+        browser.wait_for_number(&at("figure"), 2);
+        show_new(browser);
+        wait_for_users(&["dan", "ann"]);
+
+        browser.open(&site.page("post.html?post=old"));
+        browser.wait_for_text("#empty", "nobody in the last 7 days");
+        browser.click("#all-time");
+        wait_for_users(&["carla"]);
+    });
+}
+
+#[test]
+fn a_post_page_counts_the_kinds_that_it_leaves_out() {
+    let site = || Site::start(1, &[]);
+    browse("a_post_page_counts_the_kinds_that_it_leaves_out", site, |browser, site| {
+        let line =
+            |number| json!({ "post": "hello", "user": "ann", "kind": format!("kind-{number}") });
+        let lines = Vec::from_iter((0..15).map(|number| line(number).to_string()));
+        write(&site.nodes[0].url, &lines.join("\n"));
+        browser.open(&site.page("post.html?post=hello&kind=like"));
+        browser.wait_for_text(&format!("{} li:last-child", at("tally")), "and 3 more kinds");
     });
 }
 
@@ -277,7 +322,8 @@ fn a_post_page_answers_for_a_user_and_deletes_the_post() {
         assert_eq!(likes(&site.nodes[0].url, "hello", "ann").unwrap(), (true, 1));
         browser.click("#remove");
         browser.click("#removal-yes");
-        browser.wait_for_text("#outcome", "this post was deleted");
+        browser.wait_for_text("#outcome:focus", "this post was deleted");
+        assert!(!browser.is_visible("#remove").unwrap(), "the page offers the deletion again");
         browser.wait_for_number(&at("count"), 0);
         wait_until_liked(site, "ann", false);
     });

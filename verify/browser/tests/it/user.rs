@@ -77,3 +77,29 @@ fn the_dashboard_finds_a_user_by_id() {
         wait_for_posts(browser, &[POST]);
     });
 }
+
+#[test]
+fn a_user_page_says_what_its_chart_and_its_list_leave_out() {
+    let site = || {
+        let site = Site::start(1, &[]);
+        let posts = Vec::from_iter((0..1_100).map(|number| format!("blog/{number}")));
+        like_earlier(&site.nodes[0].url, posts.iter().map(|post| (post.as_str(), "bot", 48)));
+        site
+    };
+    browse("a_user_page_says_what_its_chart_and_its_list_leave_out", site, |browser, site| {
+        browser.open(&site.page("user.html?user=bot&prefix=blog/"));
+        browser.wait_for_text(&at("recent"), "1,000+");
+        browser.wait_for_text("#history-words", "this chart is incomplete");
+        browser.click("#numbers summary");
+        browser.wait_for_text("#numbers tbody th", "partly counted");
+        for listed in (30..300).step_by(30) {
+            browser.wait_for_text("#likes-note", &format!("only the newest {listed}"));
+            assert!(!browser.is_visible("#cut").unwrap(), "the list ends after {listed} likes");
+            browser.click("#more");
+        }
+        browser.wait_for_text("#likes-note", "only the newest 300");
+        assert!(browser.is_visible("#cut").unwrap(), "the list looks complete");
+        let focused = browser.attributes("li:nth-child(271) > :focus", "href").unwrap();
+        assert_eq!(focused.len(), 1, "the focus is not on the first added like");
+    });
+}
