@@ -17,6 +17,7 @@ mod server;
 mod setup;
 mod post;
 mod user;
+mod moderation;
 mod kinds;
 mod owner;
 mod overview;
