@@ -1,14 +1,14 @@
-//! The top posts: their scores, last month's, the search, the links to the site, and the spreadsheet.
+//! The top posts: their scores, last month's, the worst posts, the search, and the spreadsheet.
 
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::json;
 
+use crate::accessibility;
 use crate::browser::{Browser, ENTER, browse};
 use crate::kinds::{select, wait_for_all, wait_for_top};
 use crate::overview::{choose_period, given, site_with};
 use crate::page::at;
 use crate::site::{Site, write};
-use crate::{accessibility, screenshots};
 
 /// One more than the top posts within whose ids the page searches.
 const MANY: usize = 1_001;
@@ -24,7 +24,7 @@ fn site_with_votes() -> Site {
 }
 
 /// Presses the button for the spreadsheet, and returns the file that the browser saves.
-fn download(browser: &Browser) -> String {
+pub(crate) fn download(browser: &Browser) -> String {
     let folder = tempfile::tempdir().unwrap();
     let behavior = json!({ "behavior": "allow", "downloadPath": folder.path() });
     browser.command("Browser.setDownloadBehavior", &behavior);
@@ -45,7 +45,7 @@ fn votes_are_ranked_by_score() {
         browser.wait_for_text("#top-measure", "score");
         assert_eq!(
             download(browser),
-            "\u{feff}\"Post\",\"Upvotes\",\"Downvotes\",\"Score\"\r\n\"good\",3,1,2\r\n\"disputed\",9,20,-11\r\n"
+            "\u{feff}\"Post\",\"Upvotes\",\"Downvotes\",\"Score\"\r\n\"good\",3,1,2\r\n\"disputed\",9,20,-11\r\n\"hated\",0,30,-30\r\n"
         );
         browser.fill(&at("find"), "hated");
         browser.wait_for_text("#ranking-note", "“hated” in the ids of the 2 posts with upvotes");
@@ -53,6 +53,49 @@ fn votes_are_ranked_by_score() {
         wait_for_top(browser, &["good 2", "disputed -11"]);
         select(browser, "vote:down");
         wait_for_top(browser, &["hated 30", "disputed 20", "good 1"]);
+    });
+}
+
+#[test]
+fn the_worst_post_can_have_only_downvotes() {
+    browse("the_worst_post_can_have_only_downvotes", site_with_votes, |browser, site| {
+        write(&site.nodes[0].url, &given("loved", "vote:up", 5, 2));
+        for page in ["?kind=*", ""] {
+            browser.open(&site.page(page));
+            browser.wait_for_text("#ranking-note", "only downvotes are listed under “Worst”");
+            browser.click("#order [value=worst]");
+            wait_for_top(browser, &["hated -30", "disputed -11", "good 2"]);
+            browser.wait_for_text("#top-title", "worst posts");
+            browser.wait_for_text("#ranking-note", "posts without downvotes are not listed");
+        }
+        let rows =
+            "\"hated\",0,30,-30\r\n\"disputed\",9,20,-11\r\n\"good\",3,1,2\r\n\"loved\",5,0,5\r\n";
+        let file = download(browser);
+        assert!(file.ends_with(rows), "{file:?}");
+        accessibility::check(browser, "the worst posts");
+    });
+}
+
+#[test]
+fn a_list_or_a_file_that_lacks_posts_says_so() {
+    let posts = (0..MANY).map(|number| given(&format!("recipe-{number}"), "like", 1, 1));
+    let kinds = (0..7).map(|number| given("recipe-0", &format!("kind-{number}"), 1, 1));
+    let site = || site_with(&Vec::from_iter(posts.chain(kinds)));
+    browse("a_list_or_a_file_that_lacks_posts_says_so", site, |browser, site| {
+        browser.open(&site.page(""));
+        browser.wait_for_text("#kinds-note", "the 6 most used");
+        download(browser);
+        browser.wait_for_text("#ranking-outcome", "-partial.csv. The file has only the top 1,000");
+        browser.fill(&at("find"), "cipe");
+        download(browser);
+        browser.wait_for_text("#ranking-outcome", "-filtered-partial.csv. The file may lack posts");
+
+        browser.open(&site.page(""));
+        browser.wait_for_text("#more", "show more");
+        let show_all =
+            "for (let click = 0; click < 40; click += 1) document.querySelector('#more').click()";
+        browser.script(show_all, vec![]).unwrap();
+        browser.wait_for_text("#ranking-note", "the list ends after 1,000 posts");
     });
 }
 
@@ -172,62 +215,6 @@ fn an_id_stays_text_in_the_spreadsheet() {
         for cell in cells.chain(plain.map(|id| id.replace('"', "\"\""))) {
             assert!(file.contains(&format!("\n\"{cell}\",1\r\n")), "{cell:?} is missing: {file:?}");
         }
-    });
-}
-
-#[test]
-fn the_dialog_for_links_takes_letters_before_the_node_answers() {
-    let site = || site_with(&[given("bread", "like", 1, 1)]);
-    browse("the_dialog_for_links_takes_letters_before_the_node_answers", site, |browser, site| {
-        browser.open(&site.page(""));
-        wait_for_top(browser, &["bread 1"]);
-        browser.script("window.fetch = () => new Promise(() => {})", vec![]).unwrap();
-        browser.click("#link");
-        browser.wait_for_attribute("#link-pattern:focus", "id", "link-pattern");
-        browser.press("https://blog.example/bread");
-        browser.wait_for_text("#link-preview", "will open https://blog.example/bread");
-    });
-}
-
-#[test]
-fn a_pattern_links_each_post_to_the_site() {
-    let ids = [("blog/a b?c#d/é", 3), ("blog/../admin", 2), ("other", 1), ("site/new", 1)];
-    let site = || site_with(&ids.map(|(id, users)| given(id, "like", users, 1)));
-    browse("a_pattern_links_each_post_to_the_site", site, |browser, site| {
-        let wait_for_links =
-            |links: &[&str]| wait_for_all(browser, ".rows .visit", "one.href", links);
-        browser.open(&site.page(""));
-        wait_for_links(&["", "", "", ""]);
-        browser.click("#link");
-        for wrong in ["javascript:alert({id})", "https://{id}/", "https://blog.example{id}"] {
-            browser.fill("#link-pattern", wrong);
-            browser.press(ENTER);
-            browser.wait_for_text("#link-preview.problem", "no web address");
-        }
-        for (typed, outcome) in [
-            ("https://blog.example", "example/blog/a%20b"),
-            ("https://blog.example/blog/not-liked-yet", "example/blog/a%20b"),
-            ("https://blog.example/blog/{id}.html", "example/blog/a%20b%3Fc%23d/%C3%A9.html"),
-            ("https://blog.example/?p=other", "example/?p=blog/a%20b"),
-            ("https://blog.example/about", "the id of no liked post"),
-            ("https://blog.example/posts/a%20b%3Fc%23d/é", "example/posts/a%20b"),
-        ] {
-            browser.fill("#link-pattern", typed);
-            browser.wait_for_text("#link-preview", outcome);
-        }
-        screenshots::take(browser, "link-pattern");
-        browser.press(ENTER);
-        let link = "https://blog.example/posts/a%20b%3Fc%23d/%C3%A9";
-        wait_for_links(&[link, "", "https://blog.example/posts/other", "https://blog.example/new"]);
-        browser.wait_for_attribute(
-            "#latest .visit[href*=other]",
-            "title",
-            "https://blog.example/posts/other",
-        );
-        accessibility::check(browser, "the top posts with links");
-        assert!(download(browser).contains(link));
-
-        browser.click("[data-test=top] a");
-        browser.wait_for_attribute("#visit", "href", link);
+        browser.wait_for_text("#ranking-outcome", "some ids have an apostrophe");
     });
 }
