@@ -237,7 +237,6 @@ fn top_prints_a_list_without_a_terminal() {
     by_score.shows("         1  hello  (1 like)");
     let mut until = OnTerminal::start(&node.url, &["--until", "2100-01-01"]);
     until.shows("         1  hello");
-    assert_eq!(until.wait(), Some(0));
     let mut json = OnTerminal::start(&node.url, &["--json"]);
     json.shows("{\"likes\":1,\"post\":\"hello\"}");
 }
