@@ -122,7 +122,8 @@ export function likes({ type, selector, request }) {
     list(find("likes"), [...shown], {
       key: ([key]) => key,
       make: ([, { id, kind, isNew }]) => h("li", { class: isNew ? "new" : null, "data-id": id, "data-kind": kind },
-        h("a", { class: "id", title: id }, type === "post" ? nameOfPost(id) : h("bdi", { text: id })),
+        // An id that is a number would read as a count without the word "User".
+        h("a", { class: "id", title: id }, type === "post" ? nameOfPost(id) : h("bdi", { text: /^\d+$/.test(id) ? `User ${id}` : id })),
         type === "post" ? siteLink() : "", chip(kind), h("time")),
       fill(element, [, { id, at }]) {
         element.firstChild.href = pageOf(type, id);
