@@ -206,6 +206,40 @@ fn a_shard_of_the_previous_release_answers_a_ranking_by_score() {
     assert_eq!(scores, [vec![1; 13], vec![0; 7]].concat());
 }
 
+#[test]
+fn beside_a_shard_of_the_previous_release_a_past_period_is_ranked_exactly_or_refused() {
+    let mut nodes = Nodes::start(Shape::Shards, &previous());
+    let today = now();
+    let mut likes = Vec::new();
+    for post in 10..30 {
+        // Each post has one like in the period, and one before and after it.
+        for days in [2, 5, 9] {
+            let (user, at) = (format!("user-{days}"), rfc3339(today - days * DAY));
+            likes.push(json!({ "post": post.to_string(), "user": user, "at": at }));
+        }
+    }
+    nodes.clients[0].send("POST", "/v1/likes", &json!(likes).to_string()).ok();
+    let each_with = |likes: u32| -> Value {
+        (10..30).map(|post| json!({ "post": post.to_string(), "likes": likes })).collect()
+    };
+    let current = format!("/v1/top?limit=100&since={}", rfc3339(today - 7 * DAY));
+    let past = format!("{current}&until={}", rfc3339(today - 3 * DAY));
+    let until_future = format!("{current}&until={}", rfc3339(today + DAY));
+    for number in 0..nodes.all.len() {
+        stop(&mut nodes.all[number]);
+        start_updated(&mut nodes.all[number]);
+        nodes.wait_until_formed();
+        let client = &nodes.clients[0];
+        assert_eq!(client.get(&current)["posts"], each_with(2));
+        assert_eq!(client.get(&until_future)["posts"], each_with(2));
+        match client.try_send("GET", &past, "") {
+            Ok(reply) => assert_eq!(reply.ok()["posts"], each_with(1)),
+            Err(problem) => assert!(problem.contains("update all nodes"), "{problem}"),
+        }
+    }
+    assert_eq!(nodes.clients[0].get(&past)["posts"], each_with(1));
+}
+
 /// All nodes crash at once, so no peer can make up for an entry that a folder loses.
 #[test]
 fn the_folders_of_crashed_nodes_open_whole() {
