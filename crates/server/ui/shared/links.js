@@ -53,7 +53,9 @@ export const isFor = ({ scope }, post) => scope === "*" || (scope ? post.startsW
 export function ruleFor(post, given = rules) {
   const all = kept(KEYS.pages) ? [...given, ruleOfPages(kept(KEYS.pages))] : given;
   const length = (/** @type {Rule} */ { scope }) => (scope === "*" ? -1 : scope.length);
-  return all.filter((one) => isFor(one, post)).sort((a, b) => length(b) - length(a))[0];
+  const [rule] = all.filter((one) => isFor(one, post)).sort((a, b) => length(b) - length(a));
+  // The ids of our snippet are paths already, so a pattern for all ids gives them only its site.
+  return rule?.scope === "*" && post.startsWith(PAGES) ? ruleOfPages(new URL(rule.pattern).origin) : rule;
 }
 
 /** The address of a post on the owner's site, or null. The slashes of an id stay, as those of a path. @param {string} post */

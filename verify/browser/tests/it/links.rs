@@ -84,6 +84,21 @@ fn a_pattern_links_each_post_to_the_site() {
 }
 
 #[test]
+fn a_pattern_for_all_ids_leaves_the_ids_of_the_snippet_their_paths() {
+    let site = || site_of(&["bread", "site/about"]);
+    browse("a_pattern_for_all_ids_leaves_the_ids_of_the_snippet", site, |browser, site| {
+        browser.open(&site.page(""));
+        wait_for_links(browser, &["", ""]);
+        browser.click("#link");
+        paste(browser, "https://blog.example/posts/{id}");
+        wait_for_links(
+            browser,
+            &["https://blog.example/posts/bread", "https://blog.example/about"],
+        );
+    });
+}
+
+#[test]
 fn each_blog_has_a_rule_of_its_own() {
     let ids =
         ["blog/posts/bread", "travel/rome", "blog/about", "travel/about", "blog/", "blog/a.html"];
