@@ -51,7 +51,7 @@ pub fn cluster_table(response: &str) -> Result<(usize, String), ClientError> {
     Ok((members.len(), commands::members::listing(&members)))
 }
 
-/// The output of `likewise count` and `likewise top` for a response.
+/// The output of `likewise count` for a response.
 ///
 /// # Errors
 /// If the response is invalid.
