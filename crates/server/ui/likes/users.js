@@ -70,8 +70,8 @@ function show(users, note) {
 function noteOn({ users, likes, gap }, { kind, prefix }) {
   const posts = prefix && ` for the posts whose ids begin with “${prefix}”`;
   if (likes === 0) return `No ${nounOf(kind)}${posts}.`;
-  const rows = users.length > ROWS ? `The top ${ROWS} of ` : "";
-  return `${rows}${counted(users.length, "user")}, who gave ${amountOf(likes, kind)}${posts}. ${gap}`;
+  const rows = users.length > ROWS ? `These are the top ${ROWS} of ${counted(users.length, "user")}. ` : "";
+  return `${rows}In all, ${counted(users.length, "user")} gave ${amountOf(likes, kind)}${posts}. ${gap}`;
 }
 
 /** Counts and lists the users of a scope, or empties the list. @param {Scope | null} scope */

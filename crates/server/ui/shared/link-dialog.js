@@ -46,16 +46,24 @@ function matchesOf({ origin, pathname, search, hash }, ids) {
 /** The rule for the address of a post, or why there is none. @type {(url: URL, ids: string[]) => Match | string} */
 function matchOfAddress(url, ids) {
   const matches = matchesOf(url, ids);
+  const lacksPosts = ids.length > POSTS_MAX;
   if (matches.length === 0) {
-    const searched = ids.length > POSTS_MAX ? "none of the most liked posts" : "no liked post";
-    return `This address has the id of ${searched}. Paste the address of the post “${ids[0]}”, or write ${PLACE} where the id belongs.`;
+    const searched = lacksPosts ? "none of the most liked posts" : "no liked post";
+    // The address of a home page does not show where an id belongs.
+    const example = ids.find((id) => !id.endsWith("/")) ?? ids[0];
+    return `This address has the id of ${searched}. Paste the address of the post “${example}”, or write ${PLACE} where the id belongs.`;
   }
   // Two sites can have the same path. On the page of a post, the owner means that post.
   const own = matches.find(({ post }) => post === parameter("post"));
   const [first] = matches;
   const other = matches.find(({ post }) => post !== first.post);
-  if (own || !other) return own ?? first;
-  return `This address fits both “${first.post}” and “${other.post}”. Paste the address of another post.`;
+  if (own) return own;
+  if (other) return `This address fits both “${first.post}” and “${other.post}”. Paste the address of another post.`;
+  // A post that the list lacks may have the same path after another prefix.
+  if (lacksPosts && first.rule.prefix) {
+    return `This address fits “${first.post}”, but there are too many posts to rule out another one. Open that post in this dashboard, and paste its address there.`;
+  }
+  return first;
 }
 
 /** The rule for a pattern. @type {(pattern: string, ids: string[]) => Match} */

@@ -99,6 +99,31 @@ fn a_pattern_for_all_ids_leaves_the_ids_of_the_snippet_their_paths() {
 }
 
 #[test]
+fn an_address_that_a_post_beyond_the_top_may_have_gives_no_link() {
+    let site = || {
+        let others = (0..1_000).map(|number| given(&format!("blog/{number}"), "like", 2, 1));
+        let twins = [given("blog/about", "like", 3, 1), given("travel/about", "like", 1, 1)];
+        site_with(&Vec::from_iter(others.chain(twins)))
+    };
+    browse(
+        "an_address_that_a_post_beyond_the_top_may_have_gives_no_link",
+        site,
+        |browser, site| {
+            browser.open(&site.page(""));
+            browser.wait_for_text("[data-test=top]", "blog/about");
+            browser.click("#link");
+            paste(browser, "https://travel.example/about");
+            browser.wait_for_text("#link-preview.problem", "too many posts");
+
+            browser.open(&site.page("post.html?post=travel%2Fabout"));
+            browser.click("#link");
+            paste(browser, "https://travel.example/about");
+            browser.wait_for_attribute("#visit", "href", "https://travel.example/about");
+        },
+    );
+}
+
+#[test]
 fn each_blog_has_a_rule_of_its_own() {
     let ids =
         ["blog/posts/bread", "travel/rome", "blog/about", "travel/about", "blog/", "blog/a.html"];
