@@ -65,6 +65,11 @@ impl Client {
         self.0.get_mut().write_all(bytes).unwrap();
     }
 
+    /// The socket, to set its options or to send from another thread.
+    pub(super) fn socket(&self) -> &TcpStream {
+        self.0.get_ref()
+    }
+
     /// Waits until the next reply has begun, and leaves it unread.
     pub(super) fn wait_for_reply(&mut self) {
         assert!(!self.0.fill_buf().unwrap().is_empty());
@@ -197,9 +202,17 @@ pub(super) fn scanned(reply: Reply) -> (String, Vec<String>) {
 
 /// An encoded command.
 pub(super) fn command(arguments: &[&str]) -> Vec<u8> {
+    binary_command(arguments)
+}
+
+/// An encoded command whose arguments need not be UTF-8.
+pub(super) fn binary_command(arguments: &[impl AsRef<[u8]>]) -> Vec<u8> {
     let mut bytes = format!("*{}\r\n", arguments.len()).into_bytes();
     for argument in arguments {
-        write!(bytes, "${}\r\n{argument}\r\n", argument.len()).unwrap();
+        let argument = argument.as_ref();
+        write!(bytes, "${}\r\n", argument.len()).unwrap();
+        bytes.extend(argument);
+        bytes.extend(b"\r\n");
     }
     bytes
 }

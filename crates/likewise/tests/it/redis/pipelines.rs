@@ -1,8 +1,12 @@
-//! Clients that send a whole pipeline before they read the first reply.
+//! Pipelines: a client sends further commands before it has read the replies to earlier ones.
 
 use likewise_harness::client::metric;
 
 use super::client::{Client, Reply, command, node};
+
+mod script;
+mod seeded;
+mod endless;
 
 const QUEUED_BYTES: &str = "likewise_redis_queued_replies_bytes";
 
