@@ -74,7 +74,7 @@ impl Members {
 }
 
 /// Writes a member of a sorted set.
-pub(crate) fn write_timed(replies: &mut Replies, name: &str, at: Option<Time>, with_scores: bool) {
+pub(crate) fn write_timed(replies: &mut Replies, name: &[u8], at: Option<Time>, with_scores: bool) {
     if with_scores && replies.protocol == Protocol::Three {
         replies.list(2);
     }
@@ -99,7 +99,7 @@ impl Session {
                 state.for_each_user(listing, at..at + 1, |name| replies.text(name));
             }),
             Members::ByTime { users, with_scores } => {
-                state.for_each_timed_user(users, part, |name, at| {
+                state.for_each_timed_id(users, part, |name, at| {
                     write_timed(replies, name, at, *with_scores);
                 });
             }

@@ -138,6 +138,18 @@ impl State {
         self.for_each_liker(&list.0[range], visit);
     }
 
+    /// The same with the bytes of each id, which spares the check for UTF-8.
+    pub fn for_each_timed_id(
+        &self,
+        list: &UsersByTime,
+        range: Range<usize>,
+        mut visit: impl FnMut(&[u8], Option<Time>),
+    ) {
+        for &(at, user) in &list.0[range] {
+            self.store.ids.with_listed(user, |id| visit(id, at));
+        }
+    }
+
     /// Calls `visit` with the id and the time of each of these users, who must be in an open list.
     pub(super) fn for_each_liker(
         &self,

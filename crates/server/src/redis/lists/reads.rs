@@ -194,7 +194,7 @@ impl Session {
         let MemberRange { times, ranks, is_reversed, with_scores } = range;
         let mut members = Fetched::new(self);
         let write = |replies: &mut Replies, (user, at): &TimedUser| {
-            write_timed(replies, user, *at, with_scores);
+            write_timed(replies, user.as_bytes(), *at, with_scores);
         };
         let (kind, page) = (Kind::LIKE, PageByTime::First(times, ranks));
         let (mut users, mut last) =

@@ -97,6 +97,7 @@ impl Replies {
     }
 
     /// A bulk string.
+    #[inline]
     pub(crate) fn text(&mut self, text: impl AsRef<[u8]>) {
         let text = text.as_ref();
         self.head(b'$', text.len() as i64);
@@ -157,11 +158,21 @@ impl Replies {
         }
     }
 
+    #[inline]
     fn head(&mut self, sign: u8, number: i64) {
-        if self.is_wanted() {
-            self.bytes.push(sign);
-            self.bytes.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
-            self.bytes.extend_from_slice(b"\r\n");
+        if !self.is_wanted() {
+            return;
+        }
+        // Most counts and lengths have one or two digits. A copy of a fixed length needs no call of a function.
+        match u8::try_from(number) {
+            Ok(number @ 0..10) => {
+                self.bytes.extend_from_slice(&[sign, b'0' + number, b'\r', b'\n'])
+            }
+            Ok(number @ 10..100) => {
+                let [tens, ones] = [b'0' + number / 10, b'0' + number % 10];
+                self.bytes.extend_from_slice(&[sign, tens, ones, b'\r', b'\n']);
+            }
+            _ => self.line(sign, itoa::Buffer::new().format(number).as_bytes()),
         }
     }
 
@@ -171,6 +182,7 @@ impl Replies {
         self.put(b"\r\n");
     }
 
+    #[inline]
     fn put(&mut self, bytes: &[u8]) {
         if self.is_wanted() {
             self.bytes.extend_from_slice(bytes);

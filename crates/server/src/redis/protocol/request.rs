@@ -125,10 +125,18 @@ impl Requests {
 
     /// Parses the number of arguments. A command with none is skipped without a reply.
     fn take_count(&mut self, bytes: &[u8], bounds: Bounds) -> Result<bool, ProtocolError> {
-        let Some((line, after)) = self.line(bytes, "too big mbulk count string")? else {
-            return Ok(false);
+        let (count, after) = match self.short_number(bytes, b'*') {
+            Some((count, after)) => (count as i64, after),
+            None => {
+                let Some((line, after)) = self.line(bytes, "too big mbulk count string")? else {
+                    return Ok(false);
+                };
+                let Some(count) = number(&line[1..]) else {
+                    return wrong("invalid multibulk length");
+                };
+                (count, after)
+            }
         };
-        let Some(count) = number(&line[1..]) else { return wrong("invalid multibulk length") };
         if count > bounds.arguments as i64 {
             let is_limited = bounds.arguments < ARGUMENTS_MAX && count <= ARGUMENTS_MAX as i64;
             let why = if is_limited { "unauthenticated" } else { "invalid" };
@@ -144,19 +152,17 @@ impl Requests {
         Ok(true)
     }
 
+    #[inline]
     fn take_argument(&mut self, bytes: &[u8], bounds: Bounds) -> Result<bool, ProtocolError> {
         let length = match self.length {
             Some(length) => length,
             None => {
-                let Some((line, after)) = self.line(bytes, "too big bulk count string")? else {
-                    return Ok(false);
-                };
-                if line.first() != Some(&b'$') {
-                    let found = line.first().map_or('\r', |&byte| char::from(byte));
-                    return wrong(format!("expected '$', got '{}'", found.escape_default()));
-                }
-                let Some(length) = unsigned(&line[1..]) else {
-                    return wrong("invalid bulk length");
+                let (length, after) = match self.short_number(bytes, b'$') {
+                    Some(short) => short,
+                    None => match self.any_length(bytes)? {
+                        Some(length) => length,
+                        None => return Ok(false),
+                    },
                 };
                 if length > bounds.argument_bytes {
                     let is_limited = length <= ARGUMENT_BYTES_MAX;
@@ -178,6 +184,35 @@ impl Requests {
         self.length = None;
         self.missing = self.missing.map(|missing| missing - 1);
         Ok(true)
+    }
+
+    /// Parses the current line if it has `sign` and a number from 1 to 99, as most counts and lengths do. Returns the
+    /// number and the start of the next line.
+    #[inline]
+    fn short_number(&mut self, bytes: &[u8], sign: u8) -> Option<(usize, usize)> {
+        let (number, line_bytes) = match *bytes[self.at..].strip_prefix(&[sign])? {
+            [ones @ b'1'..=b'9', b'\r', _, ..] => (ones - b'0', 4),
+            [tens @ b'1'..=b'9', ones @ b'0'..=b'9', b'\r', _, ..] => {
+                ((tens - b'0') * 10 + (ones - b'0'), 5)
+            }
+            _ => return None,
+        };
+        self.searched = 0;
+        Some((number.into(), self.at + line_bytes))
+    }
+
+    /// Parses the length of an argument. Returns it and the start of the argument; `None` if the line is incomplete.
+    #[cold]
+    fn any_length(&mut self, bytes: &[u8]) -> Result<Option<(usize, usize)>, ProtocolError> {
+        let Some((line, after)) = self.line(bytes, "too big bulk count string")? else {
+            return Ok(None);
+        };
+        if line.first() != Some(&b'$') {
+            let found = line.first().map_or('\r', |&byte| char::from(byte));
+            return wrong(format!("expected '$', got '{}'", found.escape_default()));
+        }
+        let Some(length) = unsigned(&line[1..]) else { return wrong("invalid bulk length") };
+        Ok(Some((length, after)))
     }
 
     /// Parses an inline command.
