@@ -5,6 +5,7 @@
 //!
 //! | modules | subject |
 //! |---|---|
+//! | [`lookups`] | reading many posts together |
 //! | `merging` | raising likes one by one |
 //! | `bulk` | merging the likes of a post at once |
 //! | `choices` | exclusive kinds |
@@ -23,7 +24,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::algebra::entry::Entry;
 use crate::algebra::floor::{Deleted, Floor, Floors};
-use crate::algebra::id::{Kind, Kinds, Like, PostId, UserId};
+use crate::algebra::id::{Kind, Kinds, Like, PostId};
 use crate::algebra::lattice::{Changed, Lattice};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
@@ -40,6 +41,7 @@ use crate::storage::table_key::TableKey;
 use crate::storage::user_floors::UserFloors;
 use crate::store::Store;
 
+pub mod lookups;
 mod merging;
 mod bulk;
 mod choices;
@@ -248,26 +250,6 @@ impl State {
         let own = user.and_then(|user| read(likers, user)).or_else(implied).unwrap_or_default();
         let floors = Floors { user: self.user_floor(like.user), ..floors };
         own.max(floors.length().into())
-    }
-
-    /// Calls `visit` with the count of each post, and with the causal length of the user's like. It must not read the state.
-    pub(crate) fn for_each_count(
-        &self,
-        posts: &[PostId<'_>],
-        kind: Kind<'_>,
-        user: Option<UserId<'_>>,
-        mut visit: impl FnMut(u64, Option<CausalLength>),
-    ) {
-        let mut number = None;
-        self.store.read_each(posts, kind, |post, found, posts| {
-            let length = user.map(|user| {
-                // A user who is unknown at first may like a later post of the query meanwhile.
-                number = number.or_else(|| Some(self.store.ids.find_user(user)?.number));
-                let like = Like { post, kind, user };
-                self.like_in(like, found, posts, number, |likers, user| likers.length(user))
-            });
-            visit(self.count_of(kind.into(), found, posts), length);
-        });
     }
 
     /// How many users like a post, or have a choice in a group of it. O(1), or O(kinds of the post) for a group.

@@ -217,6 +217,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         while self.session.replies.queued().len() >= REPLY_BYTES_MAX {
             self.lease_replies().map_err(io::Error::other)?;
             if !self.sends_ahead || self.is_full() {
+                // The session takes for granted that no time passes between the reads that it collects.
+                self.session.flush_reads().await;
                 let may_read = !self.sends_ahead && !self.has_ended;
                 if self.wait(may_read).await? == Event::Sent {
                     self.sends_ahead = !self.has_ended;

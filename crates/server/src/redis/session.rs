@@ -53,6 +53,8 @@ pub(crate) struct Session {
     pub(crate) transaction: Option<Transaction>,
     pub(crate) rng: SmallRng,
     login: Option<Login>,
+    /// Whether the last command was a short read that had to wait neither for writes nor for a visitor's budget.
+    has_not_waited: bool,
 }
 
 /// The token that a client has authenticated with.
@@ -82,6 +84,7 @@ impl Session {
             presence,
             api,
             login: None,
+            has_not_waited: false,
         }
     }
 
@@ -157,8 +160,15 @@ impl Session {
             }
             Run::Scard | Run::Zcard | Run::Sismember | Run::Zscore => {
                 // Commands after a write must see its effect.
-                self.flush_writes().await;
-                self.read_short(command.run, arguments).await
+                self.has_not_waited = self.pending.is_empty() && self.visitor().is_none();
+                if !self.pending.is_empty() {
+                    self.flush_writes().await;
+                }
+                let pushed = self.reads.push(command.run, arguments);
+                if self.reads.is_full() {
+                    self.flush_reads().await;
+                }
+                pushed.map(|()| Next::Continue)
             }
             _ => {
                 self.flush().await;
@@ -334,14 +344,17 @@ impl Session {
 
     /// Returns the authenticated caller. Checks the token again if the last check is too old.
     fn caller(&mut self) -> Result<&Caller, CommandError> {
-        let now = Instant::now();
-        if let Some(login) = &mut self.login
-            && now.duration_since(login.checked) >= TOKEN_TIME
+        // Reading the clock costs much of a short read. If the last command only joined the reads that are still being
+        // collected, no time to speak of has passed since its check.
+        let is_fresh = std::mem::take(&mut self.has_not_waited) && !self.reads.is_empty();
+        if !is_fresh
+            && let Some(login) = &mut self.login
+            && login.checked.elapsed() >= TOKEN_TIME
         {
             match self.api.access.caller(&login.token) {
                 Ok(caller) => {
                     login.caller = caller;
-                    login.checked = now;
+                    login.checked = Instant::now();
                 }
                 Err(denial) => {
                     // The JWT may still be valid while its key is being fetched. The client then stays logged in, and the

@@ -8,6 +8,7 @@ use super::Query;
 use crate::algebra::id::{Kind, PostId, UserId};
 use crate::algebra::length::CausalLength;
 use crate::state::State;
+use crate::state::lookups::{LookedUp, Lookup};
 
 /// Looking up this many users in a post is the work of reading one like.
 pub(super) const LOOKUPS: u64 = 30;
@@ -57,7 +58,9 @@ impl Query for PostBatch<'_, Kind<'_>> {
 
     fn answer(&self, state: &State) -> Vec<PostBatchItem> {
         let mut items = Vec::with_capacity(self.posts.len());
-        state.for_each_count(&self.posts, self.kind, self.user, |likes, length| {
+        let lookup_of = |&post: &_| Lookup { post, user: self.user, needs_time: false };
+        state.look_up(&self.posts, lookup_of, self.kind, |_, LookedUp { likes, value }| {
+            let length = self.user.map(|_| value.length());
             items.push(PostBatchItem { likes, length, among: None });
         });
         if let Some(among) = &self.among {

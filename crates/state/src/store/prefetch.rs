@@ -10,13 +10,13 @@
 use std::array;
 
 use crate::algebra::entry::Entry;
-use crate::algebra::id::{Kind, Like, PostId};
+use crate::algebra::id::{Kind, Like, PostId, UserId};
 use crate::storage::names::NamesByNumber;
 use crate::storage::posts::{Found, Name, Posts, SplitPost};
 use crate::storage::prefetch::{GROUP_LEN, prefetch};
 use crate::storage::slot::PostRef;
 use crate::storage::table::Key;
-use crate::store::Store;
+use crate::store::{Slot, Store};
 
 /// Where the store has a post.
 #[derive(Clone, Copy, Default)]
@@ -24,6 +24,8 @@ struct Place<'a> {
     slot: usize,
     id: SplitPost<'a>,
     key: Option<Key<'a>>,
+    /// The record that probably is that of the post.
+    guess: Option<u32>,
 }
 
 impl Store {
@@ -52,38 +54,55 @@ impl Store {
     }
 
     fn prefetch_group<'a>(&self, likes: impl Iterator<Item = Like<'a>> + Clone) {
+        self.prefetch_users(likes.clone().map(|like| like.user));
+        let posts = without_repeats(likes.map(|like| like.post));
+        self.locate(posts, &mut [Place::default(); _], |slot, post| slot.bounds.prefetch(post));
+    }
+
+    /// Prefetches at most [`GROUP_LEN`] users.
+    fn prefetch_users<'a>(&self, users: impl Iterator<Item = UserId<'a>>) {
         let mut hashes = [0; GROUP_LEN];
         let mut len = 0;
-        for user in without_repeats(likes.clone().map(|like| like.user)) {
+        for user in without_repeats(users) {
             hashes[len] = self.ids.user_key(user).hash;
             len += 1;
         }
         self.ids.users.prefetch_hashes(hashes[..len].iter().copied());
-        self.locate(without_repeats(likes.map(|like| like.post)), &mut [Place::default(); _]);
     }
 
-    /// Calls `read` with one kind of each post in turn, while the slot of that post is locked. Each id is hashed only once.
-    pub(crate) fn read_each<'a>(
+    /// Calls `read` with one kind of the post of each item in turn, while the slot of that post is locked. The id of each
+    /// post is hashed only once. If an item also has a user, that user is prefetched too.
+    pub(crate) fn read_each<'a, T>(
         &self,
-        posts: &[PostId<'a>],
+        items: &[T],
+        ids_of: impl Fn(&T) -> (PostId<'a>, Option<UserId<'a>>),
         kind: Kind<'_>,
-        mut read: impl FnMut(PostId<'a>, Found<'_>, &Posts),
+        mut read: impl FnMut(&T, Found<'_>, &Posts),
     ) {
+        // There is nothing to overlap for a single post.
+        if let [item] = items {
+            return self.read(ids_of(item).0, kind, |found, posts| read(item, found, posts));
+        }
         let mut places = [Place::default(); GROUP_LEN];
-        for group in posts.chunks(GROUP_LEN) {
-            self.locate(group.iter().copied(), &mut places);
-            for (&post, place) in group.iter().zip(&places) {
+        for group in items.chunks(GROUP_LEN) {
+            self.locate(group.iter().map(|item| ids_of(item).0), &mut places, |_, _| {});
+            let of_known_posts =
+                group.iter().zip(&places).filter(|(_, place)| place.guess.is_some());
+            self.prefetch_users(of_known_posts.filter_map(|(item, _)| ids_of(item).1));
+            for (item, place) in group.iter().zip(&places) {
                 let posts = &self.slots[place.slot].read().posts;
-                read(post, posts.find_by_key(&self.ids, place.key.as_ref(), kind), posts);
+                read(item, posts.find_by_key(&self.ids, place.key.as_ref(), kind), posts);
             }
         }
     }
 
-    /// Writes the place of each post to `places`, and prefetches the records of the posts.
+    /// Writes the place of each post to `places`, and prefetches the records of the posts. Each step reads only what the
+    /// step before has prefetched. `prefetch_more` gets the slot and the number of each record.
     fn locate<'a>(
         &self,
         posts: impl Iterator<Item = PostId<'a>>,
         places: &mut [Place<'a>; GROUP_LEN],
+        prefetch_more: impl Fn(&Slot, u32),
     ) {
         let mut len = 0;
         for (place, post) in places.iter_mut().zip(posts) {
@@ -95,23 +114,24 @@ impl Store {
         let places = &mut places[..len];
         let hashes = places.iter().filter_map(|place| Some(place.id.folder.as_ref()?.hash));
         self.ids.folders.prefetch_hashes(hashes);
-        for place in &mut *places {
+        // A thread that holds several slots must not wait for one. So the post of a busy slot is not prefetched.
+        let slots: [_; GROUP_LEN] =
+            array::from_fn(|at| self.slots[places.get(at)?.slot].try_read());
+        slots.iter().flatten().for_each(|slot| slot.posts.table.prefetch_pages());
+        for (place, slot) in places.iter_mut().zip(&slots) {
             place.key = place.id.key(&self.ids);
-            if let Some(key) = &place.key {
-                self.slots[place.slot].read().posts.table.prefetch_cell(key.hash);
+            if let (Some(key), Some(slot)) = (&place.key, slot) {
+                slot.posts.table.prefetch_cell(key.hash);
             }
         }
-        let mut guesses = [None; GROUP_LEN];
-        for (guess, place) in guesses.iter_mut().zip(&*places) {
-            if let Some(key) = &place.key {
-                *guess = self.slots[place.slot].read().posts.table.guess(key.hash);
-            }
+        for (place, slot) in places.iter_mut().zip(&slots) {
+            let both = place.key.as_ref().zip(slot.as_ref());
+            place.guess = both.and_then(|(key, slot)| slot.posts.table.guess(key.hash));
         }
-        for (guess, place) in guesses.into_iter().zip(&*places) {
-            if let Some(post) = guess {
-                let slot = self.slots[place.slot].read();
+        for (place, slot) in places.iter().zip(&slots) {
+            if let (Some(post), Some(slot)) = (place.guess, slot) {
                 slot.posts.table.records.prefetch_record(post);
-                slot.bounds.prefetch(post);
+                prefetch_more(slot, post);
             }
         }
     }

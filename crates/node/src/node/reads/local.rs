@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use likewise_replica::cluster::directory::{Directory, PlacementEpoch};
-use likewise_state::id::PostId;
+use likewise_state::id::{Kind, PostId};
 use likewise_state::query::SHORT_WORK_MAX;
 use likewise_state::state::State;
+use likewise_state::state::lookups::{LookedUp, Lookup};
 use tokio::sync::Semaphore;
 
 use crate::node::Node;
@@ -36,7 +37,19 @@ pub(in crate::node) struct LocalRead<'a> {
     epoch: PlacementEpoch,
 }
 
-impl LocalRead<'_> {
+impl<'a> LocalRead<'a> {
+    /// The epoch comes before any check of a slot, so that it also covers a slot that leaves during the check.
+    #[inline]
+    fn begin(directory: &'a Directory) -> Self {
+        Self { directory, epoch: directory.epoch() }
+    }
+
+    /// Whether this node answers for all these slots. A node that has all slots does not even compute them.
+    #[inline]
+    fn has(&self, mut slots: impl Iterator<Item = usize>) -> bool {
+        self.epoch.is_for_all() || slots.all(|slot| self.directory.has(slot))
+    }
+
     /// Returns the answer, unless the slots of this node have changed since the read began.
     #[inline]
     pub(in crate::node) fn finish<T>(self, answer: T) -> Option<T> {
@@ -45,17 +58,40 @@ impl LocalRead<'_> {
 }
 
 impl Node {
-    /// Begins a read, if this node answers for all these slots. A node that has all slots does not even compute them.
+    /// Begins a read, if this node answers for all these slots.
     #[inline]
     pub(in crate::node) fn begin_read(
         &self,
-        mut slots: impl Iterator<Item = usize>,
+        slots: impl Iterator<Item = usize>,
     ) -> Option<LocalRead<'_>> {
-        let directory = &*self.0.directory;
-        // The epoch comes first, so that it also covers a slot that leaves during the check.
-        let epoch = directory.epoch();
-        let is_here = epoch.is_for_all() || slots.all(|slot| directory.has(slot));
-        is_here.then_some(LocalRead { directory, epoch })
+        Some(LocalRead::begin(&self.0.directory)).filter(|local| local.has(slots))
+    }
+
+    /// Does lookups of plain likes together, and replaces `answers`. An answer is `None` if this node does not answer for
+    /// the post, or if slots have moved meanwhile. The caller then has to ask a query.
+    pub fn look_up<'a>(
+        &self,
+        lookups: impl Iterator<Item = Lookup<'a>>,
+        answers: &mut Vec<Option<LookedUp>>,
+    ) {
+        let (state, local) = (self.state(), LocalRead::begin(&self.0.directory));
+        let mut own = Vec::with_capacity(lookups.size_hint().0);
+        answers.clear();
+        for lookup in lookups {
+            if local.has(std::iter::once_with(|| state.slot(lookup.post))) {
+                own.push((answers.len(), lookup));
+            }
+            answers.push(None);
+        }
+        state.look_up(
+            &own,
+            |&(_, lookup)| lookup,
+            Kind::LIKE,
+            |&(at, _), answer| answers[at] = Some(answer),
+        );
+        if local.finish(()).is_none() {
+            answers.fill(None);
+        }
     }
 
     /// Reads something of these posts that can't be sent between nodes, such as a list of this process's user numbers.

@@ -128,7 +128,7 @@ impl Session {
 
     /// Sends the pending writes to the node, waits until they are durable, and writes the replies.
     pub(crate) async fn flush_writes(&mut self) {
-        if !self.pending.commands.is_empty() {
+        if !self.pending.is_empty() {
             self.submit().await;
             self.reply_except(0);
         }
@@ -197,6 +197,11 @@ impl Session {
 }
 
 impl Pending {
+    /// Whether no command waits for its reply.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.commands.is_empty()
+    }
+
     fn begin(&mut self, action: Action, counted: Counted) {
         let command = PendingCommand { action, counted, waiting: 0, count: 0, error: None };
         self.commands.push_back(command);
