@@ -25,6 +25,7 @@ pub const SNAPSHOT_JOURNAL_BYTES_MIN: u64 = 8 << 20;
 
 /// While a node is being filled, its journal grows by this many times those bytes. Otherwise the node would write what it has got
 /// many times over. In return, a start after a crash at that time takes up to a quarter of a minute longer.
+/// The journal may grow as far while a snapshot waits for the [turn](crate::writer::turn) of its node.
 pub const SNAPSHOT_FILLING_FACTOR: u64 = 32;
 
 /// A node is being filled while slots move to it, and while its journal grows by this many bytes a second. That is about
@@ -33,6 +34,13 @@ pub const FILLING_BYTES_PER_SECOND: u64 = 2 << 20;
 
 /// The part of the last snapshot by which the journal grows before the next one.
 pub const SNAPSHOT_JOURNAL_SHARE: u64 = 8;
+
+/// The turn of a node for a snapshot has a second for this many posts, likes and users. With its rests, a snapshot takes
+/// about half of that time if the ids are short.
+pub const TURN_ITEMS_PER_SECOND: u64 = 2_000_000;
+
+/// A snapshot begins in this first part of a turn, so that it ends before the next turn.
+pub const TURN_OPENING_SHARE: u64 = 4;
 
 /// After each [block](BLOCK_BYTES), a writer in the background rests twice as long as it has worked. After a snapshot, the next
 /// one waits as long as this one took. So snapshots take about a sixth of one core and of the disk's time, and the journal

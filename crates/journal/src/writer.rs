@@ -37,10 +37,12 @@ use crate::sync::{Arc, Instant, Mutex};
 mod direct;
 mod growth;
 mod snapshots;
+pub mod turn;
 mod erasures;
 pub mod watch;
 
 use direct::{DirectCommits, lock};
+use turn::Turn;
 use watch::FolderWatch;
 
 /// The number of a batch, chosen by the caller. Numbers must increase, so that one event can report several batches.
@@ -105,6 +107,7 @@ enum Message {
     Submit(Batch),
     /// A direct commit has set an earlier deadline.
     Wake,
+    Turn(Turn),
     SnapshotDone {
         result: Result<Draft, JournalError>,
         journal_bytes: u64,
@@ -165,6 +168,8 @@ impl Writer {
             snapshot_due: Instant::now(),
             snapshot_began: Instant::now(),
             snapshot_retry: SNAPSHOT_RETRY,
+            turn: Turn::ALONE,
+            turn_begins: Instant::now(),
             growth: growth::Growth::new(Instant::now()),
             resumed_erasures: None,
             expiry_due: Instant::now() + EXPIRY_INTERVAL,
@@ -205,6 +210,11 @@ impl Writer {
         self.direct.as_ref().is_some_and(|core| core.try_commit(delta))
     }
 
+    /// Says when this node may begin a snapshot. Snapshots for erasures don't wait for that.
+    pub fn set_turn(&self, turn: Turn) {
+        let _ = self.sender.send(Message::Turn(turn));
+    }
+
     /// Commits and syncs all submitted batches, takes a last snapshot unless there is little to replay, and ends the
     /// thread. If the process is killed meanwhile, nothing is lost, and the next start takes longer.
     ///
@@ -239,8 +249,11 @@ impl Drop for Writer {
 /// The time in seconds since 1970, for [`Options::now`](crate::journal::Options::now).
 #[must_use]
 pub fn wall_clock() -> u32 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u32::try_from(since.as_secs()).unwrap_or(u32::MAX)
+    u32::try_from(since_1970().as_secs()).unwrap_or(u32::MAX)
+}
+
+fn since_1970() -> Duration {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
 fn join<T>(thread: JoinHandle<T>) -> T {
@@ -285,6 +298,9 @@ struct Core<D: Disk, F> {
     /// When the last snapshot began, or this process.
     snapshot_began: Instant,
     snapshot_retry: Duration,
+    turn: Turn,
+    /// The beginning of the turn for which a snapshot waits, or has waited.
+    turn_begins: Instant,
     growth: growth::Growth,
     /// The first snapshot without the ids that earlier processes have erased, while older files are left.
     resumed_erasures: Option<u64>,
@@ -355,6 +371,7 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
             Message::Submit(batch) if self.failed.is_none() => self.pending.push_back(batch),
             Message::Fail(error) if self.failed.is_none() => self.fail(error),
             Message::Submit(_) | Message::Fail(_) | Message::Wake => {}
+            Message::Turn(turn) => (self.turn, self.turn_begins) = (turn, Instant::now()),
             Message::SnapshotDone { result, journal_bytes, took } => {
                 self.snapshot_done(result, journal_bytes, took);
             }
@@ -470,9 +487,7 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
         }
         let now = Instant::now();
         self.growth.measure(self.journal.stats.committed_bytes, now);
-        if self.next_snapshot().is_some_and(|due| due <= now) {
-            self.begin_snapshot();
-        }
+        self.begin_snapshot_if_due(now);
         if self.spare_job.is_none()
             && self.spare_refused != Some(self.journal.active.number)
             && let Some(job) = self.journal.spare_job()

@@ -28,6 +28,14 @@ impl<D: Disk> Journal<D> {
         self.poison.is_none() && (self.stats.journal_bytes >= bytes_min || self.has_shrunk)
     }
 
+    /// Whether a snapshot that is due may wait for the turn of this node. The journal may then grow as much as while the node
+    /// is being filled, or to twice its usual share of a large snapshot.
+    pub(crate) fn snapshot_may_wait(&self) -> bool {
+        let last = self.snapshots.last().map_or(0, |snapshot| snapshot.bytes);
+        let has_room = self.stats.journal_bytes < 2 * last / SNAPSHOT_JOURNAL_SHARE;
+        !self.has_shrunk && (has_room || !self.snapshot_is_due_if(true))
+    }
+
     /// Ends the segment, and returns a job that writes a snapshot. Pass its result to [`Journal::snapshot_written`] or
     /// [`Journal::snapshot_failed`] before the next snapshot.
     ///

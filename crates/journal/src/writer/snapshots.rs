@@ -3,7 +3,7 @@
 use std::cell::OnceCell;
 use std::time::Duration;
 
-use super::{Core, Event, Message, rests, start};
+use super::{Core, Event, Message, rests, since_1970, start};
 use crate::disk::Disk;
 use crate::error::JournalError;
 use crate::limits::{SNAPSHOT_RETRY, SNAPSHOT_RETRY_MAX, STOP_JOURNAL_BYTES_MIN};
@@ -21,15 +21,27 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
         }
         let for_size = self.journal.snapshot_is_due().then(|| {
             let fast_until = self.growth.fast_until(self.journal.stats.committed_bytes);
-            fast_until
+            let due = fast_until
                 .filter(|_| !self.journal.snapshot_is_due_if(true))
-                .unwrap_or(self.snapshot_due)
+                .unwrap_or(self.snapshot_due);
+            if self.journal.snapshot_may_wait() { due.max(self.turn_begins) } else { due }
         });
         let due = for_size.into_iter().chain(self.next_erasing_snapshot()).min()?;
         Some(due.max(self.snapshot_due))
     }
 
-    pub(super) fn begin_snapshot(&mut self) {
+    /// Begins a snapshot if one is due, unless it has to wait for the turn of this node.
+    pub(super) fn begin_snapshot_if_due(&mut self, now: Instant) {
+        if self.next_snapshot().is_none_or(|due| due > now) {
+            return;
+        }
+        self.turn_begins = now + self.turn.wait(since_1970());
+        if self.next_snapshot().is_some_and(|due| due <= now) {
+            self.begin_snapshot();
+        }
+    }
+
+    fn begin_snapshot(&mut self) {
         let job = match self.journal.begin_snapshot() {
             Ok(job) => job,
             Err(error) if error.is_transient() => return self.postpone_snapshot(error),
@@ -70,7 +82,11 @@ impl<D: Disk, F: FnMut(Event) + Send + 'static> Core<D, F> {
                 Message::SnapshotDone { journal_bytes, .. } => {
                     self.journal.snapshot_failed(journal_bytes);
                 }
-                Message::Submit(_) | Message::Fail(_) | Message::Wake | Message::Close => {}
+                Message::Submit(_)
+                | Message::Fail(_)
+                | Message::Wake
+                | Message::Turn(_)
+                | Message::Close => {}
             }
         }
         if self.journal.stats().journal_bytes >= STOP_JOURNAL_BYTES_MIN {

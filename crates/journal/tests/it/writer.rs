@@ -8,12 +8,14 @@ use likewise_journal::disk::Disk;
 use likewise_journal::disk::file::FileDisk;
 use likewise_journal::disk::memory::{Faults, MemoryDisk};
 use likewise_journal::journal::{Durability, Journal, Options};
+use likewise_journal::limits::{SNAPSHOT_FILLING_FACTOR, TURN_ITEMS_PER_SECOND};
+use likewise_journal::writer::turn::Turn;
 use likewise_journal::writer::{BatchId, Event, Writer};
 use likewise_state::delta::Delta;
 use likewise_state::floor::{Floor, FloorChange};
 use likewise_state::id::{Like, UserId};
 use likewise_state::length::CausalLength;
-use likewise_state::state::{Raised, State};
+use likewise_state::state::{Raised, State, Totals};
 
 use crate::{all_lost, assert_holds_exactly, delta, delta_of, names, open, options, state};
 
@@ -274,6 +276,39 @@ fn snapshots_are_written_automatically_and_old_files_are_removed() {
     assert_holds_exactly(&open(&all_lost(&disk)).unwrap().1, number);
 }
 
+/// The turn of the second of two nodes, which is so long that it first comes in the next century.
+fn distant_turn() -> Turn {
+    Turn::among("b", &["a"], Totals { likes: TURN_ITEMS_PER_SECOND << 32, ..Totals::default() })
+}
+
+#[test]
+fn a_snapshot_waits_for_the_turn_of_the_node_unless_the_journal_grows_too_far() {
+    let disk = MemoryDisk::default();
+    let node = Node::start(&disk, Options { snapshot_journal_bytes_min: 200, ..options() });
+    let stats = node.writer.stats();
+    let is_written = |event: &Event| matches!(event, Event::SnapshotWritten { .. }).then_some(());
+    let mut numbers = 0..;
+    let mut grow_by = |bytes| {
+        let end = stats.read().committed_bytes + bytes;
+        while stats.read().committed_bytes < end {
+            let (number, before) = (numbers.next().unwrap(), stats.read().committed_bytes);
+            node.submit(number);
+            wait_until("the commit is counted", || stats.read().committed_bytes > before);
+        }
+    };
+    node.writer.set_turn(distant_turn());
+    grow_by(3_000);
+    // A snapshot that begins sets this figure back.
+    assert!(stats.read().journal_bytes >= 3_000, "{:?}", stats.read());
+    grow_by(200 * SNAPSHOT_FILLING_FACTOR - 3_000);
+    node.wait(is_written);
+
+    grow_by(3_000);
+    assert!(stats.read().journal_bytes >= 3_000, "{:?}", stats.read());
+    node.writer.set_turn(Turn::ALONE);
+    node.wait(is_written);
+}
+
 /// The writer rests for that time before its next snapshot.
 #[test]
 fn the_wait_for_the_image_of_a_peer_is_no_part_of_the_time_of_a_snapshot() {
@@ -299,6 +334,8 @@ fn the_id_of_an_erased_user_leaves_all_files() {
     let disk = MemoryDisk::default();
     let options = Options { erase_within: Duration::from_millis(300), ..options() };
     let node = Node::start(&disk, options);
+    // The deadline holds, however far the turn of the node is.
+    node.writer.set_turn(distant_turn());
     let carl = UserId::new("carl.smith").unwrap();
     let is_left = || {
         let files = disk.list().unwrap().into_iter().filter_map(|name| disk.bytes(&name));

@@ -26,6 +26,7 @@ use std::time::{Duration, Instant};
 
 use likewise_journal::error::JournalError;
 use likewise_journal::placement::PlacementFile;
+use likewise_journal::writer::turn::Turn;
 use likewise_journal::writer::{self, Writer};
 use likewise_replica::cluster::member::LinkId;
 use likewise_replica::input::Input;
@@ -33,7 +34,7 @@ use likewise_replica::limits::DISK_HANG_TIME;
 use likewise_replica::output::{BatchId, Output};
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::replica::Replica;
-use likewise_replica::replication::peers::{OwnChanges, RepairMetrics};
+use likewise_replica::replication::peers::{OwnChanges, PeerStatus, RepairMetrics};
 use likewise_replica::request::answer::{Answer, Durable, Lookup};
 use likewise_replica::request::id::RequestId;
 use likewise_replica::request::majority::Agreed;
@@ -89,6 +90,8 @@ pub(super) struct EventLoop {
     /// The changes of the batch that is at the journal. Event streams get them once they are durable.
     unpublished: Option<(Delta, Removals)>,
     next_view: Duration,
+    /// The turn for snapshots that the writer got last.
+    turn: Turn,
     next_measurement: Duration,
     next_reserve: Duration,
     releases: Releases,
@@ -155,6 +158,7 @@ impl EventLoop {
             flushes: Vec::new(),
             unpublished: None,
             next_view: Duration::ZERO,
+            turn: Turn::ALONE,
             next_measurement: Duration::ZERO,
             next_reserve: Duration::ZERO,
             releases: Releases::default(),
@@ -297,8 +301,14 @@ impl EventLoop {
             (self.next_view, self.moves) = (now + VIEW_INTERVAL, self.replica.moves());
             let moves = self.replica.move_status();
             log_moves(self.node.move_status(), moves.as_ref());
+            let peers = self.replica.peers();
+            let turn = turn_among(&self.node, &peers);
+            if let Some(writer) = self.writer.as_ref().filter(|_| turn != self.turn) {
+                self.turn = turn;
+                writer.set_turn(turn);
+            }
             *shared.cluster.lock() = ClusterView {
-                peers: self.replica.peers(),
+                peers,
                 missing: self.replica.missing(),
                 repair: self.replica.repair_metrics(),
                 links_overflowed: self.links_overflowed,
@@ -485,4 +495,15 @@ fn reply<T>(replies: &mut Replies<T>, request: RequestId, result: Result<T, Requ
     let reply = replies.remove(&request.0).expect("each request is answered once");
     // The client may have disconnected.
     let _ = reply.send(result);
+}
+
+/// The turn of a node for snapshots, among the linked peers of its shard.
+fn turn_among(node: &Node, peers: &[PeerStatus]) -> Turn {
+    // Only a peer of the same shard can be in sync or not.
+    let of_shard = peers.iter().filter(|status| status.in_sync.is_some());
+    let names = Vec::from_iter(of_shard.map(|status| status.peer.name.as_str()));
+    if names.is_empty() {
+        return Turn::ALONE;
+    }
+    Turn::among(node.name(), &names, node.state().totals())
 }
