@@ -1,5 +1,5 @@
 //! Compares Likewise with Valkey and PostgreSQL, which keep the same: the time of each like, the likes of each post
-//! and of each user, and a count for each post.
+//! and of each user, and a count for each post. nginx with a fixed response shows the limit that HTTP itself sets for small reads.
 //!
 //! All servers run on the same core and take turns, so that a slow moment of the machine affects all of them.
 
@@ -20,17 +20,22 @@ use crate::cores::Cores;
 use crate::figures::{grouped, median_by, milliseconds, print_head, print_row};
 use crate::likes::{Like, Random};
 use crate::load::{Pool, Run, write_all};
+use crate::nginx::FixedResponse;
 use crate::node::Node;
 use crate::postgres::Postgres;
 use crate::protocol::Protocol::{self, Http, RedisPort, Sql};
 use crate::service::{Durability, START_TIMEOUT, Service};
 use crate::valkey::Valkey;
 
+/// The columns of the first table.
+const ALL: [Protocol; 5] = [Http, RedisPort, Protocol::Valkey, Sql, Protocol::FixedResponse];
+
 /// The columns with ratios: a name, the dividend and the divisor.
-const RATIOS: [(&str, Protocol, Protocol); 3] = [
+const RATIOS: [(&str, Protocol, Protocol); 4] = [
     ("HTTP ÷", Http, Protocol::Valkey),
     ("Redis port ÷", RedisPort, Protocol::Valkey),
     ("HTTP ÷", Http, Sql),
+    ("HTTP ÷", Http, Protocol::FixedResponse),
 ];
 
 /// A server is idle if its CPU time, which has a resolution of 10 ms, stays the same for this long.
@@ -48,7 +53,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         scale.runs, scale.time
     );
 
-    let servers = comparison.start(Durability::Never, &[Http, RedisPort, Protocol::Valkey, Sql]);
+    let servers = comparison.start(Durability::Never, &ALL);
     servers.load(&likes);
     servers.print_head(&format!("A likes table with {}: {method}", workloads::describe(&likes)));
     servers.print_rows(&workloads::READS, data);
@@ -56,7 +61,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     servers.print_bytes(likes.len());
     servers.print_rows(&workloads::WRITES, data);
     drop(servers);
-    let servers = comparison.start(Durability::Always, &[Http, RedisPort, Protocol::Valkey, Sql]);
+    let servers = comparison.start(Durability::Always, &ALL);
     servers.load(&likes);
     servers.print_rows(&workloads::DURABLE_WRITES, data);
     drop(servers);
@@ -111,6 +116,10 @@ impl Comparison<'_> {
             Sql => {
                 (self.competitors.postgres.as_ref()?, Box::new(Postgres::start(folder, durability)))
             }
+            Protocol::FixedResponse => {
+                let name = self.competitors.nginx.as_ref()?;
+                (name, Box::new(FixedResponse::start(&folder.join("nginx"), None)))
+            }
         };
         Some(Server {
             name: name.to_owned(),
@@ -131,6 +140,10 @@ struct Server {
 }
 
 impl Server {
+    fn stores_likes(&self) -> bool {
+        self.protocol != Protocol::FixedResponse
+    }
+
     fn bytes_per_like(&self, likes: usize) -> f64 {
         (self.service.memory_bytes() - self.empty_bytes) / likes as f64
     }
@@ -173,7 +186,7 @@ struct Servers {
 
 impl Servers {
     fn load(&self, likes: &Arc<Vec<Like>>) {
-        for server in &self.all {
+        for server in self.all.iter().filter(|server| server.stores_likes()) {
             let (likes, numbers) = (likes.clone(), 0..likes.len() as u32);
             write_all(server.service.endpoint(), IDS, numbers, move |number| {
                 likes[number as usize]
@@ -232,7 +245,7 @@ impl Servers {
     fn print_bytes(&self, likes: usize) {
         let cell = |server: &Server| {
             let bytes = server.bytes_per_like(likes);
-            Some((bytes, format!("{bytes:.0}")))
+            server.stores_likes().then(|| (bytes, format!("{bytes:.0}")))
         };
         self.print_row("bytes a like (less is better)", &Vec::from_iter(self.all.iter().map(cell)));
     }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use likewise_harness::postgres;
 
-use crate::valkey;
+use crate::{nginx, valkey};
 
 /// The programs that speak the protocol of Redis, the preferred one first.
 const PROGRAMS: [(&str, &str); 2] = [("Valkey", "valkey-server"), ("Redis", "redis-server")];
@@ -14,12 +14,17 @@ pub(crate) struct Competitors {
     /// Valkey, or Redis if Valkey is missing, and its program.
     pub(crate) valkey: Option<(String, &'static str)>,
     pub(crate) postgres: Option<String>,
+    pub(crate) nginx: Option<String>,
 }
 
 impl Competitors {
     /// Finds the installed servers whose accounts can access `folder`, and prints those that are skipped.
     pub(crate) fn find(folder: &Path) -> Self {
-        Self { valkey: Self::find_valkey(), postgres: find_postgres(folder) }
+        Self {
+            valkey: Self::find_valkey(),
+            postgres: find_postgres(folder),
+            nginx: Self::find_nginx(),
+        }
     }
 
     /// The same for Valkey alone.
@@ -31,6 +36,15 @@ impl Competitors {
             skip("Valkey: it is not installed");
         }
         valkey
+    }
+
+    /// The same for nginx alone.
+    pub(crate) fn find_nginx() -> Option<String> {
+        let nginx = nginx::version().map(|version| format!("nginx {version}"));
+        if nginx.is_none() {
+            skip("nginx: it is not installed");
+        }
+        nginx
     }
 }
 

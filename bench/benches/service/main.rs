@@ -2,12 +2,12 @@
 //!
 //! `cargo bench -p likewise-bench --bench service -- PART` runs one part:
 //!
-//! - `comparison`: throughput and memory next to Valkey and PostgreSQL. Missing servers are skipped with a message.
+//! - `comparison`: throughput and memory next to Valkey, PostgreSQL and nginx. Missing servers are skipped with a message.
 //! - `more_nodes`: how many likes and counts more nodes and more shards serve.
 //! - `scaling`: what each request costs at ten times the data.
 //! - `scores`: the ranking by score next to the plain ranking; see [`scores`].
 //! - `periods`: the ranking of a past period, and its effect on that of a current one; see [`periods`].
-//! - `growth`: a node with a hundred times the data; see [`growth`].
+//! - `growth`: memory, start, backup, restore and join with 10 and 100 million likes; see [`growth`].
 //! - `recovery`: start, backup, restore, join and return next to Valkey.
 //! - `own_backup`: the start of a node with `--backup`, on an empty folder and on its own.
 //! - `backup_baseline`: a full backup, a restart and two restores next to the binary in `LIKEWISE_BENCH_BASELINE`.
@@ -48,6 +48,7 @@ mod node;
 mod cluster;
 mod valkey;
 mod postgres;
+mod nginx;
 mod competitors;
 mod comparison;
 mod more_nodes;
@@ -82,7 +83,7 @@ struct Scale {
     time: Duration,
     /// Likes in the comparison, and in the smaller node of `scaling`.
     likes: u32,
-    /// Likes in `growth`.
+    /// Likes in the larger node of `growth`.
     growth_likes: u32,
     /// The scale of `recovery`.
     recovery: recovery::Scale,
@@ -121,7 +122,7 @@ impl Scale {
             likes,
             growth_likes: likes * 100,
             recovery: recovery::Scale::full(likes * 10, long_runs),
-            overload: overload::Scale::FULL,
+            overload: overload::Scale { runs: long_runs, ..overload::Scale::FULL },
         }
     }
 }

@@ -9,8 +9,6 @@
 use std::path::Path;
 use std::time::Duration;
 
-use likewise_harness::nginx;
-
 use crate::competitors::{Competitors, skip};
 use crate::figures::{grouped, median_by, print_head, print_row};
 use crate::overload::clients::Kind;
@@ -104,11 +102,10 @@ fn rows() -> Vec<Row> {
     }
     // Only with this key can the clients on one core overload a node that has the other.
     rows.push(Row { key: connection::RSA, ..row(Servers::OneNode, Kind::TlsOnce, 1.0) });
-    if Path::new(nginx::PROGRAM).exists() {
+    if Competitors::find_nginx().is_some() {
         let kinds = [Kind::Growing, Kind::Tls, Kind::Once];
         rows.extend(kinds.map(|clients| row(Servers::Nginx, clients, SHARE / 2.0)));
     } else {
-        skip("nginx: it is not installed");
         rows.retain(|row| row.clients != Kind::Proxy);
     }
     if let Some((_, program)) = Competitors::find_valkey() {

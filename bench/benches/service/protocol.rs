@@ -48,6 +48,8 @@ pub(crate) enum Protocol {
     /// The same protocol, with a sorted set for each post and one for each user.
     Valkey,
     Sql,
+    /// The HTTP requests of Likewise, at a server that stores nothing. Its response is only as large as that of a small read.
+    FixedResponse,
 }
 
 impl Protocol {
@@ -58,13 +60,17 @@ impl Protocol {
             Self::RedisPort => resp::append(to, ids, request),
             Self::Valkey => resp::append_with_users(to, ids, request),
             Self::Sql => sql::append(to, ids, request),
+            Self::FixedResponse => match request {
+                Request::IsLiked(_) | Request::Count { .. } => http::append(to, ids, request),
+                _ => 0,
+            },
         }
     }
 
     /// The length of the first response in `received`, or `None` if it is incomplete. A failed request is an error.
     pub(crate) fn answer(self, received: &[u8]) -> Result<Option<usize>, String> {
         match self {
-            Self::Http => http::answer(received),
+            Self::Http | Self::FixedResponse => http::answer(received),
             Self::RedisPort | Self::Valkey => resp::answer(received),
             Self::Sql => sql::answer(received),
         }

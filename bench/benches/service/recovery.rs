@@ -5,9 +5,9 @@
 
 pub(crate) mod backup_baseline;
 mod bucket;
-mod cost;
+pub(crate) mod cost;
 mod data;
-mod nodes;
+pub(crate) mod nodes;
 pub(crate) mod own_backup;
 mod valkey;
 
@@ -26,7 +26,7 @@ pub(crate) struct Scale {
     /// The tables show the median of this many runs.
     runs: usize,
     /// How long the servers must be quiet before a step is over. A snapshot begins up to two seconds after a restore.
-    quiet_time: Duration,
+    pub(crate) quiet_time: Duration,
     /// The pieces of one day in a target.
     pieces_a_day: u32,
 }

@@ -1,95 +1,66 @@
-//! The likes of the node. Each like is computed from its number, so the benchmark needs no memory for the likes.
+//! The likes of a node. Each like is computed from its number, so the benchmark needs no memory for the likes.
 
-use std::ops::Range;
+use crate::ids::Ids;
+use crate::likes::{DAY, END, Like, Random, arrival, hash};
 
-use crate::likes::{DAY, END, Like, Random, YEAR, arrival};
+/// The numbers of posts and users begin here, so that their ids have the same length at each size.
+const FIRST_NUMBER: u32 = 10_000_000;
 
-/// The number of steps in which the node gets its likes.
-pub(super) const QUARTERS: u32 = 4;
+/// The popular post gets one in this many likes.
+const POPULAR_ONE_IN: u32 = 100;
 
-/// The post with a hundredth of all likes.
-pub(super) const POPULAR_POST: u32 = 0;
-
-/// Likes per post, or a few less if a user is chosen twice.
+/// Likes per post, or a few less: the popular post takes some, and a user may be chosen twice.
 const LIKES_PER_POST: u32 = 10;
 
 /// The average number of posts that a user likes.
 const POSTS_PER_USER: u32 = 20;
 
-/// A sequence of random likes. Each measurement has its own, so that its likes are new and its posts are in no cache.
-#[derive(Clone, Copy)]
-pub(super) enum Series {
-    Reads,
-    Feeds,
-    BeforeReads,
-    Rates,
-    BeforeKill,
-    DuringSnapshot,
-}
-
-/// The likes after some quarters.
-///
-/// Each quarter has new posts, and its likes arrive during the same year. So the posts, the users, the likes of the last day
-/// and the likes of the popular post all grow in proportion.
+/// A year of likes. The posts, the users and the likes of the popular post all grow in proportion to the likes.
 #[derive(Clone, Copy)]
 pub(super) struct Data {
-    likes_per_quarter: u32,
-    quarters: u32,
+    pub(super) likes: u32,
 }
 
 impl Data {
-    /// The first `quarters` of `all_likes`.
-    pub(super) const fn new(all_likes: u32, quarters: u32) -> Self {
-        Self { likes_per_quarter: all_likes / QUARTERS, quarters }
+    pub(super) const fn new(likes: u32) -> Self {
+        Self { likes }
     }
 
-    pub(super) const fn likes(self) -> u32 {
-        self.quarters * self.likes_per_quarter
+    /// The posts besides the popular one.
+    const fn posts(self) -> u32 {
+        self.likes / LIKES_PER_POST
     }
 
-    pub(super) const fn posts(self) -> u32 {
-        self.likes() / LIKES_PER_POST
+    const fn users(self) -> u32 {
+        self.likes / POSTS_PER_USER
     }
 
-    pub(super) const fn users(self) -> u32 {
-        self.likes() / POSTS_PER_USER
-    }
-
-    /// The numbers of the likes that the last quarter adds.
-    pub(super) const fn last_quarter(self) -> Range<u32> {
-        self.likes() - self.likes_per_quarter..self.likes()
-    }
-
-    /// A like of the last quarter. The likes of a post have consecutive numbers, which is the fastest order to load.
+    /// The likes of a post have consecutive numbers, which is the fastest order to load. They arrive within a day.
     pub(super) fn like(self, number: u32) -> Like {
-        let at = arrival(number % self.likes_per_quarter, self.likes_per_quarter);
-        if number.is_multiple_of(100) {
-            // Likes in the same second are sorted by id. If only the later quarters had such likes, the columns would differ.
-            let at = at - self.quarters;
-            return Like { post: POPULAR_POST, user: number / 100, at };
+        let at = arrival(number, self.likes);
+        if number.is_multiple_of(POPULAR_ONE_IN) {
+            return numbered(0, number / POPULAR_ONE_IN, at);
         }
-        let user = Random::new(number.into()).below(self.users());
-        Like { post: 1 + number / LIKES_PER_POST, user, at }
+        let mut random = Random::new(number.into());
+        numbered(1 + number / LIKES_PER_POST, random.below(self.users()), at - random.below(DAY))
     }
 
-    /// A like of a random post by a random user.
-    pub(super) fn random_like(self, series: Series, number: u32) -> Like {
-        let series = u64::from(series as u32 * QUARTERS + self.quarters);
-        let mut random = Random::new(series << 32 | u64::from(number));
-        Like { post: random.below(self.posts()), user: random.below(self.users()), at: *END }
+    /// A like of a random user. The popular post gets its usual share of these likes, and random posts get the others.
+    pub(super) fn click(self, number: u64) -> Like {
+        let mut random = Random::new(hash(number));
+        let is_popular = random.below(POPULAR_ONE_IN) == 0;
+        let post = if is_popular { 0 } else { 1 + random.below(self.posts()) };
+        numbered(post, random.below(self.users()), *END)
     }
+}
 
-    /// A random like of this moment. The first quarter of the posts gets such likes only once, so that the likes of the last day
-    /// grow in proportion to all likes.
-    pub(super) fn recent(self, series: Series, number: u32) -> Like {
-        let like = self.random_like(series, number);
-        let had_some = self.quarters > 1 && like.post < self.posts() / self.quarters;
-        if had_some { self.extra(series, number) } else { like }
-    }
+const fn numbered(post: u32, user: u32, at: u32) -> Like {
+    Like { post: FIRST_NUMBER + post, user: FIRST_NUMBER + user, at }
+}
 
-    /// A random like that is older than two days, so that the top of the day stays the same.
-    fn extra(self, series: Series, number: u32) -> Like {
-        let age = 2 * DAY + Random::new(number.into()).below(YEAR - 2 * DAY);
-        Like { at: *END - age, ..self.random_like(series, number) }
-    }
+/// The lengths of the ids, as text.
+pub(super) fn describe_ids() -> String {
+    let post_bytes = Ids::Short.post(FIRST_NUMBER).to_string().len();
+    let user_bytes = Ids::Short.user(FIRST_NUMBER).to_string().len();
+    format!("a post's id has {post_bytes} bytes, and a user's has {user_bytes}")
 }

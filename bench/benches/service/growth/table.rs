@@ -1,68 +1,81 @@
-//! The table of a long run. Each figure also goes to standard error at once, so that a late failure loses nothing.
+//! The table with both sizes. Each row is printed as soon as it is known, so that a late failure loses nothing.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use crate::figures::{grouped, print_head, print_row};
+use crate::figures::{grouped, median_by, megabytes, milliseconds, print_head, print_row};
+
+#[derive(Clone, Copy)]
+pub(super) enum Unit {
+    /// A number without a ratio.
+    Count,
+    /// The seconds of work that may grow with the likes.
+    Seconds,
+    Bytes,
+    /// The seconds of a request, which should not grow with the likes.
+    Latency,
+}
+
+/// The value of a row, from one run at one size.
+pub(super) struct Figure {
+    name: &'static str,
+    unit: Unit,
+    value: f64,
+}
+
+impl Unit {
+    pub(super) const fn of(self, name: &'static str, value: f64) -> Figure {
+        Figure { name, unit: self, value }
+    }
+
+    fn format(self, value: f64, likes: f64) -> String {
+        match self {
+            Self::Count => grouped(value),
+            Self::Seconds => format!("{value:.2} s"),
+            Self::Bytes => format!("{}, {:.1} bytes a like", megabytes(value), value / likes),
+            Self::Latency => milliseconds(Duration::from_secs_f64(value)),
+        }
+    }
+}
 
 pub(super) struct Table {
-    /// The titles of the columns.
-    titles: [String; 2],
-    /// The column that gets the next figures.
-    column: usize,
-    rows: Vec<(String, [String; 2])>,
-    failures: usize,
-    started: Instant,
+    small_likes: f64,
+    large_likes: f64,
 }
 
 impl Table {
-    /// A table whose columns have these numbers of likes.
-    pub(super) fn new(likes: [u32; 2]) -> Self {
-        let titles = likes.map(|likes| format!("{} likes", grouped(likes)));
-        Self { titles, column: 0, rows: Vec::new(), failures: 0, started: Instant::now() }
-    }
-
-    pub(super) const fn select_column(&mut self, column: usize) {
-        self.column = column;
-    }
-
-    /// Puts a figure into the row with this name. A new row goes to the end.
-    pub(super) fn add(&mut self, name: &str, figure: String) {
-        self.report_progress(&format!("{} | {name} | {figure}", self.titles[self.column]));
-        let row = self.rows.iter().position(|(known, _)| known == name).unwrap_or_else(|| {
-            self.rows.push((name.to_owned(), Default::default()));
-            self.rows.len() - 1
-        });
-        self.rows[row].1[self.column] = figure;
-    }
-
-    /// Runs a measurement. If the measurement panics, the run goes on, because loading the likes again takes long.
-    pub(super) fn attempt(&mut self, name: &str, measure: impl FnOnce(&mut Self)) {
-        if catch_unwind(AssertUnwindSafe(|| measure(self))).is_err() {
-            self.failures += 1;
-            self.add(name, "failed".to_owned());
-        }
-    }
-
-    #[expect(clippy::print_stderr, reason = "standard output has only the tables")]
-    pub(super) fn report_progress(&self, text: &str) {
-        eprintln!("[{:>4} s] {text}", self.started.elapsed().as_secs());
-    }
-
-    /// Prints the table, and then panics if a measurement has failed.
-    pub(super) fn finish(self) {
-        let [quarter, all] = &self.titles;
+    /// Prints the head of a table whose columns have these numbers of likes.
+    pub(super) fn begin(sizes: [u32; 2], small_runs: usize, ids: &str) -> Self {
+        let [small, large] = sizes.map(|likes| format!("{} likes", grouped(likes)));
         print_head(
-            "Growth: writes are not synced, and all programs share the cores",
-            &["", quarter, all],
+            &format!(
+                "Growth: median of {small_runs} runs with {small}, and one run with {large}; {ids}"
+            ),
+            &["", &small, &large, "ratio for each like, or of the p99"],
         );
-        for (name, cells) in &self.rows {
-            print_row(name, cells);
-        }
-        assert_eq!(self.failures, 0, "measurements have failed; standard error has the reasons");
+        let [small_likes, large_likes] = sizes.map(f64::from);
+        Self { small_likes, large_likes }
     }
-}
 
-pub(super) fn seconds(time: Duration) -> String {
-    format!("{:.2} s", time.as_secs_f64())
+    /// Prints the rows of a step. Each run must have the same figures in the same order.
+    pub(super) fn print_rows(&self, small_runs: &[Vec<Figure>], of_large: &[Figure]) {
+        for (row, &Figure { name, unit, value: large }) in of_large.iter().enumerate() {
+            let values = small_runs.iter().map(|figures| figures[row].value);
+            let small = median_by(values.collect(), |&value| value);
+            let ratio = match unit {
+                Unit::Count => None,
+                Unit::Seconds | Unit::Bytes => {
+                    Some((large / self.large_likes) / (small / self.small_likes))
+                }
+                Unit::Latency => Some(large / small),
+            };
+            // With very few likes, a figure can be 0.
+            let ratio = ratio.filter(|ratio| ratio.is_finite());
+            let cells = [
+                unit.format(small, self.small_likes),
+                unit.format(large, self.large_likes),
+                ratio.map(|ratio| format!("{ratio:.2}")).unwrap_or_default(),
+            ];
+            print_row(name, &cells);
+        }
+    }
 }

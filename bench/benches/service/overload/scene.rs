@@ -1,9 +1,7 @@
 //! The servers of a row, each with its share of a core.
 
-use std::net::SocketAddr;
 use std::path::Path;
 
-use likewise_harness::nginx::{self, HTTP_FILES};
 use likewise_harness::node::{ANY_PORT, Node, Setup};
 use likewise_harness::process::{Process, free_address};
 
@@ -11,6 +9,7 @@ use super::Row;
 use super::clients::{Kind, POOL};
 use super::connection::{Certificate, Target};
 use crate::cpu::CpuClock;
+use crate::nginx::{self, FixedResponse};
 use crate::node::address;
 use crate::service::{Durability, Service};
 use crate::share::Share;
@@ -126,20 +125,10 @@ impl Scene {
     }
 
     fn of_nginx(folder: &Path, certificate: Option<&Certificate>) -> Self {
-        let address = free_address();
-        let listen = match certificate {
-            Some(Certificate { file, key_file, .. }) => format!(
-                "listen {address} ssl; ssl_protocols TLSv1.3; ssl_certificate {file}; ssl_certificate_key {key_file};"
-            ),
-            None => format!("listen {address};"),
-        };
-        let nginx = start_nginx(
-            folder,
-            address,
-            &format!("server {{ {listen} return 200 '{{\"likes\":0}}'; }}"),
-        );
+        let tls = certificate.map(|it| (it.file.as_str(), it.key_file.as_str()));
+        let FixedResponse { process, address } = FixedResponse::start(folder, tls);
         let front = vec![Target::new(address, certificate)];
-        Self { probed: front.clone(), front, nginx: Some(nginx), ..Self::default() }
+        Self { probed: front.clone(), front, nginx: Some(process), ..Self::default() }
     }
 
     /// Puts an nginx in front of the nodes. It keeps connections open, but does nothing to protect the nodes.
@@ -157,14 +146,8 @@ impl Scene {
                 }}
             }}"
         );
-        self.nginx = Some(start_nginx(folder, address, &blocks));
+        self.nginx = Some(nginx::start(folder, address, &blocks));
         // Clients spread their requests over the targets, and expect a pool of each size from each.
         self.front.fill(Target::new(address, None));
     }
-}
-
-fn start_nginx(folder: &Path, address: SocketAddr, blocks: &str) -> Process {
-    let settings =
-        format!("events {{ worker_connections 19000; }} http {{ {HTTP_FILES} {blocks} }}");
-    nginx::run(folder, &settings, &[address])
 }

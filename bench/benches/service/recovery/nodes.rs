@@ -35,7 +35,7 @@ pub(super) fn filled(folder: &Path, data: Data) -> Node {
 }
 
 /// Starts a node, and waits until it is ready.
-fn start(setup: Setup) -> Node {
+pub(crate) fn start(setup: Setup) -> Node {
     // A node whose peer is gone would otherwise wait ten seconds for that peer at each start.
     let node =
         Node::start(setup.under(&["env", "LIKEWISE_TEST_JOIN_TIMEOUT=1ms"]), Durability::Always);
@@ -44,7 +44,7 @@ fn start(setup: Setup) -> Node {
 }
 
 /// Starts a new node that joins another one, and waits until it is ready.
-fn join(name: &str, folder: &Path, seed: &Node) -> Node {
+pub(crate) fn join(name: &str, folder: &Path, seed: &Node) -> Node {
     let node = Node::start(Setup::new(name, folder).join(&seed.child.address), Durability::Always);
     wait_until_ready(&node);
     node
@@ -55,14 +55,13 @@ fn restart(node: &mut Node) {
     wait_until_ready(node);
 }
 
-pub(super) fn wait_until_ready(node: &Node) {
+pub(crate) fn wait_until_ready(node: &Node) {
     wait_until("the node is ready", START_TIMEOUT, || {
-        sleep(CHECK_INTERVAL);
-        node.child.check_ready()
+        node.child.check_ready().inspect_err(|_| sleep(CHECK_INTERVAL))
     });
 }
 
-fn wait_until_equal(nodes: &[&Node]) {
+pub(crate) fn wait_until_equal(nodes: &[&Node]) {
     wait_until("the nodes have the same likes", START_TIMEOUT, || {
         sleep(CHECK_INTERVAL);
         let digests = nodes.iter().map(|node| Ok(node.child.view()?.digest));
@@ -79,10 +78,10 @@ fn leave_behind(peer: &mut Node, node: &mut Node, data: Data, series: u32) {
     restart(node);
 }
 
-/// Stops a peer for good.
-fn remove(mut peer: Node) {
-    peer.stop();
-    std::fs::remove_dir_all(&peer.child.setup.data).expect("the folder can be removed");
+/// Stops a node for good.
+pub(crate) fn remove(mut node: Node) {
+    node.stop();
+    std::fs::remove_dir_all(&node.child.setup.data).expect("the folder can be removed");
 }
 
 /// Measures each step once.

@@ -115,7 +115,7 @@ fn measure_restore(folder: &Path, file: &Path, likes: f64, costs: &mut Costs) {
     node.child.wipe();
 }
 
-pub(super) fn wait_for_restore_point(node: &Node) {
+pub(crate) fn wait_for_restore_point(node: &Node) {
     wait_until("the full backup is complete", START_TIMEOUT, || {
         std::thread::sleep(Duration::from_millis(100));
         check(node.metric("likewise_backup_last_full_timestamp_seconds", "") > 0.0, String::new)
@@ -165,6 +165,6 @@ pub(super) fn compact(time: SystemTime) -> String {
     humantime::format_rfc3339_millis(time).to_string().replace(['-', ':'], "")
 }
 
-pub(super) fn text(path: &Path) -> &str {
+pub(crate) fn text(path: &Path) -> &str {
     path.to_str().expect("the folder has a plain name")
 }
