@@ -26,6 +26,7 @@ use crate::service::{Durability, Service};
 const ROUND: u32 = 20;
 
 const PLAIN: &str = "/v1/top?kind=vote:up&limit=10";
+const PAST: &str = "/v1/top?limit=10&kind=vote:up&minus=vote:down&since=330d&until=30d";
 const BY_SCORE: &str = "/v1/top?kind=vote:up&limit=10&minus=vote:down";
 
 /// The number of the post of a vote, and whether the vote is a downvote. The arguments are the number of the vote, and how
@@ -75,7 +76,11 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     );
     for votes in sizes {
         let node = filled(&cores, Setup::new("scores", folder), balanced, votes);
-        print_row(&grouped(votes), &clicks_beside_searches(&node, scale, votes));
+        let searches = [("second page", second_page(&node)), ("past period", PAST.to_owned())];
+        for (series, (name, search)) in (0..).zip(searches) {
+            let cells = clicks_beside_searches(&node, scale, votes, &search, series);
+            print_row(&format!("{}, {name}", grouped(votes)), &cells);
+        }
     }
 }
 
@@ -128,23 +133,34 @@ fn compare(
     [milliseconds(plain), milliseconds(by_score), ratio, first_plain, first_by_score]
 }
 
-/// The cells of a row of the second table.
-fn clicks_beside_searches(node: &Node, scale: Scale, votes: u32) -> [String; 3] {
-    let (http, time) = (node.http(), 3 * scale.time);
-    let first_page = Connection::open(http).get(BY_SCORE);
+/// The path of the second page of the ranking by score.
+fn second_page(node: &Node) -> String {
+    let first_page = Connection::open(node.http()).get(BY_SCORE);
     let first_page: serde_json::Value = serde_json::from_str(&first_page).expect("it is JSON");
     let cursor = first_page["next"].as_str().expect("there is a second page");
-    let second_page = format!("{BY_SCORE}&cursor={cursor}");
+    format!("{BY_SCORE}&cursor={cursor}")
+}
+
+/// The cells of a row of the second table. Each `series` of clicks has users of its own.
+fn clicks_beside_searches(
+    node: &Node,
+    scale: Scale,
+    votes: u32,
+    path: &str,
+    series: u64,
+) -> [String; 3] {
+    let (http, time) = (node.http(), 3 * scale.time);
     let clicks = |run: u64| {
         let click = move |number, to: &mut Vec<u8>| {
             let post = Random::new(number).below(votes / 10);
-            call(to, "PUT", &format!("/v1/posts/post-{post}/likes/new-{run}-{number}"))
+            call(to, "PUT", &format!("/v1/posts/post-{post}/likes/new-{series}-{run}-{number}"))
         };
         Pool::open(http, 1).measure(time, click).measured.quantile(0.99)
     };
     let alone = clicks(0);
     thread::scope(|scope| {
-        let search = move |_, to: &mut Vec<u8>| call(to, "GET", &second_page);
+        let path = path.to_owned();
+        let search = move |_, to: &mut Vec<u8>| call(to, "GET", &path);
         let searches = scope.spawn(move || Pool::open(http, 1).measure(time, search));
         let beside = clicks(1);
         let searches = searches.join().expect("all requests succeed");
