@@ -92,7 +92,7 @@ function rulesWith({ rule, post }) {
 
 /** Which posts a new rule gives a link. @param {Rule} rule */
 function reachOf({ scope }) {
-  if (scope === "*") return "";
+  if (scope === "*") return " The rule is for all ids, so it does not suit several sites.";
   return ` The rule is for the ids ${scope ? `that begin with “${scope}”` : "without a slash"}.`;
 }
 
