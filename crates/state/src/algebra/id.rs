@@ -91,6 +91,11 @@ impl<'a> UserId<'a> {
         if text.is_empty() { Ok(Self::FLOOR) } else { Self::new(text) }
     }
 
+    /// Whether both ids borrow the very same text. Equal ids need not, but this test takes less time than comparing them.
+    pub(crate) fn is_same_text(self, other: Self) -> bool {
+        std::ptr::eq(self.0, other.0)
+    }
+
     /// Checks the length of `text`.
     pub fn new(text: &'a str) -> Result<Self, IdError> {
         check_length("user", text, ID_BYTES_MAX).map(|()| Self(text))

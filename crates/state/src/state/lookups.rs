@@ -9,7 +9,7 @@ use crate::state::State;
 pub struct Lookup<'a> {
     /// The post.
     pub post: PostId<'a>,
-    /// The user.
+    /// The user. Lookups in a row that borrow the very same text share the search for that user.
     pub user: Option<UserId<'a>>,
     /// Whether the time of the like is wanted. The like of a large post takes less reading without its time.
     pub needs_time: bool,
@@ -37,7 +37,7 @@ impl State {
         // later post meanwhile.
         let mut known: Option<(UserId<'a>, u32)> = None;
         let mut number_of = |user| {
-            if known.is_none_or(|(known_user, _)| known_user != user) {
+            if known.is_none_or(|(known_user, _)| !known_user.is_same_text(user)) {
                 known = self.store.ids.find_user(user).map(|named| (user, named.number));
             }
             known.map(|(_, number)| number)

@@ -84,11 +84,15 @@ impl Store {
             return self.read(ids_of(item).0, kind, |found, posts| read(item, found, posts));
         }
         let mut places = [Place::default(); GROUP_LEN];
+        let mut last_user: Option<UserId<'a>> = None;
         for group in items.chunks(GROUP_LEN) {
             self.locate(group.iter().map(|item| ids_of(item).0), &mut places, |_, _| {});
             let of_known_posts =
                 group.iter().zip(&places).filter(|(_, place)| place.guess.is_some());
-            self.prefetch_users(of_known_posts.filter_map(|(item, _)| ids_of(item).1));
+            let users = of_known_posts.filter_map(|(item, _)| ids_of(item).1);
+            self.prefetch_users(users.filter(|&user| {
+                last_user.replace(user).is_none_or(|last_user| !last_user.is_same_text(user))
+            }));
             for (item, place) in group.iter().zip(&places) {
                 let posts = &self.slots[place.slot].read().posts;
                 read(item, posts.find_by_key(&self.ids, place.key.as_ref(), kind), posts);

@@ -68,18 +68,27 @@ impl PendingReads {
                 && self.ids.as_bytes()[last.post.clone()] == *arguments.at(1)
         });
         let new_post = if shares_lookup { None } else { Some(post(arguments.at(1))?) };
-        let user = if has_user { Some(user(arguments.at(2))?) } else { None };
+        let user = if has_user { Some(self.keep_user(arguments.at(2))?) } else { None };
         if let Some(post) = new_post {
             let post = self.keep(post.as_str());
             self.lookups.push(PendingLookup { post, user: None, needs_time: false });
         }
         let last = self.lookups.len() - 1;
-        if let Some(user) = user {
-            self.lookups[last].user = Some(self.keep(user.as_str()));
+        if user.is_some() {
+            self.lookups[last].user = user;
             self.lookups[last].needs_time = run == Run::Zscore;
         }
         self.commands.push((run, last));
         Ok(())
+    }
+
+    /// Keeps the id of a user, unless it is that of the last user: the commands of a feed all have the same one.
+    fn keep_user(&mut self, member: &[u8]) -> Result<Range<usize>, CommandError> {
+        let last = self.lookups.iter().rev().find_map(|lookup| lookup.user.clone());
+        match last.filter(|last| self.ids.as_bytes()[last.clone()] == *member) {
+            Some(last) => Ok(last),
+            None => Ok(self.keep(user(member)?.as_str())),
+        }
     }
 
     fn keep(&mut self, id: &str) -> Range<usize> {
