@@ -1,27 +1,23 @@
-// The button that deletes a post. The page loads it only for those who may delete.
+// The question before a post is deleted. The page loads it only for those who may delete.
 
 import { del } from "../shared/api.js";
 import { byId, say } from "../shared/dom.js";
 import { askFirst } from "../shared/removal.js";
 
-/**
- * Sets the button up for the post at `path`. Returns `allow(mayWrite)`, which shows or hides the button.
- * @type {(post: string, path: string) => (mayWrite: boolean) => void}
- */
-export function deletion(post, path) {
-  /** No read of the API says whether a post is deleted, so the page knows only of its own deletion. */
-  let isDeleted = false;
+/** Asks whether to delete the post at `path`. @type {(post: string, path: string, onDeleted: () => void) => void} */
+export function askToDelete(post, path, onDeleted) {
+  // A second click may have come while this script was loading.
+  if (document.querySelector("dialog")) return;
 
   function onDone() {
-    isDeleted = true;
-    byId("deletion").hidden = true;
+    onDeleted();
     const outcome = byId("outcome");
     say(outcome, "This post was deleted. It takes no likes.");
     outcome.tabIndex = -1;
     outcome.focus();
   }
 
-  byId("remove").addEventListener("click", () => askFirst({
+  askFirst({
     question: `Delete the post “${post}” with all its likes?`,
     consequences: [
       "Its reactions and votes are removed too. Only a backup or an export can bring them back.",
@@ -30,8 +26,5 @@ export function deletion(post, path) {
     verb: "Delete post",
     act: () => del(path),
     onDone,
-  }));
-  return (mayWrite) => {
-    byId("deletion").hidden = !mayWrite || isDeleted;
-  };
+  });
 }

@@ -273,21 +273,29 @@ showSite();
 
 /* The other nodes, and deletion. */
 
-/** Loaded only for those who may delete the post. @type {((mayWrite: boolean) => void) | undefined} */
-let allowDeletion;
+/** No read of the API says whether a post is deleted, so the page knows only of its own deletion. */
+let isDeleted = false;
+
+byId("remove").addEventListener("click", async () => {
+  const { askToDelete } = await import("./deletion.js");
+  askToDelete(post, path, () => {
+    isDeleted = true;
+    byId("deletion").hidden = true;
+  });
+});
 
 async function showCopies() {
   const cluster = await get("v1/cluster");
   const { members, sync, verdict, may_write: mayWrite } = cluster;
   labelSample(cluster);
   if (mayWrite && !period) {
-    const [{ periodRemoval }, { deletion }] = await Promise.all([import("./period-removal.js"), import("./deletion.js")]);
-    allowDeletion ??= deletion(post, path);
+    // The question loads before the click, so that it can also appear while the node does not answer.
+    const [{ periodRemoval }] = await Promise.all([import("./period-removal.js"), import("./deletion.js")]);
     period ??= periodRemoval({ post, selector: menu.value, onRemoved: reloadPlot });
     period.show(steps);
   }
   period?.allow(mayWrite);
-  allowDeletion?.(mayWrite);
+  byId("deletion").hidden = !mayWrite || isDeleted;
   const others = members.filter(({ state }) => state !== "left").length;
   say(byId("copies"), others < 2 ? "" : sync === "in-sync" ? `The same on all ${others} nodes` : verdict);
 }
