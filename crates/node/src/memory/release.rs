@@ -12,6 +12,8 @@ use std::time::Duration;
 
 use likewise_state::state::State;
 
+use super::MemoryUsage;
+
 /// The shortest time between two releases. While a large deletion is going on, each has little to do.
 const INTERVAL: Duration = Duration::from_millis(100);
 
@@ -67,23 +69,34 @@ impl Releases {
         }
     }
 
-    /// Keeps freed memory from filling a node that still takes likes. Returns whether the caller must measure again.
+    /// Keeps freed memory from filling a node that still takes likes. Returns the measurement that decides the node's level.
     ///
     /// A node that is filled fast frees buffers and outgrown heaps all the time, and its state never stops growing.
-    pub(crate) fn make_room(&mut self, used: u64, capacity: u64) -> bool {
-        if used < capacity {
-            if self.is_idle() && self.take_due_by_growth(used, capacity) {
+    pub(crate) fn make_room(&mut self, mut measure: impl FnMut() -> MemoryUsage) -> MemoryUsage {
+        let before = measure();
+        let capacity = before.capacity();
+        if before.used < capacity {
+            if self.is_idle() && self.take_due_by_growth(before.used, capacity) {
                 self.begin(None);
             }
-            return false;
+            return before;
         }
         // The other thread is late, or the growth was sudden. Clients had better wait for a moment than be refused.
-        if let Some(thread) = self.thread.take() {
-            let _ = thread.join();
+        if !self.take_due_before_refusing(before.used, capacity) {
+            return before;
         }
-        if self.take_due_by_growth(used, capacity) {
-            release();
-        }
+        release();
+        let after = measure();
+        self.used_min = after.used;
+        after
+    }
+
+    /// Waits for a release on the other thread, and decides whether a node at its capacity releases memory once more.
+    fn take_due_before_refusing(&mut self, used: u64, capacity: u64) -> bool {
+        let has_grown = self.take_due_by_growth(used, capacity);
+        let Some(thread) = self.thread.take() else { return has_grown };
+        let _ = thread.join();
+        // The process may have shrunk and grown again between two measurements, and such growth is not counted.
         true
     }
 
@@ -207,8 +220,30 @@ mod tests {
     #[test]
     fn a_node_measures_again_before_it_refuses_likes() {
         let mut releases = Releases::default();
-        assert_eq!([10, 40, 64].map(|used| releases.make_room(used, 64)), [false, false, true]);
-        assert!(releases.thread.is_none(), "the release has ended");
+        assert_eq!(deciding_kib(&mut releases, &[10_000]), 10_000);
+        assert_eq!(deciding_kib(&mut releases, &[33_000, 20_000]), 20_000);
+    }
+
+    #[test]
+    fn growth_that_no_measurement_has_seen_does_not_make_a_node_refuse_likes() {
+        let mut releases = Releases::default();
+        assert_eq!(deciding_kib(&mut releases, &[32_700]), 32_700);
+        assert!(releases.thread.is_some(), "a release has begun");
+        // The process has shrunk and grown again before each of these measurements.
+        assert_eq!(deciding_kib(&mut releases, &[32_800, 25_000]), 25_000);
+        assert_eq!(deciding_kib(&mut releases, &[32_800, 32_700]), 32_700);
+        // The last release has left little room, so a further one would not help.
+        assert_eq!(deciding_kib(&mut releases, &[32_800]), 32_800);
+    }
+
+    /// The result of `make_room` for a node with a capacity of 32,768 KiB, whose next measurements are these.
+    fn deciding_kib(releases: &mut Releases, measurements: &[u64]) -> u64 {
+        let mut measurements = measurements.iter();
+        let measure = || {
+            let used = measurements.next().expect("a further measurement") << 10;
+            MemoryUsage { used, max: 64 << 20, slot_reserve: 0 }
+        };
+        releases.make_room(measure).used >> 10
     }
 
     #[test]

@@ -252,10 +252,11 @@ impl EventLoop {
             let sample = StateSample { size: posts + likes + users, is_sweeping, is_full };
             self.releases.poll(state, sample, now);
         }
-        let mut usage = limit.measure();
-        if before == Memory::Available && self.releases.make_room(usage.used, usage.capacity()) {
-            usage = limit.measure();
-        }
+        let usage = if before == Memory::Available {
+            self.releases.make_room(|| limit.measure())
+        } else {
+            limit.measure()
+        };
         let level = usage.level(before);
         if level == before {
             return;
