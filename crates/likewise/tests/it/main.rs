@@ -48,4 +48,5 @@ mod promql;
 #[cfg(target_os = "linux")]
 mod dashboards;
 mod compose;
+mod chart;
 mod reference;

@@ -1,45 +1,11 @@
-//! The chart has the settings and the version of the program, and its copied files are up to date.
+//! The chart has the limits and the version of the program, and its copied files are up to date.
 
 use std::collections::BTreeSet;
 
-use likewise::args::command;
 use likewise_replica::limits::{PEERS_MAX, SHARDS_MAX};
 use serde_json::Value;
 
 use super::rendering::{documents, name, read, rendering, root};
-
-/// Settings that the chart derives from other values, or that differ between nodes.
-const EXCLUDED_SETTINGS: [&str; 29] = [
-    "advertise",
-    "advertise-http",
-    "backup",
-    "backup-keep",
-    "cluster",
-    "cluster-key-file",
-    "cluster-name",
-    "config",
-    "data",
-    "help",
-    "faults-from-stdin",
-    "http",
-    "in-memory",
-    "insecure",
-    "join",
-    "jwks-file",
-    "monitoring",
-    "name",
-    "redis",
-    "shard",
-    "shards",
-    "test-backup-tick",
-    "test-join-timeout",
-    "tls-certificate-file",
-    "tls-key-file",
-    "tokens-file",
-    "until-stdin-ends",
-    "voters",
-    "zone",
-];
 
 fn schema() -> Value {
     serde_json::from_str(&read("deploy/helm/likewise/values.schema.json")).unwrap()
@@ -47,36 +13,6 @@ fn schema() -> Value {
 
 fn keys(object: &Value) -> BTreeSet<String> {
     object.as_object().unwrap().keys().cloned().collect()
-}
-
-#[test]
-fn the_chart_has_exactly_the_settings_of_the_program() {
-    let settings = &schema()["properties"]["settings"];
-    assert_eq!(settings["additionalProperties"], false);
-    let command = command();
-    let serve = command.find_subcommand("serve").unwrap();
-    let in_program: BTreeSet<String> = serve
-        .get_arguments()
-        .filter_map(|argument| argument.get_long().map(str::to_owned))
-        .filter(|name| !EXCLUDED_SETTINGS.contains(&name.as_str()))
-        .collect();
-    let in_chart = keys(&settings["properties"]);
-    let missing: Vec<&String> = in_program.difference(&in_chart).collect();
-    assert!(missing.is_empty(), "values.schema.json lacks {missing:?}");
-    let mut unknown = in_chart.difference(&in_program);
-    assert_eq!(unknown.next(), None, "a setting of the chart is unknown to the program");
-    let complete = documents("deploy/helm/likewise/ci/everything-values.yaml").remove(0);
-    let mut possible = in_chart;
-    // It has `auth.jwksSecret` instead.
-    possible.remove("jwks-url");
-    possible.remove("jwks-ca-file");
-    // Its anonymous tokens are signed with the cluster key.
-    possible.remove("anonymous-secret-file");
-    assert_eq!(
-        keys(&complete["settings"]),
-        possible,
-        "everything-values.yaml must have every setting"
-    );
 }
 
 #[test]
