@@ -36,6 +36,13 @@ jobs:
       - uses: ./.github/actions/prepare
       - run: verify/deploy/package/run "target/builds/files/$ARCHITECTURE"
       - run: deploy/package/image-files "target/builds/image/$ARCHITECTURE"
+      # The lab is the same for all architectures. The job `collect` adds each folder of `files` to the release.
+      - if: matrix.architecture == 'amd64'
+        run: |
+          .ci/lab
+          install -D --mode 644 target/lab/likewise.html target/builds/files/lab/likewise-lab.html
+          cd target/builds/files/lab
+          sha256sum likewise-lab.html >SHA256SUMS
       # An artifact would lose the modes of the files and the empty folder `data`.
       - run: tar --create --file "target/$ARCHITECTURE.tar" --directory target builds
       - uses: actions/upload-artifact@v7
