@@ -15,7 +15,7 @@ pub struct CheckAnswer {
     pub node: String,
     /// The questions with their answers.
     pub questions: Vec<QuestionAnswer>,
-    /// What an operator should mend. The check has passed if this list is empty.
+    /// What an operator should fix. The check has passed if this list is empty.
     pub findings: Vec<FindingAnswer>,
     /// What the nodes can't know.
     pub unknown: Vec<UnknownAnswer>,
@@ -33,14 +33,14 @@ pub struct QuestionAnswer {
     pub state: String,
     /// A short answer for people, or the names of the findings.
     pub answer: String,
-    /// Whether the answer names a weakness although the state is `ok`, such as that a single node has no stand-in. The
+    /// Whether the answer is a piece of advice although the state is `ok`, such as that there is only one node. The
     /// command and the dashboard then show `note` in place of `ok`. Absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     pub note: bool,
 }
 
-/// Something that an operator should mend.
+/// Something that an operator should fix.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Finding)]
 pub struct FindingAnswer {

@@ -64,7 +64,8 @@ pub enum ArchiveError {
     },
     /// No full backup in the target was finished.
     #[error(
-        "{target} has no complete backup; check that this is the address that the follower has, not a series in it, and that it has finished its first one"
+        "{target} has no complete backup; check that this is exactly the target of --backup or --follow, and not a folder \
+         inside that target, and that the first full backup has finished"
     )]
     Empty {
         /// The target.
@@ -125,7 +126,7 @@ pub enum ArchiveError {
     /// The cluster has lost likes, or is not the one that the target belongs to.
     #[error(
         "the cluster lacks {lacking} of {compared} likes that were compared with {series}, so no new full backup replaces \
-         that one; restore it into the cluster, or follow into another target"
+         that one; restore it into the cluster, or back up to another target"
     )]
     Lacking {
         /// The address of the series.

@@ -20,7 +20,7 @@ pub struct Report {
     pub(crate) may_have_forgotten_backup: bool,
 }
 
-/// Something that an operator should mend. Its `Display` has all three texts.
+/// Something that an operator should fix. Its `Display` has all three texts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// The stable name.

@@ -39,7 +39,7 @@ const PROBLEMS_SHOWN_MAX: usize = 20;
 pub const ASK_THE_SITE: &str =
     "ask the site: see docs/building/recipes.md#ask-the-site-for-its-redirects";
 
-const FORMS: &str = "in a copy of the file, mend or remove such lines. A line needs the old and the new address, as in `/old /new 301`. \
+const FORMS: &str = "in a copy of the file, fix or remove such lines. A line needs the old and the new address, as in `/old /new 301`. \
     A CSV file with other columns needs a header that names two of them `old` and `new`";
 
 /// The pairs of ids that a list of redirects gives.

@@ -7,10 +7,10 @@ use likewise_journal::error::JournalError;
 use likewise_node::memory::MemoryUsage;
 
 /// The way out of a failure of the target.
-const MEND_OR_REPLACE: &str = "mend the cause, or set --backup to a new target";
+const FIX_OR_REPLACE: &str = "fix the cause, or set --backup to a new target";
 
 /// The same for an empty node, which must not be told that a new target has no cost.
-const MEND_OR_START_OVER: &str = "mend the cause; if you can't, set --backup to a new target, so that this node starts \
+const FIX_OR_START_OVER: &str = "fix the cause; if you can't, set --backup to a new target, so that this node starts \
      without likes, and run `likewise restore` with the old target before you let clients in";
 
 /// The text names the cause, and [`Self::remedy`] what to do.
@@ -61,7 +61,7 @@ impl Trouble {
             Self::Emptied if !has_likes => {
                 "put the series back, or set --backup to a new target, so that this node starts without likes"
             }
-            Self::Contested | Self::Emptied | Self::Late => MEND_OR_REPLACE,
+            Self::Contested | Self::Emptied | Self::Late => FIX_OR_REPLACE,
             Self::Rival | Self::Foreign => {
                 "restart this node with --backup set to a new, empty target; each node needs a target of its own. If the \
                  target is this site's own backup, first stop any other writer, and run `likewise restore TARGET`. Without a \
@@ -70,7 +70,7 @@ impl Trouble {
             Self::Lacking => "restart this node, which then merges the backup",
             Self::NoRoom(_) => "restart this node with more memory, or with a higher --memory-max",
             Self::Disk(_) => {
-                "make room on the disk of the data folder, or mend that disk; then restart this node"
+                "make room on the disk of the data folder, or repair that disk; then restart this node"
             }
         }
     }
@@ -109,5 +109,5 @@ impl Trouble {
 
 /// The way out of a failure of the target. `has_likes` says whether the node serves likes that are not from the target.
 pub(crate) const fn remedy_for_target(has_likes: bool) -> &'static str {
-    if has_likes { MEND_OR_REPLACE } else { MEND_OR_START_OVER }
+    if has_likes { FIX_OR_REPLACE } else { FIX_OR_START_OVER }
 }

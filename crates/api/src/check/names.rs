@@ -30,12 +30,12 @@ impl Question {
     #[must_use]
     pub const fn text(self) -> &'static str {
         match self {
-            Self::Nodes => "Are all nodes well?",
-            Self::Clicks => "Does an acknowledged click stand?",
-            Self::Failover => "Can a node fail?",
-            Self::Access => "Who can get in?",
+            Self::Nodes => "Are all nodes healthy?",
+            Self::Clicks => "Are acknowledged clicks safe?",
+            Self::Failover => "Does the service survive a node failure?",
+            Self::Access => "Who has access?",
             Self::Backup => "Is there a backup?",
-            Self::Room => "Is there room?",
+            Self::Room => "Is there enough memory and disk space?",
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Who can get in?
+//! Who has access?
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -95,7 +95,7 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     } else {
         report.answer(Question::Access, "Any program on the same machine.");
     }
-    let text = "What a proxy in front lets through, and when its certificate ends.";
+    let text = "What a proxy in front lets through, and when its certificate expires.";
     report.unknown.push((Question::Access, text.to_owned()));
 }
 
@@ -161,20 +161,20 @@ fn find_outdated_files(survey: &Survey, report: &mut Report) {
     report.find(Name::FileNotLoaded, &outdated, |nodes| Texts {
         problem: format!("{nodes} could not load the newest tokens, keys or certificate."),
         harm: "The previous version stays in use, so a revoked token may still work.",
-        remedy: format!("Mend the file or the URL that the log of {nodes} names."),
+        remedy: format!("Fix the file or the URL that the log of {nodes} names."),
     });
 
     let by_days = survey.grouped_by(|member| member.facts.as_ref()?.setup.certificate_days);
     for (&days, members) in by_days.range(..CERTIFICATE_DAYS_MIN) {
         let end = match u64::try_from(days) {
-            Ok(days) => format!("ends within {}", counted(days + 1, "day")),
-            Err(_) => "has ended".to_owned(),
+            Ok(days) => format!("expires within {}", counted(days + 1, "day")),
+            Err(_) => "has expired".to_owned(),
         };
         report.find(Name::CertificateEnds, members, |nodes| Texts {
             problem: format!(
                 "The certificate of {nodes}, or an intermediate one in its file, {end}."
             ),
-            harm: "Clients refuse to connect after the end.",
+            harm: "Clients refuse to connect to a node whose certificate has expired.",
             remedy: "Replace the --tls-certificate-file and its key. A node loads the new files within seconds.".to_owned(),
         });
     }

@@ -87,7 +87,7 @@ fn judge_expiry(member: &Member, own: &OwnBackup, report: &mut Report) {
             own.target
         ),
         harm: "No like is missing. But the target keeps growing, and it keeps the ids of erased users.",
-        remedy: "Give the node the permission to delete in the target, or mend any other cause that the error names. \
+        remedy: "Give the node the permission to delete in the target, or fix any other cause that the error names. \
                  The node tries again within ten minutes.".to_owned(),
     });
 }
@@ -95,7 +95,10 @@ fn judge_expiry(member: &Member, own: &OwnBackup, report: &mut Report) {
 fn judge_served(survey: &Survey, report: &mut Report) {
     let hours = BACKUP_AGE_MAX.as_secs() / 3_600;
     if survey.facts().any(|(_, facts)| facts.has_served_backup) {
-        report.answer(Question::Backup, format!("One was served within {hours} hours."));
+        report.answer(
+            Question::Backup,
+            format!("A backup was downloaded in the last {hours} hours."),
+        );
         let text = "Whether the backup was stored. `likewise restore --check` tests it.";
         report.unknown.push((Question::Backup, text.to_owned()));
         return;

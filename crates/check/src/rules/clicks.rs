@@ -1,4 +1,4 @@
-//! Does an acknowledged click stand?
+//! Are acknowledged clicks safe?
 
 use likewise_api::check::names::{Name, Question};
 use likewise_replica::cluster::copies::Storage;
@@ -21,8 +21,8 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     find_unsafe_storage(survey, report);
     find_missing_files(survey, report);
     let answer = match survey.running().filter_map(Member::min_copies).min() {
-        Some(copies @ 2..) => format!("Yes, {copies} nodes store it first."),
-        _ => "Yes, as long as the disk lasts.".to_owned(),
+        Some(copies @ 2..) => format!("Yes, {copies} nodes store each click."),
+        _ => "Yes, unless the disk is lost.".to_owned(),
     };
     report.answer(Question::Clicks, answer);
 }
@@ -67,7 +67,7 @@ fn find_too_many_nodes(shard: &Shard<'_>, survey: &Survey, report: &mut Report) 
     };
     report.find(Name::TooManyNodes, &shard.members, |nodes| Texts {
         problem: format!(
-            "{} has {} nodes ({nodes}), but with min-copies {copies}, a click stands only on up to {nodes_max} nodes.",
+            "{} has {} nodes ({nodes}), but with min-copies {copies}, clicks are safe only with up to {nodes_max} nodes.",
             shard.subject(),
             shard.members.len()
         ),
@@ -113,7 +113,7 @@ fn find_unsafe_storage(survey: &Survey, report: &mut Report) {
             problem: format!("On {nodes}, the data folder {folder}."),
             harm: "The node's likes are lost with the folder.",
             remedy: format!(
-                "Mount a lasting volume there, or set --data to a folder on one. {keeping_likes}"
+                "Mount a persistent volume there, or set --data to a folder on one. {keeping_likes}"
             ),
         });
     }
@@ -122,7 +122,7 @@ fn find_unsafe_storage(survey: &Survey, report: &mut Report) {
 fn find_missing_files(survey: &Survey, report: &mut Report) {
     report.find(Name::FilesMissing, &survey.with(Facts::is_mended_by_restart), |nodes| Texts {
         problem: format!("On {nodes}, the data folder is gone, but the backup has all likes."),
-        harm: "Until a restart, the node takes no writes, and has its likes on no disk of its own.",
+        harm: "Until a restart, the node refuses writes, and its likes are not on its own disk.",
         remedy: safe_restart(nodes),
     });
     let by_file = survey.grouped_by(|member| {

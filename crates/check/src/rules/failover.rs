@@ -1,4 +1,4 @@
-//! Can a node fail?
+//! Does the service survive a node failure?
 
 use likewise_api::check::names::{Name, Question};
 use likewise_replica::cluster::copies::count_zones;
@@ -22,11 +22,11 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     find_missing_zones(survey, report);
     find_no_spare_voter(survey, report);
     let weakness = if survey.is_single_node() {
-        Some("No, a single node has no stand-in.")
+        Some("No, there is only one node.")
     } else {
         shards.iter().any(|shard| shard.running().count() < 2).then_some("Not in every shard.")
     };
-    report.answer(Question::Failover, weakness.unwrap_or("Yes, the other nodes go on."));
+    report.answer(Question::Failover, weakness.unwrap_or("Yes, the other nodes keep serving."));
     if weakness.is_some() {
         report.notes.insert(Question::Failover);
     }
@@ -68,7 +68,7 @@ fn find_no_spare_zone(shard: &Shard<'_>, report: &mut Report) {
             shard.subject()
         ),
         harm,
-        remedy: "Start, reconnect or repair the nodes that are not well. Three nodes need three different values of \
+        remedy: "Start, reconnect or repair the unhealthy nodes. Three nodes need three different values of \
                  --zone, or none, and --min-copies 2.".to_owned(),
     });
 }
@@ -121,7 +121,7 @@ fn find_no_spare_voter(survey: &Survey, report: &mut Report) {
     }
     report.find(Name::NoSpareVoter, &survey.running().collect::<Vec<_>>(), |nodes| Texts {
         problem: format!(
-            "The running nodes ({nodes}) include {running} of the voters {}, and a majority takes {majority}.",
+            "The running nodes ({nodes}) include {running} of the voters {}, and a majority is {majority}.",
             survey.voters.join(",")
         ),
         harm: if running == majority {

@@ -1,4 +1,4 @@
-//! Are all nodes well?
+//! Are all nodes healthy?
 
 use likewise_api::check::names::{Name, Question};
 use likewise_api::wording::counted;
@@ -29,8 +29,8 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     find_mixed_releases(survey, report);
     find_wrong_clocks(survey, report);
     let answer = match survey.members.len() {
-        1 => "Yes, the only node is.".to_owned(),
-        nodes => format!("Yes, all {nodes} nodes are."),
+        1 => "Yes, the only node is healthy.".to_owned(),
+        nodes => format!("Yes, all {nodes} nodes are healthy."),
     };
     report.answer(Question::Nodes, answer);
 }
@@ -58,7 +58,7 @@ fn find_unreachable(survey: &Survey, report: &mut Report) {
             harm: if is_shard_lost {
                 "No other node of its shard answers, so the posts of that shard can't be read or liked. Keep its data folder."
             } else {
-                "The node serves no client, and stores no copy of new likes."
+                "The node does not serve clients, or store copies of new likes."
             },
             remedy: format!(
                 "Start {nodes}. If it runs, {CHECK_NETWORK}. Keep its data folder, which may have the only copy of some \
@@ -77,7 +77,7 @@ fn find_missing(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
             name: Name::NodesMissing,
             nodes: Vec::new(),
             problem: format!("{} has posts, but no node.{}", shard.subject(), likely_cause(survey)),
-            harm: "Nobody can read or like these posts.",
+            harm: "Clients can't read or like these posts.",
             remedy: "Start the nodes of the shard with their data folders.".to_owned(),
         });
     }
@@ -138,7 +138,7 @@ fn find_sick(survey: &Survey, report: &mut Report) {
         report.find(Name::NotCurrent, &members, |nodes| Texts {
             problem: format!("The state of {nodes} is {health}."),
             harm: "Reads fail there, or may be old.",
-            remedy: "Mend the other findings about nodes and room, and wait. `likewise members` shows the progress.".to_owned(),
+            remedy: "Fix the other findings about nodes, memory and disk space, and wait. `likewise members` shows the progress.".to_owned(),
         });
     }
 }
@@ -161,7 +161,7 @@ fn find_mixed_releases(survey: &Survey, report: &mut Report) {
         let members: Vec<&Member> = by_release.values().flatten().copied().collect();
         report.find(Name::MixedReleases, &members, |_| Texts {
             problem: format!("The nodes run different releases: {}.", values_on(&by_release)),
-            harm: "The older nodes lack corrections, and the next release will refuse to link with them.",
+            harm: "The older nodes lack bug fixes, and the next release will refuse to link with them.",
             remedy: "Finish the update: restart the older nodes with the newer release, one by one.".to_owned(),
         });
     }

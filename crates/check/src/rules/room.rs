@@ -1,4 +1,4 @@
-//! Is there room?
+//! Is there enough memory and disk space?
 
 use likewise_api::check::names::{Name, Question};
 
@@ -38,7 +38,7 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
             problem: format!(
                 "The system allows {nodes} only {limit} MiB of memory, which is less than --memory-max or its default."
             ),
-            harm: "The system can end such a node, instead of the node refusing new likes.",
+            harm: "The system can kill such a node before the node begins to refuse new likes.",
             remedy: format!(
                 "Raise the limit of the machine, the container or `ulimit`, or restart {nodes} with --memory-max \
                  {safe_limit}MiB."
@@ -62,7 +62,10 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
         report.answer(Question::Room, "Yes.");
     } else {
         report.answers.insert(Question::Room, None);
-        let text = format!("The memory in use on {}. Only Linux tells that.", names(&unmeasured));
+        let text = format!(
+            "The memory in use on {}. A node can measure its memory only on Linux.",
+            names(&unmeasured)
+        );
         report.unknown.push((Question::Room, text));
     }
 }

@@ -51,8 +51,8 @@ impl<'a> Selection<'a> {
         }
         if until.is_some_and(|until| until.duration_since(point) > AGE_EXPECTED_MAX) {
             note(&format!(
-                "warning: the last complete state before {end:.3} is that of {point:.3}; the follower was not running or \
-                 was behind, or its last pieces are lost"
+                "warning: the last complete state before {end:.3} is that of {point:.3}; the backup was not being written or \
+                 was behind, or its last files are lost"
             ));
         }
         Ok(Self { state, point, later, cluster })

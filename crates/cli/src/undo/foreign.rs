@@ -22,7 +22,7 @@ use crate::bulk::floors::scratch_state;
 use crate::client::{Client, NO_USER};
 use crate::error::ClientError;
 
-const REMEDY: &str = "set --backup to the target of this cluster's own follower, and check --url";
+const REMEDY: &str = "set --backup to the target of this cluster's own backup, and check --url";
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 enum Side {

@@ -9,7 +9,7 @@ use likewise_archive::series::Series;
 use crate::error::ClientError;
 use crate::output::note;
 
-/// Warns if the follower's node was not current at a restore point from `start` on.
+/// Warns if the backed-up node was not current at a restore point from `start` on.
 ///
 /// Such a point lacks the changes at the other nodes. The point still bounds the period, because the other nodes may have
 /// been down, and then the point lacks nothing.
@@ -27,7 +27,7 @@ pub(super) fn warn_of_marks(series: &[Series<'_>], start: Timestamp) -> Result<(
     }
     if let (Some(first), Some(last)) = (marked.iter().min(), marked.iter().max()) {
         note(&format!(
-            "warning: the follower's node was not current at restore points from {first:.3} to {last:.3}; if other \
+            "warning: the backed-up node was not current at restore points from {first:.3} to {last:.3}; if other \
              nodes took changes meanwhile, the backup got those changes late, so real clicks from before the period \
              can be undone too, and a part of the mistake can be missed; check the changes with --dry-run"
         ));

@@ -35,7 +35,7 @@ function statusOf(cluster, warnings, findings) {
   if (findings.length === 0) return [look, verdict];
   const risks = new Set(findings.flatMap(({ name }) => RISKS.get(name) ?? []));
   if (risks.size) return ["warn", `${verdict} Your likes are at risk: ${[...risks].join(", and ")}.`];
-  return ["warn", `${verdict} Whoever runs it has ${counted(findings.length, "thing")} to check.`];
+  return ["warn", `${verdict} Its operator has ${counted(findings.length, "thing")} to check.`];
 }
 
 /** @type {(sync: string, look: string, words: string) => void} */

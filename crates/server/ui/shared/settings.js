@@ -147,7 +147,7 @@ export function showSettings(choices, { settings, whyUnseen, isInMemory }) {
   const sites = choices.origin ? [choices.origin] : sitesOf(settings);
   const where = sites.includes("*") ? "any site" : sites.join(" and ");
   if (missing.length === 0) return show("The server is already set up", h("p", { text: `The server allows this snippet on ${where}.` }));
-  show("For whoever runs the server",
+  show("For the server’s operator",
     h("p", { text: "Restart the server with these settings, and keep its other settings:" }),
     listOf(missing),
     ...(isInMemory ? [h("p", { class: "problem", text: "This server keeps its likes only in memory, so a restart loses them." })] : []),

@@ -217,7 +217,10 @@ fn a_single_node_has_no_panels_of_a_cluster_and_no_stand_in() {
 
         let output = run(&["check", "--url", &site.nodes[0].url]).stdout;
         let output = String::from_utf8(output).unwrap();
-        let line = output.lines().find(|line| line.contains("Can a node fail?")).unwrap();
+        let line = output
+            .lines()
+            .find(|line| line.contains("Does the service survive a node failure?"))
+            .unwrap();
         assert!(line.starts_with("note "), "{output}");
     });
 }

@@ -83,7 +83,7 @@ fn the_choices_give_a_snippet_and_the_settings_that_it_needs() {
         browser.open(&site.page(""));
         log_in(browser, token);
         browser.open(&site.page("button.html"));
-        browser.wait_for_text("#settings", "for whoever runs the server");
+        browser.wait_for_text("#settings", "for the server’s operator");
         assert!(!browser.is_visible("#only-me").unwrap(), "this node would refuse that snippet");
         choose(browser, "readers", "members");
         browser.wait_for_text("#snippet", "tokenUrl");
@@ -146,7 +146,7 @@ fn a_list_that_lacks_an_entry_is_named_with_its_present_entries() {
         browser.open(&site.page(""));
         log_in(browser, token);
         browser.open(&site.page("button.html"));
-        browser.wait_for_text("#settings", "for whoever runs the server");
+        browser.wait_for_text("#settings", "for the server’s operator");
         assert_eq!(flags(browser), "--kinds 'vote:,👍,\u{2764},it'\\''s,like'");
         choose(browser, "element", "reactions");
         assert_eq!(flags(browser), "--kinds 'vote:,👍,\u{2764},it'\\''s,🎉'");

@@ -8,7 +8,7 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use super::super::{Site, files};
 use super::users;
 
-const WARNING: &str = "warning: the follower's node was not current";
+const WARNING: &str = "warning: the backed-up node was not current";
 
 fn now() -> String {
     humantime::format_rfc3339_millis(std::time::SystemTime::now()).to_string()
