@@ -13,6 +13,7 @@ pub mod process;
 mod port;
 pub mod relay;
 pub mod node;
+pub mod proxy;
 pub mod cluster;
 pub mod growing;
 pub mod demo;

@@ -1,11 +1,11 @@
 //! `likewise backup` and `likewise restore`, run against real nodes.
 
 use std::io::{Read, Write};
-use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
+use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Output, Stdio};
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use likewise_backup::format::Header;
 use likewise_backup::reader::{Content, Reader};
@@ -14,6 +14,7 @@ use likewise_harness::binary;
 use likewise_harness::client::{agent, get, metric, send};
 use likewise_harness::command::output;
 use likewise_harness::node::Node;
+use likewise_harness::proxy;
 use likewise_harness::wait::{SetOnDrop, TIMEOUT};
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
@@ -231,19 +232,18 @@ fn entries_of(bytes: &[u8]) -> State {
     state
 }
 
-/// Forwards one connection to `to`, and closes it after the client has sent this many bytes.
-fn relay_and_break(listener: &TcpListener, to: SocketAddr, bytes: u64) {
-    let (client, _) = listener.accept().unwrap();
-    let server = TcpStream::connect(to).unwrap();
-    let back = (server.try_clone().unwrap(), client.try_clone().unwrap());
-    let answers = std::thread::spawn(move || {
-        let (mut from, mut to) = back;
-        let _ = std::io::copy(&mut from, &mut to);
-    });
-    let _ = std::io::copy(&mut (&client).take(bytes), &mut &server);
-    let _ = server.shutdown(Shutdown::Both);
-    let _ = client.shutdown(Shutdown::Both);
-    answers.join().unwrap();
+/// The URL of a proxy that breaks off after this many bytes of request bodies, and responds to no later request.
+fn breaking_proxy(node: &Node, bytes_max: usize) -> String {
+    let received = AtomicUsize::new(0);
+    proxy::start(&node.url, move |request| {
+        let bytes_before = received.fetch_add(request.body.len(), Ordering::SeqCst);
+        let bytes_left = bytes_max.saturating_sub(bytes_before);
+        if request.body.len() < bytes_left {
+            return request.forward();
+        }
+        request.body.truncate(bytes_left);
+        request.send_to_node().map(drop)
+    })
 }
 
 #[test]
@@ -288,12 +288,7 @@ fn an_interrupted_restore_can_be_repeated() {
     assert!((1_200_000..3_000_000).contains(&size), "{size} bytes");
 
     let empty = Node::start(&folder.path().join("b"), &[]);
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-    let to = empty.url.trim_start_matches("http://").parse().unwrap();
-    let relay = std::thread::spawn(move || relay_and_break(&listener, to, 1_150_000));
-    let (code, report) = failure(&url, &["restore", name]);
-    relay.join().unwrap();
+    let (code, report) = failure(&breaking_proxy(&empty, 1_150_000), &["restore", name]);
     assert_eq!(code, Some(3), "{report}");
     assert!(
         report.contains(" blocks of ") && report.contains("it is safe to start again"),

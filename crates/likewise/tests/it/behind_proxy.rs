@@ -1,44 +1,33 @@
 //! The commands behind a proxy that behaves like nginx with its default settings. `verify/interop/proxies/run` runs the real one.
 
-use std::io::{self, BufRead, BufReader, Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::io::{self, Read, Write};
+use std::net::TcpStream;
 
 use likewise_harness::command::{output, run, run_with_input};
 use likewise_harness::node::Node;
+use likewise_harness::proxy;
 use likewise_harness::random::Random;
 
 const BODY_BYTES_MAX: usize = 1 << 20;
 
 /// Starts a proxy for the node at `address`, and returns its URL. A response ends after `bytes_max`, as if the node had died.
 fn proxy(address: &str, bytes_max: u64) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-    let address = address.trim_start_matches("http://").to_owned();
-    std::thread::spawn(move || {
-        for client in listener.incoming() {
-            let address = address.clone();
-            std::thread::spawn(move || forward(&client?, &address, bytes_max));
+    proxy::start(address, move |request| {
+        if request.body.len() > BODY_BYTES_MAX {
+            return refuse(&request.client, "413 Too Large");
         }
-    });
-    url
+        // In HTTP/1.0, only the end of the connection ends a long response.
+        request.head = request.head.replacen("HTTP/1.1", "HTTP/1.0", 1);
+        let Ok(node) = request.send_to_node() else {
+            return refuse(&request.client, "502 Bad Gateway");
+        };
+        io::copy(&mut node.take(bytes_max), &mut request.client).map(drop)
+    })
 }
 
-/// Forwards one request as HTTP/1.0, in which only the end of the connection ends a long response.
-fn forward(mut client: &TcpStream, address: &str, bytes_max: u64) -> io::Result<()> {
-    let mut request = BufReader::new(client);
-    let mut head = String::new();
-    while request.read_line(&mut head)? > 2 {}
-    let length = head.lines().find_map(|line| line.strip_prefix("content-length: "));
-    let mut body = vec![0; length.map_or(0, |length| length.parse().unwrap())];
-    request.read_exact(&mut body)?;
-    let mut refuse = |status| write!(client, "HTTP/1.0 {status}\r\n\r\n<html>{status}</html>");
-    if body.len() > BODY_BYTES_MAX {
-        return refuse("413 Too Large");
-    }
-    let Ok(mut node) = TcpStream::connect(address) else { return refuse("502 Bad Gateway") };
-    node.write_all(head.replacen("HTTP/1.1", "HTTP/1.0", 1).as_bytes())?;
-    node.write_all(&body)?;
-    io::copy(&mut node.take(bytes_max), &mut client).map(drop)
+/// Responds with an error page in HTML, as nginx does.
+fn refuse(mut client: &TcpStream, status: &str) -> io::Result<()> {
+    write!(client, "HTTP/1.0 {status}\r\n\r\n<html>{status}</html>")
 }
 
 /// A table whose ids are so long and random that a backup of it has more than one MiB.

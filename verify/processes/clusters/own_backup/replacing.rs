@@ -1,15 +1,13 @@
 //! The separate follower and `backup --force` replace no backup by one that lacks its likes.
 
-use std::io::{self, Read, Write as _};
-use std::net::{TcpListener, TcpStream};
 use std::path::Path;
-use std::thread;
 
 use likewise_harness::binary;
 use likewise_harness::cluster::{form_with_shards, wait_until_formed};
 use likewise_harness::command::{output, run};
 use likewise_harness::follower::Follower;
-use likewise_harness::node::{ANY_PORT, Node};
+use likewise_harness::node::Node;
+use likewise_harness::proxy;
 use likewise_harness::site::{Site, likes_of, pieces, restored, set_flag, target};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::writes::{Write, likes, monday, tuesday};
@@ -186,40 +184,19 @@ fn an_object_that_can_not_be_kept_is_not_replaced_by_one_that_lacks_its_likes() 
     site.assert_at(&emptied);
 }
 
-/// The URL of a proxy for the node, which refuses the requests whose first line has one of these texts.
-fn proxy(node: &Node, refused: &'static [&'static str]) -> String {
-    let listener = TcpListener::bind(ANY_PORT).unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-    let address = node.url.trim_start_matches("http://").to_owned();
-    let forward = move |mut client: TcpStream, mut server: TcpStream| -> io::Result<()> {
-        let (mut answers, mut to_client) = (server.try_clone()?, client.try_clone()?);
-        thread::spawn(move || io::copy(&mut answers, &mut to_client));
-        let mut buffer = vec![0; 1 << 16];
-        while let length @ 1.. = client.read(&mut buffer)? {
-            let text = String::from_utf8_lossy(&buffer[..length]);
-            if refused.iter().any(|refused| text.starts_with(refused)) {
-                let refusal = "HTTP/1.1 403 X\r\ncontent-length: 0\r\nconnection: close\r\n\r\n";
-                client.write_all(refusal.as_bytes())?;
-                return io::copy(&mut client, &mut io::sink()).map(drop);
-            }
-            server.write_all(&buffer[..length])?;
-        }
-        Ok(())
-    };
-    thread::spawn(move || {
-        for client in listener.incoming().flatten() {
-            let server = TcpStream::connect(&address).unwrap();
-            thread::spawn(move || forward(client, server));
-        }
-    });
-    url
+/// The URL of a proxy for the node, which refuses the requests whose first line starts with one of these texts.
+fn refusing_proxy(node: &Node, refused: &'static [&'static str]) -> String {
+    proxy::start(&node.url, move |request| {
+        let is_refused = refused.iter().any(|start| request.head.starts_with(start));
+        if is_refused { request.respond(403, b"") } else { request.forward() }
+    })
 }
 
 #[test]
 fn behind_a_proxy_that_refuses_the_dry_run_a_sample_is_compared() {
     let (mut site, target) = site_for_follower();
     site.write(monday());
-    let url = proxy(site.node(), &["POST /v1/restore"]);
+    let url = refusing_proxy(site.node(), &["POST /v1/restore"]);
     let follower = Follower::start(binary::command(), &target, &url, &[HASTY]);
     follower.wait_for_log("is complete", 2);
     follower.wait_for_log("only a sample", 1);
@@ -234,8 +211,8 @@ fn behind_a_proxy_that_refuses_the_dry_run_a_sample_is_compared() {
     };
     assert_eq!([files_after_backup(&url), files_after_backup(&url)], [1, 1]);
     // If the proxy allows no comparison at all, the files must not pile up.
-    let only_downloads = proxy(site.node(), &["POST ", "GET /v1/cluster", "GET /readyz"]);
+    let only_downloads = refusing_proxy(site.node(), &["POST ", "GET /v1/cluster", "GET /readyz"]);
     assert_eq!(files_after_backup(&only_downloads), 1);
     let emptied = Node::in_memory();
-    assert_eq!(files_after_backup(&proxy(&emptied, &["POST /v1/restore"])), 2);
+    assert_eq!(files_after_backup(&refusing_proxy(&emptied, &["POST /v1/restore"])), 2);
 }
