@@ -2,6 +2,7 @@
 
 use std::num::NonZeroUsize;
 use std::sync::Arc;
+use std::sync::atomic::AtomicI64;
 
 use axum::http::HeaderValue;
 use likewise_access::Access;
@@ -72,6 +73,8 @@ pub struct Shared {
     pub(crate) overload: Overload,
     /// The estimated memory of all streams of counts.
     pub(crate) stream_bytes: Gauge,
+    /// The most readers since the node has last returned their memory to the system.
+    pub(crate) readers_peak: AtomicI64,
 }
 
 /// The name of a node as the value of a header. A name may contain characters that a header can't.
@@ -111,6 +114,7 @@ impl Api {
             budgets: Budgets::new(&limits, metrics.budgets.clone()),
             overload: Overload::default(),
             stream_bytes: Gauge::default(),
+            readers_peak: AtomicI64::new(0),
             writer: Writer::new(cluster.clone(), metrics.clicks_dropped.clone()),
             metrics,
             node,

@@ -11,6 +11,7 @@
 //! that is full of likes still has readers.
 
 use std::convert::Infallible;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use likewise_node::memory::{MemoryUsage, release};
@@ -54,6 +55,7 @@ impl StreamMemory {
         let of_posts = posts.iter().map(|post| POST_BYTES + ID_COPIES * post.as_ref().len());
         let bytes = (connection_bytes(api) + of_posts.sum::<usize>()) as i64;
         api.stream_bytes.inc_by(bytes);
+        note_arrival(api);
         Self { sum: api.stream_bytes.clone(), bytes }
     }
 }
@@ -134,17 +136,25 @@ pub(crate) async fn close_idle_for_likes(
     }
 }
 
+/// Records the number of readers when one arrives. A burst can come and go between two rounds of [`return_memory`].
+pub(crate) fn note_arrival(api: &Api) {
+    api.readers_peak.fetch_max(open_readers(api), Ordering::Relaxed);
+}
+
+fn open_readers(api: &Api) -> i64 {
+    api.metrics.connections.get() + api.metrics.streams.of_counts.get()
+}
+
 /// Returns the memory of readers who have left to the system. Until then, that memory counts as used.
 ///
 /// `forget_closed` frees what is left of closed connections. Each such remnant would keep a whole page in use.
 pub(crate) async fn return_memory(api: &Api, forget_closed: impl Fn()) -> Infallible {
-    let mut most = 0;
     loop {
         sleep(CLEAN_UP_INTERVAL).await;
-        let open = api.metrics.connections.get() + api.metrics.streams.of_counts.get();
-        most = open.max(most);
-        if most - open >= LEFT_MIN.max(most / 4) {
-            most = open;
+        let open = open_readers(api);
+        let peak = api.readers_peak.load(Ordering::Relaxed);
+        if peak - open >= LEFT_MIN.max(peak / 4) {
+            api.readers_peak.store(open, Ordering::Relaxed);
             // The listener frees the tasks of closed connections within this time.
             sleep(CLEAN_UP_INTERVAL).await;
             forget_closed();

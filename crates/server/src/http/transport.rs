@@ -108,6 +108,7 @@ pub(crate) struct Arrival {
 async fn serve(stream: TcpStream, arrival: Arrival, port: Arc<Port>, stopped: watch::Receiver<()>) {
     let api = &port.router.api;
     let _open = OpenGuard::new(&api.metrics.connections);
+    readers::note_arrival(api);
     // Responses are written at once, so Nagle's algorithm would only delay them.
     if let Err(error) = stream.set_nodelay(true) {
         tracing::debug!(%error, "the connection closed before the first request");
