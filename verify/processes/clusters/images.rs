@@ -136,6 +136,17 @@ fn check_copying_node(donor: &Node, folder: &Path) {
         std::thread::sleep(Duration::from_millis(1));
     }
     donor.pause();
+    // The donor logs that line before it sends the first byte. So it may have to run a little longer, but not to the end.
+    wait_until("the copy has begun", TIMEOUT, || {
+        let (_, reason) = fetch(&format!("{url}/readyz"))?;
+        let has_begun = reason.contains("the likes of");
+        if !has_begun {
+            donor.resume();
+            std::thread::sleep(Duration::from_millis(1));
+            donor.pause();
+        }
+        check(has_begun, || reason)
+    });
 
     assert_eq!(metric(&url, r#"likewise_health{state="joining"}"#), Ok(1.0));
     let cluster = get(&format!("{url}/v1/cluster")).unwrap();

@@ -86,7 +86,7 @@ const ACCESS: &[Slip] = &[
     },
     Slip {
         findings: &["file-not-loaded"],
-        remedy: "Mend the file",
+        remedy: "Fix the file",
         make: |site| site.write("last.tokens", "half a line"),
         mend: |site| site.write("last.tokens", &site.read("tokens")),
     },
