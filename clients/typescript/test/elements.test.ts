@@ -8,6 +8,7 @@ import type { LikeButton, LikeReactions } from "likewise/elements";
 import type { BrowserContextOptions, Page } from "playwright-core";
 
 import { click, documentOf, logs, open, screenshots, serveSite, shows } from "./browser.js";
+import { codeOf } from "./manual.js";
 import { eventually, serve, startNode, startProxy } from "./nodes.js";
 
 const KINDS = ["👍", "👎", "😄", "🎉", "❤️", "🚀"];
@@ -130,6 +131,16 @@ test("a count that falls to 0 while the stream is broken is corrected", async (t
   proxy.cutStreams();
   await likes.unlike("p", "ann", { kind: "👍" });
   await shows(page, "#a", "👍: 0 🎉: 2");
+});
+
+test("the manual's reactions for a site that has plain likes keep the old count", async (t) => {
+  const [tag] = codeOf("building/button.md")("Reactions and votes");
+  const { likes, visit } = await start(t, tag);
+  await likes.like("my-post", "bob");
+  const page = await visit();
+  await page.getByRole("button", { name: /: 1$/ }).waitFor();
+  await page.getByText("👍").click();
+  await eventually(async () => equal((await likes.count("my-post")).likes, 2));
 });
 
 test("the keyboard reaches all reactions, also in the picker", async (t) => {

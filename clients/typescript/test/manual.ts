@@ -9,11 +9,11 @@ export function sectionOf(page: string, heading: string): string {
   return sections.find((text) => text.startsWith(heading)) ?? "";
 }
 
-/** Returns a function that lists the code blocks between a heading of the page and the next heading. */
+/** Returns a function that lists the code blocks between a heading of the page and the next heading, but no `output`. */
 export function codeOf(page: string): (heading: string) => string[] {
   return (heading) => {
     const section = sectionOf(page, heading);
-    const blocks = [...section.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, block]) => block);
+    const blocks = [...section.matchAll(/^```(?!output)\w+\n(.*?)^```/gms)].map(([, block]) => block);
     ok(blocks.length, `${page} has no code under "${heading}"`);
     return blocks;
   };

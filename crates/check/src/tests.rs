@@ -291,6 +291,6 @@ fn a_failure_to_delete_has_its_own_text_while_the_backup_is_being_written() {
 fn the_manual_explains_each_name() {
     let manual = include_str!("../../../docs/operating/check.md");
     for name in Name::ALL {
-        assert!(manual.contains(&format!("| `{}` |", name.as_str())), "{name:?}");
+        assert!(manual.contains(&format!(" `{}`", name.as_str())), "{name:?}");
     }
 }

@@ -1,7 +1,9 @@
 # Three nodes in three zones, each write on disk in two of them, and no voters. ../production can build on this overlay.
 #
 # This needs Kubernetes 1.35 or later, which copies the label topology.kubernetes.io/zone of a machine to its pods.
-# "Copies and zones" in docs/operating/kubernetes.md says what to change for an older cluster, or one without zones.
+# For an older cluster, or one without zones, treat each machine as a zone. Below, set `fieldPath` to `spec.nodeName`.
+# Replace both occurrences of `topologySpreadConstraints/0` with `topologySpreadConstraints/1`, and the topology key
+# with `kubernetes.io/hostname`.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 

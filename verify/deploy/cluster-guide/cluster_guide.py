@@ -12,6 +12,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from guide_blocks import assert_shown, blocks_under, missing_lines
+
 PAGES = Path(__file__).resolve().parents[3] / "docs/operating"
 GATEWAY = 10
 # The last number of each machine's address, by the words of the pages.
@@ -46,31 +48,36 @@ def settings_of(node: int, block: str) -> str:
     return f"{own}\n\n{shared}"
 
 
-def apply(machine: int, language: str, block: str) -> None:
+def apply(machine: int, language: str, block: str) -> str:
+    """Runs or saves a block, and returns what it has printed."""
     if block.startswith(f"# {SETTINGS_FILE}\n"):
-        run(machine, f"cat > {SETTINGS_FILE}", settings_of(machine, block))
-    elif block.startswith("# /"):
-        run(machine, f"cat > {block.split()[1]}", block)
-    elif language == "toml":
-        run(machine, f"cat >> {SETTINGS_FILE}", block)
-    elif "likewise check" in block:
+        return run(machine, f"cat > {SETTINGS_FILE}", settings_of(machine, block))
+    if block.startswith("# /"):
+        return run(machine, f"cat > {block.split()[1]}", block)
+    if language == "toml":
+        return run(machine, f"cat >> {SETTINGS_FILE}", block)
+    if "certbot" in block:
+        return ""
+    if "likewise check" in block:
         # A person takes longer to get to this block than the services take to start.
         wait_until("Prometheus sees ready nodes and a fresh backup", is_running)
-        print(run(machine, block), flush=True)
-    elif "certbot" not in block:
-        run(machine, block)
+    return run(machine, block)
 
 
 def follow(text: str) -> None:
-    assert "```sh\n" in text and "\nlikewise check " in text, "the steps have no check"
+    assert "\nlikewise check " in text and "```output\n" in text, "the steps don't show the output of a check"
     machines: list[int] = []
+    printed = ""
     for place, language, block in re.findall(r"(?ms)^\*\*On ([\w -]+)[,:]\*\*|^```(\w+)\n(.*?)^```", text):
         if place:
             machines = MACHINES[place]
             continue
+        if language == "output":
+            assert_shown(block, printed)
+            continue
         assert machines, f"the page names no machine for this block:\n{block}"
         for machine in machines:
-            apply(machine, language, block)
+            printed = apply(machine, language, block)
 
 
 def ask_prometheus(route: str) -> Any:
@@ -101,6 +108,32 @@ def wait_for_backups(nodes: list[int], entries: int) -> None:
     wait_until(f"each backup has {entries} entries", lambda: all(entries_of(node) >= entries for node in nodes))
 
 
+def reboot() -> None:
+    """Stops and starts one node and then all three, and checks what routine.md promises for a reboot."""
+    _, _, members, in_sync = blocks_under("operating/routine.md", "Reboot")
+    token = run(GATEWAY, "cat /etc/likewise/web.token").strip()
+    variables = "export LIKEWISE_URL=http://10.0.0.3:8080 LIKEWISE_TOKEN_FILE=/etc/likewise/admin.token\n"
+
+    def is_in_sync() -> bool:
+        return not missing_lines(in_sync, run(GATEWAY, f"{variables}{members.strip()} || true"))
+
+    run(1, "systemctl disable --now likewise")
+    assert call("PUT", "/v1/posts/reboot/likes/ann", token)["likes"] == 1
+    assert not is_in_sync(), "the line to wait for shows while a node is down"
+    run(1, "systemctl enable --now likewise")
+    wait_until("the rebooted node is in sync", is_in_sync)
+
+    for node in MACHINES["each node"]:
+        run(node, "systemctl disable --now likewise")
+    run(3, "systemctl enable --now likewise")
+    count = f"{variables}likewise count reboot || true"
+    wait_until("the first node answers reads", lambda: run(GATEWAY, count).split() == ["1", "reboot"])
+    run(1, "systemctl enable --now likewise")
+    assert "0 likes" in run(GATEWAY, f"{variables}likewise unlike reboot ann")
+    run(2, "systemctl enable --now likewise")
+    wait_until("all nodes are in sync", is_in_sync)
+
+
 def lose_disks(nodes: list[int]) -> None:
     """Kills the nodes and empties their folders. The only repair is the one of backup.md, to start them again."""
     for node in nodes:
@@ -121,7 +154,8 @@ def main() -> None:
     like = f"/v1/posts/hello/likes/{visitor['user']}"
     assert call("PUT", like, visitor["token"])["likes"] == 2
 
-    wait_for_backups(MACHINES["each node"], entries=2)
+    reboot()
+    wait_for_backups(MACHINES["each node"], entries=3)
     lose_disks(MACHINES["each node"])
     assert call("GET", "/v1/posts/hello")["likes"] == 2, "three new disks lack the likes"
     wait_until("Prometheus sees ready nodes and a fresh backup", is_running)

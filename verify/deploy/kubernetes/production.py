@@ -4,6 +4,7 @@ import json
 
 from documents import PRODUCTION_VALUES, block
 from load import read, request, under_load
+from guide_blocks import assert_shown, blocks_under
 from namespace import Namespace
 from operations import INSTALL
 
@@ -54,7 +55,16 @@ def checked_helm(namespace: Namespace) -> None:
     namespace.run("kubectl apply -f claim.yaml")
     namespace.run(block("backup.yaml"))
     wait_for_findings(namespace, set())
-    namespace.say(namespace.run(block("/likewise check").replace("likewise-0", "likes-likewise-0")))
+    _, shown = blocks_under("operating/kubernetes.md", "Check the cluster")
+    assert_shown(shown, namespace.run(block("/likewise check").replace("likewise-0", "likes-likewise-0")))
+
+    namespace.run(block("helm uninstall"))
+
+    def remaining() -> list[str]:
+        return [each["metadata"]["name"] for each in namespace.get("all,pvc,secret,configmap")["items"]]
+
+    # The claim for the backup is this scenario's own, and Kubernetes makes the ConfigMap.
+    namespace.wait("Likewise is removed", lambda: set(remaining()) <= {"backups", "kube-root-ca.crt"})
 
 
 def checked_kustomize(namespace: Namespace) -> None:

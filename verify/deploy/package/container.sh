@@ -22,7 +22,7 @@ debian_system() {
 
 from_debian debootstrap systemd-nspawn:systemd-container
 from_conda weed:seaweedfs=4.18
-install_once debian_system caddy,curl,procps,systemd
+install_once debian_system caddy,curl,jq,procps,python3,systemd
 system=$installed
 
 work=$(mktemp -d)
@@ -55,17 +55,32 @@ find_init() {
 }
 
 boot() {
-    local mount controllers own
     cp -a "$system" "$work/root"
     echo "127.0.0.1 localhost" >"$work/root/etc/hosts"
+    power_on
+}
+
+# Shuts the container down as a machine would, and boots it again with the same disk.
+reboot() {
+    inside systemctl --no-block poweroff
+    wait "$container"
+    init=
+    power_on
+}
+
+power_on() {
+    local mount controllers own group
+    # The hierarchies may still have the cgroups of an earlier boot.
+    local name=likewise-systemd-$$-${#groups[@]} new_groups=()
     # systemd takes over the cgroup that it starts in, so it gets a new one in each hierarchy that it manages.
     while read -r mount controllers; do
         own=$(awk -F: -v controllers="$controllers" '$2 == controllers { print $3 }' /proc/self/cgroup)
-        mkdir "$mount$own/likewise-systemd-$$"
-        groups+=("$mount$own/likewise-systemd-$$")
+        mkdir "$mount$own/$name"
+        groups+=("$mount$own/$name")
+        new_groups+=("$mount$own/$name")
     done < <(awk '$3 == "cgroup2" { print $2 } $4 ~ /name=systemd/ { print $2, "name=systemd" }' /proc/mounts)
     (
-        for group in "${groups[@]}"; do echo "$BASHPID" >"$group/cgroup.procs"; done
+        for group in "${new_groups[@]}"; do echo "$BASHPID" >"$group/cgroup.procs"; done
         # The new /run hides the systemd of this machine, and takes the files of systemd-nspawn.
         exec unshare --mount sh -c 'mount -t tmpfs run /run && exec "$@"' - \
             systemd-nspawn --directory "$work/root" --boot --private-network --register=no --keep-unit \

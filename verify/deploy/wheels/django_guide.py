@@ -1,6 +1,6 @@
-"""Takes a copy of examples/django through docs/building/application.md, while users keep clicking.
+"""Takes a copy of examples/django through docs/building/application.md and its own README, while users keep clicking.
 
-`run` starts this in a virtual environment that has the two wheels and Django. The commands come from the guide.
+`run` starts this in a virtual environment that has the two wheels and Django. The commands come from those two pages.
 """
 
 import os
@@ -22,9 +22,9 @@ import urllib3
 
 ROOT = Path(__file__).resolve().parents[3]
 EXAMPLE = ROOT / "examples/django"
-BLOCKS: list[tuple[str, str]] = re.findall(
-    r"^```(\w+)\n(.*?)^```", (ROOT / "docs/building/application.md").read_text(), re.MULTILINE | re.DOTALL
-)
+GUIDE = (ROOT / "docs/building/application.md").read_text()
+MOVE = (EXAMPLE / "README.md").read_text().split("## Moving the likes")[1]
+BLOCKS: list[tuple[str, str]] = re.findall(r"^```(\w+)\n(.*?)^```", GUIDE + MOVE, re.MULTILINE | re.DOTALL)
 TIMEOUT = 120
 # The ids that `add_samples` creates. User 1 has written all articles.
 USERS = range(1, 6)

@@ -10,7 +10,7 @@ import re
 import socket
 from collections import Counter
 
-from proxy_scene import NODE_CONNECTIONS, Address, Scene, block, check_recipes, request
+from proxy_scene import NODE_CONNECTIONS, Address, Scene, check_recipes, request
 
 READERS = 9_000
 CLICKS = 50
@@ -47,7 +47,7 @@ def click(scene: Scene, users: str) -> None:
 
 
 def check_crowd(scene: Scene) -> str:
-    limits = re.findall(r"(?:limit_conn \w+|be_conn gt) (\d+)", block(scene.recipe.page, scene.recipe.word))
+    limits = re.findall(r"(?:limit_conn \w+|be_conn gt) (\d+)", scene.recipe.settings)
     streams_min = int(limits[0]) if limits else NODE_CONNECTIONS // 2
     streams = open_streams(scene)
     assert streams_min <= len(streams) < READERS, f"{len(streams)} streams are open"

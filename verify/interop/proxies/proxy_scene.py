@@ -17,6 +17,7 @@ from pathlib import Path
 Address = tuple[str, int]
 
 DOCS = Path(__file__).resolve().parents[3] / "docs"
+PROXIES = DOCS.parent / "deploy/proxies"
 # The same on every machine. Behind Caddy, which has no limit of its own, the node refuses the last readers.
 NODE_CONNECTIONS = 8_000
 # The lines of Debian's /etc/nginx/nginx.conf that the recipe changes or depends on. One worker is the worst case.
@@ -66,8 +67,8 @@ def wait_for(address: Address, path: str, status: int = 200, text: str = "") -> 
 @dataclass
 class Recipe:
     page: str
-    # A word that only the block of the recipe contains.
-    word: str
+    # The proxy's settings, which the page shows or links to.
+    settings: str
     nodes: int
     start_proxy: Callable[["Scene", str], None]
 
@@ -88,8 +89,8 @@ class Scene:
         self.processes: dict[Address, subprocess.Popen[bytes]] = {}
         for node in self.nodes:
             self.start_node(node, recipe.nodes)
-        text = block(recipe.page, recipe.word)
-        recipe.start_proxy(self, re.sub(r"(?:10|127)\.0\.0\.(\d):8080", rf"127.0.2.\1:{http_port}", text))
+        settings = re.sub(r"(?:10|127)\.0\.0\.(\d):8080", rf"127.0.2.\1:{http_port}", recipe.settings)
+        recipe.start_proxy(self, settings)
         self.wait_until_well()
 
     def wait_until_well(self) -> None:
@@ -173,10 +174,10 @@ def start_haproxy(scene: Scene, text: str) -> None:
 
 
 RECIPES = {
-    "blog": Recipe("building/blog.md", "proxy_pass", 1, start_nginx),
-    "caddy": Recipe("building/blog.md", "reverse_proxy", 1, start_caddy),
-    "cluster": Recipe("operating/cluster.md", "proxy_pass", 3, start_nginx),
-    "haproxy": Recipe("operating/proxies.md", "default_backend", 3, start_haproxy),
+    "blog": Recipe("building/blog.md", block("building/blog.md", "proxy_pass"), 1, start_nginx),
+    "caddy": Recipe("building/blog.md", block("building/blog.md", "reverse_proxy"), 1, start_caddy),
+    "cluster": Recipe("operating/cluster.md", (PROXIES / "nginx.conf").read_text(), 3, start_nginx),
+    "haproxy": Recipe("operating/proxies.md", (PROXIES / "haproxy.cfg").read_text(), 3, start_haproxy),
 }
 
 

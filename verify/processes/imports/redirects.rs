@@ -14,6 +14,7 @@ use likewise_harness::{binary, nginx};
 use serde_json::Value;
 
 const MANUAL: &str = include_str!("../../../docs/building/recipes.md");
+const SCRIPT: &str = include_str!("../../../examples/ask-site.sh");
 
 /// The redirects of the site. `OTHER` stands for the address of another host.
 const RULES: &str = r#"
@@ -116,11 +117,11 @@ const STAYING: [&str; 8] = [
     "shop/bread",
 ];
 
-/// The script, the commands up to the dry run, and the command that moves the likes.
-fn blocks() -> [&'static str; 3] {
+/// The commands up to the dry run, and the command that moves the likes.
+fn blocks() -> [&'static str; 2] {
     let (_, section) = MANUAL.split_once("### Ask the site for its redirects\n").unwrap();
     let mut blocks = section.split("```sh\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
-    [(); 3].map(|()| blocks.next().unwrap())
+    [(); 2].map(|()| blocks.next().unwrap())
 }
 
 /// Runs commands that must succeed. Returns their standard output and their standard error.
@@ -198,8 +199,8 @@ fn check(missing: &str) {
     let expected = fill(&node, &other);
     let before = likes(&node);
 
-    let [script, dry_run, merge] = blocks();
-    fs::write(folder.join("ask-site.sh"), script).unwrap();
+    let [dry_run, merge] = blocks();
+    fs::write(folder.join("ask-site.sh"), SCRIPT).unwrap();
     std::os::unix::fs::symlink(binary::path(), folder.join("likewise")).unwrap();
     let dry_run = dry_run.replace("https://example.com", &format!("http://{address}"));
     let (plan, named) = run(folder, &node, &dry_run);
