@@ -41,8 +41,10 @@ jobs:
         run: |
           .ci/lab
           install -D --mode 644 target/lab/likewise.html target/builds/files/lab/likewise-lab.html
+          deploy/package/licenses target/lab/licenses likewise-lab
+          cat target/lab/licenses/* >target/builds/files/lab/likewise-lab-licenses.txt
           cd target/builds/files/lab
-          sha256sum likewise-lab.html >SHA256SUMS
+          sha256sum likewise-lab* >SHA256SUMS
       # An artifact would lose the modes of the files and the empty folder `data`.
       - run: tar --create --file "target/$ARCHITECTURE.tar" --directory target builds
       - uses: actions/upload-artifact@v7
