@@ -81,7 +81,7 @@ pub enum Command {
     Undo(UndoCommand),
     /// Measure the throughput and latency of a node, by liking posts named `bench-…`
     Bench(BenchArgs),
-    /// Check whether a node or a cluster is set up safely, and say what to mend
+    /// Check whether a node or a cluster is set up safely, and say what to fix
     ///
     /// The command asks one node, which answers for the whole cluster. It exits with code 0 if there are no findings, with
     /// code 1 if there are any, and with code 3 if it can't reach the node. If the node requires a token, the token needs the
