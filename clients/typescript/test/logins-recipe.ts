@@ -101,4 +101,10 @@ test(`the recipe for a site with logins works with ${FRAMEWORK} behind ${PROXY}`
   await eventually(() => equal(statusOf("GET", "/readyz"), 200));
   await user.goto(SITE);
   await shows(user, "body", "[Like] 👍: 0 [🎉: 1]");
+
+  runBlocks(blocksOf("Let guests like too"));
+  await eventually(() => equal(statusOf("GET", "/readyz"), 200));
+  const visitor = JSON.parse(shell(`curl -ksS -X POST ${SITE}/likes/v1/visitors`));
+  equal(statusOf("PUT", `/v1/posts/product%2F42/likes/${visitor.user}`, visitor.token), 200);
+  expectLimits((await askForToken(user)).token);
 });

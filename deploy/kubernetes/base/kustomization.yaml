@@ -4,6 +4,10 @@
 # `make run` do it. Keep it: nodes without it can't join.
 #
 #   likewise keygen deploy/kubernetes/base/cluster.key
+#
+# If you start your own manifests from these files, add LIKEWISE_MIN_COPIES=2. Keep the headless Service and
+# `podManagementPolicy: Parallel`, because a new node waits for the others. Keep LIKEWISE_EXPECT_NODES=3, or two empty
+# nodes could start as a new cluster. If your Kubernetes lacks the `sleep` action of `preStop`, set `drain-delay`.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 
