@@ -62,7 +62,7 @@ boot() {
 
 # Shuts the container down as a machine would, and boots it again with the same disk.
 reboot() {
-    inside systemctl --no-block poweroff
+    inside systemctl start --no-block poweroff.target
     wait "$container"
     init=
     power_on
