@@ -24,6 +24,8 @@ if (arguments[0]) {
     const isControl = element.matches(CONTROLS) && !element.matches(":disabled") && element.tabIndex >= 0;
     if (isControl && element.checkVisibility({ visibilityProperty: true })) controls.push(element);
   }
+  const noteHeight = () => (window.likewiseTestHeight = document.documentElement.scrollHeight);
+  document.addEventListener("focusin", noteHeight);
   // The tab key starts from the last focused element.
   document.body.tabIndex = -1;
   document.body.focus();
@@ -36,9 +38,12 @@ while (element?.shadowRoot?.activeElement) element = element.shadowRoot.activeEl
 if (!element || element === document.body) return null;
 const style = getComputedStyle(element);
 const rectangle = element.getBoundingClientRect();
+// A live page can grow after the browser has scrolled to the element, and so push the element out of the window.
+const hasGrown = window.likewiseTestHeight < document.documentElement.scrollHeight;
+const isInWindow = rectangle.bottom > 0 && rectangle.top < innerHeight;
 return {
   position: controls.indexOf(element),
   description: describe(element),
   outlined: style.outlineStyle !== "none" && parseFloat(style.outlineWidth) >= 2,
-  inside: rectangle.bottom > 0 && rectangle.top < innerHeight && rectangle.width > 1 && rectangle.height > 1,
+  inside: (isInWindow || hasGrown) && rectangle.width > 1 && rectangle.height > 1,
 };
