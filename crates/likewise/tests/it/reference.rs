@@ -16,7 +16,9 @@ const UPDATE: &str = "LIKEWISE_BLESS=1 cargo test --test it up_to_date";
 /// Checks a generated file, or rewrites it. `name` is its path from the root of the repository.
 fn check_file(name: &str, generated: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(name);
-    if std::env::var_os("LIKEWISE_BLESS").is_some() {
+    let is_current = std::fs::read_to_string(&path).is_ok_and(|text| text == generated);
+    // The binary contains one of these files, so Cargo would compile the server again after a needless write.
+    if !is_current && std::env::var_os("LIKEWISE_BLESS").is_some() {
         std::fs::write(&path, generated).unwrap();
     }
     let committed = std::fs::read_to_string(&path).unwrap();
