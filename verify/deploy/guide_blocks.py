@@ -13,7 +13,9 @@ import sys
 from pathlib import Path
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
-HEADING_OR_BLOCK = re.compile(r"^#+ (?P<heading>[^\n]*)|^```(?P<language>\w+)\n(?P<text>.*?)^```", re.MULTILINE | re.DOTALL)
+HEADING_OR_BLOCK = re.compile(
+    r"^#+ (?P<heading>[^\n]*)|^```(?P<language>\w+)\n(?P<text>.*?)^```", re.MULTILINE | re.DOTALL
+)
 
 
 def blocks_under(page: str, heading: str, language: str | None = None) -> list[str]:

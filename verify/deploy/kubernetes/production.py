@@ -3,8 +3,8 @@
 import json
 
 from documents import PRODUCTION_VALUES, block
-from load import read, request, under_load
 from guide_blocks import assert_shown, blocks_under
+from load import read, request, under_load
 from namespace import Namespace
 from operations import INSTALL
 
