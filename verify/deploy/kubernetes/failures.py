@@ -100,7 +100,7 @@ def replace_without_dns(namespace: Namespace, pod: str, commands: str) -> None:
 def lost_volume(namespace: Namespace) -> None:
     namespace.run(block("keygen deploy/kubernetes"))
     volume = namespace.get("pvc/data-likewise-1")["spec"]["volumeName"]
-    replace_without_dns(namespace, "likewise-1", block("kubectl delete pvc"))
+    replace_without_dns(namespace, "likewise-1", block("kubectl delete pvc/"))
     assert namespace.get("pvc/data-likewise-1")["spec"]["volumeName"] != volume, "the volume was not lost"
 
 
