@@ -290,7 +290,9 @@ fn a_failure_to_delete_has_its_own_text_while_the_backup_is_being_written() {
 #[test]
 fn the_manual_explains_each_name() {
     let manual = include_str!("../../../docs/operating/check.md");
+    let rows = manual.lines().filter_map(|line| line.strip_prefix('|'));
+    let first_column: String = rows.filter_map(|row| row.split('|').next()).collect();
     for name in Name::ALL {
-        assert!(manual.contains(&format!(" `{}`", name.as_str())), "{name:?}");
+        assert!(first_column.contains(&format!("`{}`", name.as_str())), "{name:?}");
     }
 }

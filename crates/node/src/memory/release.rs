@@ -231,6 +231,7 @@ mod tests {
         assert!(releases.thread.is_some(), "a release has begun");
         // The process has shrunk and grown again before each of these measurements.
         assert_eq!(deciding_kib(&mut releases, &[32_800, 25_000]), 25_000);
+        assert!(releases.thread.is_none(), "the release has ended");
         assert_eq!(deciding_kib(&mut releases, &[32_800, 32_700]), 32_700);
         // The last release has left little room, so a further one would not help.
         assert_eq!(deciding_kib(&mut releases, &[32_800]), 32_800);
