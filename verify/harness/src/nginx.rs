@@ -5,12 +5,10 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use socket2::Socket;
 use tempfile::TempDir;
 
 use crate::log::Log;
 use crate::node::Node;
-use crate::port;
 use crate::process::{Process, free_address};
 use crate::wait::{TIMEOUT, wait_until};
 
@@ -35,27 +33,17 @@ pub struct Nginx {
     /// The address for Redis clients. Each connection goes to the next node.
     pub redis: SocketAddr,
     _process: Process,
-    _reserved: [Option<Socket>; 2],
     _folder: TempDir,
 }
 
 impl Nginx {
     /// Starts the process, and waits until it accepts connections. It waits `timeout` for the HTTP response of a node.
     pub fn start(nodes: &[Node], timeout: Duration) -> Self {
-        let [(http, http_port), (redis, redis_port)] = [(); 2].map(|()| {
-            let address = free_address();
-            (address, port::reserve(&address.to_string()))
-        });
+        let [http, redis] = [(); 2].map(|()| free_address());
         let folder = tempfile::tempdir().unwrap();
         let settings = balancing(nodes, timeout, http, redis);
         let process = run(folder.path(), &settings, &[http, redis]);
-        Self {
-            url: format!("http://{http}"),
-            redis,
-            _process: process,
-            _reserved: [http_port, redis_port],
-            _folder: folder,
-        }
+        Self { url: format!("http://{http}"), redis, _process: process, _folder: folder }
     }
 }
 

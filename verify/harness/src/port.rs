@@ -1,6 +1,6 @@
-//! Keeps the ports of a stopped node for its restart. Otherwise the system may give them to a node of another test.
+//! Finds free ports, and keeps them while no server listens on them. Otherwise the system may give them to another socket.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
 
 use socket2::{Domain, Socket, Type};
 
@@ -14,4 +14,15 @@ pub(crate) fn reserve(address: &str) -> Option<Socket> {
     socket.set_reuse_address(true).ok()?;
     socket.bind(&address.into()).ok()?;
     Some(socket)
+}
+
+/// Binds a port on loopback that is free for both protocols.
+pub(crate) fn bind_tcp_and_udp() -> (UdpSocket, TcpListener) {
+    for _ in 0..100 {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+        if let Ok(socket) = UdpSocket::bind(listener.local_addr().unwrap()) {
+            return (socket, listener);
+        }
+    }
+    panic!("no port is free for both UDP and TCP");
 }

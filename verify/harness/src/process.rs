@@ -1,12 +1,13 @@
 //! A server as a child process, with its CPU time and memory.
 
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::process::{Child, ChildStdin, Command, ExitStatus};
 
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 
 use crate::log::Log;
+use crate::port;
 use crate::wait::{TIMEOUT, wait_until};
 
 /// The number of ticks per second in which Linux reports CPU time.
@@ -176,8 +177,14 @@ pub fn own_cpu_seconds() -> f64 {
     Stat::of("self").expect("this is Linux").seconds
 }
 
-/// A loopback address with a port that was just free, for servers that can't choose one.
+/// A loopback address for a server that can't choose its port.
+///
+/// The port is free for TCP and for UDP, because a node's cluster address needs both. On Linux, the TCP port stays reserved
+/// until this process ends, so that the system can't give it to another socket before the server listens.
 pub fn free_address() -> SocketAddr {
-    let free = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|socket| socket.local_addr());
-    free.expect("a port is free")
+    let (_, listener) = port::bind_tcp_and_udp();
+    let address = listener.local_addr().expect("a listener has an address");
+    drop(listener);
+    std::mem::forget(port::reserve(&address.to_string()));
+    address
 }

@@ -8,6 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::node::ANY_PORT;
+use crate::port;
 
 /// A slow relay carries this many bytes after each [`STEP_TIME`], which makes 8 KiB a second.
 const STEP_BYTES: usize = 2 << 10;
@@ -59,7 +60,7 @@ impl Relay {
 
     /// Starts a relay that carries TCP and UDP, and records what the target receives.
     pub fn recording(target: SocketAddr) -> Arc<Self> {
-        let (socket, listener) = free_port();
+        let (socket, listener) = port::bind_tcp_and_udp();
         let recorded = Some(Mutex::default());
         let relay = Arc::new(Self { recorded, ..Self::new(&listener, target, 16 << 10) });
         relay.forward_packets(socket);
@@ -81,7 +82,7 @@ impl Relay {
         target: SocketAddr,
         delay_of: impl Fn(&TcpStream) -> Option<Duration> + Send + 'static,
     ) -> Arc<Self> {
-        let (socket, listener) = free_port();
+        let (socket, listener) = port::bind_tcp_and_udp();
         let relay = Arc::new(Self::new(&listener, target, 64 << 10));
         relay.forward_packets(socket);
         relay.accept(listener, move |relay, caller| {
@@ -216,15 +217,4 @@ impl Relay {
             let _ = to.shutdown(Shutdown::Write);
         });
     }
-}
-
-/// A port on loopback that is free for UDP and TCP.
-pub fn free_port() -> (UdpSocket, TcpListener) {
-    for _ in 0..100 {
-        let listener = TcpListener::bind(ANY_PORT).unwrap();
-        if let Ok(socket) = UdpSocket::bind(listener.local_addr().unwrap()) {
-            return (socket, listener);
-        }
-    }
-    panic!("no port is free for both UDP and TCP");
 }

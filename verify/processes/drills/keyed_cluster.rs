@@ -10,7 +10,8 @@ use likewise_harness::binary::keygen;
 use likewise_harness::client::metric;
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::node::{Node, Setup};
-use likewise_harness::relay::{Relay, free_port};
+use likewise_harness::process::free_address;
+use likewise_harness::relay::Relay;
 use likewise_harness::wait::check;
 use tempfile::TempDir;
 use tokio::net::TcpSocket;
@@ -39,7 +40,7 @@ impl KeyedCluster {
         let setup_with_key =
             |name| Setup::new(name, folder.path()).with(&["--cluster-key-file", &key]);
         let a = setup_with_key("a").start();
-        let b_address = free_port().0.local_addr().unwrap();
+        let b_address = free_address();
         let relay = Relay::recording(b_address);
         let mut setup = setup_with_key("b").join(&a.address);
         setup.cluster = Some(b_address.to_string());
