@@ -11,6 +11,7 @@ use likewise_harness::binary;
 use likewise_harness::client::{agent, fetch, get};
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::node::{Node, Setup};
+use likewise_harness::process::free_address;
 use likewise_harness::wait::TIMEOUT;
 use likewise_state::id::Like;
 use likewise_state::length::CausalLength;
@@ -94,7 +95,23 @@ pub(crate) fn unpacked(version: &Version) -> (TempDir, Setup) {
     let folder = tempfile::tempdir().unwrap();
     let setup = member(NODE, folder.path(), &version.key_file());
     unpack(version, "data", &setup.data);
+    replace_address_of_peer(version, &setup.data);
     (folder, setup)
+}
+
+/// Gives the node's former peer an address at which nothing answers.
+///
+/// The system may give the recorded port to a node of another test. All copies of the folder would then meet at that node,
+/// and go silent, because they have the same node id.
+fn replace_address_of_peer(version: &Version, data: &Path) {
+    let unused = free_address().to_string();
+    let recorded = version.text("data/peers");
+    // Older versions have no file `members`.
+    let files = ["peers", "members"].map(|name| data.join(name));
+    for file in files.iter().filter(|file| file.exists()) {
+        let text = std::fs::read_to_string(file).unwrap();
+        std::fs::write(file, text.replace(recorded.trim(), &unused)).unwrap();
+    }
 }
 
 #[test]
