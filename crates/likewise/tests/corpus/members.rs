@@ -4,7 +4,8 @@
 
 use std::path::Path;
 
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::node::Node;
+use likewise_harness::process::free_address;
 use likewise_harness::wait::TIMEOUT;
 use serde_json::Value;
 
@@ -31,13 +32,6 @@ fn releases_with_members() -> Vec<Version> {
     releases
 }
 
-/// A node that is down. Its address stays reserved, so no other program answers there.
-fn dead_node(folder: &Path) -> Node {
-    let mut node = Setup::new("dead", folder).start();
-    node.kill();
-    node
-}
-
 /// Starts a node on a recorded folder. The recorded ports may belong to other programs, so the node gets `own` as its
 /// previous address, and `of_peer` as the address of its peer.
 fn start(release: &Version, name: &str, folder: &Path, own: &str, of_peer: &str) -> Node {
@@ -58,8 +52,8 @@ fn start(release: &Version, name: &str, folder: &Path, own: &str, of_peer: &str)
 fn a_node_remembers_a_member_that_is_down() {
     for release in releases_with_members() {
         let folder = tempfile::tempdir().unwrap();
-        let dead = dead_node(folder.path());
-        let node = start(&release, ORIGINAL, folder.path(), &dead.address, &dead.address);
+        let unused = free_address().to_string();
+        let node = start(&release, ORIGINAL, folder.path(), &unused, &unused);
         node.wait_for_view("the peer is a member", TIMEOUT, |view| view.named(PEER).len() == 1);
     }
 }
@@ -69,10 +63,10 @@ fn a_node_remembers_a_member_that_is_down() {
 fn a_copy_of_a_folder_finds_the_original_at_the_saved_address() {
     for release in releases_with_members() {
         let folder = tempfile::tempdir().unwrap();
-        let dead = dead_node(folder.path());
-        let original = start(&release, ORIGINAL, folder.path(), &dead.address, &dead.address);
+        let unused = free_address().to_string();
+        let original = start(&release, ORIGINAL, folder.path(), &unused, &unused);
         let elsewhere = folder.path().join("elsewhere");
-        let copy = start(&release, ORIGINAL, &elsewhere, &original.address, &dead.address);
+        let copy = start(&release, ORIGINAL, &elsewhere, &original.address, &unused);
         assert!(copy.expect_log(SILENT).contains(&original.address));
     }
 }
@@ -81,8 +75,8 @@ fn a_copy_of_a_folder_finds_the_original_at_the_saved_address() {
 fn a_node_that_has_gone_silent_stays_silent() {
     for release in releases_with_members() {
         let folder = tempfile::tempdir().unwrap();
-        let dead = dead_node(folder.path());
-        let node = start(&release, COPY, folder.path(), &dead.address, &dead.address);
+        let unused = free_address().to_string();
+        let node = start(&release, COPY, folder.path(), &unused, &unused);
         let twin = release.text(&format!("{COPY}/duplicate"));
         assert!(node.expect_log(SILENT).contains(twin.trim()));
         assert_eq!(node.readiness(), Ok(503));
