@@ -41,4 +41,4 @@ secretGenerator:
 
 images:
   - name: likewise
-    newTag: 0.9.0
+    newTag: 0.10.0
