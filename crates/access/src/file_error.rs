@@ -14,6 +14,8 @@ pub struct AccessFileError(Problem);
 pub(crate) enum FileKind {
     /// `--tokens-file`
     Tokens,
+    /// `--tokens`, which has the lines of a tokens file
+    TokensSetting,
     /// `--jwks-file`
     Jwks,
     /// `--jwks-url`
@@ -45,6 +47,7 @@ impl FileKind {
     const fn name(self) -> &'static str {
         match self {
             Self::Tokens => "tokens file",
+            Self::TokensSetting => "setting",
             Self::Jwks => "JWKS file",
             Self::JwksUrl => "JWKS",
             Self::JwksCa => "CA file",
@@ -55,7 +58,7 @@ impl FileKind {
     /// What to do if it can't be read.
     const fn remedy(self) -> &'static str {
         match self {
-            Self::Tokens => {
+            Self::Tokens | Self::TokensSetting => {
                 "check the path in --tokens-file, and that the node's user may read the file"
             }
             Self::Jwks => {

@@ -49,6 +49,8 @@ pub mod text;
 pub struct AccessSettings {
     /// The tokens file.
     pub tokens_file: Option<PathBuf>,
+    /// The tokens of a node without such a file.
+    pub tokens: Option<Tokens>,
     /// The JWKS file, with the keys of JWTs.
     pub jwks_file: Option<PathBuf>,
     /// The URL of the same keys. Not together with the file.
@@ -72,10 +74,16 @@ impl AccessSettings {
         !self.has_credentials() && !self.anonymous && self.visitors.public.is_none()
     }
 
-    /// Whether the node accepts tokens from a file or JWTs.
+    /// Whether the node has a list of tokens.
+    #[must_use]
+    pub const fn has_tokens(&self) -> bool {
+        self.tokens_file.is_some() || self.tokens.is_some()
+    }
+
+    /// Whether the node accepts listed tokens or JWTs.
     #[must_use]
     pub const fn has_credentials(&self) -> bool {
-        self.tokens_file.is_some() || self.jwks_file.is_some() || self.jwks_url.is_some()
+        self.has_tokens() || self.jwks_file.is_some() || self.jwks_url.is_some()
     }
 }
 
@@ -102,6 +110,7 @@ impl Access {
     ) -> Result<Self, AccessFileError> {
         let visitors = settings.visitors.clone();
         let mut access = Self { is_on: !settings.is_open(), visitors, ..Self::default() };
+        access.tokens = settings.tokens.clone().map(Reloaded::new);
         if let Some(file) = settings.tokens_file.clone() {
             let files = vec![file.clone()];
             let load = move || Tokens::parse(&file, &read(FileKind::Tokens, &file)?);

@@ -10,6 +10,7 @@
 //! The file contains hashes, so that reading it reveals no token. A plain SHA-256 is enough because
 //! a token has 32 random bytes and can't be guessed. Passwords would need a slow hash.
 
+use std::fmt;
 use std::path::Path;
 
 use likewise_state::hex;
@@ -37,9 +38,17 @@ const PREFIX: &str = "likewise_";
 /// The prefix of a hash.
 const HASH_PREFIX: &str = "sha256:";
 
-/// The valid tokens. There is no `Debug`, so that they can't be logged.
+/// The valid tokens. Its `Debug` shows only their number, so that they can't be logged.
+#[derive(Clone, PartialEq, Eq)]
 pub struct Tokens(Vec<Entry>);
 
+impl fmt::Debug for Tokens {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} tokens", self.0.len())
+    }
+}
+
+#[derive(Clone, PartialEq, Eq)]
 struct Entry {
     hash: [u8; 32],
     permission: Permission,
@@ -89,10 +98,18 @@ impl Tokens {
         let Ok(text) = std::str::from_utf8(bytes) else {
             return Err(FileKind::Tokens.wrong(file, "is not UTF-8 text; check the path"));
         };
+        Self::from_lines(FileKind::Tokens, file, text)
+    }
+
+    /// Parses the lines of the setting `tokens`.
+    pub fn from_setting(lines: &str) -> Result<Self, AccessFileError> {
+        Self::from_lines(FileKind::TokensSetting, Path::new("tokens (LIKEWISE_TOKENS)"), lines)
+    }
+
+    fn from_lines(kind: FileKind, file: &Path, text: &str) -> Result<Self, AccessFileError> {
         let mut found: Vec<(usize, Entry)> = Vec::new();
         for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !is_comment(line)) {
-            let wrong =
-                |problem| FileKind::Tokens.wrong_at(file, format!("line {number}"), problem);
+            let wrong = |problem| kind.wrong_at(file, format!("line {number}"), problem);
             let entry = Entry::parse(line).map_err(wrong)?;
             if let Some((first, _)) = found.iter().find(|(_, other)| other.hash == entry.hash) {
                 return Err(wrong(format!(
@@ -152,6 +169,9 @@ impl Entry {
             "must have sha256: and 64 hexadecimal digits after the permission, not the token itself; copy the line from `likewise token`",
         )?;
         let name = name.trim();
+        if name.contains(HASH_PREFIX) && name.len() > NAME_BYTES_MAX {
+            return Err("has several tokens; put each on a line of its own".to_owned());
+        }
         check_name(name).map_err(|problem| format!("has an invalid name; it {problem}"))?;
         Ok(Self { hash, permission, name: name.to_owned() })
     }

@@ -111,12 +111,15 @@ fn remove(
 
 fn health(node: &NodeArgs) -> Result<(), ClientError> {
     check_one_node(node)?;
-    // Health checks need no token. On this machine they accept any certificate, because the node's own one is for the
-    // name that its clients use, and nothing secret is sent.
-    let trust = match Trust::of(node) {
-        Trust::PublicCas if is_loopback(&node.url) => Trust::Any,
-        trust => trust,
+    let client = match Trust::of(node) {
+        // On this machine, the check accepts any certificate, because the node's own one is for the name that its clients use.
+        // So the check must send nothing secret.
+        Trust::PublicCas if node.url.starts_with("https://") && is_loopback(&node.url) => {
+            Client::trusting(&node.url, &Trust::Any)?
+        }
+        // A token only adds the node's reasons, so a token file that can't be read must not make a node look ill.
+        trust => Client::of(node).or_else(|_| Client::trusting(&node.url, &trust))?,
     };
-    let answer = Client::trusting(&node.url, &trust)?.once("/readyz")?;
+    let answer = client.once("/readyz")?;
     print(format!("{}\n", answer.trim_end()))
 }

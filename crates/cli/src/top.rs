@@ -19,6 +19,7 @@ use crate::top::terminal::Terminal;
 use crate::top::theme::Theme;
 
 mod sample;
+mod peer;
 mod rates;
 mod model;
 mod keys;

@@ -5,10 +5,11 @@ use std::path::Path;
 use likewise_access::AccessSettings;
 use likewise_access::jwks_url::JwksUrl;
 use likewise_access::jwt::ClaimRules;
+use likewise_access::tokens::Tokens;
 
 use crate::error::{ConfigError, invalid};
 use crate::settings::Settings;
-use crate::visitors;
+use crate::{Config, visitors};
 
 /// The files for access control. They are read when the node starts.
 pub(super) fn access(settings: &Settings) -> Result<AccessSettings, ConfigError> {
@@ -41,6 +42,7 @@ pub(super) fn access(settings: &Settings) -> Result<AccessSettings, ConfigError>
     }
     let access = AccessSettings {
         tokens_file: tokens_file.clone(),
+        tokens: tokens(settings)?,
         jwks_file: jwks_file.clone(),
         jwks_url: jwks_url.as_deref().map(JwksUrl::new),
         jwks_ca_file: jwks_ca_file.clone(),
@@ -51,6 +53,33 @@ pub(super) fn access(settings: &Settings) -> Result<AccessSettings, ConfigError>
     };
     visitors::check(settings, &access)?;
     Ok(access)
+}
+
+/// Refuses to let other machines reach a node without access control, unless the operator has asked for that.
+pub(super) fn check_addresses(config: &Config) -> Result<(), ConfigError> {
+    if !config.access.is_open() || config.middleware.open {
+        return Ok(());
+    }
+    for (setting, address) in [("http", Some(config.http)), ("redis", config.redis)] {
+        if let Some(address) = address.filter(|address| !address.ip().to_canonical().is_loopback())
+        {
+            let remedy = "other machines can reach this address, so the node needs access control: create a token with \
+                 `likewise token admin --add-to FILE` and set --tokens-file FILE, or put the line of that file into \
+                 LIKEWISE_TOKENS; or set --open (LIKEWISE_OPEN=true) to let every client change and delete all likes";
+            return Err(invalid(setting, address, remedy));
+        }
+    }
+    Ok(())
+}
+
+/// The tokens of the setting `tokens`. No error quotes the value, because a mistake may have put a token itself there.
+fn tokens(settings: &Settings) -> Result<Option<Tokens>, ConfigError> {
+    let Some(lines) = &settings.tokens else { return Ok(None) };
+    if let Some(file) = &settings.tokens_file {
+        let remedy = "set either this or tokens (LIKEWISE_TOKENS)";
+        return Err(invalid("tokens-file", file.display(), remedy));
+    }
+    Tokens::from_setting(lines).map(Some).map_err(ConfigError::Tokens)
 }
 
 fn claim_rules(settings: &Settings) -> Result<ClaimRules, ConfigError> {

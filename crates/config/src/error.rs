@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use likewise_access::file_error::AccessFileError;
 use thiserror::Error;
 
 /// Why settings are invalid.
@@ -33,6 +34,9 @@ pub enum ConfigError {
         /// Its value.
         path: String,
     },
+    /// The setting `tokens` has an invalid line.
+    #[error(transparent)]
+    Tokens(AccessFileError),
     /// A setting has an invalid value.
     #[error("{setting} is {value:?}: {remedy}")]
     Value {

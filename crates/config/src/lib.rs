@@ -215,6 +215,7 @@ impl Config {
         };
         config.check_voters_early()?;
         config.check_redis()?;
+        access::check_addresses(&config)?;
         Ok(config)
     }
 

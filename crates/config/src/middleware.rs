@@ -34,6 +34,7 @@ const CONNECTION_AGE: RangeInclusive<Duration> =
 pub(super) fn middleware(settings: &Settings) -> Result<MiddlewareConfig, ConfigError> {
     let set = "it has a default";
     Ok(MiddlewareConfig {
+        open: settings.open.expect(set),
         tls: tls(settings)?,
         cors: settings.cors_origins.as_deref().map(cors).transpose()?,
         rate: rate(settings)?,

@@ -23,8 +23,8 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_NAME", value_name = "NAME")]
     pub name: Option<String>,
 
-    /// IP address and port for clients. Use 0.0.0.0:8080 to accept clients from other machines. Port 0 picks a free
-    /// port, and 0.0.0.0:$PORT takes the port from the environment variable PORT
+    /// IP address and port for clients. Use 0.0.0.0:8080 to accept clients from other machines, which needs access
+    /// control or --open. Port 0 picks a free port, and 0.0.0.0:$PORT takes the port from the environment variable PORT
     #[arg(long, env = "LIKEWISE_HTTP", value_name = "ADDRESS")]
     pub http: Option<String>,
 
@@ -33,7 +33,7 @@ pub struct Settings {
     pub redis: Option<String>,
 
     /// IP address and port for probes and metrics, such as 0.0.0.0:8081. This port answers while the node is overloaded.
-    /// The HTTP port serves the same routes, with or without this setting
+    /// It needs no token, so let only your monitors reach it. The HTTP port serves the same routes
     #[arg(long, env = "LIKEWISE_MONITORING", value_name = "ADDRESS")]
     pub monitoring: Option<String>,
 
@@ -161,10 +161,28 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_CONSISTENCY", value_name = "LEVEL")]
     pub consistency: Option<String>,
 
-    /// File of accepted tokens; by default, clients need no token. The file has a line from `likewise token` for each
-    /// client. Unless you set this file, --jwks-file, --jwks-url, --public or --anonymous, any client can do everything
+    /// File of accepted tokens, with a line from `likewise token` for each client. This setting turns access control on,
+    /// and so do --tokens, --jwks-file, --jwks-url, --public and --anonymous. Without access control, the node serves only
+    /// clients on its own machine, and they can do everything
     #[arg(long, env = "LIKEWISE_TOKENS_FILE", value_name = "FILE")]
     pub tokens_file: Option<PathBuf>,
+
+    /// The lines of a tokens file, for a host that has no files. Use it instead of --tokens-file
+    #[arg(long, env = "LIKEWISE_TOKENS", value_name = "LINES", hide_env_values = true)]
+    pub tokens: Option<String>,
+
+    /// Serve other machines without access control. Anyone who reaches the node can then change and delete all likes. This
+    /// setting never turns access control off
+    #[arg(
+        long,
+        env = "LIKEWISE_OPEN",
+        value_name = "BOOL",
+        value_parser = BoolishValueParser::new(),
+        num_args = 0..=1,
+        require_equals = true,
+        default_missing_value = "true"
+    )]
+    pub open: Option<bool>,
 
     /// File with the public keys (JWK Set) of your identity provider. Users with a JWT from that provider can read the
     /// likes of posts, and write their own likes. If your site has its own login, create the file with
@@ -378,6 +396,7 @@ impl Settings {
             expect_nodes: Some(1),
             min_copies: Some(1),
             insecure: Some(false),
+            open: Some(false),
             consistency: Some(Consistency::Local.as_str().to_owned()),
             anonymous: Some(false),
             anonymous_per_day: Some(visitor.anonymous_per_day),

@@ -12,7 +12,7 @@
 //! loopback only, refuses requests whose `Host` is another name (DNS rebinding), and accepts changes only from its own
 //! page or from clients that are not browsers.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,6 +30,7 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use likewise_cli::error::ClientError;
 use likewise_server::http::assets;
+use likewise_server::http::middleware::strangers::is_local_host;
 use likewise_server::listener;
 use serde_json::{Value, json};
 use tokio::net::{TcpListener, TcpStream};
@@ -146,7 +147,7 @@ async fn guard(request: Request, next: Next) -> Response<Body> {
     let headers = request.headers();
     let text = |name| headers.get(name).and_then(|value: &HeaderValue| value.to_str().ok());
     let host = text(HOST).unwrap_or_default();
-    if !is_loopback(host) {
+    if !is_local_host(host) {
         let detail =
             "the playground is available on this machine only; use http://127.0.0.1 and its port";
         return problem(StatusCode::FORBIDDEN, "Unknown host", detail);
@@ -159,21 +160,6 @@ async fn guard(request: Request, next: Next) -> Response<Body> {
         return problem(StatusCode::FORBIDDEN, "Request from another site", detail);
     }
     next.run(request).await
-}
-
-/// Whether a `Host` is a loopback address or `localhost`. Any other name could be set up by an attacker to resolve
-/// here.
-fn is_loopback(host: &str) -> bool {
-    if let Ok(address) = host.parse::<SocketAddr>() {
-        return address.ip().is_loopback();
-    }
-    let name = match host.rsplit_once(':') {
-        Some((name, port)) if port.parse::<u16>().is_ok() && !name.ends_with(':') => name,
-        _ => host,
-    };
-    let bare = name.strip_prefix('[').and_then(|name| name.strip_suffix(']')).unwrap_or(name);
-    name.eq_ignore_ascii_case("localhost")
-        || bare.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
 }
 
 async fn missing() -> Response<Body> {
@@ -269,36 +255,4 @@ pub(crate) fn problem(status: StatusCode, title: &str, detail: &str) -> Response
 
 fn json_of(status: StatusCode, media_type: &'static str, value: &Value) -> Response<Body> {
     (status, [(CONTENT_TYPE, media_type)], value.to_string()).into_response()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::is_loopback;
-
-    #[test]
-    fn only_loopback_hosts_are_accepted() {
-        for host in [
-            "127.0.0.1:8090",
-            "127.0.0.1",
-            "127.9.9.9:1",
-            "localhost",
-            "LocalHost:80",
-            "[::1]:1",
-            "[::1]",
-        ] {
-            assert!(is_loopback(host), "{host}");
-        }
-        for host in [
-            "",
-            "evil.example",
-            "evil.example:8090",
-            "127.0.0.1.evil.example",
-            "192.168.0.1:80",
-            "[::2]:1",
-            "localhost.evil.example",
-            "0.0.0.0:80",
-        ] {
-            assert!(!is_loopback(host), "{host}");
-        }
-    }
 }

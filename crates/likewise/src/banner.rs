@@ -179,9 +179,9 @@ impl<'a> Banner<'a> {
         if allowed.is_empty() {
             return Ok(());
         }
-        let rest = match self.access.tokens_file {
-            Some(_) => "",
-            None => "; to import, delete or back up, set --tokens-file",
+        let rest = match self.access.has_tokens() {
+            true => "",
+            false => "; to import, delete or back up, set --tokens-file",
         };
         writeln!(f, "  public   anyone can {}{rest}", allowed.join(" and "))
     }

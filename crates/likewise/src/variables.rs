@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use crate::{Config, args};
 
-/// The variable of the client commands that looks like the setting for the tokens file. Only an open node warns of it.
-const OF_CLIENTS: &str = "LIKEWISE_TOKEN_FILE";
+/// The variables of the client commands that look like the settings for tokens. Only a node without access control warns of them.
+const OF_CLIENTS: [&str; 2] = ["LIKEWISE_TOKEN", "LIKEWISE_TOKEN_FILE"];
 
 /// A setting with at least so many letters is recognized with two typing errors. A shorter one is recognized with one.
 const LONG_NAME: usize = "LIKEWISEMINCOPIES".len();
@@ -17,7 +17,8 @@ const LONG_NAME: usize = "LIKEWISEMINCOPIES".len();
 #[must_use]
 pub fn warnings(config: &Config) -> Vec<String> {
     let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
-    let is_for_clients = |name: &String| !config.access.is_open() && name == OF_CLIENTS;
+    let is_for_clients =
+        |name: &String| !config.access.is_open() && OF_CLIENTS.contains(&name.as_str());
     warnings_about(&names.filter(|name| !is_for_clients(name)).collect())
 }
 
@@ -68,6 +69,7 @@ mod tests {
             ("LIKEWISE_EXPECTED_NODES", "LIKEWISE_EXPECT_NODES"),
             ("LIKEWISE_CLUSTER_KEY", "LIKEWISE_CLUSTER_KEY_FILE"),
             ("LIKEWISE_TOKEN_FILE", "LIKEWISE_TOKENS_FILE"),
+            ("LIKEWISE_TOKEN", "LIKEWISE_TOKENS"),
         ] {
             assert!(
                 warnings_for(name).ends_with(&format!("{name}; did you mean {meant}?")),
@@ -80,6 +82,6 @@ mod tests {
     fn settings_and_the_variables_of_other_programs_get_no_warning() {
         let names = "LIKEWISE_SHARD LIKEWISE_URL LIKEWISE_CA_FILE LIKEWISE_PORT LIKEWISE_SERVICE_HOST LIKEWISE_HOME PATH";
         assert_eq!(warnings_for(names), "");
-        assert_eq!(warnings_for("LIKEWISE_TOKENS LIKEWISE_TOKENS_FILE"), "");
+        assert_eq!(warnings_for("LIKEWISE_CLUSTER_KEY LIKEWISE_CLUSTER_KEY_FILE"), "");
     }
 }

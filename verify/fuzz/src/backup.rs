@@ -155,8 +155,10 @@ pub fn restore_body(data: &[u8]) {
     let cut = usize::from(script.byte());
     let mut body = sealed(&mut script);
     body.truncate(body.len() - if cut < 64 { cut.min(body.len()) } else { 0 });
-    let head =
-        format!("POST /v1/restore HTTP/1.1\r\nhost: a\r\ncontent-length: {}\r\n\r\n", body.len());
+    let head = format!(
+        "POST /v1/restore HTTP/1.1\r\nhost: localhost\r\ncontent-length: {}\r\n\r\n",
+        body.len()
+    );
     serve(&[head.as_bytes(), &body].concat());
 }
 

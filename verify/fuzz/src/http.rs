@@ -58,7 +58,7 @@ pub const BULK_LINES: FuzzTarget = FuzzTarget {
 
 /// The last request on each connection. Hyper cancels a request when its client has closed the connection, so another
 /// one must follow.
-const LAST_REQUEST: &[u8] = b"GET /livez HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n";
+const LAST_REQUEST: &[u8] = b"GET /livez HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n";
 
 /// Sends these bytes over a connection and checks the response.
 pub(crate) fn serve(requests: &[u8]) {
@@ -86,16 +86,18 @@ pub fn http_body(data: &[u8]) {
     let route =
         ["/like", "/v1/query", "/v1/likes", "/like?kind=heart"][usize::from(script.byte() % 4)];
     let body = script.rest();
-    let head =
-        format!("POST {route} HTTP/1.1\r\nhost: a\r\ncontent-length: {}\r\n\r\n", body.len());
+    let head = format!(
+        "POST {route} HTTP/1.1\r\nhost: localhost\r\ncontent-length: {}\r\n\r\n",
+        body.len()
+    );
     serve(&[head.as_bytes(), body].concat());
 }
 
 fn connection_seeds() -> Vec<Vec<u8>> {
-    let get = |path: &str| format!("GET {path} HTTP/1.1\r\nhost: a\r\n\r\n");
+    let get = |path: &str| format!("GET {path} HTTP/1.1\r\nhost: localhost\r\n\r\n");
     let with = |method: &str, path: &str, body: &str| {
         format!(
-            "{method} {path} HTTP/1.1\r\nhost: a\r\ncontent-length: {}\r\n\r\n{body}",
+            "{method} {path} HTTP/1.1\r\nhost: localhost\r\ncontent-length: {}\r\n\r\n{body}",
             body.len()
         )
     };
@@ -132,9 +134,9 @@ fn connection_seeds() -> Vec<Vec<u8>> {
         with("POST", "/v1/query", r#"{"posts":["p","q"],"user":"u","kind":"heart"}"#),
         with("POST", "/v1/likes", "{\"post\":\"p\",\"user\":\"u\"}\nx\n{\"post\":\"p\",\"user\":\"v\"}"),
         with("DELETE", "/v1/cluster/members/n", ""),
-        "POST /v1/likes HTTP/1.1\r\nhost: a\r\ntransfer-encoding: chunked\r\n\r\n1a\r\n{\"post\":\"p\",\"user\":\"user\"}\n\r\n0\r\n\r\n"
+        "POST /v1/likes HTTP/1.1\r\nhost: localhost\r\ntransfer-encoding: chunked\r\n\r\n1a\r\n{\"post\":\"p\",\"user\":\"user\"}\n\r\n0\r\n\r\n"
             .to_owned(),
-        "GET /v1/posts/p HTTP/1.1\r\nhost: a\r\nif-none-match: \"0\", W/\"1\"\r\naccept: application/json;q=1\r\nexpect: 100-continue\r\n\r\n"
+        "GET /v1/posts/p HTTP/1.1\r\nhost: localhost\r\nif-none-match: \"0\", W/\"1\"\r\naccept: application/json;q=1\r\nexpect: 100-continue\r\n\r\n"
             .to_owned(),
     ]);
     seeds.into_iter().map(String::into_bytes).collect()

@@ -125,7 +125,12 @@ impl Setup {
         command.args(&self.more);
         command.stdin(if self.has(FAULTS) { Stdio::piped() } else { Stdio::null() });
         command.stdout(Stdio::null()).stderr(Stdio::piped());
-        binary::without_settings(command)
+        let mut command = binary::without_settings(command);
+        // The test reaches a node in a namespace as another machine would.
+        if self.namespace.is_some() {
+            command.env("LIKEWISE_OPEN", "true");
+        }
+        command
     }
 
     /// Creates the node without starting it.

@@ -31,9 +31,9 @@ const GRACE: Duration = Duration::from_secs(8);
 
 const BYTE_INTERVAL: Duration = Duration::from_secs(1);
 
-const HEAD: &str = "GET /v1/posts/post-0 HTTP/1.1\r\nhost: drill\r\nx-slow: ";
-const BODY: &str = "POST /v1/query HTTP/1.1\r\nhost: drill\r\ncontent-type: application/json\r\ncontent-length: 9999\r\n\r\n";
-const BULK: &str = "POST /v1/likes HTTP/1.1\r\nhost: drill\r\ncontent-length: 9999\r\n\r\n";
+const HEAD: &str = "GET /v1/posts/post-0 HTTP/1.1\r\nhost: localhost\r\nx-slow: ";
+const BODY: &str = "POST /v1/query HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 9999\r\n\r\n";
+const BULK: &str = "POST /v1/likes HTTP/1.1\r\nhost: localhost\r\ncontent-length: 9999\r\n\r\n";
 
 /// A client that sends its request byte by byte.
 struct SlowClient {

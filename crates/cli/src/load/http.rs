@@ -56,7 +56,7 @@ pub fn request(to: &mut Vec<u8>, method: &str, path: &str, body: &[u8]) {
 /// Like [`request`], with additional header lines, each with its line break.
 pub fn request_with(lines: &str, to: &mut Vec<u8>, method: &str, path: &str, body: &[u8]) {
     let head = format!(
-        "{method} {path} HTTP/1.1\r\nhost: likewise\r\n{lines}content-type: application/json\r\ncontent-length: {}\r\n\r\n",
+        "{method} {path} HTTP/1.1\r\nhost: localhost\r\n{lines}content-type: application/json\r\ncontent-length: {}\r\n\r\n",
         body.len()
     );
     to.extend_from_slice(head.as_bytes());

@@ -7,21 +7,19 @@ use std::time::{Duration, Instant};
 use likewise_api::cluster::{ClusterAnswer, MemberAnswer};
 use likewise_api::posts::{LikersAnswer, PostAnswer};
 use likewise_api::scopes::TopAnswer;
+use likewise_args::NodeArgs;
 use likewise_args::reads::TopArgs;
 
 use crate::client::answer::Answer;
 use crate::client::failover::Backoff;
-use crate::client::trust::Trust;
 use crate::client::{Client, encoded};
 use crate::error::ClientError;
 use crate::top::keys::Action;
+use crate::top::peer::Peer;
 use crate::top::rates::Metrics;
 
 /// How long the node may take to answer. After that the connection counts as lost.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
-
-/// How long another member may take to return its number of likes. After that the number is unknown.
-const PEER_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The maximum number of other members whose number of likes is requested.
 const PEERS_MAX: usize = 16;
@@ -105,9 +103,10 @@ pub(super) struct Member {
 /// Polls a node.
 pub(super) struct Sampler {
     client: Client,
-    trust: Trust,
+    /// The certificates and the token, for the other members.
+    connection: NodeArgs,
     /// Clients of other members, by their HTTP address. They send no token, because it is meant for the node only.
-    peers: BTreeMap<String, Client>,
+    peers: BTreeMap<String, Peer>,
     kind: String,
     /// Only posts whose ids begin with this.
     prefix: String,
@@ -125,7 +124,7 @@ impl Sampler {
     pub(super) fn new(args: &TopArgs, limit: u32) -> Result<Self, ClientError> {
         Ok(Self {
             client: Client::of(&args.node)?,
-            trust: Trust::of(&args.node),
+            connection: args.node.clone(),
             peers: BTreeMap::new(),
             kind: args.kind.clone(),
             prefix: String::new(),
@@ -231,21 +230,22 @@ impl Sampler {
         let scheme = if self.client.url().starts_with("https") { "https" } else { "http" };
         let alive =
             snapshot.members.iter().filter(|member| !member.is_self && member.state == "alive");
-        let addresses: Vec<String> = alive.filter_map(|m| m.http.clone()).take(PEERS_MAX).collect();
-        self.peers.retain(|address, _| addresses.contains(address));
-        for address in &addresses {
+        let named = alive.filter_map(|member| Some((member.http.clone()?, member.name.clone())));
+        let names: BTreeMap<String, String> = named.take(PEERS_MAX).collect();
+        self.peers.retain(|address, _| names.contains_key(address));
+        for address in names.keys() {
             if !self.peers.contains_key(address) {
-                let client = Client::trusting(&format!("{scheme}://{address}"), &self.trust);
-                self.peers.extend(client.ok().map(|client| (address.clone(), client)));
+                let url = format!("{scheme}://{address}");
+                let peer = Peer::new(&NodeArgs { url, ..self.connection.clone() });
+                self.peers.extend(peer.ok().map(|peer| (address.clone(), peer)));
             }
         }
-        let likes_of = |client: &Client| {
-            let text = client.within(PEER_TIMEOUT, "/metrics").ok()?;
-            Some(Metrics::parse(&text).likes as u64)
-        };
         let likes: BTreeMap<&String, Option<u64>> = std::thread::scope(|scope| {
-            let ask = |client| scope.spawn(move || likes_of(client));
-            let requests: Vec<_> = self.peers.values().map(ask).collect();
+            let mut requests = Vec::new();
+            for (address, peer) in &self.peers {
+                let name = &names[address];
+                requests.push(scope.spawn(move || peer.likes(name)));
+            }
             let answers = requests.into_iter().map(|thread| thread.join().ok().flatten());
             self.peers.keys().zip(answers).collect()
         });

@@ -1,8 +1,9 @@
 //! Reads from the settings how strangers can reach a node. Even on loopback, a proxy or a browser can let them in.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 
 use likewise_server::http::middleware::cors::CorsOrigins;
+use likewise_server::http::middleware::strangers::is_local_host;
 
 use crate::config::{ClusterConfig, Config};
 
@@ -16,6 +17,8 @@ pub(super) fn ways_in(config: &Config) -> Vec<String> {
     }
     if !config.middleware.trusted_proxies.is_empty() {
         ways.push("through the proxy in --trusted-proxies".to_owned());
+    } else if config.middleware.open && ways.is_empty() {
+        ways.push("through any proxy or web page, because of --open".to_owned());
     }
     if config.middleware.cors.as_ref().is_some_and(allows_remote_pages) {
         ways.push("from the pages in --cors-origins".to_owned());
@@ -47,17 +50,9 @@ fn allows_remote_pages(cors: &CorsOrigins) -> bool {
     })
 }
 
-/// Whether a host, with or without a port, is neither a loopback address nor a name under `localhost`.
+/// Whether a host, with or without a port, can be another machine.
 fn is_remote(authority: &str) -> bool {
-    let host = match authority.rsplit_once(':') {
-        Some((host, port)) if !port.contains(']') => host,
-        _ => authority,
-    };
-    if let Ok(address) = host.trim_matches(['[', ']']).parse::<IpAddr>() {
-        return !address.to_canonical().is_loopback();
-    }
-    let last_label = host.rsplit('.').next().unwrap_or_default();
-    !last_label.eq_ignore_ascii_case("localhost")
+    !is_local_host(authority)
 }
 
 #[cfg(test)]

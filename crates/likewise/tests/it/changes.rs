@@ -259,7 +259,8 @@ fn consumers_that_have_gone_keep_no_other_one_from_the_feed() {
     // the machine, all of them would look at once.
     let _clock = served.stop_clock();
     let cursor = text(&served.client().get("/v1/changes?after=now").json()["next"]);
-    let poll = format!("GET /v1/changes?after={cursor}&wait=30s HTTP/1.1\r\nhost: test\r\n\r\n");
+    let poll =
+        format!("GET /v1/changes?after={cursor}&wait=30s HTTP/1.1\r\nhost: localhost\r\n\r\n");
     for _ in 0..100 {
         served.client().send(poll.as_bytes());
         assert_eq!(served.client().get("/v1/changes?after=now").status, 200);

@@ -24,7 +24,7 @@ fn high() -> ServeLimits {
 /// A bulk request with an incomplete body, which stays in flight.
 fn hanging_bulk(served: &Served) -> Client {
     let mut client = served.client();
-    client.send(b"POST /v1/likes HTTP/1.1\r\nhost: test\r\ncontent-length: 1000\r\nexpect: 100-continue\r\n\r\n");
+    client.send(b"POST /v1/likes HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1000\r\nexpect: 100-continue\r\n\r\n");
     // The server sends "100 Continue" when the handler starts to read the body. Then the request is in flight.
     assert_eq!(client.answer("POST").status, 100);
     client
@@ -70,17 +70,17 @@ fn a_client_that_closes_its_side_after_the_request_gets_the_response() {
     served.client().request("POST", "/v1/likes", &[], lines.as_bytes()).json();
     let body = r#"{"post":"q","user":"ann"}"#;
     for (request, expected) in [
-        ("PUT /v1/posts/q/likes/ann HTTP/1.1\r\nhost: t\r\n\r\n".to_owned(), 50),
+        ("PUT /v1/posts/q/likes/ann HTTP/1.1\r\nhost: localhost\r\n\r\n".to_owned(), 50),
         (
             format!(
-                "POST /like HTTP/1.1\r\nhost: t\r\ncontent-length: {}\r\n\r\n{body}",
+                "POST /like HTTP/1.1\r\nhost: localhost\r\ncontent-length: {}\r\n\r\n{body}",
                 body.len()
             ),
             20,
         ),
         // Long responses, of known and of unknown length.
-        ("GET /likes?post=p&detail=true HTTP/1.1\r\nhost: t\r\n\r\n".to_owned(), 4_000_000),
-        ("GET /v1/export HTTP/1.1\r\nhost: t\r\n\r\n".to_owned(), 8_000_000),
+        ("GET /likes?post=p&detail=true HTTP/1.1\r\nhost: localhost\r\n\r\n".to_owned(), 4_000_000),
+        ("GET /v1/export HTTP/1.1\r\nhost: localhost\r\n\r\n".to_owned(), 8_000_000),
     ] {
         let mut client = served.client();
         client.send(request.as_bytes());
@@ -93,14 +93,15 @@ fn a_client_that_closes_its_side_after_the_request_gets_the_response() {
     for (path, sent) in [("/like", "{\"post\""), ("/v1/likes", "{\"post\":\"q\",\"user\":\"u\"}\n")]
     {
         let mut client = served.client();
-        let head = format!("POST {path} HTTP/1.1\r\nhost: t\r\ncontent-length: 99\r\n\r\n{sent}");
+        let head =
+            format!("POST {path} HTTP/1.1\r\nhost: localhost\r\ncontent-length: 99\r\n\r\n{sent}");
         client.send(head.as_bytes());
         client.close_write();
         assert!(client.try_answer("POST").is_none_or(|answer| answer.status == 400), "{path}");
     }
     // Without an end, it is a disconnect.
     let mut client = served.client();
-    client.send(b"GET /v1/posts/p/events HTTP/1.1\r\nhost: t\r\n\r\n");
+    client.send(b"GET /v1/posts/p/events HTTP/1.1\r\nhost: localhost\r\n\r\n");
     client.close_write();
     let lines = client.into_stream().lines().map_while(Result::ok);
     // A stream begins with a heartbeat.
@@ -114,7 +115,8 @@ fn a_body_that_arrives_too_slowly_is_408() {
     for path in ["/v1/query", "/like"] {
         let mut client = served.client();
         client.send(
-            format!("POST {path} HTTP/1.1\r\nhost: test\r\ncontent-length: 9\r\n\r\n{{").as_bytes(),
+            format!("POST {path} HTTP/1.1\r\nhost: localhost\r\ncontent-length: 9\r\n\r\n{{")
+                .as_bytes(),
         );
         let detail = client.answer("POST").problem(408, "request-timeout");
         assert!(detail.contains("only 1 bytes"), "{detail}");
@@ -125,7 +127,8 @@ fn a_body_that_arrives_too_slowly_is_408() {
 fn a_bulk_body_that_stalls_is_408_and_reports_its_progress() {
     let served = Served::with_stoppable_clock(ServeLimits { bulk_pace_time: SHORT, ..high() });
     let mut client = served.client();
-    let head = "POST /v1/likes HTTP/1.1\r\nhost: test\r\ncontent-length: 900000\r\n\r\n".to_owned();
+    let head =
+        "POST /v1/likes HTTP/1.1\r\nhost: localhost\r\ncontent-length: 900000\r\n\r\n".to_owned();
     let lines = (0..6_000).map(|n| format!("{{\"post\":\"p\",\"user\":\"{n:05}\"}}\n"));
     let clock = served.stop_clock();
     client.send((head + &lines.collect::<String>()).as_bytes());
@@ -167,21 +170,24 @@ fn a_body_that_is_too_long_is_413_and_not_read() {
     for path in ["/v1/query", "/like"] {
         let mut client = served.client();
         client.send(
-            format!("POST {path} HTTP/1.1\r\nhost: test\r\ncontent-length: {too_long}\r\n\r\n")
-                .as_bytes(),
+            format!(
+                "POST {path} HTTP/1.1\r\nhost: localhost\r\ncontent-length: {too_long}\r\n\r\n"
+            )
+            .as_bytes(),
         );
         client.answer("POST").problem(413, "body-too-large");
         // The same without a content-length.
         let mut client = served.client();
         client.send(
-            format!("POST {path} HTTP/1.1\r\nhost: test\r\ntransfer-encoding: chunked\r\n\r\n{too_long:x}\r\n")
+            format!("POST {path} HTTP/1.1\r\nhost: localhost\r\ntransfer-encoding: chunked\r\n\r\n{too_long:x}\r\n")
                 .as_bytes(),
         );
         client.send(&vec![b' '; too_long]);
         client.answer("POST").problem(413, "body-too-large");
     }
     let mut client = served.client();
-    client.send(b"POST /v1/likes HTTP/1.1\r\nhost: test\r\ncontent-length: 1073741825\r\n\r\n");
+    client
+        .send(b"POST /v1/likes HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1073741825\r\n\r\n");
     let detail = client.answer("POST").problem(413, "body-too-large");
     assert!(detail.contains("1073741824"), "{detail}");
 }
@@ -271,8 +277,11 @@ fn an_error_reaches_a_client_that_is_still_sending_and_the_connection_stays_open
     for (path, status) in [("/nowhere", 404), ("/livez", 405), ("/v1/likes?x=1", 400)] {
         let body = vec![b' '; 100_000];
         client.send(
-            format!("POST {path} HTTP/1.1\r\nhost: test\r\ncontent-length: {}\r\n\r\n", body.len())
-                .as_bytes(),
+            format!(
+                "POST {path} HTTP/1.1\r\nhost: localhost\r\ncontent-length: {}\r\n\r\n",
+                body.len()
+            )
+            .as_bytes(),
         );
         client.send(&body);
         assert_eq!(client.answer("POST").status, status, "{path}");
@@ -285,13 +294,13 @@ fn after_an_unread_body_the_connection_stays_open_or_the_response_says_that_it_c
     let served = Served::with_stoppable_clock(high());
     let _clock = served.stop_clock();
     let mut client = served.client();
-    client.send(b"GET /livez HTTP/1.1\r\nhost: test\r\ncontent-length: 2\r\n\r\n");
+    client.send(b"GET /livez HTTP/1.1\r\nhost: localhost\r\ncontent-length: 2\r\n\r\n");
     // The body is late, so that the server has to wait for it.
     std::thread::sleep(SHORT);
     client.send(b"{}");
     let answer = client.answer("GET");
     assert_eq!((answer.status, answer.header("connection")), (200, None));
-    client.send(b"POST /nowhere HTTP/1.1\r\nhost: test\r\ncontent-length: 2\r\nexpect: 100-continue\r\n\r\n");
+    client.send(b"POST /nowhere HTTP/1.1\r\nhost: localhost\r\ncontent-length: 2\r\nexpect: 100-continue\r\n\r\n");
     let answer = client.answer("POST");
     assert_eq!((answer.status, answer.header("connection")), (404, Some("close")));
 }

@@ -6,6 +6,7 @@ mod sharded;
 mod anew;
 mod api;
 mod access;
+mod strangers;
 mod public;
 mod http_limits;
 mod overload;

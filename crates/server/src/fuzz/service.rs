@@ -13,7 +13,7 @@ use likewise_state::state::{Keys, State};
 use tokio::sync::watch;
 
 use crate::api::{Api, ApiConfig};
-use crate::http::middleware::Middleware;
+use crate::http::middleware::{Middleware, MiddlewareConfig};
 use crate::http::router::Router;
 use crate::http::transport::{Arrival, Port, http1};
 use crate::presence::Presence;
@@ -47,7 +47,8 @@ impl Service {
     /// Serves a node that the caller has started. `verify/counts` needs one with likes and access control.
     #[must_use]
     pub fn of(api: Api, thread: NodeThread) -> Self {
-        Self { port: Port::new(Router::new(api, Middleware::default())), thread }
+        let middleware = Middleware::new(&MiddlewareConfig::default(), &api);
+        Self { port: Port::new(Router::new(api, middleware)), thread }
     }
 
     #[cfg(test)]

@@ -87,10 +87,10 @@ routes! {
     "/v1/cluster/shards", AlwaysServed: GET Read => shards::list;
     "/v1/cluster/shards/{name}", AlwaysServed: PUT Admin => shards::open, DELETE Admin => shards::close;
     "/v1/settings", AlwaysServed: GET Admin => settings::read;
-    "/livez", AlwaysServed: GET Public => monitoring::livez;
-    "/readyz", AlwaysServed: GET Public => monitoring::readyz;
-    "/readyz/reads", AlwaysServed: GET Public => monitoring::ready_for_reads;
-    "/metrics", AlwaysServed: GET Public => monitoring::metrics;
+    "/livez", AlwaysServed, Probe: GET Public => monitoring::livez;
+    "/readyz", AlwaysServed, Probe: GET Public => monitoring::readyz;
+    "/readyz/reads", AlwaysServed, Probe: GET Public => monitoring::ready_for_reads;
+    "/metrics", AlwaysServed, OpenLocally: GET Read => monitoring::metrics;
     "/openapi.json", AlwaysServed: GET Public => openapi::serve;
     "/problems/{slug}", AlwaysServed: GET Public => monitoring::problem;
 }

@@ -8,9 +8,11 @@ use crate::api::Api;
 use crate::http::middleware::client_address::TrustedProxies;
 use crate::http::middleware::cors::CorsOrigins;
 use crate::http::middleware::rates::{Rate, Rates};
+use crate::http::middleware::strangers::Strangers;
 use crate::tls::TlsFiles;
 
 pub(crate) mod access_log;
+pub mod strangers;
 pub mod cors;
 pub(crate) mod other_origins;
 pub(crate) mod admission;
@@ -25,6 +27,8 @@ pub(crate) mod budgets;
 /// The configuration of everything between clients and handlers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MiddlewareConfig {
+    /// Whether a node without access control serves strangers too.
+    pub open: bool,
     /// The certificate and key for TLS; `None` to serve without TLS.
     pub tls: Option<TlsFiles>,
     /// The origins that CORS allows; `None` to send no CORS headers.
@@ -41,9 +45,11 @@ pub struct MiddlewareConfig {
     pub drain_delay: Duration,
 }
 
-/// Everything that can be configured between clients and handlers. By default all of it is off.
+/// Everything that can be configured between clients and handlers. By default all of it is off, and strangers are refused.
 #[derive(Default)]
 pub(crate) struct Middleware {
+    /// What the clients of other machines get.
+    pub(crate) strangers: Strangers,
     /// The origins that CORS allows.
     pub(crate) cors: Option<CorsOrigins>,
     /// The rate limit of each client.
@@ -61,7 +67,13 @@ impl Middleware {
         let needs_address =
             config.rate.is_some() || config.access_log || api.access.needs_addresses();
         let proxies = || TrustedProxies(config.trusted_proxies.clone());
+        let strangers = match (api.access.is_open(), config.open) {
+            (false, _) => Strangers::NeedToken,
+            (true, false) => Strangers::Refused,
+            (true, true) => Strangers::Trusted,
+        };
         Self {
+            strangers,
             cors: config.cors.clone(),
             rates: config.rate.map(Rates::new),
             proxies: needs_address.then(proxies),

@@ -16,6 +16,7 @@ use tokio::time::sleep;
 
 use crate::api::Api;
 use crate::http::middleware::Middleware;
+use crate::http::middleware::strangers::Strangers;
 use crate::http::response::error::{ApiError, excerpt};
 use crate::http::router::{NODE_HEADER, Router};
 use crate::http::transport::one_request;
@@ -33,7 +34,9 @@ pub fn serve(listener: TcpListener, api: Api) -> BoxFuture<'static, Infallible> 
 }
 
 async fn answer_requests(listener: TcpListener, api: Api) -> Infallible {
-    let router = &Router::new(api, Middleware::default());
+    // The operator has opened this port for the monitors of other machines, which have no tokens.
+    let middleware = Middleware { strangers: Strangers::Trusted, ..Middleware::default() };
+    let router = &Router::new(api, middleware);
     let mut connections = FuturesUnordered::new();
     loop {
         let accepted = tokio::select! {

@@ -46,6 +46,12 @@ pub(crate) enum Property {
     ChangeFeed,
     /// An open dashboard reads the route every few seconds, and gets no likes from it. The audit log leaves the route out.
     Polled,
+    /// Supervisors and load balancers ask the route whether the node works. A node that refuses strangers still tells them
+    /// that, but not why.
+    Probe,
+    /// Only a stranger needs the route's permission. A client on this machine needs no token, and neither does a client of the
+    /// monitoring port.
+    OpenLocally,
     /// The last parameter of the template takes the rest of the path, with its slashes.
     TakesRest,
 }

@@ -1,9 +1,9 @@
 //! The way of a request to its handler, and the way of the response back.
 //!
 //! ```text
-//! route ──> limits ──> CORS preflight ──> rate limit ──> permission ──> budgets ──> handler
-//!                                                                                      │
-//! access log <── CORS headers <── metrics <── unread body <── large response <─────────┘
+//! route ──> strangers ──> limits ──> CORS preflight ──> rate limit ──> permission ──> budgets ──> handler
+//!                                                                                                    │
+//! access log <── CORS headers <── metrics <── unread body <── large response <───────────────────────┘
 //! ```
 //!
 //! A step that refuses a request skips the later steps of the first row. Every response passes the second row, so pages
@@ -17,6 +17,7 @@ use axum::http::header::{ALLOW, CONTENT_LENGTH};
 use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue, Method, Request, StatusCode};
 use axum::response::{IntoResponse, Response};
+use likewise_access::permission::RequiredPermission;
 use likewise_api::headers::STALE;
 use likewise_node::traces::{RequestSpan, RootSpan};
 use opentelemetry::context::FutureExt;
@@ -28,6 +29,7 @@ use crate::client_key::ClientKey;
 use crate::http::handlers;
 use crate::http::middleware::client_address::client_key;
 use crate::http::middleware::shared_limits::SharedLimits;
+use crate::http::middleware::strangers::{self, Strangers};
 use crate::http::middleware::{
     Middleware, access, access_log, admission, budgets, other_origins, unread_body,
 };
@@ -37,6 +39,7 @@ use crate::http::response::error::{ApiError, excerpt};
 use crate::http::response::sse;
 use crate::http::route::{Property, Route, Shedding};
 use crate::metrics::RouteMeter;
+use crate::metrics::open::OpenGuard;
 use crate::presence::Presence;
 
 /// The header with the name of the node, part of every response.
@@ -107,9 +110,9 @@ impl Router {
             Exchange { route, head, body, peer, presence, client, span, visitor: None };
 
         let was_stale = api.node.is_stale();
-        let mut response = match admission::admit(api, route.shedding, &exchange.head) {
+        let mut response = match self.admit(&exchange) {
             Ok(_in_flight) => self.answer_admitted(&mut exchange).await,
-            Err(error) => error.into_response(),
+            Err(error) => self.refusal(error, &exchange),
         };
 
         let head = &exchange.head;
@@ -152,6 +155,37 @@ impl Router {
         response
     }
 
+    /// Checks that the node serves this client at all, and that the request is within the limits of the node.
+    fn admit(&self, exchange: &Exchange<'_>) -> Result<OpenGuard, ApiError> {
+        let Exchange { route, head, peer, .. } = exchange;
+        if self.middleware.strangers == Strangers::Refused
+            && !route.has(Property::Probe)
+            && let Some(sign) = strangers::sign(*peer, head)
+        {
+            return Err(ApiError::Stranger(sign));
+        }
+        admission::admit(&self.api, route.shedding, head)
+    }
+
+    /// Whether the client is on this machine, or counts as such a client.
+    fn is_local(&self, exchange: &Exchange<'_>) -> bool {
+        self.middleware.strangers == Strangers::Trusted
+            || strangers::sign(exchange.peer, &exchange.head).is_none()
+    }
+
+    /// Whether the client may learn why the node can't serve.
+    fn gets_reasons(&self, exchange: &Exchange<'_>) -> bool {
+        self.is_local(exchange) || access::has_token_to_read(&self.api, &exchange.head.headers)
+    }
+
+    /// The response for an error.
+    fn refusal(&self, error: ApiError, exchange: &Exchange<'_>) -> Response {
+        if error.status() == StatusCode::SERVICE_UNAVAILABLE && !self.gets_reasons(exchange) {
+            return ApiError::WithoutReason(Box::new(error)).into_response();
+        }
+        error.into_response()
+    }
+
     /// Answers a request that is within the limits of the node.
     async fn answer_admitted(&self, exchange: &mut Exchange<'_>) -> Response {
         let Middleware { cors, rates, .. } = &self.middleware;
@@ -172,7 +206,8 @@ impl Router {
         let mut response = result.unwrap_or_else(|error| {
             let proxies = self.middleware.proxies.as_ref();
             let headers = &exchange.head.headers;
-            self.shared_limits.explain(error, proxies, exchange.peer, headers).into_response()
+            let error = self.shared_limits.explain(error, proxies, exchange.peer, headers);
+            self.refusal(error, exchange)
         });
         if let Some((rates, verdict)) = rates.zip(verdict) {
             rates.add_headers(verdict, response.headers_mut());
@@ -190,12 +225,15 @@ impl Router {
         if api.access.is_open() && !route.only_reads(&head.method) {
             other_origins::check(self.middleware.cors.as_ref(), head)?;
         }
-        let caller = access::authorize(api, method.required, &head.headers).await?;
-        let visitor = budgets::visitor(api, method.required, caller.as_ref(), exchange.client);
+        let needs_no_token = route.has(Property::OpenLocally) && self.is_local(exchange);
+        let required = if needs_no_token { RequiredPermission::Public } else { method.required };
+        let gets_reasons = route.has(Property::Probe) && self.gets_reasons(exchange);
+        let caller = access::authorize(api, required, &head.headers).await?;
+        let visitor = budgets::visitor(api, required, caller.as_ref(), exchange.client);
         let _lease = visitor.as_ref().map(|visitor| budgets::admit(api, visitor)).transpose()?;
         exchange.visitor = visitor;
         let is_later_page = route.has(Property::ChangeFeed) && audit::has_cursor(head);
-        if audit::is_audited(method.required) && !is_later_page && !route.has(Property::Polled) {
+        if audit::is_audited(required) && !is_later_page && !route.has(Property::Polled) {
             audit::log_request(route.template, head, caller.as_ref());
         }
         let requester = Requester::new(api, caller, exchange.presence.clone());
@@ -205,6 +243,7 @@ impl Router {
             requester: &requester,
             visitor: exchange.visitor.as_ref(),
             client: exchange.client,
+            gets_reasons,
             method: &head.method,
             uri: &head.uri,
             headers: &head.headers,

@@ -1,6 +1,7 @@
 //! The session of one client: authentication, settings, and dispatch of its commands.
 
 use std::borrow::Cow;
+use std::fmt::Display;
 use std::time::Instant;
 
 use likewise_access::denial::Denial;
@@ -286,9 +287,18 @@ impl Session {
     /// Returns an error while a new node waits for its peers, because it would answer as if there were no likes.
     pub(crate) fn check_joined(&self) -> Result<(), CommandError> {
         if self.api.node.health() == Health::Joining {
-            return Err(format!("LOADING {}", self.api.node.status().detail).into());
+            return Err(self.unavailable("LOADING", &self.api.node.status().detail).into());
         }
         Ok(())
+    }
+
+    /// The error of a node that can't serve. A visitor does not get the reason, which can name buckets, files and other nodes.
+    pub(crate) fn unavailable(&self, code: &str, reason: &dyn Display) -> String {
+        if self.is_trusted() {
+            format!("{code} {reason}")
+        } else {
+            format!("{code} the node can't do this at the moment; retry later")
+        }
     }
 
     /// Whether a client that has passed [`Self::check_permission`] also meets this requirement.

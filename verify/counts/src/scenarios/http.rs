@@ -223,7 +223,7 @@ fn path(of_post: usize) -> String {
 
 /// The head of a request. Each of the `headers` ends with a line break.
 fn request(method: &str, target: &str, headers: &str) -> String {
-    format!("{method} {target} HTTP/1.1\r\nhost: likewise\r\n{headers}\r\n")
+    format!("{method} {target} HTTP/1.1\r\nhost: localhost\r\n{headers}\r\n")
 }
 
 fn array(items: impl Iterator<Item = String>) -> String {

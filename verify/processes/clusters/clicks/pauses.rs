@@ -24,7 +24,7 @@ const HTTP_LIKES: &str = "likewise_http_request_duration_seconds_count{route=\"/
 
 /// Sends a like over HTTP. `user` may end with a query.
 fn put(node: &Node, post: &str, user: &str) -> TcpStream {
-    let request = format!("PUT /v1/posts/{post}/likes/{user} HTTP/1.1\r\nHost: likes\r\n\r\n");
+    let request = format!("PUT /v1/posts/{post}/likes/{user} HTTP/1.1\r\nHost: localhost\r\n\r\n");
     open(address_of(&node.url), &request).unwrap()
 }
 

@@ -83,7 +83,8 @@ fn a_line_that_is_repeated_after_an_unlike_likes_again_unless_it_has_seen() {
 fn a_body_may_arrive_in_pieces_of_any_size() {
     let served = Served::start();
     let mut client = served.client();
-    client.send(b"POST /v1/likes HTTP/1.1\r\nhost: test\r\ntransfer-encoding: chunked\r\n\r\n");
+    client
+        .send(b"POST /v1/likes HTTP/1.1\r\nhost: localhost\r\ntransfer-encoding: chunked\r\n\r\n");
     let lines = "{\"post\":\"p\",\"user\":\"a\"}\n{\"post\":\"p\",\"user\":\"b\"}\n{\"post\":\"p\",\"user\":\"c\"}";
     for piece in lines.as_bytes().chunks(7) {
         client.send(format!("{:x}\r\n", piece.len()).as_bytes());

@@ -237,7 +237,7 @@ impl Client {
         headers: &[(&str, &str)],
         body: &[u8],
     ) {
-        let mut head = format!("{method} {path} HTTP/1.1\r\nhost: test\r\n");
+        let mut head = format!("{method} {path} HTTP/1.1\r\nhost: localhost\r\n");
         if !body.is_empty() {
             head += &format!("content-length: {}\r\n", body.len());
         }
@@ -257,7 +257,7 @@ impl Client {
     ) -> Answer {
         let lines: String =
             headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
-        self.send(format!("{method} {path} HTTP/1.1\r\nhost: test\r\n{lines}\r\n").as_bytes());
+        self.send(format!("{method} {path} HTTP/1.1\r\nhost: localhost\r\n{lines}\r\n").as_bytes());
         self.answer("HEAD")
     }
 

@@ -193,7 +193,8 @@ fn a_restore_that_stalls_is_408() {
     let limits = ServeLimits { bulk_pace_time: Duration::from_millis(200), ..Default::default() };
     let served = Served::with_limits(limits);
     let mut client = served.client();
-    client.send(b"POST /v1/restore HTTP/1.1\r\nhost: test\r\ncontent-length: 5000\r\n\r\nLIKE");
+    client
+        .send(b"POST /v1/restore HTTP/1.1\r\nhost: localhost\r\ncontent-length: 5000\r\n\r\nLIKE");
     let detail = client.answer("POST").problem(408, "request-timeout");
     assert!(detail.contains("after 4 bytes in total"), "{detail}");
 }
@@ -235,7 +236,7 @@ fn a_client_that_does_not_read_its_backup_is_disconnected() {
     let mut hanging: Vec<Client> =
         (0..2).map(|_| Client::with_small_buffer(served.address)).collect();
     for client in &mut hanging {
-        client.send(b"GET /v1/backup HTTP/1.1\r\nhost: test\r\n\r\n");
+        client.send(b"GET /v1/backup HTTP/1.1\r\nhost: localhost\r\n\r\n");
         assert_eq!(client.status(), 200);
     }
     // Both slots are in use until the node disconnects the clients.

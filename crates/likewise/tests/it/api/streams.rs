@@ -314,7 +314,7 @@ fn a_slow_reader_gets_a_gap_and_delays_no_other_client() {
         Served::with_limits(ServeLimits { stall_time: 20 * TIMEOUT, ..Default::default() });
     let mut client = served.client();
     let mut slow = served.client();
-    slow.send(b"GET /v1/events HTTP/1.1\r\nhost: a\r\n\r\n");
+    slow.send(b"GET /v1/events HTTP/1.1\r\nhost: localhost\r\n\r\n");
     // Long names fill the buffers and the change log quickly: each round of counts takes about 0.5 MB.
     let name = "x".repeat(480);
     let fast = Stream::open(&served, &format!("/v1/posts/{name}7/events"));
@@ -389,7 +389,7 @@ fn invalid_subscriptions_are_refused() {
 fn a_client_can_resume_before_its_first_event() {
     let served = Served::start();
     let mut early = served.client();
-    early.send(b"GET /v1/events HTTP/1.1\r\nhost: a\r\n\r\n");
+    early.send(b"GET /v1/events HTTP/1.1\r\nhost: localhost\r\n\r\n");
     let mut lines = early.into_stream().lines();
     let id = lines.find_map(|line| line.unwrap().strip_prefix("id: ").map(str::to_owned)).unwrap();
     drop(lines);
@@ -402,7 +402,7 @@ fn a_client_can_resume_before_its_first_event() {
 fn a_stream_of_a_quiet_post_on_a_busy_node_sends_heartbeats() {
     let served = Served::start();
     let mut quiet = served.client();
-    quiet.send(b"GET /v1/posts/quiet/events HTTP/1.1\r\nhost: a\r\n\r\n");
+    quiet.send(b"GET /v1/posts/quiet/events HTTP/1.1\r\nhost: localhost\r\n\r\n");
     let (sender, heartbeats) = mpsc::channel();
     std::thread::spawn(move || {
         let lines = quiet.into_stream().lines().map_while(Result::ok);
@@ -434,7 +434,7 @@ fn streams_are_limited_and_end_with_the_node() {
     assert_eq!(open_streams(&served), 257);
     // A client that disconnects frees its slot at once.
     let mut closing = served.client();
-    closing.send(b"GET /v1/posts/p/events?changes=false HTTP/1.1\r\nhost: a\r\n\r\n");
+    closing.send(b"GET /v1/posts/p/events?changes=false HTTP/1.1\r\nhost: localhost\r\n\r\n");
     until_open(&served, 258);
     drop(closing);
     until_open(&served, 257);

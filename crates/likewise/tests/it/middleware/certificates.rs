@@ -121,7 +121,7 @@ impl Secure {
 
     /// Sends a GET request, and returns the complete response. It must have a `Content-Length`.
     pub(super) fn get(&mut self, path: &str) -> io::Result<String> {
-        self.0.write_all(format!("GET {path} HTTP/1.1\r\nhost: test\r\n\r\n").as_bytes())?;
+        self.0.write_all(format!("GET {path} HTTP/1.1\r\nhost: localhost\r\n\r\n").as_bytes())?;
         let mut text = String::new();
         let mut some = [0; 4_096];
         while !is_complete(&text) {

@@ -40,7 +40,7 @@ fn a_request_in_flight_finishes_on_an_old_connection() {
     let served = aged();
     let clock = served.stop_clock();
     let mut client = served.client();
-    client.send(b"POST /v1/likes HTTP/1.1\r\nhost: test\r\ncontent-length: 9\r\nexpect: 100-continue\r\n\r\n");
+    client.send(b"POST /v1/likes HTTP/1.1\r\nhost: localhost\r\ncontent-length: 9\r\nexpect: 100-continue\r\n\r\n");
     assert_eq!(client.answer("POST").status, 100);
     clock.resume();
     // Two later connections have reached their maximum age, so the first one has too.

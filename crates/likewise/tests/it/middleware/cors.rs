@@ -234,7 +234,7 @@ fn an_open_node_takes_the_changes_that_need_a_preflight_from_any_origin() {
 
 #[test]
 fn an_open_node_takes_changes_from_its_own_pages_and_through_a_proxy() {
-    let served = served(with_origins(&[SHOP]));
+    let served = served(Settings { open: Some(true), ..with_origins(&[SHOP]) });
     let own = format!("http://{}", served.address);
     let other = ("origin", "https://other.example");
     for headers in [
@@ -252,7 +252,7 @@ fn an_open_node_takes_changes_from_its_own_pages_and_through_a_proxy() {
     }
     let mut bare_nginx = served.client();
     bare_nginx.send(
-        b"POST /v1/likes HTTP/1.0\r\nHost: node\r\nContent-Length: 0\r\nOrigin: http://intranet\r\n\r\n",
+        b"POST /v1/likes HTTP/1.0\r\nHost: localhost\r\nContent-Length: 0\r\nOrigin: http://intranet\r\n\r\n",
     );
     assert_eq!(bare_nginx.answer("POST").status, 200);
 }

@@ -111,7 +111,7 @@ fn a_connection_without_a_tls_handshake_blocks_no_other_and_is_counted() {
     assert!(client.get("/livez").unwrap().starts_with("HTTP/1.1 200"));
     let mut plain = TcpStream::connect(address).unwrap();
     plain.set_read_timeout(Some(TIMEOUT)).unwrap();
-    plain.write_all(b"GET /livez HTTP/1.1\r\nhost: test\r\n\r\n").unwrap();
+    plain.write_all(b"GET /livez HTTP/1.1\r\nhost: localhost\r\n\r\n").unwrap();
     let mut answer = Vec::new();
     // The connection may end cleanly or with an error.
     let _ = plain.read_to_end(&mut answer);
@@ -143,7 +143,7 @@ fn a_connection_over_the_limit_is_closed() {
     let url = format!("https://{}", served.address);
     let mut first = Secure::connect(&url, &pair).unwrap();
     // A connection with a stream is not idle, and so keeps its place.
-    first.send(b"GET /v1/events HTTP/1.1\r\nhost: test\r\n\r\n").unwrap();
+    first.send(b"GET /v1/events HTTP/1.1\r\nhost: localhost\r\n\r\n").unwrap();
     first.wait_for_bytes().unwrap();
     assert!(Secure::connect(&url, &pair).is_err());
 }

@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, segment};
 use crate::http::request::parameters::Parameters;
-use crate::http::response::error::ApiError;
+use crate::http::response::error::{ApiError, NO_REASON};
 use crate::http::response::{compressed_text, json, prefers, problem, text, varying};
 use crate::metrics::text::{OPENMETRICS, PROMETHEUS, prometheus};
 
@@ -38,10 +38,7 @@ pub(crate) async fn livez(call: Call<'_>) -> Result<Response, ApiError> {
     responses((status = 200, description = "The node is ready", body = StatusAnswer)),
 )]
 pub(crate) async fn readyz(call: Call<'_>) -> Result<Response, ApiError> {
-    let Call { api, uri, .. } = call;
-    Parameters::parse(uri, &[])?;
-    let status = api.node.status();
-    readiness(status.ready_for_writes, status)
+    readiness(&call, |status| status.ready_for_writes)
 }
 
 /// Checks whether the node is ready for reads.
@@ -54,24 +51,25 @@ pub(crate) async fn readyz(call: Call<'_>) -> Result<Response, ApiError> {
     responses((status = 200, description = "The node is ready for reads", body = StatusAnswer)),
 )]
 pub(crate) async fn ready_for_reads(call: Call<'_>) -> Result<Response, ApiError> {
-    let Call { api, uri, .. } = call;
-    Parameters::parse(uri, &[])?;
-    let status = api.node.status();
-    readiness(status.readable, status)
+    readiness(&call, |status| status.readable)
 }
 
-fn readiness(is_ready: bool, status: Status) -> Result<Response, ApiError> {
-    if !is_ready {
+fn readiness(call: &Call<'_>, is_ready: fn(&Status) -> bool) -> Result<Response, ApiError> {
+    Parameters::parse(call.uri, &[])?;
+    let status = call.api.node.status();
+    if !is_ready(&status) {
         return Err(ApiError::NotReady(status.detail));
     }
     // The node is ready for reads here, so only writes can keep it from being ready for everything.
     let Status { health, ready_for_writes: writable, detail, .. } = status;
+    let detail = if call.gets_reasons { detail } else { NO_REASON.to_owned() };
     Ok(json(&StatusAnswer { ready: true, writable, health: health.name(), detail }))
 }
 
 /// Returns the metrics for Prometheus.
 ///
 /// The format is Prometheus text 0.0.4, or OpenMetrics for clients that accept it explicitly.
+/// A client on the node's machine needs no token, and neither does a client of the port in `--monitoring`.
 #[utoipa::path(
     get, path = "/metrics", operation_id = "getMetrics", tag = "operation",
     responses((status = 200, description = "The metrics", content(
@@ -117,6 +115,6 @@ pub(crate) struct StatusAnswer {
     /// `current`, or `unsure` if the node is in touch with too few nodes, so that its answers may be old.
     #[schema(example = "current", required = false)]
     health: &'static str,
-    /// The reason.
+    /// The reason. On a node with access control, a client of another machine needs a `read` token to get it.
     detail: String,
 }

@@ -36,6 +36,12 @@ pub(crate) async fn authorize(
     Ok(Some(caller))
 }
 
+/// Whether a request has a valid token of the operator. Unlike [`authorize`], this counts no denial.
+pub(crate) fn has_token_to_read(api: &Api, headers: &HeaderMap) -> bool {
+    let caller = bearer::token(headers).and_then(|token| api.access.caller(token));
+    caller.is_ok_and(|caller| caller.has(RequiredPermission::Read))
+}
+
 /// Returns an error unless the caller has a permission. Without a token, the remedy is to send one.
 pub(crate) fn require(caller: &Caller, required: RequiredPermission) -> Result<(), Denial> {
     match required.permission().filter(|_| !caller.has(required)) {

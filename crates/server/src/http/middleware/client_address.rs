@@ -73,7 +73,7 @@ pub fn network(value: &str) -> Option<IpNet> {
 }
 
 /// Parses one entry. Some proxies include the port.
-fn address(entry: &[u8]) -> Option<IpAddr> {
+pub(super) fn address(entry: &[u8]) -> Option<IpAddr> {
     let text = std::str::from_utf8(entry).ok()?.trim();
     let bracketed = text.strip_prefix('[').and_then(|text| text.strip_suffix(']'));
     let address = bracketed

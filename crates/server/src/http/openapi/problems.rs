@@ -23,7 +23,8 @@ struct Group {
 static REQUESTS: Group = Group {
     name: "requests",
     about: "Every route can refuse a request that it does not understand. Web pages ignore unknown parameters, and reads \
-        ignore preconditions. A path that belongs to no route gets `not-found` (404).",
+        ignore preconditions. A path that belongs to no route gets `not-found` (404). A node without access control gives \
+        `forbidden` (403) to the clients of other machines, except on its probes.",
     problems: &[
         &problem::UNKNOWN_PARAMETER,
         &problem::METHOD_NOT_ALLOWED,

@@ -18,6 +18,8 @@ pub(crate) struct Call<'a> {
     /// The budgets of the sender, if the sender is a visitor.
     pub(crate) visitor: Option<&'a Visitor>,
     pub(crate) client: ClientKey,
+    /// For a probe: whether the sender may learn why the node is in its state. The router decides that for errors.
+    pub(crate) gets_reasons: bool,
     pub(crate) method: &'a Method,
     pub(crate) uri: &'a Uri,
     pub(crate) headers: &'a HeaderMap,

@@ -21,12 +21,17 @@ use crate::http::limits::{
     URI_BYTES_MAX,
 };
 use crate::http::middleware::access;
+use crate::http::middleware::strangers::Sign;
 use crate::http::quorum::{self, ConsistencyError};
 use crate::http::response::problem::{self, Problem};
 use crate::http::response::uncached;
 
 /// The media type of every error response.
 pub(crate) const PROBLEM_JSON: &str = "application/problem+json";
+
+/// What a stranger is told in place of the reason for the node's state, which can name buckets, files and other nodes.
+pub(crate) const NO_REASON: &str =
+    "the node gives its reasons only to clients on its machine, and to clients with a `read` token";
 
 /// An error response. Its `Display` is the `detail`: what is wrong, then what to do.
 #[derive(Debug, thiserror::Error)]
@@ -117,6 +122,14 @@ pub(crate) enum ApiError {
          or add the origin to --cors-origins"
     )]
     OtherOrigin(String),
+    #[error(
+        "this node has no access control, so it serves only clients on its own machine, but {0}; the operator can create a \
+         token with `likewise token admin --add-to FILE` and set --tokens-file FILE, or set --open to let every client \
+         change and delete all likes"
+    )]
+    Stranger(Sign),
+    #[error("{}; retry later; {NO_REASON}", .0.problem().title.to_lowercase())]
+    WithoutReason(Box<Self>),
     #[error("invalid backup: {0}; send the header of a backup, then its blocks, unchanged")]
     Backup(BackupError),
     #[error(
@@ -222,12 +235,13 @@ impl ApiError {
                 | Denial::Private { .. }
                 | Denial::Post { .. },
             ) => &problem::FORBIDDEN,
-            Self::OtherOrigin(_) => &problem::FORBIDDEN,
+            Self::OtherOrigin(_) | Self::Stranger(_) => &problem::FORBIDDEN,
             Self::Denied(Denial::KeysUnavailable) => &problem::KEYS_UNAVAILABLE,
             Self::Denied(_) => &problem::INVALID_TOKEN,
             Self::Backup(_) => &problem::INVALID_BACKUP,
             Self::Partial { cause, .. }
             | Self::ThroughUntrustedProxy(cause)
+            | Self::WithoutReason(cause)
             | Self::WithoutToken(cause) => cause.problem(),
         }
     }
@@ -279,6 +293,7 @@ impl ApiError {
             ) => Some(REFUSED_STREAM_SECONDS),
             Self::Partial { cause, .. }
             | Self::ThroughUntrustedProxy(cause)
+            | Self::WithoutReason(cause)
             | Self::WithoutToken(cause) => cause.seconds_to_retry(),
             _ => self.problem().retry_after,
         }

@@ -60,7 +60,7 @@ problems! {
     KEYS_UNAVAILABLE = "keys-unavailable", SERVICE_UNAVAILABLE, "The keys of the JWT issuer are unavailable", Some(2),
         "The node is fetching the keys of the JWT issuer, or can't reach it, so it can't verify this JWT yet. Retry with the same JWT. Operators find the cause in the node's log.";
     FORBIDDEN = "forbidden", FORBIDDEN, "Permission denied", None,
-        "The token is valid but lacks the permission that this request requires: read, like, write or admin. The permission `like` allows the same as `write`, except clearing, deleting, erasing, reopening, exporting, and reading the change feed. A JWT allows reading posts by id, and reading and writing the likes of its own user. Reads across all posts, such as /v1/top, need the permission `read`. Visitors can't see the users of --private-kinds, or like posts outside --visitor-prefixes. Anonymous visitors see other users only with --public likers. A node without access control has this problem only for a POST from another origin whose Content-Type is not that of JSON, JSON lines or a backup, unless that origin is in --cors-origins.";
+        "The token is valid but lacks the permission that this request requires: read, like, write or admin. The permission `like` allows the same as `write`, except clearing, deleting, erasing, reopening, exporting, and reading the change feed. A JWT allows reading posts by id, and reading and writing the likes of its own user. Reads across all posts, such as /v1/top, need the permission `read`. Visitors can't see the users of --private-kinds, or like posts outside --visitor-prefixes. Anonymous visitors see other users only with --public likers. A node without access control refuses requests that a proxy has forwarded from another machine, and requests for another host than localhost or a loopback address, unless it has --open. Such a node also refuses a POST from another origin whose Content-Type is not that of JSON, JSON lines or a backup, unless that origin is in --cors-origins.";
     NOT_FOUND = "not-found", NOT_FOUND, "Not found", None,
         "There is nothing at this path. /openapi.json lists all routes. Ids in a path must not be empty, and a slash within an id must be written as %2F.";
     METHOD_NOT_ALLOWED = "method-not-allowed", METHOD_NOT_ALLOWED, "Method not allowed", None,
@@ -120,7 +120,7 @@ problems! {
     SHARDS_UNCHANGED = "shards-unchanged", CONFLICT, "The shards can't be changed", None,
         "The shard can't be opened or closed, because moving its posts would not finish, or because the cluster has voters. Nothing has changed. The detail says what to do first.";
     NOT_READY = "not-ready", SERVICE_UNAVAILABLE, "The node is not ready", Some(1),
-        "The node is alive but not ready for requests. The detail says why.";
+        "The node is alive but not ready for requests. The detail says why, if the client is on the node's machine or has a `read` token.";
 }
 
 /// Finds the problem type with this slug.

@@ -141,7 +141,7 @@ impl Session {
         let write = self.api.writer.write(writes, Consistency::Local, &self.presence);
         let result = match timeout(time, write).await {
             Ok(Ok(outcomes)) => Ok(outcomes),
-            Ok(Err(error)) => Err(write_error(&error)),
+            Ok(Err(error)) => Err(self.write_error(&error)),
             Err(_) => Err(format!(
                 "TRYAGAIN the writes were not durable within {} s, and their outcome is unknown: retrying is \
                  safe",
@@ -155,6 +155,16 @@ impl Session {
                 command.waiting = 0;
                 command.error = Some(text.clone().into());
             }),
+        }
+    }
+
+    /// The error for a batch that the node has not done.
+    fn write_error(&self, error: &RequestError) -> String {
+        match error {
+            RequestError::ReadOnly(_) | RequestError::TooFewCopies(_) => {
+                self.unavailable("MISCONF", error)
+            }
+            _ => write_error(error),
         }
     }
 

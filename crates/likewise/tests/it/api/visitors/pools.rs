@@ -38,7 +38,7 @@ fn unfinished_bodies_share_a_budget_and_small_requests_go_on() {
         assert_refused(&begin(&node, "eve", path, MIB).0, 503, "all visitors");
     }
     let Caller { mut client, bearer } = connect(&node, "ann");
-    let head = format!("POST /v1/query HTTP/1.1\r\nhost: test\r\nauthorization: {bearer}\r\n");
+    let head = format!("POST /v1/query HTTP/1.1\r\nhost: localhost\r\nauthorization: {bearer}\r\n");
     client.send(
         format!("{head}transfer-encoding: chunked\r\n\r\n2000\r\n{:8192}\r\n0\r\n\r\n", "")
             .as_bytes(),

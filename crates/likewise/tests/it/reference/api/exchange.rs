@@ -21,7 +21,7 @@ impl Exchange {
         headers: &[(&str, &str)],
         body: &[u8],
     ) -> Self {
-        let mut head = format!("{method} {target} HTTP/1.1\r\nhost: test\r\n");
+        let mut head = format!("{method} {target} HTTP/1.1\r\nhost: localhost\r\n");
         for (name, value) in headers {
             head += &format!("{name}: {value}\r\n");
         }
