@@ -110,10 +110,12 @@ impl Access {
     ) -> Result<Self, AccessFileError> {
         let visitors = settings.visitors.clone();
         let mut access = Self { is_on: !settings.is_open(), visitors, ..Self::default() };
-        access.tokens = settings.tokens.clone().map(Reloaded::new);
+        access.tokens = settings.tokens.clone().map(Tokens::logged_if_empty).map(Reloaded::new);
         if let Some(file) = settings.tokens_file.clone() {
             let files = vec![file.clone()];
-            let load = move || Tokens::parse(&file, &read(FileKind::Tokens, &file)?);
+            let load = move || {
+                Tokens::parse(&file, &read(FileKind::Tokens, &file)?).map(Tokens::logged_if_empty)
+            };
             access.tokens = Some(reloader.add("the tokens", files, load)?);
         }
         if let Some(file) = settings.jwks_file.clone() {

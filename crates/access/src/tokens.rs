@@ -5,7 +5,8 @@
 //! write sha256:9f86...0a08 web shop
 //! ```
 //!
-//! Each of the 1 to 64 lines is `PERMISSION sha256:HASH [NAME]`, where the hash has 64 hexadecimal digits.
+//! Each of the at most 64 lines is `PERMISSION sha256:HASH [NAME]`, where the hash has 64 hexadecimal digits.
+//! A file without such a line admits no token, because that is how an operator revokes the last one.
 //!
 //! The file contains hashes, so that reading it reveals no token. A plain SHA-256 is enough because
 //! a token has 32 random bytes and can't be guessed. Passwords would need a slow hash.
@@ -123,12 +124,17 @@ impl Tokens {
             }
             found.push((number, entry));
         }
-        if found.is_empty() {
-            let problem =
-                "has no tokens, which would deny every request; add a line from `likewise token`";
-            return Err(FileKind::Tokens.wrong(file, problem));
-        }
         Ok(Self(found.into_iter().map(|(_, entry)| entry).collect()))
+    }
+
+    /// Returns the same tokens, after a warning if there is none.
+    pub(crate) fn logged_if_empty(self) -> Self {
+        if self.0.is_empty() {
+            tracing::warn!(
+                "the list of tokens is empty, so the node accepts no token; add a line from `likewise token`"
+            );
+        }
+        self
     }
 
     /// The hash of each token with its permission. Names and comments don't decide who gets in, and are left out.

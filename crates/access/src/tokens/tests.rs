@@ -81,9 +81,6 @@ fn errors_name_the_line_and_quote_nothing() {
         assert!(!error.contains(TOKEN) && !error.contains(&HASH[..8]), "{error}");
         assert!(error.contains("; "), "no remedy in {error}");
     }
-    for text in ["", "\n", "# read sha256:0"] {
-        assert!(parse(text).err().unwrap().starts_with("tokens file FILE has no tokens"));
-    }
     let error = Tokens::parse(Path::new("FILE"), b"\xff").err().unwrap().to_string();
     assert_eq!(error, "tokens file FILE is not UTF-8 text; check the path");
 }
@@ -95,4 +92,11 @@ fn the_number_of_tokens_is_limited() {
     assert_eq!(parse(&many).unwrap().0.len(), TOKENS_MAX);
     let error = parse(&(many + &line(TOKENS_MAX))).err().unwrap();
     assert!(error.contains("line 65 exceeds the limit of 64 tokens"), "{error}");
+}
+
+#[test]
+fn a_file_without_tokens_admits_none() {
+    for text in [String::new(), "\n".to_owned(), format!("# admin sha256:{HASH}")] {
+        assert_eq!(parse(&text).unwrap().find(TOKEN), None);
+    }
 }

@@ -23,6 +23,7 @@ mod cli;
 mod behind_proxy;
 mod remarks;
 mod tokens_file;
+mod revocation;
 mod init;
 mod help;
 mod import;

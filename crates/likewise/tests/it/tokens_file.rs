@@ -1,15 +1,12 @@
 //! `likewise token --add-to`
 
 use std::fs::{self, File};
-use std::io::Read;
 use std::path::Path;
 use std::process::Output;
 
 use likewise_harness::binary;
-use likewise_harness::client::agent;
 use likewise_harness::command::run;
 use likewise_harness::node::Node;
-use likewise_harness::wait::TIMEOUT;
 
 fn add(permission: &str, file: &Path) -> Output {
     binary::run(&["token", permission, "--add-to", file.to_str().unwrap()])
@@ -54,23 +51,4 @@ fn a_mistake_prints_no_token_and_leaves_the_file_as_it_is() {
     command.args(["token", "like", "--add-to"]).arg(&tokens).stdout(appended.unwrap());
     assert!(!command.output().unwrap().status.success());
     assert_eq!(fs::read(&tokens).unwrap(), before);
-}
-
-#[test]
-fn the_stream_of_members_ends_when_its_token_is_revoked() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("tokens");
-    let [revoked, other] = [(); 2].map(|()| binary::run(&["token", "read"]));
-    fs::write(&file, revoked.stderr).unwrap();
-    let node = Node::start(&folder.path().join("data"), &["--tokens-file", file.to_str().unwrap()]);
-    let bearer = format!("Bearer {}", str::from_utf8(&revoked.stdout).unwrap().trim());
-    let request = agent(TIMEOUT).get(format!("{}/v1/cluster/events", node.url));
-    let mut stream =
-        request.header("authorization", bearer).call().unwrap().into_body().into_reader();
-    let mut heartbeat = [0; 6];
-    stream.read_exact(&mut heartbeat).unwrap();
-    assert_eq!(&heartbeat, b": live");
-
-    fs::write(&file, other.stderr).unwrap();
-    stream.read_to_end(&mut Vec::new()).expect("the stream ends");
 }

@@ -50,7 +50,7 @@ routes! {
         GET ReadPosts => posts::read,
         PUT Write => deletion::open,
         DELETE Write => deletion::delete;
-    "/v1/posts/{post}/events", Sheds, EventStream: GET ReadPosts => events::of_post;
+    "/v1/posts/{post}/events", Sheds, EventStream, Lasting: GET ReadPosts => events::of_post;
     "/v1/posts/{post}/history", Sheds: GET ReadPosts => history::read;
     "/v1/users/{user}", Sheds:
         GET ReadAsUser => users::read,
@@ -60,17 +60,17 @@ routes! {
         GET ReadAsUser => users::likes,
         DELETE ClearAsUser => erasure::clear;
     "/v1/visitors", Sheds: POST Public => visitors::create;
-    "/v1/events", Sheds, EventStream: GET ReadPosts => events::of_posts;
-    "/v1/changes", Sheds, ChangeFeed: GET Export => changes::read;
+    "/v1/events", Sheds, EventStream, Lasting: GET ReadPosts => events::of_posts;
+    "/v1/changes", Sheds, ChangeFeed, Lasting: GET Export => changes::read;
     "/v1/query", Sheds, OnlyReads: POST ReadPosts => query::query;
-    "/v1/likes", Sheds:
+    "/v1/likes", Sheds, Lasting:
         POST WriteAsUser => bulk::write,
         GET Read => scopes::likes;
     "/v1/total", Sheds: GET ReadPosts => scopes::total;
     "/v1/history", Sheds: GET ReadPosts => history::of_scope;
-    "/v1/export", Sheds: GET Export => export::export;
-    "/v1/backup", Sheds, ChangeFeed: GET Admin => backup::read;
-    "/v1/restore", Sheds: POST Admin => restore::write;
+    "/v1/export", Sheds, Lasting: GET Export => export::export;
+    "/v1/backup", Sheds, ChangeFeed, Lasting: GET Admin => backup::read;
+    "/v1/restore", Sheds, Lasting: POST Admin => restore::write;
     "/v1/top", Sheds: GET Read => top::list;
     "/like", Sheds: POST WriteAsUser => original::like;
     "/likes", Sheds: GET ReadPosts => original::likes;
@@ -81,7 +81,7 @@ routes! {
     "/like-button.js", AlwaysServed: GET Public => pages::like_button;
     "/v1/cluster", AlwaysServed: GET Read => cluster::read;
     "/v1/cluster/check", AlwaysServed, Polled: GET Admin => cluster::check;
-    "/v1/cluster/events", ShedsOverload, EventStream: GET Read => cluster_events::stream;
+    "/v1/cluster/events", ShedsOverload, EventStream, Lasting: GET Read => cluster_events::stream;
     "/v1/cluster/leave", AlwaysServed: POST Admin => cluster::leave;
     "/v1/cluster/members/{name}", AlwaysServed: DELETE Admin => cluster::forget;
     "/v1/cluster/shards", AlwaysServed: GET Read => shards::list;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 /// How long a stream of likes may last. Clients reconnect with the last id and miss nothing. This
-/// makes revoked tokens useless and lets clients find new nodes.
+/// lets clients find new nodes.
 pub(crate) const STREAM_TIME_MAX: Duration = Duration::from_secs(3_600);
 
 /// How long the response to a new stream of changes waits for other shards. Only a node that hangs takes so long.

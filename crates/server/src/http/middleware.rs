@@ -22,6 +22,7 @@ pub(crate) mod shared_limits;
 pub mod client_address;
 pub(crate) mod access;
 pub(crate) mod bearer;
+pub(crate) mod revocation;
 pub(crate) mod budgets;
 
 /// The configuration of everything between clients and handlers.

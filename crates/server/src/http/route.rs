@@ -46,6 +46,8 @@ pub(crate) enum Property {
     ChangeFeed,
     /// An open dashboard reads the route every few seconds, and gets no likes from it. The audit log leaves the route out.
     Polled,
+    /// A request can take long, so its token is [checked again](crate::http::middleware::revocation) while it runs.
+    Lasting,
     /// Supervisors and load balancers ask the route whether the node works. A node that refuses strangers still tells them
     /// that, but not why.
     Probe,

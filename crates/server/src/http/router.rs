@@ -28,6 +28,7 @@ use crate::budgets::visitor::Visitor;
 use crate::client_key::ClientKey;
 use crate::http::handlers;
 use crate::http::middleware::client_address::client_key;
+use crate::http::middleware::revocation::{Ending, Grant};
 use crate::http::middleware::shared_limits::SharedLimits;
 use crate::http::middleware::strangers::{self, Strangers};
 use crate::http::middleware::{
@@ -237,6 +238,11 @@ impl Router {
             audit::log_request(route.template, head, caller.as_ref());
         }
         let requester = Requester::new(api, caller, exchange.presence.clone());
+        let is_lasting = route.has(Property::Lasting);
+        let grant = is_lasting.then(|| Grant::of(api, required, &head.headers)).flatten();
+        if let Some(grant) = &grant {
+            grant.clone().guard(&mut exchange.body, Ending::Broken);
+        }
         let answer = (method.handler)(Call {
             api,
             cors: self.middleware.cors.as_ref(),
@@ -249,10 +255,35 @@ impl Router {
             headers: &head.headers,
             body: &mut exchange.body,
         });
-        match &exchange.span {
+        let answer = match &exchange.span {
             Some(span) => answer.with_context(span.context()).await,
             None => answer.await,
+        };
+        match grant {
+            Some(grant) => self.while_granted(answer, grant, route, &head.method),
+            None => answer,
         }
+    }
+
+    /// Keeps the answer to a long request from a client whose token is no longer valid.
+    fn while_granted(
+        &self,
+        answer: Result<Response, ApiError>,
+        grant: Grant,
+        route: &Route,
+        method: &Method,
+    ) -> Result<Response, ApiError> {
+        // A write that has succeeded gets its result. If a write has failed, the end of its token may be the cause.
+        if route.only_reads(method) || answer.is_err() {
+            grant.check().map_err(|denial| self.api.denied(denial))?;
+        }
+        let mut response = answer?;
+        if response.body().size_hint().exact().is_none() {
+            let is_stream = route.has(Property::EventStream);
+            let ending = if is_stream { Ending::Complete } else { Ending::Broken };
+            grant.guard(response.body_mut(), ending);
+        }
+        Ok(response)
     }
 
     /// The span of a request, if the request is traced.

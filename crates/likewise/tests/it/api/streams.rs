@@ -471,7 +471,6 @@ fn a_stream_reports_the_choice_that_a_switch_displaces() {
     group.expect("count", of("vote:down", count("p", 0)));
 }
 
-/// A stream's token is checked only at its start, so the stream must not outlive a revoked token for longer.
 #[test]
 fn every_stream_of_likes_ends_after_an_hour() {
     let served = Served::with_stoppable_clock(ServeLimits::default());

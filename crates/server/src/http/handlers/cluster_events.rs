@@ -2,9 +2,7 @@
 
 use std::time::Duration;
 
-use axum::http::HeaderMap;
 use axum::response::Response;
-use likewise_access::permission::RequiredPermission;
 use likewise_api::events::append_event;
 use likewise_node::cluster::MemberEvent;
 use serde::Serialize;
@@ -16,13 +14,12 @@ use utoipa::ToSchema;
 use crate::api::Api;
 use crate::budgets::pool::Resource;
 use crate::http::limits::EVENT_HEARTBEAT;
-use crate::http::middleware::access::authorize;
 use crate::http::request::call::Call;
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
 use crate::http::response::sse::{self, EventSender};
 
-/// How often a stream checks whether the node is shutting down, and whether its token is still valid.
+/// How often a stream checks whether the node is shutting down.
 const STOPPING_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The data of an event.
@@ -47,29 +44,26 @@ pub(crate) struct EventData {
 ///
 /// The events are `joined`, `introduced` (the first link revealed the member's name), `suspected`,
 /// `recovered`, `down`, `left`, `restarted`, `renewed` and `forgotten`. A client that reads too
-/// slowly gets `missed` with the number of events it missed. Unlike the streams of likes and counts, this stream ends when
-/// its token is revoked.
+/// slowly gets `missed` with the number of events it missed. The stream ends when its token is revoked.
 #[utoipa::path(
     get, path = "/v1/cluster/events", operation_id = "streamCluster", tag = "operation",
     responses((status = 200, description = "Server-Sent Events", body = EventData, content_type = "text/event-stream")),
 )]
 pub(crate) async fn stream(call: Call<'_>) -> Result<Response, ApiError> {
-    let Call { api, uri, headers, .. } = call;
+    let Call { api, uri, .. } = call;
     Parameters::parse(uri, &[])?;
     let (sender, response) = sse::stream(api, Resource::MemberStreams, None).await?;
     let events = api.cluster.events();
-    tokio::spawn(send(api.clone(), headers.clone(), events, sender));
+    tokio::spawn(send(api.clone(), events, sender));
     Ok(response)
 }
 
 /// Sends events until the client disconnects or the node shuts down: an open stream must not delay that.
 ///
-/// A client can't resume this stream, so the stream has no time limit. It checks the token in the request's `headers` instead.
-async fn send(api: Api, headers: HeaderMap, mut events: Receiver<MemberEvent>, to: EventSender) {
+/// A client can't resume this stream, so the stream has no time limit.
+async fn send(api: Api, mut events: Receiver<MemberEvent>, to: EventSender) {
     let mut idle = EVENT_HEARTBEAT;
-    while !api.node.is_draining()
-        && authorize(&api, RequiredPermission::Read, &headers).await.is_ok()
-    {
+    while !api.node.is_draining() {
         let text = match timeout(STOPPING_INTERVAL, events.recv()).await {
             _ if to.is_closed() => return,
             Ok(Ok(event)) => text(event),

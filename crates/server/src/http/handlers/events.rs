@@ -46,7 +46,7 @@ parameters!(ToStreamPosts: POSTS, KINDS, VIEWER, CHANGES, AFTER, LAST_ID);
 /// second. If more than 100 changes arrive at once, or a deletion removes likes, a `gap` takes their place. With `changes=false`, the stream has only
 /// counts, which is cheap enough for thousands of clients. These counts come less often as the number of clients grows.
 ///
-/// A stream ends after an hour, or when the node stops. To continue without missing changes, reconnect with the last
+/// A stream ends after an hour, when its token expires or is revoked, or when the node stops. To continue without missing changes, reconnect with the last
 /// `id` as `Last-Event-ID` or `after`. If the node no longer has the changes since then, or the client reads too
 /// slowly, the stream sends a `gap` followed by the current count.
 #[utoipa::path(
