@@ -12,7 +12,7 @@ use rustix::fs::OFlags;
 
 use crate::error::ArchiveError;
 
-/// Only the owner may read a backup: it shows who likes what.
+/// Only the owner may read a backup or an export, because such a file shows who likes what.
 const MODE: u32 = 0o600;
 
 /// A file that is being written. Dropping it before [`Self::publish`] deletes it.
@@ -69,16 +69,12 @@ impl Drop for PendingFile {
     }
 }
 
-/// Replaces a file by the bytes that `fill` writes. Unlike a [`PendingFile`], the file gets the usual permissions.
+/// Replaces a file by the bytes that `fill` writes.
 pub fn replace<E: From<ArchiveError>>(
     path: &Path,
     fill: impl FnOnce(&mut PendingFile) -> Result<(), E>,
 ) -> Result<(), E> {
-    let partial = partial_name(path);
-    let file = File::create(&partial)
-        .map_err(ArchiveError::file(format!("write {}", partial.display())))?;
-    let mut pending =
-        PendingFile { file, partial, path: path.to_owned(), replaces: true, is_published: false };
+    let mut pending = PendingFile::begin(path, true)?;
     fill(&mut pending)?;
     Ok(pending.publish()?)
 }

@@ -5,7 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
-use likewise_journal::disk::replace::{Readers, replace_file};
+use likewise_journal::disk::replace::replace_file;
 use serde::{Deserialize, Serialize};
 
 const NAME: &str = "backup";
@@ -60,7 +60,7 @@ impl Note {
     fn save(&self) {
         let Some(folder) = &self.folder else { return };
         let bytes = serde_json::to_vec(self).expect("numbers fit JSON");
-        if let Err(error) = replace_file(folder, NAME, &bytes, Readers::Usual) {
+        if let Err(error) = replace_file(folder, NAME, &bytes) {
             tracing::warn!(%error, "can't write the file `{NAME}` in the data folder; check its permissions and free space");
         }
     }

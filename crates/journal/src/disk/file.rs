@@ -1,8 +1,8 @@
 //! A folder of the file system, which is locked while it is in use.
 
-use std::fs::{self, File, OpenOptions, TryLockError};
+use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io;
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
@@ -13,6 +13,13 @@ use crate::limits::{FREE_SNAPSHOTS_MIN, FREED_LATER_BYTES_MIN};
 
 /// The file that is locked. It is never removed.
 pub const LOCK_NAME: &str = "LOCK";
+
+/// The modes of a new data folder and of its files. They show who likes what, so only the node's account may read them.
+const FOLDER_MODE: u32 = 0o700;
+pub(super) const FILE_MODE: u32 = 0o600;
+
+/// The mode of a new folder above the data folder, which the umask then limits.
+const PARENT_MODE: u32 = 0o777;
 
 /// A folder that is locked until the last clone of this value is dropped. The system also releases the lock when the
 /// process ends, even after a crash.
@@ -41,7 +48,7 @@ impl FileDisk {
             let name = name.clone();
             move |error| JournalError::failed(action, &name, error)
         };
-        create_folder(path).map_err(failed("create folder"))?;
+        create_folder(path, FOLDER_MODE).map_err(failed("create folder"))?;
         let handle = File::open(path).map_err(failed("open folder"))?;
         let lock = OpenOptions::new()
             .create(true)
@@ -70,15 +77,15 @@ impl FileDisk {
 }
 
 /// Creates a folder and its parents, and makes their names durable.
-fn create_folder(path: &Path) -> io::Result<()> {
+fn create_folder(path: &Path, mode: u32) -> io::Result<()> {
     if path.as_os_str().is_empty() || path.is_dir() {
         return Ok(());
     }
     let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
     if let Some(parent) = parent {
-        create_folder(parent)?;
+        create_folder(parent, PARENT_MODE)?;
     }
-    match fs::create_dir(path) {
+    match DirBuilder::new().mode(mode).create(path) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
         _ => {}
     }
@@ -104,7 +111,9 @@ impl Disk for FileDisk {
     type File = File;
 
     fn create(&self, name: &str) -> io::Result<File> {
-        OpenOptions::new().read(true).write(true).create(true).truncate(true).open(self.path(name))
+        let mut options = OpenOptions::new();
+        options.read(true).write(true).create(true).truncate(true).mode(FILE_MODE);
+        options.open(self.path(name))
     }
 
     fn open(&self, name: &str) -> io::Result<File> {

@@ -10,7 +10,7 @@ use std::path::Path;
 
 use likewise_access::Access;
 use likewise_access::anonymous::{self, Secrets};
-use likewise_journal::disk::replace::{Readers, replace_file};
+use likewise_journal::disk::replace::replace_file;
 use likewise_node::cluster::MEMBERS_NAME;
 use likewise_node::cluster::secret::Secret;
 
@@ -90,7 +90,7 @@ fn of_folder(folder: &Path) -> Result<Secrets, StartError> {
     if !file.try_exists().map_err(failed)? {
         let text = anonymous::generate().map_err(StartError::Random)?;
         // The secret must be durable before the first token is signed.
-        replace_file(folder, NAME, text.as_bytes(), Readers::Owner).map_err(failed)?;
+        replace_file(folder, NAME, text.as_bytes()).map_err(failed)?;
     }
     Secrets::read(&file).map_err(StartError::Access)
 }

@@ -10,7 +10,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use likewise_journal::disk::read_only::ReadOnlyDisk;
-use likewise_journal::disk::replace::{Readers, replace_file};
+use likewise_journal::disk::replace::replace_file;
 use likewise_journal::snapshot;
 use likewise_replica::cluster::shard::{OwnShard, Shards};
 use likewise_state::digest::Digest;
@@ -203,7 +203,7 @@ fn read(file: &Path) -> Result<Option<ShardFile>, ShardFileError> {
 fn write(file: &Path, content: &ShardFile) -> io::Result<()> {
     let text = toml::to_string(content).expect("names are text");
     let folder = file.parent().unwrap_or_else(|| Path::new("."));
-    replace_file(folder, NAME, text.as_bytes(), Readers::Usual)
+    replace_file(folder, NAME, text.as_bytes())
 }
 
 #[cfg(test)]

@@ -37,6 +37,7 @@ mod own_backup;
 mod original;
 mod crash;
 mod data_commands;
+mod file_modes;
 mod restarts;
 mod joining;
 mod copies;

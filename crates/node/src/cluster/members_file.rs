@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use likewise_journal::disk::replace::{Readers, replace_file};
+use likewise_journal::disk::replace::replace_file;
 use likewise_replica::cluster::member::NodeId;
 use likewise_replica::cluster::shard::Shard;
 use likewise_replica::membership::{Identity, Remembered};
@@ -106,9 +106,9 @@ fn save(folder: &Path, kept: Kept) -> io::Result<()> {
     let addresses: String = active.map(|member| format!("{}\n", member.identity.address)).collect();
     // A node that is now alone keeps the last addresses: it may still find those members after a restart.
     if !addresses.is_empty() {
-        replace_file(folder, PEERS_NAME, addresses.as_bytes(), Readers::Usual)?;
+        replace_file(folder, PEERS_NAME, addresses.as_bytes())?;
     }
-    replace_file(folder, MEMBERS_NAME, &encode(kept, since_1970().as_secs()), Readers::Usual)
+    replace_file(folder, MEMBERS_NAME, &encode(kept, since_1970().as_secs()))
 }
 
 fn encode(Kept { members, is_learner, address }: Kept, now: u64) -> Vec<u8> {

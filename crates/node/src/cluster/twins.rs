@@ -26,7 +26,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use likewise_journal::disk::replace::{Readers, replace_file};
+use likewise_journal::disk::replace::replace_file;
 use parking_lot::Mutex;
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
@@ -237,9 +237,7 @@ impl TwinSearch {
 
     async fn mark_folder(&self, twin: SocketAddr) {
         let folder = self.folder.clone();
-        let mark = move || {
-            replace_file(&folder, MARK_NAME, format!("{twin}\n").as_bytes(), Readers::Usual)
-        };
+        let mark = move || replace_file(&folder, MARK_NAME, format!("{twin}\n").as_bytes());
         if let Ok(Err(error)) = tokio::task::spawn_blocking(mark).await {
             tracing::warn!(%error, "can't mark the data folder as a duplicate; don't start a node on it again");
         }
