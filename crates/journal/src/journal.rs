@@ -25,6 +25,7 @@ use crate::limits::{
     ERASE_WITHIN, GROUP_BYTES_MAX, RECORD_BYTES_MAX, SEGMENT_BYTES, SEGMENT_BYTES_MAX,
     SEGMENT_BYTES_MIN, SNAPSHOT_JOURNAL_BYTES_MIN,
 };
+use crate::newest;
 use crate::record::{Builder, Seed};
 use crate::runs::Runs;
 use crate::segment::{self, SEGMENT, Segment, Spare, SpareJob};
@@ -65,6 +66,8 @@ pub struct Options {
     /// Whether an existing store keeps its name if `node` differs. This is for names that were not configured, such
     /// as the host name, which can change.
     pub keeps_node: bool,
+    /// Whether the store opens even if its newest segments are gone. This is for a node that refills itself from its backup.
+    pub accepts_lost_end: bool,
     /// When a commit is acknowledged.
     pub durability: Durability,
     /// The size of new segments in bytes, clamped to [`SEGMENT_BYTES_MIN`] and [`SEGMENT_BYTES_MAX`].
@@ -90,6 +93,7 @@ impl Options {
             now: 0,
             node: node.into(),
             keeps_node: false,
+            accepts_lost_end: false,
             durability: Durability::default(),
             segment_bytes: SEGMENT_BYTES,
             snapshot_journal_bytes_min: SNAPSHOT_JOURNAL_BYTES_MIN,
@@ -345,6 +349,7 @@ impl<D: Disk> Journal<D> {
     /// 2. Sync the old segment. Recovery treats a torn end as damage in every segment but the last.
     /// 3. Give the new file its name, durably. Otherwise a power cut could lose the file with its acknowledged records.
     /// 4. Write and sync the header. So a file without a valid header has no records, and recovery can reuse it.
+    /// 5. Note the new segment as the [newest]. So recovery misses the segment only if it has had a valid header.
     fn rotate(&mut self, record_bytes: u64) -> Result<(), JournalError> {
         let bytes_min = HEADER_BYTES as u64 + record_bytes;
         let spare = match self.spare.take_if(|spare| spare.bytes >= bytes_min) {
@@ -385,7 +390,7 @@ impl<D: Disk> Journal<D> {
         // Closing a file is I/O, which must not happen under the lock.
         drop(ended_file);
         self.stats.segments += 1;
-        Ok(())
+        newest::note(&self.disk, number).map_err(|error| self.poison_with(error))
     }
 
     /// Fails if the journal is poisoned.

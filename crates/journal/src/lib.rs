@@ -18,6 +18,7 @@
 //! | `erasing` | empty; ids that were erased before this start are still in some files |
 //! | `members`, `peers`, `shards`, `joining` | written by the node, not by this crate: see docs/operating/data.md#files |
 //! | `journal-0000000007.log` | segments: records of deltas, in files of fixed size |
+//! | `newest-0000000007` | empty; names the newest segment, so that a start notices if that segment is gone |
 //! | `snapshot-0000000002.snap` | the whole state. The newest two are kept, with all segments since the older one, and more for the change feed |
 //! | `snapshot-0000000002.damaged` | a damaged snapshot that recovery has set aside, until two newer ones exist |
 //!
@@ -41,6 +42,7 @@ mod sync;
 mod header;
 mod record;
 pub mod segment;
+mod newest;
 pub mod snapshot;
 mod blocks;
 pub mod recovery;

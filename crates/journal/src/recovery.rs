@@ -16,6 +16,7 @@ use crate::header::{self, u32_at};
 use crate::incarnation;
 use crate::journal::{Active, Journal, Options, begin};
 use crate::limits::{PIECE_BYTES, SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN, SNAPSHOTS_KEPT};
+use crate::newest;
 use crate::parallel;
 use crate::placement::{self, PLACEMENT_NAME};
 use crate::record::{Builder, Seed};
@@ -58,6 +59,8 @@ pub struct Recovery {
     pub placement: Option<Vec<u8>>,
     /// The data that was dropped because it was never acknowledged. The node logs it.
     pub torn: Option<Torn>,
+    /// The newest segment, if it is gone and [`Options::accepts_lost_end`] is set. The node logs it.
+    pub lost_segment: Option<String>,
     /// The damaged snapshot that the recovery has done without. The node logs it.
     pub damaged: Option<Damaged>,
 }
@@ -105,6 +108,7 @@ impl<D: Disk> Journal<D> {
         state.begin_recovery();
         let snapshots = load_snapshots(&disk, &names, options.threads, state, &mut report)?;
         let newest = snapshots.last();
+        let last_begun = newest::among(&names);
         let replay = Replay {
             disk: &disk,
             state,
@@ -112,10 +116,12 @@ impl<D: Disk> Journal<D> {
             first_segment: newest.map_or(1, |snapshot| snapshot.first_segment),
             sequence: newest.map_or(1, |snapshot| snapshot.first_sequence),
             from_snapshot: newest.is_some(),
+            last_needed: if options.accepts_lost_end { 0 } else { last_begun },
             threads: options.threads,
             now: options.now,
         };
         let (active, sequence) = replay.run(&mut report)?;
+        report.lost_segment = (active.number < last_begun).then(|| segment::name(last_begun));
         if let Some(number) = damaged {
             fallback::set_aside(&disk, number, store, active.number)?;
         }
@@ -152,6 +158,7 @@ impl<D: Disk> Journal<D> {
         if segments.is_empty() {
             return Err(segment::missing(active.number));
         }
+        newest::note(disk, active.number)?;
         let runs = Runs::read(disk, *store).begin(disk, *store, self.options.run, self.sequence)?;
         let newest_snapshot = self.snapshots.last().copied();
         let active_file = active.file.second_handle().map(Arc::new);
@@ -194,6 +201,7 @@ fn open_store<D: Disk>(
         voter_state: voter_state::FILE.read_opaque(disk, store)?,
         placement: placement::FILE.read_opaque(disk, store)?,
         torn: None,
+        lost_segment: None,
         damaged: None,
     };
     Ok((names, report))
@@ -234,6 +242,9 @@ fn create<D: Disk>(disk: &D, names: &[String], options: &Options) -> Result<(), 
         if ours && !is_unused {
             return Err(JournalError::StoreMissing { file: name.clone() });
         }
+    }
+    for name in names.iter().filter(|name| newest::number(name).is_some()) {
+        disk.remove(name).map_err(|error| JournalError::failed("remove", name, error))?;
     }
     let bytes = options.segment_bytes.clamp(SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX);
     let name = "spare-0000000000.tmp".to_owned();
@@ -276,6 +287,8 @@ struct Replay<'a, D> {
     first_segment: u64,
     sequence: u64,
     from_snapshot: bool,
+    /// The journal must reach at least this segment, which must have a header.
+    last_needed: u64,
     threads: NonZeroUsize,
     now: u32,
 }
@@ -294,6 +307,9 @@ impl<D: Disk> Replay<'_, D> {
         let mut bytes = Vec::new();
         let mut active = None;
         let last = segments.keys().next_back().copied();
+        if let Some(last) = last.filter(|&last| last < self.last_needed) {
+            return Err(segment::missing(last + 1));
+        }
         for (number, name) in segments {
             let file = segment::load(self.disk, name, &mut bytes)?;
             let is_last = Some(number) == last;
@@ -313,9 +329,11 @@ impl<D: Disk> Replay<'_, D> {
     }
 
     /// Whether the last file was renamed to a segment, but has no header because of a power cut. This can't be the
-    /// first file that a snapshot needs, because its header was durable before the snapshot began.
+    /// first file that a snapshot needs, because its header was durable before the snapshot began. Nor can it be a file that
+    /// was noted as the [newest].
     fn is_unused(&self, bytes: &[u8], number: u64) -> bool {
-        let may_be = number > self.first_segment || !self.from_snapshot;
+        let may_be =
+            (number > self.first_segment || !self.from_snapshot) && number > self.last_needed;
         let Some((head, rest)) = bytes.split_first_chunk() else { return false };
         let torn = !header::is_intact(head);
         let whole = bytes.len() as u64 >= SEGMENT_BYTES_MIN;

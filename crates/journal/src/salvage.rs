@@ -18,7 +18,7 @@ use crate::error::JournalError;
 use crate::header::{self, HEADER_BYTES};
 use crate::snapshot::{self, Snapshot};
 use crate::store::{self, STORE_NAME, StoreId};
-use crate::{incarnation, placement, recovery, segment, voter_state};
+use crate::{incarnation, newest, placement, recovery, segment, voter_state};
 
 mod records;
 mod chunks;
@@ -70,6 +70,7 @@ impl Salvage {
         threads: NonZeroUsize,
     ) -> Result<Option<Self>, JournalError> {
         let mut names = recovery::list(disk)?;
+        let newest_segment = newest::among(&names);
         names.retain(|name| segment::number(name).or_else(|| snapshot::number(name)).is_some());
         if names.is_empty() {
             return Ok(None);
@@ -95,7 +96,7 @@ impl Salvage {
         }
         let (base, state) = base.unzip();
         let state = state.unwrap_or_else(|| State::new(keys));
-        let mut losses = records::merge(&mut folder, base, &state)?;
+        let mut losses = records::merge(&mut folder, base, newest_segment, &state)?;
         // If segment 1 is gone and no record of it is missed, the journal began with an image.
         let lacks_beginning = base.is_none()
             && folder.numbers(segment::number).first().is_some_and(|&first| first > 1);

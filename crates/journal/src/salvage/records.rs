@@ -15,10 +15,12 @@ use crate::record::{ALIGNMENT, Record, Seed};
 use crate::segment;
 use crate::snapshot::{self, Snapshot};
 
-/// Checks all segments, merges the records since `base`, and returns the gaps among these.
+/// Checks all segments, merges the records since `base`, and returns the gaps among these. The folder has noted that
+/// `newest_segment` has begun.
 pub(super) fn merge<D: Disk>(
     folder: &mut Folder<'_, D>,
     base: Option<Snapshot>,
+    newest_segment: u64,
     state: &State,
 ) -> Result<Vec<Loss>, JournalError> {
     let first_needed = base.map_or(1, |base| base.first_segment);
@@ -27,6 +29,7 @@ pub(super) fn merge<D: Disk>(
     let snapshots =
         snapshots.filter_map(|number| snapshot::peek(folder.disk, number, folder.store).ok());
     let last_begun = snapshots.map(|snapshot| snapshot.first_segment).max().unwrap_or(0);
+    let last_needed = last_begun.max(newest_segment);
     let next = base.map_or(1, |base| base.first_sequence);
     let mut replay = Replay { state, next, time: None, is_end_lost: false, losses: Vec::new() };
     let numbers = folder.numbers(segment::number);
@@ -41,7 +44,7 @@ pub(super) fn merge<D: Disk>(
         let name = segment::name(number);
         let bytes = folder.load(&name, SEGMENT_BYTES_MAX)?;
         // A power cut can leave the last segment without a header.
-        let may_be_unused = Some(&number) == numbers.last() && number > last_begun;
+        let may_be_unused = Some(&number) == numbers.last() && number > last_needed;
         if may_be_unused && bytes.len() as u64 >= SEGMENT_BYTES_MIN && segment::is_zero(&bytes) {
             break;
         }
@@ -57,7 +60,7 @@ pub(super) fn merge<D: Disk>(
         }
         folder.report_skipped(&name, &skipped);
     }
-    if expected <= last_begun.max(first_needed) {
+    if expected <= last_needed.max(first_needed) {
         folder.damage.push(format!("{} is missing", segment::name(expected)));
         replay.is_end_lost = true;
     }

@@ -21,6 +21,7 @@ mod forged;
 mod fuzz;
 mod golden;
 mod incarnation;
+mod newest;
 mod placement;
 mod salvage;
 mod snapshots;

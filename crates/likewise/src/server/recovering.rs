@@ -33,6 +33,7 @@ pub(super) fn recover(
 
     let mut options = Options::new(StoreId(random()?), config.name.clone());
     options.keeps_node = config.name_is_default;
+    options.accepts_lost_end = config.backup.is_some();
     options.durability = config.durability;
     options.erase_within = config.erase_within;
     options.keep_changes = config.keep_changes;
@@ -54,6 +55,13 @@ pub(super) fn warn_of_damage(recovery: &Recovery) {
             offset = torn.offset,
             bytes = torn.bytes,
             "the last write before the crash was incomplete: dropped; it had not been acknowledged"
+        );
+    }
+    if let Some(file) = &recovery.lost_segment {
+        tracing::error!(
+            file,
+            "the newest file of the journal is gone, so the node needs its backup for the latest likes; find out what has \
+             removed the file"
         );
     }
     if let Some(damaged) = &recovery.damaged {

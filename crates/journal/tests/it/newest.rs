@@ -1,0 +1,79 @@
+//! A start and a salvage notice that the newest segments are gone.
+
+use std::num::NonZeroUsize;
+
+use likewise_journal::salvage::Salvage;
+
+use super::*;
+
+/// A disk with several segments, and their names.
+fn several_segments(snapshots: usize) -> (MemoryDisk, Vec<String>) {
+    let disk = with_snapshots(snapshots, 20, 300);
+    let segments = names(&disk, ".log");
+    assert!(segments.len() > 3, "{segments:?}");
+    (disk, segments)
+}
+
+fn note_of(disk: &MemoryDisk) -> String {
+    let notes = disk.list().unwrap().into_iter().filter(|name| name.starts_with("newest-"));
+    let [note] = Vec::from_iter(notes).try_into().unwrap();
+    note
+}
+
+#[test]
+fn a_journal_without_its_last_segments_is_refused_and_can_be_salvaged() {
+    for (snapshots, lost) in [(0, 1), (0, 2), (1, 1), (2, 2)] {
+        let (disk, segments) = several_segments(snapshots);
+        let disk = all_lost(&disk);
+        let gone = &segments[segments.len() - lost..];
+        gone.iter().for_each(|name| disk.remove(name).unwrap());
+        let missing = format!("{} is missing", gone[0]);
+        // A refused start must not make the next one succeed.
+        for _ in 0..2 {
+            assert!(open_error(&disk).1.starts_with(&missing));
+        }
+        let salvage = Salvage::read(&disk, Keys::for_tests(), NonZeroUsize::MIN).unwrap().unwrap();
+        assert_eq!(salvage.damage, [missing]);
+        assert_eq!(Vec::from_iter(salvage.losses.iter().map(|loss| loss.records)), [None]);
+        assert!(holds(&salvage.state, 0) && !holds(&salvage.state, 299));
+    }
+}
+
+#[test]
+fn a_last_segment_of_zeros_is_no_unused_file() {
+    let (disk, segments) = several_segments(0);
+    let last = segments.last().unwrap();
+    disk.put(last, &vec![0; disk.bytes(last).unwrap().len()]);
+    assert!(open_error(&disk).1.starts_with(&format!("{last} is damaged")));
+}
+
+#[test]
+fn a_node_with_a_backup_starts_and_reports_the_loss_once() {
+    let (disk, segments) = several_segments(0);
+    disk.remove(segments.last().unwrap()).unwrap();
+    let options = Options { accepts_lost_end: true, ..options() };
+    let (_, recovery) = Journal::open(disk.clone(), options, &state()).unwrap();
+    assert_eq!(recovery.lost_segment.as_ref(), segments.last());
+    assert_eq!(open(&disk).unwrap().2.lost_segment, None);
+}
+
+#[test]
+fn a_note_that_is_missing_or_old_is_no_loss_and_catches_up() {
+    for old_notes in [&[][..], &["newest-0000000001"], &["newest-0000000001", "newest-0000000002"]]
+    {
+        let (disk, _) = several_segments(0);
+        let note = note_of(&disk);
+        disk.remove(&note).unwrap();
+        old_notes.iter().for_each(|name| disk.put(name, b""));
+        assert_holds_exactly(&open(&disk).unwrap().1, 300);
+        assert_eq!(note_of(&disk), note);
+    }
+}
+
+#[test]
+fn a_new_store_ignores_the_note_of_an_earlier_one() {
+    let disk = MemoryDisk::default();
+    disk.put("newest-0000000009", b"");
+    assert!(open(&disk).unwrap().2.created);
+    assert_eq!(note_of(&disk), "newest-0000000001");
+}
