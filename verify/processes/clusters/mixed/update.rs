@@ -207,7 +207,7 @@ fn a_shard_of_the_previous_release_answers_a_ranking_by_score() {
 }
 
 #[test]
-fn beside_a_shard_of_the_previous_release_a_past_period_is_ranked_exactly_or_refused() {
+fn beside_a_shard_of_the_previous_release_a_past_period_is_ranked_exactly() {
     let mut nodes = Nodes::start(Shape::Shards, &previous());
     let today = now();
     let mut likes = Vec::new();
@@ -232,12 +232,8 @@ fn beside_a_shard_of_the_previous_release_a_past_period_is_ranked_exactly_or_ref
         let client = &nodes.clients[0];
         assert_eq!(client.get(&current)["posts"], each_with(2));
         assert_eq!(client.get(&until_future)["posts"], each_with(2));
-        match client.try_send("GET", &past, "") {
-            Ok(reply) => assert_eq!(reply.ok()["posts"], each_with(1)),
-            Err(problem) => assert!(problem.contains("update all nodes"), "{problem}"),
-        }
+        assert_eq!(client.get(&past)["posts"], each_with(1));
     }
-    assert_eq!(nodes.clients[0].get(&past)["posts"], each_with(1));
 }
 
 /// All nodes crash at once, so no peer can make up for an entry that a folder loses.
