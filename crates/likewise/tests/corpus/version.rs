@@ -91,7 +91,7 @@ impl Version {
 
 /// A SHA-256 over the names and contents of all files of each version, in the order of their names. Add a line for
 /// each new version, and never change one.
-const SUMS: [(&str, &str); 10] = [
+const SUMS: [(&str, &str); 11] = [
     ("v1", "34ac9542da7dfbcedd4aa706016f20a1d87ba6d1c5045d18ae2d83d0f3ca96cf"),
     ("v2", "2d5ea8c7c08a304571f0e7e18b4f1e23ce6ff6909eab2794693d9675c731d3c8"),
     ("v3", "d0ba1b1ff909912e0650bc7873d028488477415a2b92c4ea94cea8ad2c4d21a9"),
@@ -102,6 +102,7 @@ const SUMS: [(&str, &str); 10] = [
     ("releases/0.6.0", "42b2cd0cb538828dff8773406139db8cb56a309fa5a273b64830834aaf8f63d6"),
     ("releases/0.7.0", "2ed45d3efa0f9f2f4c39bf4e0fae2862403221ff3b0556fcb9fa1aa3509de096"),
     ("releases/0.8.0", "c481ccb1c89f7b557dd7d228ef9c93829cb23f753277dd179bd50576d5a60e36"),
+    ("releases/0.9.0", "a423f1fc888e980571e1927787c83d4e9cdbc65524bc5e4fa03767591cdb10ed"),
 ];
 
 /// All files under `folder`, with their relative paths.
