@@ -107,7 +107,11 @@ fn streams_end_and_tell_nothing_more() {
 #[test]
 fn a_long_poll_gets_no_later_change() {
     let site = Site::start();
-    let page = site.ask(LEAKED, "GET", "/v1/changes").json();
+    let mut page = site.ask(LEAKED, "GET", "/v1/changes").json();
+    while page["more"] == true {
+        let path = format!("/v1/changes?after={}", page["next"].as_str().unwrap());
+        page = site.ask(LEAKED, "GET", &path).json();
+    }
     let path = format!("/v1/changes?wait=30s&after={}", page["next"].as_str().unwrap());
     let mut poll = site.client();
     poll.send_request("GET", &path, &[("authorization", &bearer(LEAKED))], b"");
