@@ -430,7 +430,16 @@ fn a_node_logs_its_settings_at_debug_level_and_json_on_request() {
     let folder = tempfile::tempdir().unwrap();
     drop(Node::start(folder.path(), &["--log", "debug"]));
     let refused = serve(
-        &["--log-format", "json", "--log", "debug", "--http", "203.0.113.1:1", "--in-memory"],
+        &[
+            "--log-format",
+            "json",
+            "--log",
+            "debug",
+            "--http",
+            "203.0.113.1:1",
+            "--open",
+            "--in-memory",
+        ],
         &[],
     );
     assert_eq!(refused.status.code(), Some(1));

@@ -92,6 +92,30 @@ fn a_restore_warns_if_the_newest_files_of_the_target_are_gone() {
 }
 
 #[test]
+fn a_node_whose_newest_journal_file_is_gone_refills_itself_or_refuses_to_start() {
+    let mut site = Site::start(1);
+    // More than one file of the journal.
+    site.fill(20_000, 450).unwrap();
+    site.save(monday());
+    site.kill();
+    let files = site.node().setup.data.read_dir().unwrap().map(|file| file.unwrap().path());
+    let segments = files.filter(|file| file.extension().is_some_and(|ending| ending == "log"));
+    let segments = BTreeSet::from_iter(segments);
+    assert!(segments.len() > 1, "{segments:?}");
+    std::fs::remove_file(segments.last().unwrap()).unwrap();
+
+    let target = target(site.node());
+    set_flag(site.node_mut(), "--backup", None);
+    let error = site.node_mut().try_start().unwrap_err();
+    assert!(error.contains(".log is missing") && error.contains("data salvage"), "{error}");
+
+    set_flag(site.node_mut(), "--backup", Some(&target));
+    site.boot();
+    site.node().expect_log("the newest file of the journal is gone");
+    site.assert_whole();
+}
+
+#[test]
 fn the_first_lines_do_not_count_each_kind_as_a_post() {
     let mut site = Site::start(1);
     for kind in ["like", "heart", "star"] {

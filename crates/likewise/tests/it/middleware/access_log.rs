@@ -15,7 +15,7 @@ fn node(folder: &std::path::Path, more: &[&str]) -> (Node, Client) {
 #[test]
 fn a_request_is_logged_with_its_path_and_never_its_query() {
     let folder = tempfile::tempdir().unwrap();
-    let more = ["--access-log=true", "--trusted-proxies", "127.0.0.1"];
+    let more = ["--access-log=true", "--trusted-proxies", "127.0.0.1", "--open"];
     let (mut node, mut client) = node(folder.path(), &more);
     let headers = [("x-request-id", "7f-3"), ("x-forwarded-for", "198.51.100.7")];
     let answer = client.request("PUT", "/v1/posts/p/likes/u?kind=secret", &headers, b"");

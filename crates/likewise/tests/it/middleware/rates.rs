@@ -11,7 +11,12 @@ const BURST: u64 = 5;
 
 fn limited() -> Settings {
     let burst = u32::try_from(BURST).ok();
-    Settings { rate_limit: Some(1), rate_limit_burst: burst, ..Settings::default() }
+    Settings {
+        rate_limit: Some(1),
+        rate_limit_burst: burst,
+        open: Some(true),
+        ..Settings::default()
+    }
 }
 
 /// Counts the requests that must all come out of one bucket.

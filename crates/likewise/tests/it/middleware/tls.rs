@@ -224,7 +224,8 @@ fn after_a_pause_the_click_of_a_cancelled_http2_stream_does_not_run() {
     };
     let put = |stream: u8, user: &str| {
         let path = format!("/v1/posts/p/likes/{user}");
-        let head = [&b"\x02\x03PUT\x87\x01\x01t\x04"[..], &[path.len() as u8], path.as_bytes()];
+        let head =
+            [&b"\x02\x03PUT\x87\x01\x09localhost\x04"[..], &[path.len() as u8], path.as_bytes()];
         frame(1, 5, stream, &head.concat())
     };
     let cancel = |stream: u8| frame(3, 0, stream, &[0, 0, 0, 8]);
