@@ -90,7 +90,8 @@ cluster:
   existingSecret: ""
   secretKey: cluster.key
 
-# Access control. Without any of these, `settings.public` and `settings.anonymous`, clients can do everything without a token.
+# Access control. The chart needs one of these, or `tokens`, `jwks-url`, `public` or `anonymous` in `settings`.
+# To let every client do everything without a token, set `settings.open` instead.
 auth:
   # A Secret with the lines that `likewise token` prints for the tokens file, under the key `tokensKey`.
   tokensSecret: ""
@@ -129,7 +130,6 @@ ingress:
   enabled: false
   className: ""
   annotations: {}
-  # The path / also publishes /metrics, which needs no token. "Ingress" in README.md lists the paths that clients need.
   # An entry can have a `pathType`, which is Prefix by default.
   hosts:
     - host: likes.example.org
@@ -157,12 +157,12 @@ terminationGracePeriodSeconds: 60
 minReadySeconds: 10
 
 # A separate listener for probes and for `serviceMonitor`, which answers while the HTTP port is overloaded. `tls` also
-# applies to it. The HTTP port serves the same routes.
+# applies to it. It needs no token, so the Service for clients and the Ingress don't publish it.
 monitoring:
-  #   auto    on if the tag of the image names release 0.6.0 or later, and there are no `extraContainers`, which may use the port.
-  #           Off with `image.digest` or a tag such as `latest`, because the image may be older and lack the listener
+  #   auto    on with `serviceMonitor`. Otherwise on if the tag of the image names release 0.6.0 or later, and there are no
+  #           `extraContainers`, which may use the port. The release of `image.digest` or of a tag such as `latest` is unknown
   #   true    on
-  #   false   off: probes and scrapes use the HTTP port
+  #   false   off: probes use the HTTP port, where /metrics needs a token
   enabled: auto
   port: 8081
 

@@ -10,3 +10,5 @@ backup:
   caSecret: likes-s3-ca
   extraEgress:
     - ports: [{port: 80}]
+auth:
+  tokensSecret: likes-tokens

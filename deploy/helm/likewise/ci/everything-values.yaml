@@ -32,6 +32,10 @@ settings:
   jwt-audience: [likes, shop]
   jwt-audience-claim: client_id
   jwt-user-claim: uid
+  open: false
+  tokens: |
+    like sha256:0000000000000000000000000000000000000000000000000000000000000001 web
+    admin sha256:0000000000000000000000000000000000000000000000000000000000000002 admin
   public: counts
   anonymous: true
   anonymous-per-day: 10
@@ -52,7 +56,6 @@ cluster:
   existingSecret: likes-cluster
   secretKey: secret.key
 auth:
-  tokensSecret: likes-tokens
   jwksSecret: likes-jwks
 tls:
   secret: likes-tls

@@ -3,3 +3,5 @@ shards: [0, b]
 firstShards: [0]
 cluster:
   existingSecret: likewise-cluster
+auth:
+  tokensSecret: likes-tokens

@@ -1,4 +1,4 @@
-# Without persistent storage, and therefore without voters; with the port for Redis clients.
+# Without persistent storage, and therefore without voters; open, with the port for Redis clients.
 inMemory: true
 redis:
   enabled: true
@@ -6,3 +6,5 @@ redis:
 replicas: 4
 cluster:
   existingSecret: likewise-cluster
+settings:
+  open: true

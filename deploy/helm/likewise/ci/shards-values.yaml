@@ -6,3 +6,6 @@ cluster:
 backup:
   target: /backup/likes
   claim: likes-backups
+  tokenSecret: likes-backup
+auth:
+  tokensSecret: likes-tokens

@@ -6,3 +6,5 @@ networkPolicy:
   enabled: false
 serviceAccount:
   create: false
+auth:
+  tokensSecret: likes-tokens

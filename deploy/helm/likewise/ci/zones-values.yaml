@@ -5,3 +5,5 @@ zoneFrom: topology
 voters: none
 cluster:
   existingSecret: likewise-cluster
+auth:
+  tokensSecret: likes-tokens

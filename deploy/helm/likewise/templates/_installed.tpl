@@ -15,8 +15,9 @@
 {{/* The variables, the nodes' backup and the shards to record for the next upgrade. Overrides count only where their loss is refused. */}}
 {{- define "likewise.record" -}}
 {{- $overrides := include "likewise.overrides" . | fromYaml }}
-{{- $guarded := pick $overrides "LIKEWISE_TOKENS_FILE" "LIKEWISE_JWKS_FILE" "LIKEWISE_JWKS_URL" "LIKEWISE_PUBLIC" "LIKEWISE_TLS_KEY_FILE" "LIKEWISE_MIN_COPIES" "LIKEWISE_ZONE" }}
-{{- $record := merge (include "likewise.settings" . | fromYaml) $guarded }}
+{{- $access := pick $overrides "LIKEWISE_TOKENS" "LIKEWISE_TOKENS_FILE" "LIKEWISE_JWKS_FILE" "LIKEWISE_JWKS_URL" "LIKEWISE_PUBLIC" "LIKEWISE_ANONYMOUS" "LIKEWISE_OPEN" }}
+{{- $guarded := pick $overrides "LIKEWISE_TLS_KEY_FILE" "LIKEWISE_MIN_COPIES" "LIKEWISE_ZONE" }}
+{{- $record := merge $access (include "likewise.settings" . | fromYaml) $guarded }}
 {{- with .Values.zoneFrom }}{{ $_ := set $record "LIKEWISE_ZONE" . }}{{ end }}
 {{- if include "likewise.nodesBackUp" . }}{{ $_ := set $record "backup" .Values.backup.target }}{{ end }}
 {{- if .Values.shards }}{{ $_ := set $record "shards" (include "likewise.shards" .) }}{{ end }}
@@ -37,7 +38,7 @@ conflicts with no other manager. If Helm dropped a field that it owns, Kubernete
 
 {{/* The protections that a set of variables turns on, as YAML. */}}
 {{- define "likewise.protections" -}}
-authentication: {{ or .LIKEWISE_TOKENS_FILE .LIKEWISE_JWKS_FILE .LIKEWISE_JWKS_URL .LIKEWISE_PUBLIC (eq (toString .LIKEWISE_ANONYMOUS) "true") | empty | not }}
+authentication: {{ include "likewise.controlsAccess" . | empty | not }}
 TLS: {{ .LIKEWISE_TLS_KEY_FILE | empty | not }}
 {{- end }}
 

@@ -47,6 +47,14 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 {{- end }}
 
+{{/* The release that the tag of the image names. Empty for a digest, and for a tag such as `latest` or `2026.1.5`. */}}
+{{- define "likewise.imageVersion" -}}
+{{- $version := .Values.image.tag | default .Chart.AppVersion | regexFind `^v?(0|[1-9]\d{0,8})(\.(0|[1-9]\d{0,8})){2}` }}
+{{- if and $version (not .Values.image.digest) }}
+{{- if le (semver $version).Major (semver .Chart.AppVersion).Major }}{{ $version }}{{ end }}
+{{- end }}
+{{- end }}
+
 {{/* Service meshes and monitors recognize the protocol by the name of the port. */}}
 {{- define "likewise.portName" -}}
 {{- ternary "https" "http" (not (empty .Values.tls.secret)) }}

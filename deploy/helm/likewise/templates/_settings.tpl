@@ -49,7 +49,10 @@ LIKEWISE_TLS_KEY_FILE: /etc/likewise/tls/tls.key
 {{- end }}
 {{- end }}
 
-{{/* The variables that the operator sets directly, each with its source, as YAML. They replace those of the chart. */}}
+{{/*
+The variables that the operator sets directly, as YAML. They replace those of the chart. Their values may be secret, so
+each variable has only its source, or "false" if `extraEnv` turns the variable off.
+*/}}
 {{- define "likewise.overrides" -}}
 {{- $names := dict }}
 {{- range $from := .Values.extraEnvFrom }}
@@ -58,7 +61,10 @@ LIKEWISE_TLS_KEY_FILE: /etc/likewise/tls/tls.key
 {{- with $from.secretRef }}{{ $source = lookup "v1" "Secret" $.Release.Namespace .name }}{{ end }}
 {{- range dig "data" dict $source | keys }}{{ $_ := set $names (print (default "" $from.prefix) .) "extraEnvFrom" }}{{ end }}
 {{- end }}
-{{- range .Values.extraEnv }}{{ $_ := set $names .name "extraEnv" }}{{ end }}
+{{- range .Values.extraEnv }}
+{{- $isOff := has (toString .value | lower) (list "false" "no" "off" "0") }}
+{{- $_ := set $names .name (ternary "false" "extraEnv" $isOff) }}
+{{- end }}
 {{- toYaml $names }}
 {{- end }}
 

@@ -3,8 +3,7 @@
 {{- $name := printf "%s-backup" (include "likewise.fullname" $) }}
 {{- $selector := include "likewise.backupSelector" $ }}
 {{- $labels := include "likewise.labels" $ | replace (include "likewise.selector" $) $selector }}
-{{- $settings := $.Values.settings }}
-{{- if and (not .tokenSecret) (or $.Values.auth.tokensSecret $.Values.auth.jwksSecret (get $settings "jwks-url") (get $settings "public") (get $settings "anonymous")) }}
+{{- if and (not .tokenSecret) (include "likewise.hasAccessControl" $) }}
 {{- fail "backup.tokenSecret: the nodes check tokens; name a Secret with a token from `likewise token admin`" }}
 {{- end }}
 {{- /* By name, as in `helm test`, so that the same certificate fits. Any node serves the changes of all shards. */}}

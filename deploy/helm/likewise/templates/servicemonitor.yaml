@@ -15,7 +15,7 @@ spec:
       {{- include "likewise.selector" . | nindent 6 }}
       app.kubernetes.io/component: nodes
   endpoints:
-    - port: {{ include "likewise.portName" . }}{{ if include "likewise.monitoringPort" . }}-monitoring{{ end }}
+    - port: {{ include "likewise.portName" . }}-monitoring
       path: /metrics
       interval: {{ .Values.serviceMonitor.interval }}
       relabelings:
