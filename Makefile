@@ -12,9 +12,9 @@ SETTINGS := deploy/kubernetes/base/settings.env
 THREE_NODES := $(shell grep -E '^LIKEWISE_EXPECT_NODES=3[[:space:]]*$$' $(SETTINGS))
 OTHER_COPIES := $(shell grep -E '^LIKEWISE_(MIN_COPIES=|DURABILITY=(interval|never)|IN_MEMORY=true)' $(SETTINGS))
 ifeq ($(THREE_NODES),)
-OVERLAY := minikube-tokens
+OVERLAY := minikube
 else ifneq ($(OTHER_COPIES),)
-OVERLAY := minikube-tokens
+OVERLAY := minikube
 else
 OVERLAY := minikube-production
 endif
@@ -24,6 +24,9 @@ COMPOSE_FILES := -f deploy/compose/compose.yaml -f deploy/compose/compose.produc
 ifneq ($(wildcard deploy/compose/s3.env),)
 COMPOSE_FILES += -f deploy/compose/compose.backup.yaml
 endif
+
+# Prints the command for a first like at the URL $(1). Without the token file $(2), the operator has chosen who gets access.
+first_like = if [ -e $(2) ]; then echo 'Like a post: curl -X PUT -H "Authorization: Bearer $$(cat $(2))"' "$(1)/v1/posts/hello/likes/ann"; fi
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
@@ -45,7 +48,10 @@ lint: ## Check format and lints
 	.ci/run lint
 
 compose: ## Run three nodes, Prometheus and Grafana by Docker Compose
-	$(DOCKER) compose $(COMPOSE_FILES) up --build
+	deploy/first-token compose compose.token $(DOCKER) compose $(COMPOSE_FILES)
+	$(DOCKER) compose $(COMPOSE_FILES) up --build --detach --wait
+	@echo "Likewise is at http://127.0.0.1:8081, and Grafana at http://127.0.0.1:3000. To stop both: $(DOCKER) compose -p likewise stop"
+	@$(call first_like,http://127.0.0.1:8081,compose.token)
 
 image: ## Build the container image
 	$(DOCKER) build -t $(IMAGE) -f deploy/Dockerfile .
@@ -78,15 +84,18 @@ run: minikube-image $(KEY) ## Bring a cluster of three up on minikube, by defaul
 ifneq ($(OVERLAY),minikube-production)
 	@echo "Because of your settings in $(SETTINGS), a write has one copy, unless LIKEWISE_MIN_COPIES there asks for more."
 endif
+	docker=$$($(MINIKUBE) docker-env) && eval "$$docker" && \
+		KUBECTL="$(KUBECTL)" DOCKER="$(DOCKER)" deploy/first-token minikube minikube.token deploy/kubernetes/$(OVERLAY) $(IMAGE)
 	$(KUBECTL) apply -k deploy/kubernetes/$(OVERLAY)
 	$(KUBECTL) rollout status statefulset/likewise --timeout=5m
 	@echo "Likewise is at http://$$($(MINIKUBE) ip):31001; where that can't be reached: $(MINIKUBE) service likewise"
+	@$(call first_like,http://$$($(MINIKUBE) ip):31001,minikube.token)
 
 reload: minikube-image ## Build the image anew, and restart the nodes on minikube one after the other
 	$(KUBECTL) rollout restart statefulset/likewise
 	$(KUBECTL) rollout status statefulset/likewise --timeout=5m
 
-down: ## Take the cluster on minikube down; its volumes and its key stay, and `make run` brings the likes back
+down: ## Take the cluster on minikube down; its volumes, key and tokens stay, and `make run` brings the likes back
 	$(KUBECTL) delete statefulset,service,configmap,poddisruptionbudget,networkpolicy,serviceaccount -l app.kubernetes.io/name=likewise
 
 .PHONY: minikube-image

@@ -3,6 +3,9 @@
 #
 #     docker build -f deploy/Dockerfile -t likewise .
 #
+# The node listens on all addresses, so it starts only with access control, such as LIKEWISE_TOKENS, or with
+# LIKEWISE_OPEN=true. docs/operating/installing.md#docker has the commands.
+#
 # With an existing binary, or without access to base images:
 #
 #     LIKEWISE_BINARY=target/dist/likewise deploy/package/image-files FOLDER

@@ -1,4 +1,4 @@
-# Adds two copies of each write, and a place for tokens, to compose.yaml. Name both files in every command:
+# Adds two copies of each write to compose.yaml. Name both files in every command:
 #
 #     docker compose -f deploy/compose/compose.yaml -f deploy/compose/compose.production.yaml up --detach --wait
 #
@@ -11,8 +11,6 @@ x-node: &node
   # A tokens file that the shell or .env names wins against the one in compose.yaml. If they name none, this entry is
   # TOKENS_FILE, which no node reads.
   environment: ["${LIKEWISE_TOKENS_FILE:+LIKEWISE_}TOKENS_FILE"]
-  # A folder, because a container does not notice that a mounted file was replaced.
-  volumes: ["./access:/access:ro"]
 
 services:
   likes-1: *node

@@ -1,9 +1,8 @@
 # Three nodes, all of them voters, with Prometheus and Grafana. Only this machine can reach them.
 # Without compose.production.yaml, a write has one copy, and acknowledged likes and unlikes can be lost.
 #
-#     docker compose -f deploy/compose/compose.yaml -f deploy/compose/compose.production.yaml up --detach --wait
-#     curl -X PUT http://127.0.0.1:8081/v1/posts/hello/likes/ann
-#     curl http://127.0.0.1:8083/v1/posts/hello
+# The nodes need tokens. `make compose` creates one and starts the nodes, and docs/operating/installing.md#docker-compose
+# has the steps for production.
 #
 # Grafana: http://127.0.0.1:3000  Prometheus: http://127.0.0.1:9090  `down --volumes` deletes everything.
 
@@ -21,8 +20,12 @@ x-image: &image
     driver: json-file
     options: {max-size: 10m, max-file: "3"}
 
+# The variables are in a file, so that a value under `environment` wins against them.
+x-access: &access
+  env_file: [access.env]
+
 x-node: &node
-  <<: *image
+  <<: [*image, *access]
   # Every node can be joined, so they start in any order, but only after the key exists.
   depends_on:
     key: {condition: service_completed_successfully}
@@ -66,7 +69,7 @@ services:
       LIKEWISE_ADVERTISE: likes-1:9293
       LIKEWISE_ADVERTISE_HTTP: 127.0.0.1:8081
     ports: ["127.0.0.1:8081:8080"]
-    volumes: ["likes-1:/data", "key:/keys:ro"]
+    volumes: ["likes-1:/data", "key:/keys:ro", "./access:/access:ro"]
 
   likes-2:
     <<: *node
@@ -76,7 +79,7 @@ services:
       LIKEWISE_ADVERTISE: likes-2:9293
       LIKEWISE_ADVERTISE_HTTP: 127.0.0.1:8082
     ports: ["127.0.0.1:8082:8080"]
-    volumes: ["likes-2:/data", "key:/keys:ro"]
+    volumes: ["likes-2:/data", "key:/keys:ro", "./access:/access:ro"]
 
   likes-3:
     <<: *node
@@ -86,7 +89,7 @@ services:
       LIKEWISE_ADVERTISE: likes-3:9293
       LIKEWISE_ADVERTISE_HTTP: 127.0.0.1:8083
     ports: ["127.0.0.1:8083:8080"]
-    volumes: ["likes-3:/data", "key:/keys:ro"]
+    volumes: ["likes-3:/data", "key:/keys:ro", "./access:/access:ro"]
 
   prometheus:
     image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}

@@ -5,6 +5,8 @@
 #
 #   likewise keygen deploy/kubernetes/base/cluster.key
 #
+# The nodes also need tokens. docs/operating/kubernetes.md has those steps.
+#
 # If you start your own manifests from these files, add LIKEWISE_MIN_COPIES=2. Keep the headless Service and
 # `podManagementPolicy: Parallel`, because a new node waits for the others. Keep LIKEWISE_EXPECT_NODES=3, or two empty
 # nodes could start as a new cluster. If your Kubernetes lacks the `sleep` action of `preStop`, set `drain-delay`.

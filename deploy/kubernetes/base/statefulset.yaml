@@ -78,6 +78,11 @@ spec:
           envFrom:
             - configMapRef:
                 name: likewise
+            # The operator creates this ConfigMap, which sets LIKEWISE_TOKENS_FILE, and the Secret with the tokens. Both
+            # are optional, because there are other kinds of access control. With none of them, a node refuses to start.
+            - configMapRef:
+                name: likewise-access
+                optional: true
           env:
             - name: LIKEWISE_NAME
               valueFrom:
@@ -143,9 +148,17 @@ spec:
             - name: cluster-key
               mountPath: /etc/likewise/cluster
               readOnly: true
+            - name: access
+              mountPath: /etc/likewise/access
+              readOnly: true
       volumes:
         - name: cluster-key
           secret:
             secretName: likewise-cluster
             # 0400 in decimal, because YAML parsers differ on octal numbers. fsGroup also gives the group read access.
+            defaultMode: 256
+        - name: access
+          secret:
+            secretName: likewise-access
+            optional: true
             defaultMode: 256

@@ -1,9 +1,6 @@
-# Two copies of each write, and a place for tokens. An overlay of your own can list this folder under `components`.
+# Two copies of each write. An overlay of your own can list this folder under `components`.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
-
-components:
-  - ../token-settings
 
 configMapGenerator:
   - name: likewise

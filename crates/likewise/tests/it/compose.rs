@@ -12,6 +12,9 @@ use serde_json::Value;
 /// The variables that the Dockerfile sets.
 const OF_IMAGE: [(&str, &str); 2] = [("LIKEWISE_HTTP", "0.0.0.0:8080"), ("LIKEWISE_DATA", "/data")];
 
+/// The variable that the manual and `make compose` put into `.env`.
+const OF_OPERATOR: (&str, &str) = ("LIKEWISE_TOKENS_FILE", "/access/tokens");
+
 /// The HTTP port of a container.
 const HTTP_PORT: &str = "8080";
 
@@ -106,7 +109,7 @@ fn each_node_of_compose_has_valid_settings() {
         let environment =
             environment.map(|(variable, value)| (variable.as_str(), value.as_str().unwrap()));
         let mut line = vec!["likewise".to_owned(), "serve".to_owned()];
-        for (variable, value) in environment.chain(OF_IMAGE) {
+        for (variable, value) in environment.chain(OF_IMAGE).chain([OF_OPERATOR]) {
             let flag = flags.get(variable);
             let flag =
                 flag.unwrap_or_else(|| panic!("{name}: likewise serve has no variable {variable}"));
@@ -150,12 +153,21 @@ fn only_the_production_file_asks_for_two_copies() {
     }
     let file = text("compose/production.env");
     let added = Vec::from_iter(file.lines().filter(|line| line.starts_with("LIKEWISE_")));
-    // A tokens file would lock out the clients of a cluster that has no tokens yet.
-    assert_eq!(added, ["LIKEWISE_MIN_COPIES=2", "LIKEWISE_TOKENS_FILE"]);
+    assert_eq!(added, ["LIKEWISE_MIN_COPIES=2"]);
+    assert!(flags().contains_key("LIKEWISE_MIN_COPIES"));
+}
+
+#[test]
+fn only_the_operator_chooses_who_gets_access() {
+    let compose = yaml("compose/compose.yaml");
+    for (name, node) in nodes(&compose) {
+        assert!(node["environment"]["LIKEWISE_OPEN"].is_null(), "{name} is open");
+        assert_eq!(words(&node["env_file"]), ["access.env"], "{name}");
+        assert!(words(&node["volumes"]).contains(&"./access:/access:ro"), "{name}");
+    }
     let flags = flags();
-    for line in added {
-        let variable = line.split('=').next().unwrap();
-        assert!(flags.contains_key(variable), "likewise serve has no variable {variable}");
+    for line in text("compose/access.env").lines().filter(|line| !line.starts_with('#')) {
+        assert!(flags.contains_key(line), "{line} is not a variable without a value");
     }
 }
 
