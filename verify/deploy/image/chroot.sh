@@ -49,11 +49,11 @@ run_in_chroot() {
     local data=$work/chroot-data node inside
     install -d -o 65532 -g 65532 "$data"
     for round in 1 2; do
-        (LIKEWISE_HTTP=0.0.0.0:8080 LIKEWISE_DATA=/data in_chroot "$data" /likewise serve) 2>"$work/node.log" &
+        (LIKEWISE_HTTP=0.0.0.0:8080 LIKEWISE_DATA=/data LIKEWISE_TOKENS=$token_line in_chroot "$data" /likewise serve) 2>"$work/node.log" &
         node=$!
         started+=("$node")
         chroot_curl() {
-            inside=$(tr -d ' ' <"/proc/$node/task/$node/children") && nsenter --target "$inside" --net curl -sS --fail "$@"
+            inside=$(tr -d ' ' <"/proc/$node/task/$node/children") && nsenter --target "$inside" --net curl -sS --fail --oauth2-bearer "$token" "$@"
         }
         until_true chroot_curl http://127.0.0.1:8080/readyz
         inside=$(tr -d ' ' <"/proc/$node/task/$node/children")

@@ -39,8 +39,20 @@ SHELL
 # The client that belongs to the daemon: another one may be installed.
 docker() { "$tools/usr/bin/docker" "$@"; }
 
-# curl where the daemon publishes its ports.
-engine_curl() { nsenter --target "$inside" --net curl -sS --max-time 20 --fail-with-body "$@"; }
+# curl where the daemon publishes its ports, with the token in `token`.
+engine_curl() { nsenter --target "$inside" --net curl -sS --max-time 20 --fail-with-body --oauth2-bearer "$token" "$@"; }
+
+# Fails unless the node at the port $1 refuses a client without a token.
+expect_protected() {
+    local path
+    for path in /v1/posts/hello /metrics; do
+        expect "$path without a token" 401 \
+            "$(nsenter --target "$inside" --net curl -sS --max-time 20 -o /dev/null -w '%{http_code}' "http://127.0.0.1:$1$path")"
+    done
+}
+
+# Whether the log of a container names both remedies.
+asks_for_access() { docker logs "$1" 2>&1 | grep -i tokens | grep -i open; }
 
 expect() {
     [ "$2" = "$3" ] || fail "$1: expected $2, found $3"
@@ -86,10 +98,26 @@ build_by_docker() {
 
 healthy() { [ "$(docker inspect --format '{{.State.Health.Status}}' "$1")" = healthy ]; }
 
+run_container_of_manual() {
+    say "a container stops without tokens, and takes a like after the steps of the manual"
+    docker run --detach --name bare likewise >/dev/null
+    until_true asks_for_access bare
+    [ "$(timeout 60 "$tools/usr/bin/docker" wait bare)" -gt 0 ] || fail "a node without tokens has not failed"
+    docker rm --volumes bare >/dev/null
+
+    mkdir "$work/manual"
+    run_block_of_manual "$work/manual" "docker run"
+    until_true healthy likes
+    expect_protected 8080
+    run_block_of_manual "$work/manual" "curl -X PUT" | grep '"liked":true'
+    docker rm --force --volumes likes >/dev/null
+}
+
 run_one_container() {
     say "one container: read-only root, no rights, a volume"
     local hardened=(--read-only --cap-drop ALL --security-opt no-new-privileges)
-    docker run --detach --name one "${hardened[@]}" --volume one:/data --publish 127.0.0.1:8080:8080 --health-interval 1s likewise >/dev/null
+    docker run --detach --name one "${hardened[@]}" --volume one:/data --publish 127.0.0.1:8080:8080 --health-interval 1s \
+        --env "LIKEWISE_TOKENS=$token_line" likewise >/dev/null
     until_true healthy one
     docker top one -o pid,uid,args | tail -n 1
     expect "processes" 1 "$(docker top one -o pid | tail -n +2 | wc -l)"
@@ -112,7 +140,7 @@ run_container_with_backup() {
     install -d -o 65532 -g 65532 "$disk" "$disk/likes"
     start_saved() {
         docker run --detach --name saved --read-only --cap-drop ALL --volume "$disk:/backup" --env LIKEWISE_BACKUP=/backup/likes \
-            --publish 127.0.0.1:8080:8080 --health-interval 200ms likewise >/dev/null
+            --env "LIKEWISE_TOKENS=$token_line" --publish 127.0.0.1:8080:8080 --health-interval 200ms likewise >/dev/null
     }
     start_saved
     until_true healthy saved
@@ -149,29 +177,37 @@ run_compose() {
     # A copy, because the steps of the manual add files.
     local copy=$work/checkout node
     mkdir "$copy"
-    git ls-files -z deploy | xargs -0 cp --parents --target-directory "$copy"
+    git ls-files -z Makefile deploy | xargs -0 cp --parents --target-directory "$copy"
     # Compose v1 knows neither the key `name` nor `:+`. verify/deploy/manifests/own-settings tests the entry with `:+`.
     sed -i '/^name:/d' "$copy/deploy/compose/compose.yaml"
     sed -i '/^  environment: .*:+/d' "$copy/deploy/compose/compose.production.yaml"
     local files=(--file deploy/compose/compose.yaml)
     compose() { env --chdir "$copy" /usr/bin/docker-compose --project-name likewise "${files[@]}" "$@"; }
-    compose_up
+    compose up --detach --no-build key likes-1 2>/dev/null
+    until_true asks_for_access likewise_likes-1_1
+    compose down 2>/dev/null
+    LIKEWISE_OPEN=true compose_up
     engine_curl -X PUT http://127.0.0.1:8081/v1/posts/hello/likes/ann
     expect " arrives" '{"post":"hello","likes":1}' "$(engine_curl 'http://127.0.0.1:8083/v1/posts/hello?consistency=linearizable&timeout=10s')"
     docker exec likewise_likes-1_1 /likewise members
-    scraped
     for node in 1 2 3; do stop_well "likewise_likes-${node}_1"; done
     # The key is made once; the nodes come back with other addresses, and with everything they held.
     compose down 2>/dev/null
-    # The production file alone locks no client out.
+
+    say "make compose leads to a first like, and Prometheus reads nodes that have tokens"
     files+=(--file deploy/compose/compose.production.yaml)
+    make_compose "$copy" >"$work/made"
+    token=$(<"$copy/compose.token")
     compose_up
+    expect_protected 8081
+    nsenter --target "$inside" --net env --chdir "$copy" bash -c "$(sed -n 's/^Like a post: //p' "$work/made")" | grep '"liked":true'
+    scraped
     expect "after another up" '{"post":"hello","likes":1}' "$(engine_curl 'http://127.0.0.1:8082/v1/posts/hello?consistency=linearizable&timeout=10s')"
 
     say "the steps of the manual lead to a passing check"
-    run_block_of_manual "$copy" "likewise token admin"
+    run_block_of_manual "$copy" "--add-to deploy/compose"
     compose_up
-    expect "a client without a token" 401 "$(engine_curl -o /dev/null -w '%{http_code}' http://127.0.0.1:8082/v1/posts/hello 2>/dev/null)"
+    expect_protected 8082
     # The daemon reaches no S3, so the backup goes to a folder, as the comment in the file describes.
     local disk=$work/compose-disk
     install -d -o 65532 -g 65532 "$disk" "$disk"/likes-{1,2,3}
@@ -186,8 +222,21 @@ run_compose() {
     compose down --volumes 2>/dev/null
     compose_up
     expect "on new volumes" '{"post":"hello","likes":1}' \
-        "$(engine_curl -H "Authorization: Bearer $(<"$copy/web.token")" http://127.0.0.1:8082/v1/posts/hello)"
+        "$(token=$(<"$copy/web.token") engine_curl http://127.0.0.1:8082/v1/posts/hello)"
     compose down --volumes 2>/dev/null
+}
+
+# Runs `make compose` in the folder $1. The images exist already, and compose_up starts all services but Grafana.
+make_compose() {
+    cat >"$work/docker-for-make" <<'SHELL'
+#!/usr/bin/env bash
+case " $* " in
+    *" build "* | *" up "*) ;;
+    *) exec /usr/bin/docker-compose --project-name likewise "${@:2}" ;;
+esac
+SHELL
+    chmod +x "$work/docker-for-make"
+    make --directory "$1" compose DOCKER="$work/docker-for-make"
 }
 
 compose_up() {
@@ -202,7 +251,7 @@ run_block_of_manual() {
     local commands
     commands=$(awk -v RS='```' -v part="$2" 'sub(/^sh\n/, "") && index($0, part)' docs/operating/installing.md)
     [ -n "$commands" ] || fail "docs/operating/installing.md has no command $2"
-    nsenter --target "$inside" --net env --chdir "$1" "PATH=$work/context:$PATH" bash -euc "$commands"
+    nsenter --target "$inside" --net env --chdir "$1" "PATH=$work/context:$tools/usr/bin:$PATH" bash -euc "$commands"
 }
 
 # Each node has found the others by their names.

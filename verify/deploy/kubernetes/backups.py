@@ -9,6 +9,7 @@ import time
 from documents import block
 from load import request, users
 from namespace import Namespace
+from operations import UPGRADE_WITH_ONLY_TOKENS
 from production import BACKUP_CLAIM, wait_for_findings
 
 POST = "saved"
@@ -34,7 +35,7 @@ def click_around_upgrade(namespace: Namespace, upgrade: str) -> None:
     click(namespace, 1, "PUT", "bob")
     namespace.run(upgrade)
     namespace.rolled_out()
-    wait_for_findings(namespace, {"open-node"})
+    wait_for_findings(namespace, set())
     click(namespace, 2, "DELETE", "bob")
     click(namespace, 0, "PUT", "cy")
 
@@ -66,7 +67,7 @@ def lose_all_volumes(namespace: Namespace, delete_pods: str) -> None:
     path = f"/v1/posts/{POST}/likes/bob?consistency=quorum"
     namespace.wait("the new voters confirm a like", lambda: request(first, "PUT", path)[0] == 200)
     assert users(first, POST) == LIKERS | {"bob"}
-    wait_for_findings(namespace, {"open-node"})
+    wait_for_findings(namespace, set())
 
 
 def restored_helm(namespace: Namespace) -> None:
@@ -79,7 +80,7 @@ def restored_helm(namespace: Namespace) -> None:
     assert not namespace.get("deployments")["items"], "a separate pod makes a backup too"
     lose_all_volumes(namespace, "kubectl delete pods")
 
-    forgetful = "helm upgrade likes deploy/helm/likewise --set settings.min-copies=2 --dry-run=server"
+    forgetful = f"{UPGRADE_WITH_ONLY_TOKENS} --set settings.min-copies=2 --dry-run=server"
     assert "no longer write their backup to /backup/likes" in namespace.run(forgetful)
 
 

@@ -7,6 +7,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 DOCUMENTS = ["docs/operating/kubernetes.md", "deploy/helm/likewise/README.md"]
 PRODUCTION_VALUES = "-f deploy/helm/likewise/values-production.yaml"
+ACCESS_VALUES = "-f access.yaml"
 
 
 def blocks_of(document: str) -> list[str]:
@@ -17,8 +18,7 @@ def blocks_of(document: str) -> list[str]:
 
 BLOCKS: set[str] = {commands for document in DOCUMENTS for commands in blocks_of(document)}
 
-# minikube is a cluster of its own. verify/deploy/manifests/run checks what `make run` would do.
-unused = {commands for commands in BLOCKS if not commands.startswith("minikube start")}
+unused = set(BLOCKS)
 
 
 def block(part: str) -> str:

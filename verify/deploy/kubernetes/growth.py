@@ -7,10 +7,10 @@ import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-from documents import ROOT, block_for_two_nodes
+from documents import ACCESS_VALUES, ROOT, block_for_two_nodes
 from load import read, request
 from namespace import Namespace
-from operations import FORGETFUL_UPGRADE, INSTALL, UPGRADE
+from operations import INSTALL, UPGRADE, UPGRADE_WITH_ONLY_TOKENS
 
 # Small pods that start soon, so that these scenarios fit next to others.
 SMALL = "--set replicas=2,minReadySeconds=2,resources.requests.cpu=10m,resources.requests.memory=32Mi"
@@ -22,6 +22,7 @@ USERS = 3
 TOGGLED_POSTS = 50
 PAUSE_SECONDS = 0.03
 NOT_CLOSED = "likewise shard close"
+AS_ADMIN = "--token-file /dev/stdin < admin.token"
 
 
 def toggle(service: str, user: str, stop: threading.Event) -> dict[str, int]:
@@ -106,7 +107,7 @@ def grow(namespace: Namespace) -> None:
         namespace.run(f"{UPGRADE} --set 'shards={{0,b,c}}'")
         wait_for_shards(namespace, "0,b,c")
         assert not next_upgrade_has_job(namespace)
-        namespace.refuses(f"{FORGETFUL_UPGRADE} {SMALL}", "the list can't be empty")
+        namespace.refuses(f"{UPGRADE_WITH_ONLY_TOKENS} {SMALL}", "the list can't be empty")
         namespace.refuses(f"{UPGRADE} --set 'shards={{0,b}}'", NOT_CLOSED)
         namespace.run(block_for_two_nodes("shard close c"))
         wait_for_shards(namespace, "0,b")
@@ -125,7 +126,7 @@ def grow_shards(namespace: Namespace) -> None:
     """The release has the chart of 0.2.0 and the previous binary, and ends without one of its first shards."""
     chart = ROOT / "verify/deploy/kubernetes/released/likewise-0.1.0.tgz"
     namespace.run(f"helm install likes '{chart}' {SMALL} --set 'shards={{a,b}}' --wait")
-    namespace.run(f"{UPGRADE} --wait; kubectl rollout status statefulset")
+    namespace.run(f"{UPGRADE} {ACCESS_VALUES} --wait; kubectl rollout status statefulset")
     namespace.refuses(f"{UPGRADE} --set 'shards={{a,b,c}},firstShards={{a,b,c}}'", "began with [a,b]")
     with while_toggling(namespace):
         pods = pod_ids(namespace)
@@ -133,7 +134,7 @@ def grow_shards(namespace: Namespace) -> None:
         wait_for_shards(namespace, "a,b,c,d")
         assert pods < pod_ids(namespace), "the first pods were replaced"
         namespace.refuses(f"{UPGRADE} --set 'shards={{b,c,d}}'", NOT_CLOSED)
-        namespace.run("kubectl exec likes-likewise-b-0 -- /likewise shard close a --wait")
+        namespace.run(f"kubectl exec -i likes-likewise-b-0 -- /likewise shard close a --wait {AS_ADMIN}")
         namespace.run(f"{UPGRADE} --set 'shards={{b,c,d}}' --wait")
         wait_for_shards(namespace, "b,c,d")
     assert not next_upgrade_has_job(namespace)
@@ -144,12 +145,12 @@ def grow_offline(namespace: Namespace) -> None:
 
     def apply(values: str) -> None:
         template = "helm template likes deploy/helm/likewise --skip-tests --set cluster.existingSecret=key"
-        namespace.run(f"{template} {SMALL} --set '{values}' | kubectl apply -f -")
+        namespace.run(f"{template} {ACCESS_VALUES} {SMALL} --set '{values}' | kubectl apply -f -")
         namespace.rolled_out()
 
     namespace.run("likewise keygen cluster.key; kubectl create secret generic key --from-file=cluster.key")
     apply("voters=none")
     with while_toggling(namespace):
         apply("shards={0,b},firstShards={0}")
-        namespace.run("kubectl exec likes-likewise-0 -- /likewise shard open b --wait")
+        namespace.run(f"kubectl exec -i likes-likewise-0 -- /likewise shard open b --wait {AS_ADMIN}")
         wait_for_shards(namespace, "0,b")

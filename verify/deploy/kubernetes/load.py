@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from namespace import Namespace
+from namespace import TOKEN, Namespace
 
 # Between two rounds of a like and a read.
 PAUSE_SECONDS = 0.1
@@ -19,11 +19,14 @@ ATTEMPTS = 2
 ATTEMPTS_IN_CRASH = 50
 
 
-def request(address: str, method: str, path: str, body: str | None = None, timeout: int = 20) -> tuple[int, str]:
+def request(
+    address: str, method: str, path: str, body: str | None = None, timeout: int = 20, token: str | None = TOKEN
+) -> tuple[int, str]:
     """The status, or 0 without a response, and the body. Each request connects anew, so a Service picks any pod."""
+    headers = {"Authorization": f"Bearer {token}"} if token else {}
     try:
         with contextlib.closing(http.client.HTTPConnection(address, timeout=timeout)) as connection:
-            connection.request(method, path, body)
+            connection.request(method, path, body, headers)
             response = connection.getresponse()
             return response.status, response.read().decode()
     except (OSError, http.client.HTTPException) as error:
@@ -34,6 +37,17 @@ def read(address: str, path: str) -> Any:
     status, body = request(address, "GET", path)
     assert status == 200, f"GET {address}{path}: {status} {body}"
     return json.loads(body)
+
+
+def assert_protected(namespace: Namespace, token_file: str = "web.token") -> None:
+    """Each node takes a like only with a token, and shows its metrics without one only at the monitoring port."""
+    addresses = namespace.addresses()
+    assert addresses, "there is nothing to check"
+    for address in addresses:
+        assert request(address, "PUT", "/v1/posts/hello/likes/ann", token=None)[0] == 401
+        assert request(address, "GET", "/metrics", token=None)[0] == 401
+        assert request(address.replace(":8080", ":8081"), "GET", "/metrics", token=None)[0] == 200
+        namespace.run(f"likewise like hello ann --url http://{address} --token-file {token_file}")
 
 
 def users(address: str, post: str) -> set[str]:

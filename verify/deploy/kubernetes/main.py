@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import documents
+from access import kept_tokens, make_run, open_release
 from backups import restored_helm, restored_kustomize
 from failures import lost_memory, lost_volume, memory
 from growth import grow, grow_offline, grow_shards
@@ -30,6 +31,7 @@ Scenario = Callable[[Namespace], None]
 ROUNDS: list[list[Scenario]] = [
     [grow, released, grow_shards, kustomize, copies, voters, helm, protections, shards, memory, grow_offline, offline],
     [restored_kustomize, restored_helm, checked_kustomize, checked_helm, adopt_helm, adopt_kustomize, rescue],
+    [open_release, kept_tokens, make_run],
     [lost_volume, lost_memory],
 ]
 # The CPU requests of their pods must fit on two cores.

@@ -12,21 +12,27 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from documents import ROOT
+from documents import ROOT, block
+from guide_blocks import blocks_under
 
 # Longer than the five minutes of Helm, whose own error says more.
 TIMEOUT_SECONDS = 360
 STARTED = time.monotonic()
+# The scenarios' own requests send this token, which each namespace accepts. Open nodes ignore it.
+_MADE = subprocess.run(["likewise", "token", "admin"], capture_output=True, text=True, check=True)
+TOKEN = _MADE.stdout.strip()
+TOKEN_LINE = _MADE.stderr
 
 
 class Namespace:
-    """Commands run in a folder with a copy of deploy/, and with this namespace as their default."""
+    """Commands run in a folder with a copy of deploy/ and the guide's tokens, and with this namespace as default."""
 
     def __init__(self, scenario: str) -> None:
         self.name = scenario.replace("_", "-")
         state = Path(os.environ["STATE"])
         self.folder = state / "scenarios" / self.name
         shutil.copytree(ROOT / "deploy", self.folder / "deploy", ignore=shutil.ignore_patterns("cluster.key"))
+        shutil.copy(ROOT / "Makefile", self.folder)
         kubeconfig = shutil.copy(state / "kubeconfig", state / f"kubeconfig-{self.name}")
         self.environment = {**os.environ, "KUBECONFIG": str(kubeconfig)}
         self.execute(
@@ -34,8 +40,11 @@ class Namespace:
             f"kubectl label namespace {self.name} pod-security.kubernetes.io/enforce=restricted\n"
             f"kubectl config set-context --current --namespace {self.name}"
         )
-        # Commands of the documents send this token, which nodes without access control ignore.
-        self.execute("likewise token admin > admin.token")
+        (self.folder / "tokens").write_text(TOKEN_LINE)
+        self.execute(block("likewise token admin"))
+        self.execute(block("generic likes-tokens"))
+        [values] = blocks_under("operating/kubernetes.md", "Start the nodes", "yaml")
+        (self.folder / "access.yaml").write_text(values)
 
     def say(self, text: str) -> None:
         lines = [f"{time.monotonic() - STARTED:4.0f} s {self.name}: {line}\n" for line in text.splitlines()]
@@ -69,10 +78,11 @@ class Namespace:
         self.say(commands)
         return self.execute(commands, typed=typed)
 
-    def refuses(self, command: str, reason: str) -> None:
+    def refuses(self, command: str, *reasons: str) -> None:
         self.say(f"must fail: {command}")
         output = self.execute(command, fails=True)
-        assert reason in output, f"failed without {reason!r}:\n{output}"
+        for reason in reasons:
+            assert reason in output, f"failed without {reason!r}:\n{output}"
 
     def wait(self, what: str, condition: Callable[[], object]) -> None:
         self.say(f"waiting until {what}")

@@ -3,12 +3,13 @@
 import http.client
 import ssl
 
-from documents import ROOT, block, block_for_two_nodes
+from documents import ACCESS_VALUES, ROOT, block, block_for_two_nodes
 from load import Client, read, request, under_load
 from namespace import Namespace
 
-INSTALL = "helm install likes deploy/helm/likewise"
+INSTALL = f"helm install likes deploy/helm/likewise {ACCESS_VALUES}"
 FORGETFUL_UPGRADE = "helm upgrade likes deploy/helm/likewise"
+UPGRADE_WITH_ONLY_TOKENS = f"{FORGETFUL_UPGRADE} {ACCESS_VALUES}"
 UPGRADE = f"{FORGETFUL_UPGRADE} --reset-then-reuse-values"
 
 
@@ -25,7 +26,7 @@ def upgrade_badly(namespace: Namespace, client: Client, upgrade: str) -> None:
     namespace.wait("the last pod crashes", lambda: namespace.container("likes-likewise-2").get("restartCount"))
     # No preStop hook runs when a process ends by itself, so the Service sends requests to it for a moment.
     with client.retrying():
-        namespace.run(f"likewise leave --url http://{namespace.addresses()[0]}")
+        namespace.run(f"likewise leave --url http://{namespace.addresses()[0]} --token-file admin.token")
         namespace.wait("the first pod restarts", lambda: namespace.container("likes-likewise-0")["restartCount"])
         namespace.wait("it is ready again", lambda: namespace.container("likes-likewise-0")["ready"])
 
@@ -62,7 +63,8 @@ def helm(namespace: Namespace) -> None:
     assert sizes == ["20Gi"] * 4, sizes
     assert pods < {pod["metadata"]["uid"] for pod in namespace.pods()}, "pods were replaced or removed"
     assert namespace.get("secret/likes-likewise-cluster")["data"] == key, "an upgrade changed the key"
-    draws = [namespace.run("helm template other deploy/helm/likewise --dry-run=server") for _ in range(2)]
+    template = f"helm template other deploy/helm/likewise {ACCESS_VALUES} --dry-run=server"
+    draws = [namespace.run(template) for _ in range(2)]
     assert draws[0] != draws[1], "two installs get the same key"
 
 
@@ -75,8 +77,6 @@ def protections(namespace: Namespace) -> None:
         f" -addext basicConstraints=CA:FALSE -addext 'subjectAltName=DNS:*.{domain}'"
     )
     namespace.run(f"{INSTALL} --set replicas=2,voters=none --wait")
-    namespace.run(block("likewise token admin"))
-    namespace.run(block_for_two_nodes("auth.tokensSecret"))
     namespace.run(block_for_two_nodes("tls.secret"))
     assert "1  helm-test" in namespace.run(block("--all-containers"))
     namespace.refuses(f"{FORGETFUL_UPGRADE} --set replicas=2", "would turn off TLS and authentication")
@@ -98,7 +98,9 @@ def protections(namespace: Namespace) -> None:
     namespace.refuses(f"{add_shard} --set shardJobs.tokenSecret=", "shardJobs.tokenSecret: the nodes check tokens")
     namespace.run(f"{add_shard} --wait")
     namespace.refuses(f"{UPGRADE} --set 'shards={{0}}'", "likewise shard close")
-    namespace.run(f"{FORGETFUL_UPGRADE} --set 'shards={{0,b}}' --set allowInsecureUpgrade=true")
+    insecure = f"{FORGETFUL_UPGRADE} --set 'shards={{0,b}}' --set allowInsecureUpgrade=true"
+    namespace.refuses(insecure, "--set settings.open=true")
+    namespace.run(f"{insecure} --set settings.open=true")
 
 
 def voters(namespace: Namespace) -> None:
@@ -128,7 +130,9 @@ def copies(namespace: Namespace) -> None:
     # The cluster has one machine, so each pod must count as a zone.
     namespace.run(f"{INSTALL} --set settings.min-copies=2,zoneFrom=none,voters=none --wait")
     namespace.wait("each node reaches three zones", lambda: all_report(2, 3))
-    namespace.refuses(f"{FORGETFUL_UPGRADE} --set voters=none", "settings.min-copies: this upgrade would unset it")
+    namespace.refuses(
+        f"{UPGRADE_WITH_ONLY_TOKENS} --set voters=none", "settings.min-copies: this upgrade would unset it"
+    )
     pods = {pod["metadata"]["uid"] for pod in namespace.pods()}
     with under_load(namespace):
         namespace.run("kubectl rollout restart statefulset/likes-likewise")
@@ -140,11 +144,12 @@ def copies(namespace: Namespace) -> None:
     assert "lowers `settings.min-copies` from 2 to 1" in note, note
     namespace.rolled_out()
     namespace.wait("the nodes know that they share a machine", lambda: all_report(1, 1))
-    namespace.refuses(f"{FORGETFUL_UPGRADE} --set voters=none", "zoneFrom: this upgrade would unset it")
+    namespace.refuses(f"{UPGRADE_WITH_ONLY_TOKENS} --set voters=none", "zoneFrom: this upgrade would unset it")
 
 
 def offline(namespace: Namespace) -> None:
-    namespace.refuses("helm template likes deploy/helm/likewise | kubectl apply -f -", "would have a new key")
+    template = f"helm template likes deploy/helm/likewise {ACCESS_VALUES}"
+    namespace.refuses(f"{template} | kubectl apply -f -", "would have a new key")
     namespace.run("likewise keygen cluster.key; kubectl create secret generic likes-key --from-file=cluster.key")
     namespace.run(block("helm template"))
     namespace.rolled_out()
@@ -160,7 +165,7 @@ def shards(namespace: Namespace) -> None:
     namespace.rolled_out()
     namespace.run("helm test likes --logs")
     assert_one_cluster(namespace, 9)
-    namespace.refuses(f"{FORGETFUL_UPGRADE} --set replicas=3", "the list can't be empty")
+    namespace.refuses(f"{UPGRADE_WITH_ONLY_TOKENS} --set replicas=3", "the list can't be empty")
     namespace.run(f"{UPGRADE} --set 'shards={{c,b,a}}'")
     assert [each["metadata"]["generation"] for each in namespace.get("statefulsets")["items"]] == [1, 1, 1]
 
@@ -173,7 +178,8 @@ def released(namespace: Namespace) -> None:
     namespace.refuses(f"{UPGRADE} --set replicas=1", "removes a majority of the voters")
     with under_load(namespace) as client:
         # With this flag, the templates get the defaults of the old chart, which lack all newer values.
-        upgrade_badly(namespace, client, f"{FORGETFUL_UPGRADE} --reuse-values")
-        namespace.run(f"{FORGETFUL_UPGRADE} --reset-values; kubectl rollout status statefulset")
+        upgrade_badly(namespace, client, f"{FORGETFUL_UPGRADE} --reuse-values --set settings.open=true")
+        namespace.run(f"{FORGETFUL_UPGRADE} --reset-values --set settings.open=true")
+        namespace.rolled_out()
         namespace.run(f"kubectl delete configmap/likes-likewise; {UPGRADE} --wait")
     assert not any("envFrom" in pod["spec"]["containers"][0] for pod in namespace.pods()), "old pods are left"

@@ -2,14 +2,14 @@
 
 import json
 
-from documents import PRODUCTION_VALUES, block
+from access import INSTALL_PREVIOUS
+from documents import ACCESS_VALUES, PRODUCTION_VALUES, block
 from guide_blocks import assert_shown, blocks_under
-from load import read, request, under_load
+from load import assert_protected, read, under_load
 from namespace import Namespace
-from operations import INSTALL
 
 # The script `run` gives this tag to the image of the previous release.
-PREVIOUS_TAG = "0.1.0"
+PREVIOUS_TAG = "0.9.0"
 BACKUP_CLAIM = """
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -35,20 +35,11 @@ def wait_for_findings(namespace: Namespace, expected: set[str]) -> None:
     namespace.wait(f"the findings are {sorted(expected)}", are_expected)
 
 
-def turn_on_tokens(namespace: Namespace, commands: str) -> None:
-    wait_for_findings(namespace, {"open-node", "no-backup"})
-    namespace.run(block("likewise token admin"))
-    namespace.run(commands)
-    for address in namespace.addresses():
-        assert request(address, "PUT", "/v1/posts/hello/likes/ann")[0] == 401
-        namespace.run(f"likewise like hello ann --url http://{address} --token-file web.token")
-    wait_for_findings(namespace, {"no-backup"})
-
-
 def checked_helm(namespace: Namespace) -> None:
     namespace.run(block("/likewise\nhelm test"))
     namespace.rolled_out()
-    turn_on_tokens(namespace, block("auth.tokensSecret"))
+    assert_protected(namespace)
+    wait_for_findings(namespace, {"no-backup"})
     # A separate pod makes this backup. This cluster has no S3, so the backup goes to a volume.
     (namespace.folder / "claim.yaml").write_text(BACKUP_CLAIM)
     (namespace.folder / "backup.yaml").write_text("backup: {target: /backup/likes, claim: backups}")
@@ -69,7 +60,8 @@ def checked_helm(namespace: Namespace) -> None:
 
 def checked_kustomize(namespace: Namespace) -> None:
     namespace.run(block("keygen deploy/kubernetes"))
-    turn_on_tokens(namespace, block("likewise-access"))
+    assert_protected(namespace)
+    wait_for_findings(namespace, {"no-backup"})
     namespace.run(block("/likewise backup"))
     wait_for_findings(namespace, set())
     namespace.say(namespace.run(block("/likewise check")))
@@ -81,7 +73,7 @@ def checked_kustomize(namespace: Namespace) -> None:
 
 
 def adopt(namespace: Namespace, upgrade: str) -> None:
-    """One command brings the new release and the second copy, while a client without a token goes on."""
+    """One command brings the new release and the second copy, while a client goes on."""
 
     def copies() -> list[int]:
         return [read(address, "/v1/cluster")["copies"]["min"] for address in namespace.addresses()]
@@ -92,18 +84,18 @@ def adopt(namespace: Namespace, upgrade: str) -> None:
         namespace.run(upgrade)
         namespace.rolled_out()
     assert copies() == [2, 2, 2]
-    wait_for_findings(namespace, {"open-node", "no-backup"})
+    assert_protected(namespace)
+    wait_for_findings(namespace, {"no-backup"})
 
 
 def adopt_helm(namespace: Namespace) -> None:
-    namespace.run(f"{INSTALL} --set image.tag={PREVIOUS_TAG},monitoring.enabled=true")
-    upgrade = block(f"{PRODUCTION_VALUES} --reset-then-reuse-values --wait\n").strip()
-    adopt(namespace, f"{upgrade} --set image.tag=")
+    namespace.run(f"{INSTALL_PREVIOUS} {ACCESS_VALUES}")
+    adopt(namespace, block(f"{PRODUCTION_VALUES} --reset-then-reuse-values --wait\n"))
 
 
 def adopt_kustomize(namespace: Namespace) -> None:
-    keygen, upgrade = block("keygen deploy/kubernetes").split("\n", 1)
-    namespace.run(keygen)
+    secrets, upgrade = block("keygen deploy/kubernetes").split("cluster.key\n")
+    namespace.run(f"{secrets}cluster.key")
     use_previous = f"sed 's/image: likewise:.*/image: likewise:{PREVIOUS_TAG}/'"
     namespace.run(f"kubectl kustomize deploy/kubernetes/base | {use_previous} | kubectl apply -f -")
     adopt(namespace, upgrade)

@@ -2,7 +2,7 @@
 
 import json
 
-from documents import ROOT, block, blocks_of
+from documents import ROOT, blocks_of
 from namespace import Namespace
 from operations import INSTALL
 
@@ -34,14 +34,8 @@ def likers(namespace: Namespace) -> set[str]:
     return set(json.loads(run_at_node(namespace, curl))["users"])
 
 
-def start_only_node(namespace: Namespace) -> None:
-    namespace.run(block("likewise token admin"))
-    namespace.run("kubectl create secret generic likes-tokens --from-file=tokens")
-    namespace.run(f"{INSTALL} --wait --set replicas=1,voters=none,auth.tokensSecret=likes-tokens")
-
-
 def rescue(namespace: Namespace) -> None:
-    start_only_node(namespace)
+    namespace.run(f"{INSTALL} --wait --set replicas=1,voters=none")
     run_at_node(namespace, "likewise like hello ann; likewise like hello bob; likewise backup regular.backup")
     run_at_node(namespace, "likewise unlike hello bob; likewise like hello cy")
     old_volume = namespace.get(f"pvc/data-{POD}")["spec"]["volumeName"]

@@ -41,7 +41,6 @@ fn the_plain_renderings_have_the_expected_objects() {
     minikube.insert(4, "Service distributed-likes-service-cluster");
     assert_eq!(contents("kustomize-minikube"), minikube);
     assert_eq!(contents("kustomize-minikube-production"), minikube);
-    assert_eq!(contents("kustomize-minikube-tokens"), minikube);
     let mut chart: Vec<&str> =
         base.into_iter().filter(|object| *object != "Secret likewise-cluster").collect();
     chart[0] = "ConfigMap likewise-installed";
@@ -99,5 +98,5 @@ fn the_larger_renderings_have_the_expected_objects() {
             "StatefulSet likewise-c",
         ]
     );
-    assert_eq!(rendering_names().len(), 17, "a rendering is missing in these tests");
+    assert_eq!(rendering_names().len(), 16, "a rendering is missing in these tests");
 }

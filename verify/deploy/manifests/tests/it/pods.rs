@@ -48,7 +48,7 @@ fn references_of_pods_exist() {
         if rendering.name.starts_with("helm-") {
             secrets.push("likewise-cluster");
         }
-        if rendering.name.ends_with("-production") || rendering.name.ends_with("-tokens") {
+        if rendering.name.starts_with("kustomize-") {
             secrets.push("likewise-access");
         }
         for pod in pods(&rendering) {

@@ -77,6 +77,18 @@ fn only_the_service_for_peers_includes_nodes_that_are_not_ready() {
     }
 }
 
+/// The monitoring port needs no token, so no load balancer and no Ingress may lead to it.
+#[test]
+fn only_the_headless_service_has_the_monitoring_port() {
+    for rendering in renderings() {
+        for service in rendering.all("Service") {
+            let spec = &service["spec"];
+            let has_port = list(&spec["ports"]).any(|port| port["targetPort"] == "monitoring");
+            assert_eq!(has_port, spec["clusterIP"] == "None", "{}", rendering.name);
+        }
+    }
+}
+
 #[test]
 fn minikube_has_a_fixed_port_and_service_name() {
     let rendering = rendering("kustomize-minikube");
@@ -159,7 +171,7 @@ fn network_policies_allow_only_nodes_at_the_cluster_port() {
             assert_eq!(more, expected, "{}", rendering.name);
         }
     }
-    assert_eq!(policies, 19);
+    assert_eq!(policies, 18);
 }
 
 #[test]

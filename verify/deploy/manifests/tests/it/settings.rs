@@ -14,6 +14,10 @@ use super::rendering::{Rendering, list, name, rendering, renderings, text};
 /// The field of a pod into which Kubernetes copies the zone of its machine.
 const ZONE_LABEL: &str = "metadata.labels['topology.kubernetes.io/zone']";
 
+/// The `ConfigMap` that the guide for kustomize creates, and the file that it names.
+const ACCESS_MAP: &str = "likewise-access";
+const TOKENS_FILE: &str = "/etc/likewise/access/tokens";
+
 /// The environment variables of the first pod, as the kubelet sets them.
 pub(crate) fn variables(rendering: &Rendering) -> BTreeMap<String, String> {
     variables_of(rendering, 0, "10.0.0.1")
@@ -80,9 +84,13 @@ fn settings(variables: &BTreeMap<String, String>) -> Result<Settings, Vec<String
     }
 }
 
-/// The configuration of the pod with this number.
+/// The configuration of the pod with this number, after the operator has followed the guide.
 pub(crate) fn config(rendering: &Rendering, number: u64) -> Config {
-    let settings = settings(&variables_of(rendering, number, "10.0.0.1"));
+    let mut variables = variables_of(rendering, number, "10.0.0.1");
+    if list(&rendering.node()["envFrom"]).any(|from| from["configMapRef"]["name"] == ACCESS_MAP) {
+        variables.insert("LIKEWISE_TOKENS_FILE".to_owned(), TOKENS_FILE.to_owned());
+    }
+    let settings = settings(&variables);
     let settings = settings.unwrap_or_else(|unknown| panic!("{}: {unknown:?}", rendering.name));
     Config::new(settings).unwrap_or_else(|error| panic!("{}: {error}", rendering.name))
 }
@@ -110,6 +118,16 @@ fn every_pod_starts_with_valid_settings() {
             assert_eq!(cluster.advertise.as_deref(), Some("10.0.0.1:9293"));
             assert_eq!(cluster.join, [format!("{}:{}", text(nodes), cluster.bind.port())]);
         }
+    }
+}
+
+#[test]
+fn nodes_have_access_control_unless_the_values_open_them() {
+    for rendering in renderings() {
+        let is_requested = rendering.name == "helm-memory";
+        let is_open = variables(&rendering).get("LIKEWISE_OPEN").is_some_and(|open| open == "true");
+        assert_eq!(is_open, is_requested, "{}", rendering.name);
+        assert_eq!(config(&rendering, 0).access.is_open(), is_requested, "{}", rendering.name);
     }
 }
 
@@ -180,10 +198,7 @@ fn a_production_file_changes_only_the_number_of_copies() {
         assert_eq!(variables(&after), expected, "{}", after.name);
         let spread = "topologySpreadConstraints";
         assert_eq!(after.pod()[spread], before.pod()[spread], "{}", after.name);
-        for volume in list(&after.pod()["volumes"]) {
-            let is_old = list(&before.pod()["volumes"]).any(|old| old == volume);
-            assert!(is_old || volume["secret"]["optional"] == true, "{}: {volume}", after.name);
-        }
+        assert_eq!(after.pod()["volumes"], before.pod()["volumes"], "{}", after.name);
     }
 }
 
