@@ -52,7 +52,8 @@ def kept_tokens(namespace: Namespace) -> None:
         namespace.rolled_out()
         assert not namespace.pods()[0]["spec"]["containers"][0]["image"].endswith(":0.9.0"), "the pod is the old one"
         assert_protected(namespace)
-        namespace.run("helm uninstall likes --wait --cascade foreground")
+        namespace.run("helm uninstall likes")
+        namespace.wait("the pod is gone", lambda: not namespace.pods())
 
     namespace.run(f"helm install likes deploy/helm/likewise {ONE_NODE} --set-file settings.tokens=tokens --wait")
     assert_protected(namespace)
@@ -71,7 +72,7 @@ def make_run(namespace: Namespace) -> None:
     namespace.run("likewise keygen deploy/kubernetes/base/cluster.key; kubectl apply -k deploy/kubernetes/minikube")
     namespace.wait("a node without tokens exits", lambda: namespace.container("likewise-0").get("restartCount"))
     namespace.wait("its log has the remedy", lambda: "--open" in namespace.execute("kubectl logs likewise-0"))
-    namespace.run("kubectl delete statefulset/likewise --cascade foreground")
+    namespace.run("kubectl delete statefulset/likewise --cascade=foreground")
 
     tokens = set()
     for _ in range(2):

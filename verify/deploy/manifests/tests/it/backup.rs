@@ -78,8 +78,11 @@ fn a_backup_to_a_volume_has_the_defaults_of_the_program_and_reaches_only_nodes()
         );
     }
     let pod = &template(&backup)["spec"];
-    assert!(file.starts_with(text(&pod["containers"][0]["volumeMounts"][0]["mountPath"])));
-    assert_eq!(pod["volumes"][0]["persistentVolumeClaim"]["claimName"], "likes-backups");
+    let is_backup = |part: &&Value| part["name"] == "backup";
+    let mount = list(&pod["containers"][0]["volumeMounts"]).find(is_backup).unwrap();
+    assert!(file.starts_with(text(&mount["mountPath"])));
+    let volume = list(&pod["volumes"]).find(is_backup).unwrap();
+    assert_eq!(volume["persistentVolumeClaim"]["claimName"], "likes-backups");
     assert_eq!(egress(&backup), ["53/UDP", "53/TCP", "8080/TCP"]);
 }
 

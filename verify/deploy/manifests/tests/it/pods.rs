@@ -194,7 +194,13 @@ fn keys_are_mounted_at_the_configured_paths() {
                 assert!(name(rendered) != wanted || rendered["data"][key].is_string(), "{key}");
             }
         }
-        assert_eq!(files, if rendering.name == "helm-everything" { 5 } else { 1 });
+        let expected = match rendering.name.as_str() {
+            "helm-everything" => 4,
+            "helm-memory" => 1,
+            name if name.starts_with("helm-") => 2,
+            _ => 1,
+        };
+        assert_eq!(files, expected, "{}", rendering.name);
     }
 }
 
@@ -204,7 +210,7 @@ fn rendered_secrets_contain_no_key() {
     let comment = "IyBOb3QgYSBrZXk6IG1ha2Ugb25lIHdpdGggYGxpa2V3aXNlIGtleWdlbmAuCg==";
     let renderings = renderings();
     let secrets: Vec<&Value> = renderings.iter().flat_map(|chart| chart.all("Secret")).collect();
-    assert_eq!(secrets.len(), 8);
+    assert_eq!(secrets.len(), 7);
     for secret in secrets {
         assert_eq!(secret["data"], json!({ "cluster.key": comment }));
         assert!(secret["stringData"].is_null());
