@@ -41,6 +41,9 @@ trap 'set +e; clean_up' EXIT
 inside() { nsenter --target "$init" --all env -i PATH=/usr/sbin:/usr/bin "$@"; }
 copy_in() { cp "$1" "$work/root$2"; }
 
+# This command can't answer a question of dpkg, so a question is a failure.
+apt() { inside apt-get --yes "$@" </dev/null >"$work/apt.log" 2>&1 || fail "apt-get $* has failed: $(cat "$work/apt.log")"; }
+
 # Waits until a command succeeds, for two minutes at most.
 until_true() {
     for _ in $(seq 240); do
