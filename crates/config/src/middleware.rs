@@ -1,6 +1,5 @@
 //! Validates the settings for TLS and the HTTP middleware: CORS, rate limits, proxies, access log, connections.
 
-use std::net::Ipv6Addr;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -14,6 +13,10 @@ use likewise_server::tls::TlsFiles;
 
 use crate::error::{ConfigError, invalid};
 use crate::settings::Settings;
+
+pub mod web_address;
+
+use web_address::WebAddress;
 
 /// The highest rate and burst. No node can answer more requests, so a higher limit would have no effect.
 const RATE_MAX: u32 = 1_000_000;
@@ -77,44 +80,20 @@ fn cors(origins: &[String]) -> Result<CorsOrigins, ConfigError> {
     origins.iter().map(|value| origin(value)).collect::<Result<_, _>>().map(CorsOrigins::Listed)
 }
 
-/// Validates one origin. It must have the form that browsers send, because it is compared as text.
+/// Converts one origin into the form that browsers send, because origins are compared as text.
 fn origin(value: &str) -> Result<HeaderValue, ConfigError> {
     let wrong = |remedy| invalid("cors-origins", value, remedy);
-    let usual = "use a scheme, a host and optionally a port, without a path or a final slash, as in \
-                 https://shop.example or http://localhost:3000";
     if value.contains('*') {
         let remedy = "an origin can't be a pattern with a wildcard; list each origin, or use * alone to allow all \
                       origins, as for previews whose addresses change";
         return Err(wrong(remedy));
     }
-    let (scheme, authority) = value.split_once("://").ok_or_else(|| wrong(usual))?;
-    let is_scheme = scheme.starts_with(|c: char| c.is_ascii_lowercase())
-        && scheme.chars().all(|c| matches!(c, 'a'..='z' | '0'..='9' | '+' | '-' | '.'));
-    let (host, port) = match authority.rsplit_once(':') {
-        Some((host, port)) if !port.contains(']') => (host, Some(port)),
-        _ => (authority, None),
+    let Some(address) = WebAddress::parse(value).filter(|address| !address.has_path()) else {
+        let remedy = "use a scheme, a host and optionally a port, without a path, as in https://shop.example or \
+                      http://localhost:3000";
+        return Err(wrong(remedy));
     };
-    let bracketed = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
-    let is_host = match bracketed {
-        Some(ip) => ip.parse::<Ipv6Addr>().is_ok(),
-        None => {
-            !host.is_empty()
-                && host.chars().all(|c| matches!(c, 'a'..='z' | '0'..='9' | '-' | '.' | '_'))
-        }
-    };
-    if authority.chars().any(|c| c.is_ascii_uppercase()) {
-        return Err(wrong("use lower case, as browsers do"));
-    }
-    let is_port = port.is_none_or(|port| {
-        port.parse::<u16>().is_ok_and(|number| number > 0 && number.to_string() == port)
-    });
-    if !is_scheme || !is_host || !is_port {
-        return Err(wrong(usual));
-    }
-    if matches!((scheme, port), ("http", Some("80")) | ("https", Some("443"))) {
-        return Err(wrong("remove the port: browsers omit the default port"));
-    }
-    Ok(HeaderValue::from_str(value).expect("it is printable ASCII"))
+    Ok(HeaderValue::from_str(&address.origin()).expect("an origin is printable ASCII"))
 }
 
 fn rate(settings: &Settings) -> Result<Option<Rate>, ConfigError> {

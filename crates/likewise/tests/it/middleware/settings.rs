@@ -20,20 +20,18 @@ fn the_error_for_an_invalid_value_names_the_setting_and_says_what_to_do() {
     let usual = "use a scheme, a host and optionally a port";
     for (text, expected) in [
         origin("shop.example", usual),
-        origin("https://shop.example/", usual),
+        origin("localhost:3000", usual),
         origin("https://shop.example/path", usual),
         origin("https://", usual),
         origin("https://*.shop.example", "an origin can't be a pattern"),
         origin("*.shop.example", "an origin can't be a pattern"),
         origin("https://u@shop.example", usual),
-        origin("https://shop.example:", usual),
+        origin("https://shop.example?a", usual),
         origin("https://shop.example:0", usual),
-        origin("https://shop.example:080", usual),
+        origin("https://a b", usual),
+        origin("app://bär", usual),
         origin("https://[::1", usual),
         origin("null", usual),
-        origin("https://Shop.example", "use lower case"),
-        origin("https://shop.example:443", "remove the port"),
-        origin("http://shop.example:80", "remove the port"),
         other("cors-origins = []", "cors-origins is \"\": list the origins"),
         other(
             "cors-origins = ['*', 'https://a']",
@@ -55,6 +53,21 @@ fn the_error_for_an_invalid_value_names_the_setting_and_says_what_to_do() {
     ] {
         let problem = parsed(&text).unwrap_err();
         assert!(problem.starts_with(&expected), "{text}: {problem}");
+    }
+}
+
+#[test]
+fn an_origin_is_converted_into_the_form_that_browsers_send() {
+    for (typed, sent) in [
+        ("https://bär.example", "https://xn--br-via.example"),
+        ("HTTPS://Shop.example:443/", "https://shop.example"),
+        ("http://shop.example.:8080", "http://shop.example.:8080"),
+        ("http://[0:0::1]:80", "http://[::1]"),
+        ("capacitor://localhost", "capacitor://localhost"),
+        ("ionic://My-App:80/", "ionic://my-app:80"),
+    ] {
+        let cors = parsed(&format!("cors-origins = ['{typed}']")).unwrap().middleware.cors;
+        assert_eq!(cors, Some(CorsOrigins::Listed(vec![sent.parse().unwrap()])), "{typed}");
     }
 }
 
