@@ -22,6 +22,7 @@ mod target;
 mod files;
 mod steps;
 
+use caddyfile::Caddyfile;
 use error::InitError;
 use plan::Plan;
 use settings_file::Needed;
@@ -34,18 +35,33 @@ pub fn run(command: &InitCommand) -> Result<(), InitError> {
     let plan = Plan::of(command)?;
     let folder = &plan.folder;
     let outcome = match settings_file::needed(&plan)? {
-        Needed::Nothing => {
-            for warning in files::warnings(&plan).into_iter().chain(caddyfile::warnings(&plan)) {
-                note(&warning);
-            }
-            format!("{folder} already has these settings, so nothing has changed.")
-        }
+        Needed::Nothing => repeat(&plan)?,
         Needed::Text(settings) => {
             set_up(&plan, &settings)?;
             format!("The backup's target works, and {folder} now has the settings and the secrets.")
         }
     };
     Ok(print(format!("{outcome}\n\n{}", steps::text(&plan)))?)
+}
+
+/// Runs for a site that has the settings already, and says what has changed. Only the dashboard's address can be new.
+fn repeat(plan: &Plan) -> Result<String, InitError> {
+    if let (Some(service), None) = (&plan.service, plan.backup_folder()) {
+        service.variables()?;
+    }
+    let folder = &plan.folder;
+    let mut outcome = format!("{folder} already has these settings, so nothing has changed.");
+    if let Some(dashboard) = Caddyfile::of_dashboard(plan)
+        && files::write_if_missing(plan, &dashboard)?
+    {
+        outcome =
+            format!("{folder} already has these settings, so only {} is new.", dashboard.name);
+    }
+    let about_caddy = Caddyfile::all(plan).flat_map(|caddyfile| caddyfile.warnings());
+    for warning in files::warnings(plan).into_iter().chain(about_caddy) {
+        note(&warning);
+    }
+    Ok(outcome)
 }
 
 fn set_up(plan: &Plan, settings: &str) -> Result<(), InitError> {

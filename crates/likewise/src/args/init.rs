@@ -27,6 +27,10 @@ pub enum InitCommand {
     Logins {
         /// Address of the site, such as `https://shop.example`
         site: String,
+        /// Address that only the dashboard gets, such as `https://likes.example`. Its name must lead to this server.
+        /// Without it, you open the dashboard through an SSH tunnel
+        #[arg(long, value_name = "URL")]
+        at: Option<String>,
         /// The places of the node.
         #[command(flatten)]
         node: InitArgs,

@@ -13,9 +13,9 @@ use likewise_access::tokens::{self, Tokens};
 use likewise_archive::error::ArchiveError;
 use likewise_archive::file::PendingFile;
 
-use super::caddyfile;
+use super::caddyfile::Caddyfile;
 use super::error::InitError;
-use super::plan::{ADMIN_TOKEN, CADDYFILE, Form, Plan, SETTINGS, TOKENS};
+use super::plan::{ADMIN_TOKEN, Form, Plan, SETTINGS, TOKENS};
 use crate::{keygen, token};
 
 /// Who may read a file.
@@ -40,11 +40,13 @@ pub(super) fn check_existing(plan: &Plan) -> Result<(), InitError> {
             "{settings} is a symbolic link, and `likewise init` never replaces one; move that link away"
         )));
     }
-    if exists(plan, CADDYFILE) && !caddyfile::is_written(plan) {
-        return Err(InitError::Refused(format!(
-            "{} already has other lines, and `likewise init` never replaces them; move that file away",
-            plan.file(CADDYFILE)
-        )));
+    for caddyfile in Caddyfile::all(plan) {
+        if exists(plan, caddyfile.name) && !caddyfile.is_written() {
+            return Err(InitError::Refused(format!(
+                "{} already has other lines, and `likewise init` never replaces them; move that file away",
+                plan.file(caddyfile.name)
+            )));
+        }
     }
     if exists(plan, plan.key_name()) {
         keygen::check(Path::new(&plan.file(plan.key_name())), is_for_jwts(plan))?;
@@ -103,10 +105,19 @@ pub(super) fn write(plan: &Plan, settings: &str) -> Result<(), InitError> {
             chown(&file, Some(service.user), None).map_err(failed)?;
         }
     }
-    if !exists(plan, CADDYFILE) {
-        write_file(plan, CADDYFILE, &caddyfile::text(plan), Readers::All)?;
+    for caddyfile in Caddyfile::all(plan) {
+        write_if_missing(plan, &caddyfile)?;
     }
     write_file(plan, SETTINGS, settings, Readers::All)
+}
+
+/// Writes a file for Caddy unless it exists. Returns whether the file is new.
+pub(super) fn write_if_missing(plan: &Plan, caddyfile: &Caddyfile<'_>) -> Result<bool, InitError> {
+    if exists(plan, caddyfile.name) {
+        return Ok(false);
+    }
+    write_file(plan, caddyfile.name, &caddyfile.text(), Readers::All)?;
+    Ok(true)
 }
 
 /// The line comes first. An interruption then leaves only the hash of a token that no client has.
@@ -156,5 +167,5 @@ fn exists(plan: &Plan, name: &str) -> bool {
 }
 
 const fn is_for_jwts(plan: &Plan) -> bool {
-    matches!(plan.form, Form::Logins)
+    matches!(plan.form, Form::Logins { .. })
 }

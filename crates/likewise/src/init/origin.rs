@@ -6,6 +6,7 @@ use url::{Host, Url};
 
 use super::error::InitError;
 use super::quoting::is_visible;
+use crate::config::middleware::web_address::WebAddress;
 
 /// A scheme, a host and a port. The text has no character that is special in a Caddyfile.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,19 +15,26 @@ pub(super) struct Origin(Url);
 impl Origin {
     /// The origin of a site. The address may have a path.
     pub(super) fn of_site(address: &str) -> Result<Self, InitError> {
-        let url = parse("SITE", address, "https://blog.example")?;
-        Ok(Self(url.join("/").expect("an HTTP address can have the path /")))
+        Ok(Self::of(&parse("SITE", address, "https://blog.example")?))
     }
 
-    /// The origin of the node that serves a blog.
-    pub(super) fn of_node(address: &str, blog: &Self) -> Result<Self, InitError> {
-        let node = Self(parse("--at", address, "https://likes.example")?);
-        let remedy = if node.0.as_str() != format!("{node}/") {
-            "remove the path, because the node needs a name of its own, such as https://likes.example"
-        } else if blog.with_twin().contains(&node) {
-            "that is the blog's own address; give the node another name, such as https://likes.example"
-        } else if blog.0.scheme() == "https" && node.0.scheme() == "http" && !node.is_loopback() {
-            "use https://, because browsers don't let a page with HTTPS send requests without it"
+    fn of(address: &WebAddress) -> Self {
+        Self(Url::parse(&address.origin()).expect("an origin is a URL"))
+    }
+
+    /// The origin at which the node serves its dashboard. The scripts of the site must not share that origin.
+    pub(super) fn of_node(address: &str, site: &Self) -> Result<Self, InitError> {
+        let parsed = parse("--at", address, "https://likes.example")?;
+        let node = Self::of(&parsed);
+        // A site usually answers both with and without HTTPS, so the scheme does not count.
+        let is_node = |origin: &Self| origin.0.authority() == node.0.authority();
+        let remedy = if parsed.has_path() {
+            "remove the path, because the dashboard needs a name of its own, such as https://likes.example"
+        } else if site.with_twin().iter().any(is_node) {
+            "that is the site's own address, whose scripts could read the dashboard's token; choose another name, such \
+             as https://likes.example"
+        } else if site.0.scheme() == "https" && node.0.scheme() == "http" && !node.is_loopback() {
+            "use https://, as the site does, because tokens are sent to this address"
         } else if matches!(
             (node.0.scheme(), node.0.port()),
             ("https", Some(80)) | ("http", Some(443))
@@ -52,6 +60,11 @@ impl Origin {
         origins
     }
 
+    /// The host as `ssh` takes it, which is without the brackets of an IPv6 address.
+    pub(super) fn host(&self) -> &str {
+        self.0.host_str().expect("an origin has a host").trim_matches(['[', ']'])
+    }
+
     pub(super) fn port(&self) -> Option<u16> {
         self.0.port_or_known_default()
     }
@@ -72,24 +85,23 @@ impl fmt::Display for Origin {
     }
 }
 
-fn parse(argument: &str, address: &str, example: &str) -> Result<Url, InitError> {
+fn parse(argument: &str, address: &str, example: &str) -> Result<WebAddress, InitError> {
     let remedy = format!("use an address with http:// or https:// and a host, such as {example}");
     let authority = address.split_once("//").map_or(address, |(_, rest)| rest).split('/').next();
     if authority.is_some_and(|authority| authority.contains('@')) {
         // The error does not repeat the address, which may have a password.
         return Err(InitError::Usage(format!("{argument} has a user or a password; {remedy}")));
     }
-    // The parser of URLs drops line breaks, and allows quotes, braces and `$` in a host.
-    let is_label = |label: &str| {
-        !label.is_empty() && label.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
-    };
-    let is_valid = |url: &Url| {
+    let is_valid = |parsed: &WebAddress| {
+        let origin = parsed.origin();
+        // A final dot is valid in a host, but more likely ends the sentence from which the address was copied. `ssh` would
+        // take a host that begins with a hyphen for an option.
         is_visible(address)
-            && matches!(url.scheme(), "http" | "https")
-            && url.port() != Some(0)
-            && url.domain().is_none_or(|name| name.split('.').all(is_label))
+            && (origin.starts_with("http://") || origin.starts_with("https://"))
+            && !origin.ends_with('.')
+            && !origin.contains("//-")
     };
-    Url::parse(address).ok().filter(is_valid).ok_or_else(|| invalid(argument, address, &remedy))
+    WebAddress::parse(address).filter(is_valid).ok_or_else(|| invalid(argument, address, &remedy))
 }
 
 fn invalid(argument: &str, address: &str, remedy: &str) -> InitError {
@@ -119,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn the_node_of_a_blog_needs_another_origin_that_the_blog_can_reach() {
+    fn the_dashboard_needs_another_origin_than_the_site() {
         let blog = Origin::of_site("https://blog.example").unwrap();
         for address in
             ["https://likes.example/", "https://blog.example:8443", "http://127.0.0.1:81"]
@@ -131,6 +143,8 @@ mod tests {
             ("https://likes.example?a", "remove the path"),
             ("https://blog.example/", "another name"),
             ("https://www.blog.example", "another name"),
+            ("https://BLOG.example:443", "another name"),
+            ("http://blog.example", "another name"),
             ("http://likes.example", "use https://"),
             ("https://likes.example:80", "remove the port"),
             ("http://localhost:443", "remove the port"),

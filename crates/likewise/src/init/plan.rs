@@ -10,6 +10,7 @@ use crate::args::init::InitCommand;
 
 pub(super) const SETTINGS: &str = "likewise.toml";
 pub(super) const CADDYFILE: &str = "Caddyfile";
+pub(super) const DASHBOARD_CADDYFILE: &str = "dashboard.caddyfile";
 pub(super) const TOKENS: &str = "tokens";
 pub(super) const ADMIN_TOKEN: &str = "admin.token";
 
@@ -17,8 +18,9 @@ pub(super) const ADMIN_TOKEN: &str = "admin.token";
 pub(super) enum Form {
     /// Readers like anonymously, at a node with an origin of its own.
     Blog { node: Origin },
-    /// Users like with JWTs, at a node under the site's path `/likes/`.
-    Logins,
+    /// Users like with JWTs, at a node under the site's path `/likes/`. The dashboard is not under that path. It has
+    /// an origin of its own, or else the operator opens it through an SSH tunnel.
+    Logins { dashboard: Option<Origin> },
 }
 
 /// One site on one server.
@@ -36,22 +38,25 @@ pub(super) struct Plan {
 
 impl Plan {
     pub(super) fn of(command: &InitCommand) -> Result<Self, InitError> {
-        let (InitCommand::Blog { site, node: args, .. } | InitCommand::Logins { site, node: args }) =
-            command;
+        let (InitCommand::Blog { site, node: args, .. }
+        | InitCommand::Logins { site, node: args, .. }) = command;
         let site = Origin::of_site(site)?;
         let form = match command {
             InitCommand::Blog { at, .. } => Form::Blog { node: Origin::of_node(at, &site)? },
-            InitCommand::Logins { .. } => Form::Logins,
+            InitCommand::Logins { at, .. } => {
+                let dashboard = at.as_deref().map(|at| Origin::of_node(at, &site)).transpose()?;
+                Form::Logins { dashboard }
+            }
         };
         let backup = backup(&args.backup)?;
         let port = args.port;
         let served_by_caddy = match &form {
-            Form::Blog { node } => node,
-            Form::Logins => &site,
+            Form::Blog { node } => vec![node],
+            Form::Logins { dashboard } => Vec::from_iter([&site].into_iter().chain(dashboard)),
         };
-        if served_by_caddy.port() == Some(port) {
+        if let Some(origin) = served_by_caddy.iter().find(|origin| origin.port() == Some(port)) {
             return Err(InitError::Usage(format!(
-                "--port is {port}: Caddy needs that port for {served_by_caddy}; give the node another port with --port"
+                "--port is {port}: Caddy needs that port for {origin}; give the node another port with --port"
             )));
         }
         let (folder, service) = match &args.dir {
@@ -76,13 +81,17 @@ impl Plan {
     pub(super) const fn key_name(&self) -> &'static str {
         match self.form {
             Form::Blog { .. } => "anonymous.key",
-            Form::Logins => "jwks.json",
+            Form::Logins { .. } => "jwks.json",
         }
     }
 
     /// The names of all files that `init` writes.
-    pub(super) const fn file_names(&self) -> [&'static str; 5] {
-        [SETTINGS, CADDYFILE, TOKENS, ADMIN_TOKEN, self.key_name()]
+    pub(super) fn file_names(&self) -> Vec<&'static str> {
+        let mut names = vec![SETTINGS, CADDYFILE, TOKENS, ADMIN_TOKEN, self.key_name()];
+        if matches!(self.form, Form::Logins { dashboard: Some(_) }) {
+            names.push(DASHBOARD_CADDYFILE);
+        }
+        names
     }
 
     /// The address on which the node listens.

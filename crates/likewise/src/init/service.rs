@@ -52,20 +52,16 @@ impl Service {
         Ok(Self { user, group, backups, variables_file: Path::new(FOLDER).join("s3.env") })
     }
 
-    /// The variables that systemd gives the service.
+    /// The variables that systemd gives the service, if a shell would read the same values.
     pub(super) fn variables(&self) -> Result<BTreeMap<String, String>, InitError> {
         let file = self.variables_file.display();
         let text = match fs::read_to_string(&self.variables_file) {
             Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
             read => read.map_err(ArchiveError::file(format!("read {file}")))?,
         };
-        let variables = environment_file::parse(&text);
-        if variables.keys().any(|name| name.starts_with("export ")) {
-            return Err(InitError::Refused(format!(
-                "{file} has a line that begins with `export`, and systemd ignores such lines; remove that word"
-            )));
-        }
-        Ok(variables)
+        environment_file::parse(&text).map_err(|(line, problem)| {
+            InitError::Refused(format!("line {line} of {file} {problem}"))
+        })
     }
 
     /// Refuses a folder for the backup that the service could not write to, even as its owner.

@@ -66,7 +66,7 @@ pub(super) fn needed(plan: &Plan) -> Result<Needed, InitError> {
 /// The node and `init` write files of their own into these places.
 fn check_place_of_backup(plan: &Plan, data: &str) -> Result<(), InitError> {
     let Some(backup) = plan.backup_folder() else { return Ok(()) };
-    let mut places = Vec::from(plan.file_names().map(|name| plan.file(name)));
+    let mut places = Vec::from_iter(plan.file_names().into_iter().map(|name| plan.file(name)));
     places.push(data.to_owned());
     match places.iter().find(|place| backup.starts_with(place)) {
         Some(place) => Err(InitError::Usage(format!(
@@ -84,7 +84,7 @@ fn text(plan: &Plan, data: &str) -> String {
     let backup = for_toml(plan.backup.as_str());
     let visitors = match plan.form {
         Form::Blog { .. } => readers(plan),
-        Form::Logins => users(plan),
+        Form::Logins { .. } => users(plan),
     };
     format!(
         r#"# The settings of a Likewise node. Restart the node after each change.

@@ -1,6 +1,6 @@
 //! The steps that remain for the operator. Each command stands alone on its line, so that it can be copied.
 
-use super::plan::{ADMIN_TOKEN, CADDYFILE, Form, Plan, SETTINGS};
+use super::plan::{ADMIN_TOKEN, CADDYFILE, DASHBOARD_CADDYFILE, Form, Plan, SETTINGS};
 use super::quoting::{for_caddy, for_shell};
 
 /// The steps, which name the files with secrets, and never show a secret.
@@ -22,15 +22,19 @@ fn start(plan: &Plan) -> String {
 }
 
 fn proxy(plan: &Plan) -> String {
-    let import = format!("     import {}", for_caddy(&plan.file(CADDYFILE)));
-    let edit = match plan.form {
-        Form::Blog { .. } => format!("Add this line to the end of /etc/caddy/Caddyfile:\n{import}"),
-        Form::Logins => format!(
-            "In /etc/caddy/Caddyfile, add this line inside the block of your site:\n{import}\n   \
-             If that block has `try_files` or `rewrite`, they must be inside a `handle`."
+    let import = |name| format!("     import {}\n   ", for_caddy(&plan.file(name)));
+    let at_end =
+        |name| format!("Add this line to the end of /etc/caddy/Caddyfile:\n{}", import(name));
+    let edits = match &plan.form {
+        Form::Blog { .. } => at_end(CADDYFILE),
+        Form::Logins { dashboard } => format!(
+            "In /etc/caddy/Caddyfile, add this line inside the block of your site:\n{}\
+             If that block has `try_files` or `rewrite`, they must be inside a `handle`.\n   {}",
+            import(CADDYFILE),
+            if dashboard.is_some() { at_end(DASHBOARD_CADDYFILE) } else { String::new() }
         ),
     };
-    format!("{edit}\n   Then reload Caddy:\n     systemctl reload caddy")
+    format!("{edits}Then reload Caddy:\n     systemctl reload caddy")
 }
 
 fn save(plan: &Plan) -> String {
@@ -56,22 +60,32 @@ fn check(plan: &Plan) -> String {
 }
 
 fn dashboard(plan: &Plan) -> String {
-    let (address, signing) = match &plan.form {
-        Form::Blog { node } => (format!("{node}/"), String::new()),
-        Form::Logins => (
-            format!("{}/likes/", plan.site),
-            format!(
-                "\n   The file {} has the key with which your site signs the JWTs of its users.\n   \
-                 Other users can't read that file, so give the user of your site a copy.\n   \
-                 A JWT needs the claims \"iss\": \"{}\" and \"aud\": \"likes\".",
-                plan.file(plan.key_name()),
-                plan.site
-            ),
+    let open = "dashboard, which shows the lines for your pages:";
+    let opening = match &plan.form {
+        Form::Blog { node: origin } | Form::Logins { dashboard: Some(origin) } => {
+            format!("Open the {open}\n     {origin}/")
+        }
+        Form::Logins { dashboard: None } => format!(
+            "On your own computer, open a tunnel to this server, with your usual login for SSH:\n     \
+             ssh -N -L {port}:{http} {host}\n   \
+             While that command runs, open the {open}\n     http://{http}/",
+            port = plan.port,
+            http = plan.http(),
+            host = plan.site.host()
+        ),
+    };
+    let signing = match &plan.form {
+        Form::Blog { .. } => String::new(),
+        Form::Logins { .. } => format!(
+            "\n   The file {} has the key with which your site signs the JWTs of its users.\n   \
+             Other users can't read that file, so give the user of your site a copy.\n   \
+             A JWT needs the claims \"iss\": \"{}\" and \"aud\": \"likes\".",
+            plan.file(plan.key_name()),
+            plan.site
         ),
     };
     format!(
-        "Open the dashboard, which shows the lines for your pages:\n     {address}\n   \
-         The file {} has the token for its login.{signing}",
+        "{opening}\n   The file {} has the token for its login.{signing}",
         plan.file(ADMIN_TOKEN)
     )
 }

@@ -34,9 +34,9 @@ pub(super) fn unused(plan: &Plan) -> Result<Target, InitError> {
     if probe::is_used(&target).map_err(|error| explained(plan, error))? {
         return Err(InitError::Refused(format!(
             "{target} already has the backup of a node, and new secrets would lock that node's visitors out of their \
-             likes; to replace a lost server, unpack its saved settings instead, and the node restores the likes by \
-             itself; without those settings, give --backup a new target, and then load the old backup with `likewise \
-             restore`; a second node always needs a target of its own"
+             likes; to continue with that node, unpack its saved settings instead, and the node restores lost likes \
+             by itself; to start over, or for a second node, give --backup a new target; `likewise restore` can then \
+             load the old backup"
         )));
     }
     Ok(target)

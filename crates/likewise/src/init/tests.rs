@@ -23,7 +23,7 @@ fn plan(root: &Path, backup: &str) -> Plan {
     fs::create_dir_all(&backups).unwrap();
     fs::set_permissions(&backups, Permissions::from_mode(0o755)).unwrap();
     Plan {
-        form: Form::Logins,
+        form: Form::Logins { dashboard: None },
         site: Origin::of_site("https://shop.example").unwrap(),
         backup: backup.replace("ROOT", root.to_str().unwrap()),
         port: 0,
@@ -94,8 +94,18 @@ fn the_key_for_s3_comes_from_the_file_of_the_service() {
         store.local_addr().unwrap()
     );
     let file = root.path().join("s3.env");
-    fs::write(&file, format!("{variables}export AWS_REGION=auto\n")).unwrap();
-    assert!(set_up(&plan, "").unwrap_err().to_string().contains("`export`"));
+    for (line, remedy) in [
+        ("export AWS_SESSION_TOKEN=hunter2", "`export`"),
+        ("AWS_SESSION_TOKEN=hunter2$one", "single quotes"),
+        ("AWS_SESSION_TOKEN=hunter2 # of the backups", "comment"),
+    ] {
+        fs::write(&file, format!("{variables}{line}\n")).unwrap();
+        for error in [set_up(&plan, "").unwrap_err(), repeat(&plan).unwrap_err()] {
+            let error = error.to_string();
+            assert!(error.starts_with(&format!("line 4 of {} ", file.display())), "{error}");
+            assert!(error.contains(remedy) && !error.contains("hunter2"), "{error}");
+        }
+    }
 
     fs::write(&file, variables).unwrap();
     let request = std::thread::spawn(move || {

@@ -12,7 +12,7 @@ mod site;
 mod refusals;
 mod special_characters;
 
-use site::{BLOG, LOGINS, Site};
+use site::{BLOG, LOGINS, Site, step};
 
 /// The modes of the folder and of its files.
 fn assert_modes(site: &Site, key: &str) {
@@ -53,8 +53,11 @@ fn a_user_with_a_jwt_likes_any_post_after_the_printed_steps() {
     let site = Site::new();
     let steps = site.set_up(LOGINS);
     assert_modes(&site, "jwks.json");
-    assert!(steps.contains(" https://shop.example/likes/\n"), "{steps}");
-    assert!(site.read("Caddyfile").contains("\nredir /likes /likes/\nhandle_path /likes/* {\n"));
+    let (_, port) = site.http.split_once(':').unwrap();
+    assert_eq!(step(&steps, "ssh "), format!("-N -L {port}:{} shop.example", site.http));
+    assert_eq!(step(&steps, "http://"), format!("{}/", site.http));
+    assert!(site.read("Caddyfile").contains("\nhandle_path /likes/* {\n"));
+    assert!(site.read("Caddyfile").contains("\n\trespond /ui* 404\n"));
 
     let _node = site.start(&steps);
     let keys: Value = serde_json::from_str(&site.read("jwks.json")).unwrap();
@@ -65,6 +68,37 @@ fn a_user_with_a_jwt_likes_any_post_after_the_printed_steps() {
     assert_eq!([like(None), like(Some(&token))], [401, 200]);
     assert_ne!(site.send("POST", "/v1/visitors", None).0, 200);
     site.check(&steps);
+}
+
+#[test]
+fn the_dashboard_of_a_site_with_logins_can_get_an_address_of_its_own() {
+    let site = Site::new();
+    let with_address = |address| ["logins", "https://shop.example", "--at", address];
+    for own in ["https://shop.example", "https://www.shop.example/", "http://shop.example"] {
+        site.assert_refused(&mut site.init(&with_address(own)), 2, "the site's own address");
+    }
+    site.assert_refused(&mut site.init(&with_address("https://shop.example/a")), 2, "the path");
+
+    let steps = site.set_up(&with_address("https://likes.example"));
+    assert!(steps.contains(" https://likes.example/\n") && !steps.contains("ssh"), "{steps}");
+    assert!(steps.contains("/dashboard.caddyfile\n"), "{steps}");
+    assert!(site.read("dashboard.caddyfile").contains("\nhttps://likes.example {\n"));
+
+    // The address changes no other file, so a running site can add the address later.
+    let files = site.files();
+    fs::remove_file(site.folder.join("dashboard.caddyfile")).unwrap();
+    assert!(site.set_up(LOGINS).contains("nothing has changed"));
+    assert!(site.set_up(&with_address("https://likes.example")).contains("caddyfile is new"));
+    assert_eq!(site.files(), files);
+}
+
+#[test]
+fn a_repeated_run_warns_if_the_site_passes_the_dashboard_on() {
+    let site = Site::new();
+    site.set_up(LOGINS);
+    site.write("Caddyfile", &site.read("Caddyfile").replace("respond /ui* 404", ""));
+    let warning = String::from_utf8(site.init(LOGINS).output().unwrap().stderr).unwrap();
+    assert!(warning.contains("add the line `respond /ui* 404`"), "{warning}");
 }
 
 #[test]
@@ -128,6 +162,8 @@ fn the_node_shares_no_port_with_caddy_and_no_place_with_its_backup() {
     let blog = ["blog", "http://localhost:1313", "--at", &own_address];
     site.assert_refused(&mut site.init(&blog), 2, "Caddy needs that port");
     site.assert_refused(&mut site.init(&["logins", &own_address]), 2, "Caddy needs that port");
+    let logins = ["logins", "http://localhost:1313", "--at", &own_address];
+    site.assert_refused(&mut site.init(&logins), 2, "Caddy needs that port");
     for place in ["data", "data/backup", "likewise.toml"] {
         site.backup = site.folder.join(place).to_str().unwrap().to_owned();
         site.assert_refused(&mut site.init(BLOG), 2, "a folder of its own");

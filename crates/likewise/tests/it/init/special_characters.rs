@@ -50,8 +50,20 @@ fn a_path_that_cannot_stay_text_is_refused() {
 fn an_address_with_special_characters_in_its_host_is_refused() {
     let site = Site::new();
     let hosts = [
-        "a\"b", "a'b", "a b", "a{b}", "{$HOME}", "a$b", "a\nb", "a%7Bb", "a,b", "*.a", "a`b`",
+        "a\"b",
+        "a'b",
+        "a b",
+        "a{b}",
+        "{$HOME}",
+        "a$b",
+        "a\nb",
+        "a%7Bb",
+        "a,b",
+        "*.a",
+        "a`b`",
         "a:0",
+        "a.",
+        "-oProxyCommand",
     ];
     let addresses = hosts.map(|host| format!("https://{host}"));
     for address in addresses.iter().map(String::as_str).chain(["", "blog.example", "ftp://a"]) {
