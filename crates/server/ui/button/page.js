@@ -6,7 +6,7 @@ import { connection } from "../shared/connection.js";
 import { byId, find, h, say } from "../shared/dom.js";
 import { keepSite, rule, siteOrigin } from "../shared/link-settings.js";
 import { PAGES, PLACE } from "../shared/links.js";
-import { allowsKind, firstReaders, loadServer, showSettings } from "../shared/settings.js";
+import { allowsKind, firstReaders, isOnSite, loadServer, showSettings } from "../shared/settings.js";
 import { READER_HINTS, offerCopy, showCode, snippetOf } from "../shared/snippet.js";
 import { LikeButton } from "../../like-button.js";
 
@@ -88,7 +88,9 @@ function typedOrigin() {
 function showSnippet() {
   const isByAddress = post.value() === "page";
   const choices = { element: element.value(), readers: readers.value(), isByAddress, prefix: isByAddress ? prefix() : demandedPrefix(), origin: typedOrigin() };
-  showCode(byId("snippet"), snippetOf(choices));
+  const usesSitePath = server !== null && isOnSite(server.settings);
+  showCode(byId("snippet"), snippetOf(choices, usesSitePath));
+  byId("local").hidden = usesSitePath || !/^(localhost|127\.[\d.]+|\[::1\])$/.test(base.hostname);
   say(byId("copied"), "");
   if (server) showSettings(choices, server);
   say(byId("readers-hint"), READER_HINTS[choices.readers]);
@@ -105,7 +107,6 @@ function showSnippet() {
 site.addEventListener("input", showSnippet);
 // Behind a demanded prefix, a path and an id of the site's own look alike, so the origin alone gives no links.
 site.addEventListener("change", () => keepSite(typedOrigin(), !demandedPrefix()));
-byId("local").hidden = !/^(localhost|127\.[\d.]+|\[::1\])$/.test(base.hostname);
 offerCopy();
 
 /** The id of a post that has likes and begins with `start`, or "". @param {string} start */

@@ -3,7 +3,7 @@
 import { byId, h, say } from "../shared/dom.js";
 import { siteOrigin } from "../shared/link-settings.js";
 import { PAGES } from "../shared/links.js";
-import { firstReaders, loadServer, showSettings } from "../shared/settings.js";
+import { firstReaders, isOnSite, loadServer, showSettings } from "../shared/settings.js";
 import { READER_HINTS, offerCopy, showCode, snippetOf } from "../shared/snippet.js";
 import { addStyle } from "./later.js";
 
@@ -33,7 +33,7 @@ export async function welcome() {
   const server = await loadServer();
   const [prefix = PAGES] = server.settings.visitor_prefixes;
   const choices = { element: "button", readers: firstReaders(server.settings), isByAddress: true, prefix, origin: siteOrigin() };
-  showCode(byId("snippet"), snippetOf(choices));
+  showCode(byId("snippet"), snippetOf(choices, isOnSite(server.settings)));
   say(byId("readers-hint"), READER_HINTS[choices.readers]);
   showSettings(choices, server);
   offerCopy();

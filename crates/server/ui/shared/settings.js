@@ -2,7 +2,7 @@
 
 import { base, get, isDenied, token } from "./api.js";
 import { byId, find, h, say } from "./dom.js";
-import { kindsOf } from "./snippet.js";
+import { SITE_PATH, kindsOf } from "./snippet.js";
 
 /** @typedef {import("./snippet.js").Choices} Choices */
 
@@ -63,6 +63,13 @@ export function allowsKind({ kinds }, kind) {
   return kinds.length === 0 || kinds.some((entry) => (entry.endsWith(":") ? kind.startsWith(entry) : plain(entry) === plain(kind)));
 }
 
+/**
+ * Whether buttons reach the node under a path of their site, as after `likewise init logins`. A node that accepts JWTs and
+ * allows no other origin can serve a site only in that way. This page then has another origin than the site.
+ * @param {Settings} settings
+ */
+export const isOnSite = ({ jwts, cors_origins }) => jwts && cors_origins.length === 0 && base.pathname === "/";
+
 /** The sites on which buttons work. A node under a path, such as /likes/, shares its origin with a site. @param {Settings} settings */
 const sitesOf = ({ cors_origins }) => [...new Set([...(base.pathname === "/" ? [] : [base.origin]), ...cors_origins])];
 
@@ -96,7 +103,7 @@ const TOKENS = setting("tokens-file", "tokens", "Lets you log in here, because t
 function missingOf({ element, readers, origin }, settings) {
   /** @type {Setting[]} */
   const missing = [];
-  if (!allowsSite(settings, origin)) {
+  if (!isOnSite(settings) && !allowsSite(settings, origin)) {
     const why = origin ? "Allows buttons on your site." : "Allows buttons on your site. Put in the address of your site, without a path.";
     missing.push(listSetting("cors-origins", [...settings.cors_origins, origin || "https://example.com"], why));
   }
@@ -146,7 +153,10 @@ export function showSettings(choices, { settings, whyUnseen, isInMemory }) {
   if (whyUnseen) return showUnseen(whyUnseen, missing);
   const sites = choices.origin ? [choices.origin] : sitesOf(settings);
   const where = sites.includes("*") ? "any site" : sites.join(" and ");
-  if (missing.length === 0) return show("The server is already set up", h("p", { text: `The server allows this snippet on ${where}.` }));
+  const allowed = isOnSite(settings)
+    ? [`This snippet works on a site whose proxy passes ${SITE_PATH} on to the server. For a site that does not, add its origin to `, code("--cors-origins"), "."]
+    : [`The server allows this snippet on ${where}.`];
+  if (missing.length === 0) return show("The server is already set up", h("p", {}, ...allowed));
   show("For the server’s operator",
     h("p", { text: "Restart the server with these settings, and keep its other settings:" }),
     listOf(missing),

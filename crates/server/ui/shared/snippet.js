@@ -39,10 +39,13 @@ const USERS = { me: 'user="me"', anyone: "anonymous", members: 'user="USER_ID"' 
 /** @param {string} text */
 const escaped = (text) => text.replace(/[&"<]/g, (mark) => `&#${mark.charCodeAt(0)};`);
 
-/** @param {Choices} choices */
-export function snippetOf({ element, readers, isByAddress, prefix }) {
+/** The path under which a site with logins passes requests on to the node. */
+export const SITE_PATH = "/likes/";
+
+/** `isOnSite` says that buttons reach the node under `SITE_PATH`, and not where this page does. @type {(choices: Choices, isOnSite: boolean) => string} */
+export function snippetOf({ element, readers, isByAddress, prefix }, isOnSite) {
   const { tag, room, kinds, label } = ELEMENTS[element];
-  const module = new URL("like-button.js", base).href;
+  const module = `${isOnSite ? SITE_PATH : base.href}like-button.js`;
   const script = readers === "members"
     ? ['<script type="module" async>', `  import { LikeButton } from "${module}";`, '  LikeButton.tokenUrl = "/like-token";', "</script>"]
     : [`<script type="module" async src="${module}"></script>`];

@@ -27,6 +27,8 @@ struct Server {
     site: String,
     /// The address of the node behind Caddy.
     node: String,
+    /// The address of the dashboard behind Caddy.
+    dashboard: String,
     _processes: [Process; 2],
     folder: TempDir,
 }
@@ -41,8 +43,8 @@ fn spawn(command: &mut Command) -> Process {
 }
 
 impl Server {
-    /// Runs `init` with these arguments, and starts the node and Caddy. `with_import` makes Caddy's sites from the line
-    /// that imports the Caddyfile of `init`, and from the lines that serve the owner's pages.
+    /// Runs `init` with these arguments, and starts the node and Caddy. `with_import` makes Caddy's sites from the folder
+    /// in which `init` has written its files, and from the lines that serve the owner's pages.
     fn start(
         caddy: &Path,
         form: &[&str],
@@ -57,10 +59,10 @@ impl Server {
         assert!(output.status.success(), "{output:?}");
 
         fs::create_dir(path("pages")).unwrap();
-        let import = format!("import {}", path("settings/Caddyfile"));
+        let settings = path("settings");
         let pages = format!("root * {}\nfile_server", path("pages"));
         let options = "{\nadmin off\nauto_https off\ndefault_bind 127.0.0.1\n}";
-        fs::write(path("Caddyfile"), format!("{options}\n{}\n", with_import(&import, &pages)))
+        fs::write(path("Caddyfile"), format!("{options}\n{}\n", with_import(&settings, &pages)))
             .unwrap();
         let mut proxy = Command::new(caddy);
         proxy.args(["run", "--config", &path("Caddyfile")]);
@@ -71,24 +73,27 @@ impl Server {
             let (status, body) = fetch(&format!("{node}/readyz"))?;
             check(status == 200, || format!("{status} {body}"))
         });
-        Self { site: form[1].to_owned(), node: node.to_owned(), _processes: processes, folder }
+        let [_, site, "--at", dashboard] = *form else { panic!("{form:?} names no dashboard") };
+        let [site, node, dashboard] = [site, node, dashboard].map(str::to_owned);
+        Self { site, node, dashboard, _processes: processes, folder }
     }
 
     fn file(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
 
-    /// Logs in to the dashboard, which must say that nothing is missing, and returns the first snippet.
-    fn first_snippet(&self, browser: &Browser, screenshot: &str) -> String {
+    /// Logs in to the dashboard, which must say that nothing is missing, and on which `sites` the snippet works.
+    /// Returns the first snippet.
+    fn first_snippet(&self, browser: &Browser, sites: &str, screenshot: &str) -> String {
         browser.console.expect("status of 401");
         // Caddy hides the metrics, and the site has no icon.
         browser.console.expect("/metrics ");
         browser.console.expect("/favicon.ico ");
-        browser.open(&format!("{}/", self.node));
+        browser.open(&format!("{}/", self.dashboard));
         log_in(browser, fs::read_to_string(self.file("settings/admin.token")).unwrap().trim());
         browser.wait_for_attribute("main", "data-likes", "none");
         browser.wait_for_text("#settings-title", "already set up");
-        browser.wait_for_text(".settings", &self.site);
+        browser.wait_for_text(".settings", sites);
         accessibility::check(browser, "an empty node that is set up");
         screenshots::take(browser, screenshot);
         browser.text("#snippet").unwrap()
@@ -105,7 +110,7 @@ impl Server {
 
     /// Opens "Add to your site", on which only votes need another setting, and returns the snippet for reactions.
     fn snippet_of_reactions(&self, browser: &Browser, screenshot: &str) -> String {
-        browser.open(&format!("{}/ui/button.html", self.node));
+        browser.open(&format!("{}/ui/button.html", self.dashboard));
         browser.wait_for_text("#settings-title", "already set up");
         choose(browser, "element", "votes");
         assert_eq!(flags(browser), "--kinds like,👍,❤️,🎉,vote:up,vote:down");
@@ -121,10 +126,11 @@ fn the_snippets_work_after_init_blog() {
     let name = "the_snippets_work_after_init_blog";
     let Some(caddy) = find_caddy(name) else { return };
     let (site, node) = (free_origin(), free_origin());
-    let sites = |import: &str, pages: &str| format!("{import}\n{site} {{\n{pages}\n}}");
+    let sites =
+        |folder: &str, pages: &str| format!("import {folder}/Caddyfile\n{site} {{\n{pages}\n}}");
     let start = || Server::start(&caddy, &["blog", &site, "--at", &node], &node, sites);
     browse(name, start, |browser, server| {
-        let snippet = server.first_snippet(browser, "init-blog");
+        let snippet = server.first_snippet(browser, &site, "init-blog");
         server.click(browser, &snippet, "like-button", "blog%2Flike-button");
         let snippet = server.snippet_of_reactions(browser, "init-blog-votes");
         // The blog has a like by now, and the page can't know that the id of that post is a path.
@@ -137,9 +143,14 @@ fn the_snippets_work_after_init_blog() {
 fn the_snippets_work_after_init_logins() {
     let name = "the_snippets_work_after_init_logins";
     let Some(caddy) = find_caddy(name) else { return };
-    let site = free_origin();
-    let sites = |import: &str, pages: &str| format!("{site} {{\n{import}\n{pages}\n}}");
-    let start = || Server::start(&caddy, &["logins", &site], &format!("{site}/likes"), sites);
+    let (site, dashboard) = (free_origin(), free_origin());
+    let sites = |folder: &str, pages: &str| {
+        format!(
+            "import {folder}/dashboard.caddyfile\n{site} {{\nimport {folder}/Caddyfile\n{pages}\n}}"
+        )
+    };
+    let form = ["logins", &site, "--at", &dashboard];
+    let start = || Server::start(&caddy, &form, &format!("{site}/likes"), sites);
     browse(name, start, |browser, server| {
         let keys = fs::read(server.file("settings/jwks.json")).unwrap();
         let keys: Value = serde_json::from_slice(&keys).unwrap();
@@ -148,7 +159,9 @@ fn the_snippets_work_after_init_logins() {
         let token = signed_by(&secret, &json!({ "alg": "HS256" }), &claims);
         fs::write(server.file("pages/like-token"), json!({ "token": token }).to_string()).unwrap();
 
-        let snippet = server.first_snippet(browser, "init-logins").replace("USER_ID", "7");
+        let snippet = server.first_snippet(browser, "passes /likes/", "init-logins");
+        assert!(snippet.contains("from \"/likes/like-button.js\""), "{snippet}");
+        let snippet = snippet.replace("USER_ID", "7");
         server.click(browser, &snippet, "like-button", "site%2Flike-button");
         let snippet = server.snippet_of_reactions(browser, "init-logins-votes");
         let snippet = snippet.replace("USER_ID", "7");
