@@ -2,7 +2,7 @@
 // site's framework, which is Express, or Django followed by a virtual environment.
 // It changes the machine, so verify/applications/clients/run runs it within verify/applications/clients/fresh-server.
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 
@@ -11,13 +11,16 @@ import type { Page } from "playwright-core";
 import { click, open, screenshots, shows } from "./browser.js";
 import { codeOf } from "./manual.js";
 import { eventually } from "./nodes.js";
-import { runBlocks, setUpNode, shell } from "./server.js";
+import { TARGET, runBlocks, setUpNode, shell } from "./server.js";
 import { startDjango, startExpress } from "./shops.js";
 
 const [PROXY, FRAMEWORK, PYTHON_ENVIRONMENT] = process.argv.slice(2);
 const PAGE = "building/logins.md";
 const blocksOf = codeOf(PAGE);
 const SITE = "https://shop.example";
+const DASHBOARD = "https://likes.example";
+/** An SSH tunnel gives the owner's computer the same address. */
+const TUNNEL = "http://127.0.0.1:8080";
 
 async function startProxy() {
   shell(`apt install ${PROXY.toLowerCase()}`);
@@ -64,12 +67,36 @@ function expectLimits(token: string) {
   equal(likes, 1, "the proxy leaves the id as it is");
 }
 
-async function openDashboard(t: TestContext) {
-  const page = await open(t, `${SITE}/likes/`);
+/** The site passes on no spelling of the dashboard's addresses, because its own scripts could then read the token. */
+function expectNoDashboard() {
+  const paths = ["/likes", "/likes/", "/likes/ui", "/likes/ui/", "/likes/ui/index.html", "/likes/ui/post.html?post=a", "/likes//ui/",
+    "//likes/ui/", "/LIKES/ui/", "/likes/UI/", "/likes/%75i/", "/%6Cikes/ui/", "/likes%2Fui/", "/likes/ui%2Findex.html", "/likes/./ui/",
+    "/likes/v1/../ui/", "/likes/v1/%2E%2E/ui/", "/likes/ui/%69ndex.html", "/likes/ui/index.html#/../../v1", "/likes/ui/?/../../v1"];
+  const isDashboard = (origin: string, path: string) =>
+    shell(`curl -ksS -H 'Accept: text/html' --request-target '${path}' ${origin}`).includes("shared/base.css");
+  ok(isDashboard(TUNNEL, "/ui/"));
+  deepEqual(paths.filter((path) => isDashboard(SITE, path)), []);
+}
+
+async function openDashboard(t: TestContext, address: string) {
+  const page = await open(t, `${address}/`);
   await page.locator("input[type=password]").fill(readFileSync("/etc/likewise/admin.token", "utf8").trim());
   await page.keyboard.press("Enter");
   await page.getByText("product/42").first().waitFor();
+  await page.goto(`${address}/ui/button.html`);
+  await page.getByText("The server is already set up").waitFor();
+  match(await page.locator("#snippet").innerText(), /from "\/likes\/like-button\.js"/);
   await page.close();
+}
+
+async function giveDashboardAnAddress() {
+  if (PROXY === "Caddy") {
+    const [block] = blocksOf("Give the dashboard");
+    shell(block.replace("s3://backups/likes", `${TARGET} --dir /etc/likewise`));
+  } else {
+    runBlocks(codeOf("building/blog.md")("With nginx").map((block) => block.replace(/^apt .*\n/, "")));
+  }
+  await eventually(() => shell(`curl -kfsS ${DASHBOARD}/ui/`));
 }
 
 test(`the recipe for a site with logins works with ${FRAMEWORK} behind ${PROXY}`, async (t) => {
@@ -91,7 +118,11 @@ test(`the recipe for a site with logins works with ${FRAMEWORK} behind ${PROXY}`
   await guest.waitForURL(`${SITE}/login`);
   await guest.close();
   expectLimits((await askForToken(user)).token);
-  await openDashboard(t);
+  expectNoDashboard();
+  await openDashboard(t, TUNNEL);
+  await giveDashboardAnAddress();
+  await openDashboard(t, DASHBOARD);
+  expectNoDashboard();
   runBlocks(blocksOf("6."));
 
   // A new server has only the archive and the backup.

@@ -9,7 +9,7 @@ import { codeOf } from "./manual.js";
 import { eventually } from "./nodes.js";
 
 /** The server has no S3, so it uses the other place that the recipes offer. */
-const TARGET = "/var/lib/likewise-backups/likes";
+export const TARGET = "/var/lib/likewise-backups/likes";
 
 ok(existsSync("/run/programs/fresh-server"), "this test would change the machine; run it with verify/applications/clients/fresh-server");
 
@@ -34,7 +34,7 @@ function linesOf(text: string): string[] {
 
 /** Follows the page's step with `likewise init`, and expects the files that the page shows under "The settings". */
 export async function setUpNode(page: string) {
-  const [init, ...others] = codeOf(page)("2.")[0].split("\n");
+  const [init, ...others] = codeOf(page)("2.")[0].split(" &&\n");
   // The only line of the package's settings that `init` keeps.
   writeFileSync("/etc/likewise/likewise.toml", 'data = "/var/lib/likewise"\n');
   shell(`${init.replace("s3://backups/likes", TARGET)} --dir /etc/likewise`);
