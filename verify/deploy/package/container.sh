@@ -22,7 +22,7 @@ debian_system() {
 
 from_debian debootstrap systemd-nspawn:systemd-container
 from_conda weed:seaweedfs=4.18
-install_once debian_system caddy,curl,jq,procps,python3,systemd
+install_once debian_system caddy,curl,jq,nginx-light,openssl,procps,python3,systemd
 system=$installed
 
 work=$(mktemp -d)
@@ -60,6 +60,8 @@ find_init() {
 boot() {
     cp -a "$system" "$work/root"
     echo "127.0.0.1 localhost" >"$work/root/etc/hosts"
+    # Caddy has the ports 80 and 443, until a script replaces it.
+    rm "$work/root/etc/systemd/system/multi-user.target.wants/nginx.service"
     power_on
 }
 
@@ -101,12 +103,13 @@ of_service() { inside systemctl show --value --property "$1" likewise; }
 # Prints the name, the owner, the mode and the checksum of each file in /etc/likewise.
 describe_files() { inside find /etc/likewise -type f -printf '%u:%g %m ' -exec sha256sum {} \; | sort; }
 
-# Starts SeaweedFS with the bucket `backups`, and puts its address and keys into the package's s3.env.
+# Starts SeaweedFS with the bucket `backups`, and puts its address and keys into the package's s3.env. The secret
+# has a character that a shell and systemd read alike only between single quotes.
 start_s3() {
     copy_in "$(command -v weed)" /usr/bin/weed
     inside mkdir /s3
     inside tee /s3/users.json >/dev/null <<'JSON'
-{"identities": [{"name": "test", "credentials": [{"accessKey": "test", "secretKey": "dummy"}], "actions": ["Read", "Write", "List"]}]}
+{"identities": [{"name": "test", "credentials": [{"accessKey": "test", "secretKey": "dummy$one"}], "actions": ["Read", "Write", "List"]}]}
 JSON
     inside systemd-run --quiet --working-directory /s3 weed server -dir=. -s3 -s3.config=users.json \
         -ip=127.0.0.1 -ip.bind=127.0.0.1 -volume.port=8090 -s3.port.iceberg=0 \
@@ -117,6 +120,6 @@ JSON
     inside tee --append /etc/likewise/s3.env >/dev/null <<'VARIABLES'
 AWS_ENDPOINT_URL=http://127.0.0.1:8333
 AWS_ACCESS_KEY_ID=test
-AWS_SECRET_ACCESS_KEY=dummy
+AWS_SECRET_ACCESS_KEY='dummy$one'
 VARIABLES
 }

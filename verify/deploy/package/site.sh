@@ -7,7 +7,7 @@ write_caddyfile() { printf '{\nlocal_certs\nskip_install_trust\n}\n%s\n' "$1" | 
 
 # Sends a request to Caddy.
 https() {
-    inside curl -fsS --connect-to ::127.0.0.1: --cacert /var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt "$@"
+    inside curl -fsS --connect-to :443:127.0.0.1: --cacert /var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt "$@"
 }
 
 base64url() { basenc --base64url --wrap 0 | tr -d =; }
