@@ -46,7 +46,7 @@ impl<'a> Caddyfile<'a> {
                 format!(
                     "# Import this file inside the block of your site.\nhandle_path /likes/* {{\n\
                      \t# Keep the dashboard off the site's origin, where the site's scripts could read its token.\n\
-                     \trespond {DASHBOARD_PATHS} 404"
+                     \trespond {DASHBOARD_PATHS} \"The dashboard has another address.\" 404"
                 ),
                 "",
             ),

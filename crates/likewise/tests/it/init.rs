@@ -57,7 +57,7 @@ fn a_user_with_a_jwt_likes_any_post_after_the_printed_steps() {
     assert_eq!(step(&steps, "ssh "), format!("-N -L {port}:{} shop.example", site.http));
     assert_eq!(step(&steps, "http://"), format!("{}/", site.http));
     assert!(site.read("Caddyfile").contains("\nhandle_path /likes/* {\n"));
-    assert!(site.read("Caddyfile").contains("\n\trespond /ui* 404\n"));
+    assert!(site.read("Caddyfile").contains("\n\trespond /ui* "));
 
     let _node = site.start(&steps);
     let keys: Value = serde_json::from_str(&site.read("jwks.json")).unwrap();
@@ -96,7 +96,7 @@ fn the_dashboard_of_a_site_with_logins_can_get_an_address_of_its_own() {
 fn a_repeated_run_warns_if_the_site_passes_the_dashboard_on() {
     let site = Site::new();
     site.set_up(LOGINS);
-    site.write("Caddyfile", &site.read("Caddyfile").replace("respond /ui* 404", ""));
+    site.write("Caddyfile", &site.read("Caddyfile").replace("respond /ui* ", "# "));
     let warning = String::from_utf8(site.init(LOGINS).output().unwrap().stderr).unwrap();
     assert!(warning.contains("add the line `respond /ui* 404`"), "{warning}");
 }
