@@ -7,6 +7,7 @@
 //! |---|---|
 //! | [`pool`] | what clients hold at a time: bytes of bodies and unread responses, requests, streams |
 //! | [`visitor`], with [`bucket`] | what one visitor uses over time: changes, the node's working time, anonymous ids |
+//! | [`new_posts`] | the memory of the posts that one visitor creates, which counts as further changes |
 //! | [`kinds`] | the kinds that one visitor adds to a post |
 //!
 //! [`accounts`] finds the budgets of a visitor. Each node counts separately, and forgets the counts when it stops.
@@ -26,6 +27,7 @@ use crate::metrics::budgets::BudgetMetrics;
 pub(crate) mod pool;
 pub(crate) mod visitor;
 mod bucket;
+mod new_posts;
 pub(crate) mod kinds;
 mod accounts;
 
@@ -35,6 +37,7 @@ pub(crate) struct Budgets(Arc<Shared>);
 
 struct Shared {
     limits: VisitorLimits,
+    bytes_per_change: u64,
     pools: Pools,
     accounts: Accounts,
     metrics: BudgetMetrics,
@@ -45,6 +48,7 @@ impl Budgets {
         let pools = Pools::new(limits);
         Self(Arc::new(Shared {
             limits: limits.visitor,
+            bytes_per_change: new_posts::bytes_per_change(limits),
             pools,
             accounts: Accounts::default(),
             metrics,
@@ -114,8 +118,8 @@ pub(crate) enum Exceeded {
     )]
     ShareOfVisitor { resource: Resource, max: usize },
     #[error(
-        "one user can make {max} changes a day; send fewer in {seconds} s, or ask the operator to raise \
-         --visitor-changes-per-day"
+        "one user can make {max} changes a day, and a change of a post without likes can count as several; send \
+         fewer in {seconds} s, or ask the operator to raise --visitor-changes-per-day"
     )]
     Changes { max: u32, seconds: u32 },
     #[error(

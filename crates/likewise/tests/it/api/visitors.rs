@@ -1,6 +1,6 @@
 //! The budgets of visitors: what one user of a JWT can take, and that other clients go on.
 
-use std::io::BufRead;
+use std::io::{BufRead, Write};
 use std::time::SystemTime;
 
 use likewise_harness::cluster::wait_until_formed;
@@ -14,6 +14,7 @@ use super::access::{line, token};
 use super::client::{Answer, Client};
 use crate::sharded;
 
+mod new_posts;
 mod pools;
 
 /// For tests of other budgets: timed reads cost more on a busy machine.
@@ -35,6 +36,17 @@ fn start_with<T>(more: &[&str], start: impl FnOnce(&TempDir, &[&str]) -> T) -> (
 
 fn start(more: &[&str]) -> (Node, TempDir) {
     start_with(more, |folder, flags| Node::start(&folder.path().join("data"), flags))
+}
+
+fn start_two_shards(more: &[&str]) -> (Vec<Node>, [TempDir; 2]) {
+    let ((nodes, data), folder) = start_with(more, |_, flags| sharded::start(&["a1", "b1"], flags));
+    for node in &nodes {
+        wait_until("both shards answer", TIMEOUT, || {
+            let answer = connect(node, "admin").send("GET /v1/top", "");
+            check(answer.status == 200, || answer.text().to_owned())
+        });
+    }
+    (nodes, [data, folder])
 }
 
 /// A connection of a visitor, or of "admin".
@@ -186,15 +198,7 @@ fn neither_races_unlikes_nor_restarts_give_more_kinds() {
 
 #[test]
 fn kinds_are_counted_in_the_shard_that_holds_the_post() {
-    let ((nodes, _data), _folder) = start_with(&["--visitor-kinds-max=3", ANY_WORK], |_, flags| {
-        sharded::start(&["a1", "b1"], flags)
-    });
-    for node in &nodes {
-        wait_until("both shards answer", TIMEOUT, || {
-            let answer = connect(node, "admin").send("GET /v1/top", "");
-            check(answer.status == 200, || answer.text().to_owned())
-        });
-    }
+    let (nodes, _folders) = start_two_shards(&["--visitor-kinds-max=3", ANY_WORK]);
     for (first, post) in [(0, "p"), (1, "q"), (0, "r"), (1, "s")] {
         assert_eq!(connect(&nodes[first], "ann").bulk(new_kinds(post, 0)).json()["accepted"], 3);
         for node in &nodes {

@@ -193,7 +193,8 @@ async fn permit<'a>(
     }
     let client = &requester.presence;
     let Some(visitor) = visitor else { return Ok(Permitted { like, seen, client, _kinds: None }) };
-    visitor.take_changes(1)?;
+    let for_new_posts = visitor.changes_for_new_posts(&api.node, &[(like.post, like.kind)]).await?;
+    visitor.take_changes(1 + for_new_posts)?;
     let checked = visitor.check_kinds(&api.node, &[like]).await?;
     checked.verdicts[0]?;
     Ok(Permitted { like, seen, client, _kinds: Some(checked) })

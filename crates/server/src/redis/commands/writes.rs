@@ -23,6 +23,7 @@ use crate::limits::VISITOR_CHUNK_LINES_MAX;
 use crate::redis::arguments::timed_likes::TimedLikes;
 use crate::redis::arguments::{post, user};
 use crate::redis::commands::Run;
+use crate::redis::commands::sets::try_again;
 use crate::redis::protocol::request::Arguments;
 use crate::redis::session::{CommandError, Next, Session};
 
@@ -68,7 +69,7 @@ impl Session {
         for argument in arguments.from(2) {
             self.permit(Like { post, kind: Kind::LIKE, user: user(argument)? }, action)?;
         }
-        self.take_changes(arguments.len() - 2)?;
+        self.take_changes(post, arguments.len() - 2).await?;
         self.pending.begin(action, Counted::Changed);
         for argument in arguments.from(2) {
             self.make_room().await;
@@ -85,7 +86,7 @@ impl Session {
         for &(user, _) in &likes {
             self.permit(Like { post, kind: Kind::LIKE, user }, Action::Like)?;
         }
-        self.take_changes(likes.len())?;
+        self.take_changes(post, likes.len()).await?;
         self.pending.begin(Action::Like, counted);
         for (user, at) in likes {
             let at = if self.visitor().is_some() { at_latest_now(at) } else { at };
@@ -112,9 +113,12 @@ impl Session {
         Ok(())
     }
 
-    /// Takes changes from the budget of a visitor.
-    fn take_changes(&self, changes: usize) -> Result<(), Exceeded> {
-        self.visitor().map_or(Ok(()), |visitor| visitor.take_changes(changes))
+    /// Takes changes of one post from the budget of a visitor.
+    async fn take_changes(&mut self, post: PostId<'_>, changes: usize) -> Result<(), CommandError> {
+        let Some(visitor) = self.visitor() else { return Ok(()) };
+        let for_new_post =
+            visitor.changes_for_new_posts(&self.api.node, &[(post, Kind::LIKE)]).await;
+        Ok(visitor.take_changes(changes + for_new_post.map_err(try_again)?)?)
     }
 
     /// Submits the pending writes if they fill a batch. The last command is still adding writes, so it gets no reply yet.

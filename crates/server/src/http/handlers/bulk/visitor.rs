@@ -45,8 +45,6 @@ impl Bulk<'_> {
             visitor.take_work(LINE_WORK * self.unchecked.lines.len() as u32).await?;
         }
         let UncheckedLines { lines, .. } = std::mem::take(&mut self.unchecked);
-        // Invalid lines count too: rejecting them is work.
-        visitor.take_changes(lines.len())?;
         let parsed: Vec<_> =
             lines.iter().map(|(_, bytes)| super::parse(bytes.as_deref())).collect();
         let mut likes: Vec<Like<'_>> = Vec::new();
@@ -61,6 +59,10 @@ impl Bulk<'_> {
                 Err(detail) => self.tally.reject(line, detail),
             }
         }
+        let written: Vec<_> = likes.iter().map(|like| (like.post, like.kind)).collect();
+        let for_new_posts = visitor.changes_for_new_posts(&self.api.node, &written).await?;
+        // Invalid lines count too: rejecting them is work.
+        visitor.take_changes(lines.len() + for_new_posts)?;
         let checked = visitor.check_kinds(&self.api.node, &likes).await?;
         for ((like, (source, at)), verdict) in likes.into_iter().zip(writes).zip(&checked.verdicts)
         {
