@@ -1,9 +1,14 @@
 //! The limits of connections and streams, which follow from the memory and the open files of a node.
 
+use ipnet::IpNet;
 use likewise_server::limits::ServeLimits;
 
 /// The memory limit that allows one connection. Most connections take far less, and the server checks its memory too.
 const BYTES_PER_CONNECTION: u64 = 48 << 10;
+
+/// The memory that a proxy takes for an open stream. Caddy 2.6 takes 83 KiB without TLS, which is eight times as much as
+/// the node takes.
+const PROXY_BYTES_PER_STREAM: u64 = 128 << 10;
 
 /// The highest default.
 const DEFAULT_MAX: u64 = 100_000;
@@ -32,6 +37,13 @@ pub(super) fn limits(setting: Option<usize>, memory_max: u64, by_files: usize) -
     }
 }
 
+/// The memory that each stream takes in a proxy on the node's machine, which the node can't measure. An operator who has
+/// `setting`, a limit of connections, has already decided how many readers the machine holds.
+pub(super) fn proxy_bytes_per_stream(setting: Option<usize>, trusted_proxies: &[IpNet]) -> u64 {
+    let has_local_proxy = trusted_proxies.iter().any(|network| network.addr().is_loopback());
+    if has_local_proxy && setting.is_none() { PROXY_BYTES_PER_STREAM } else { 0 }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -50,6 +62,22 @@ mod tests {
             let it = limits(setting, mebibytes << 20, by_files);
             let found = [it.connections_max, it.streaming_connections_max, it.count_streams_max];
             assert_eq!(found, expected, "{setting:?}, {mebibytes} MiB, {by_files} files");
+        }
+    }
+
+    #[test]
+    fn only_a_proxy_on_loopback_shares_the_memory_of_the_node() {
+        for (setting, proxy, is_counted) in [
+            (None, "127.0.0.1/32", true),
+            (None, "127.0.0.0/8", true),
+            (None, "::1/128", true),
+            (None, "10.0.0.0/8", false),
+            (None, "0.0.0.0/0", false),
+            (Some(8_000), "127.0.0.1/32", false),
+        ] {
+            let proxies = ["192.0.2.0/24", proxy].map(|network| network.parse().unwrap());
+            let bytes = proxy_bytes_per_stream(setting, &proxies);
+            assert_eq!(bytes > 0, is_counted, "{setting:?}, {proxy}");
         }
     }
 

@@ -245,6 +245,10 @@ impl Config {
             buffer_bytes_max: self.buffer_bytes_max,
             memory_max: self.memory_max,
             visitor: self.visitor,
+            proxy_bytes_per_stream: connections::proxy_bytes_per_stream(
+                self.connections_max,
+                &self.middleware.trusted_proxies,
+            ),
             ..connections::limits(self.connections_max, self.memory_max, connections_by_files)
         }
     }

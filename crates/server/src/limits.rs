@@ -51,6 +51,9 @@ pub struct ServeLimits {
     pub all_streaming_connections_max: usize,
     /// Open streams of counts. Any more get a 503.
     pub count_streams_max: usize,
+    /// The memory that a proxy on this machine takes for each stream of counts. It counts as memory of the node when the
+    /// node decides whether it has room for such streams.
+    pub proxy_bytes_per_stream: u64,
     /// Requests in flight. Any more get a 503.
     pub requests_max: usize,
     /// Concurrent bulk requests, each of which keeps several chunks in memory. Any more get a 503.
@@ -90,6 +93,7 @@ impl Default for ServeLimits {
             streaming_connections_max: 8_750,
             all_streaming_connections_max: 9_375,
             count_streams_max: 8_750,
+            proxy_bytes_per_stream: 0,
             requests_max: 4_096,
             bulk_requests_max: 8,
             buffer_bytes_max: 64 << 20,

@@ -8,7 +8,7 @@
 //! | The node uses seven eighths of that capacity. | Streams of counts end, and idle connections are closed. |
 //!
 //! Streams of counts and idle connections may each keep an eighth of the capacity, by an estimate of their size. So a node
-//! that is full of likes still has readers.
+//! that is full of likes still has readers. What a proxy on the same machine takes for a stream counts as memory of that stream.
 
 use std::convert::Infallible;
 use std::sync::atomic::Ordering;
@@ -75,6 +75,15 @@ fn is_too_much(bytes: i64, usage: Option<MemoryUsage>, eighths: u64) -> bool {
     usage.is_some_and(|usage| bytes > (usage.capacity() / 8) as i64 && uses_eighths(usage, eighths))
 }
 
+/// [`is_too_much`] for the streams of counts, with the memory that they take in a proxy on this machine.
+fn streams_take_too_much(api: &Api, mut usage: Option<MemoryUsage>, eighths: u64) -> bool {
+    let in_proxy = api.metrics.streams.of_counts.get() as u64 * api.limits.proxy_bytes_per_stream;
+    if let Some(usage) = &mut usage {
+        usage.used += in_proxy;
+    }
+    is_too_much(api.stream_bytes.get() + in_proxy as i64, usage, eighths)
+}
+
 /// Whether at least `eighths` of the capacity are in use.
 fn uses_eighths(usage: MemoryUsage, eighths: u64) -> bool {
     usage.used >= eighths * (usage.capacity() / 8)
@@ -95,7 +104,7 @@ pub(crate) fn admit_stream(api: &Api, resource: Resource) -> Result<(), Exceeded
     let usage = || api.node.memory().map(|(_, usage)| usage);
     let (lacking, remedy) = if open.min(other_connections) >= connections_max {
         ("connections", "raise --connections-max and the limit of open files")
-    } else if is_of_counts && is_too_much(api.stream_bytes.get(), usage(), SHORT_EIGHTHS) {
+    } else if is_of_counts && streams_take_too_much(api, usage(), SHORT_EIGHTHS) {
         ("memory", "add memory")
     } else {
         return Ok(());
@@ -116,7 +125,7 @@ fn open_streams(api: &Api) -> i64 {
 
 /// Whether a stream of counts must end, because likes need its memory.
 pub(crate) fn must_end_stream(api: &Api) -> bool {
-    is_too_much(api.stream_bytes.get(), api.node.recent_memory(), NEEDED_EIGHTHS)
+    streams_take_too_much(api, api.node.recent_memory(), NEEDED_EIGHTHS)
 }
 
 /// Closes idle connections while likes need their memory. `close_idle` closes one that has been idle for the given time,

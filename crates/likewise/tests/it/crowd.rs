@@ -85,6 +85,9 @@ mod memory {
         named("unused".as_ref()).with(&flags).start()
     }
 
+    /// What Caddy 2.6 takes for a stream without TLS.
+    const CADDY_BYTES_PER_STREAM: f64 = 83.0 * 1024.0;
+
     /// Adds likes until nine tenths of the capacity are in use, or until the readers that `gauge` counts are few.
     fn fill_until_few(node: &Node, gauge: &str) {
         let value = |name| metric(&node.url, name).unwrap();
@@ -110,6 +113,31 @@ mod memory {
         let (streams, _) = streams_until_refused(address(&node), STREAM);
         assert!(streams.len() > 600, "{} streams", streams.len());
         fill_until_few(&node, "likewise_change_streams{of=\"counts\"}");
+    }
+
+    #[test]
+    fn streams_leave_room_for_a_proxy_on_the_same_machine() {
+        let flags = ["--in-memory", "--memory-max=128MiB", "--trusted-proxies=127.0.0.1"];
+        let node = named("unused".as_ref()).with(&flags).start();
+        let value = |name| metric(&node.url, name).unwrap();
+        let capacity = value("likewise_memory_capacity_bytes");
+        let (streams, reason) = streams_until_refused(address(&node), STREAM);
+        assert!(reason.contains("add memory"), "{reason}");
+        assert!(streams.len() > 150, "{} streams", streams.len());
+        let together = value(USED) + streams.len() as f64 * CADDY_BYTES_PER_STREAM;
+        assert!(together < capacity, "{} streams take {together} bytes", streams.len());
+
+        // The node alone never gets near its capacity here, so only the proxy's share can end streams.
+        let line = |user| format!("{{\"post\":\"viral\",\"user\":\"{user:0400}\"}}\n");
+        let mut users = 0..;
+        let mut back_end = Client::connect(address(&node));
+        wait_until("streams have given way to likes", 4 * TIMEOUT, || {
+            let likes = if value(USED) < 0.6 * capacity { 2_000 } else { 1 };
+            let lines: String = users.by_ref().take(likes).map(line).collect();
+            assert_eq!(back_end.post("/v1/likes", &lines).status, 200);
+            let open = value("likewise_change_streams{of=\"counts\"}");
+            check(open < 0.9 * streams.len() as f64, || format!("{open} streams are open"))
+        });
     }
 
     #[test]
