@@ -38,6 +38,7 @@ fn no_proxy_compresses_a_stream() {
     for path in ["/v1/events?post=p", "/v1/posts/p/events", "/v1/cluster/events"] {
         let stream = ureq::get(format!("http://{}{path}", served.address)).call().unwrap();
         assert_eq!(stream.headers()["cache-control"], "no-store, no-transform", "{path}");
+        assert_eq!(stream.headers()["content-encoding"], "identity", "{path}");
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::http::HeaderMap;
-use axum::http::header::{CACHE_CONTROL, RETRY_AFTER};
+use axum::http::header::{CACHE_CONTROL, CONTENT_ENCODING, RETRY_AFTER};
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
 use bytes::Bytes;
@@ -130,5 +130,7 @@ fn streaming(body: Body) -> Response {
     headers.insert(NO_BUFFERING.clone(), HeaderValue::from_static("no"));
     // A proxy that compresses the stream, such as a rewrite of Next.js, holds events back until its buffer is full.
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store, no-transform"));
+    // Caddy 2.6 ignores `no-transform`, but does not compress a response that already names an encoding.
+    headers.insert(CONTENT_ENCODING, HeaderValue::from_static("identity"));
     response
 }
