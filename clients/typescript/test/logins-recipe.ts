@@ -21,6 +21,8 @@ const SITE = "https://shop.example";
 const DASHBOARD = "https://likes.example";
 /** An SSH tunnel gives the owner's computer the same address. */
 const TUNNEL = "http://127.0.0.1:8080";
+/** Django can write this id as 1,234. */
+const USER = 1234;
 
 async function startProxy() {
   shell(`apt install ${PROXY.toLowerCase()}`);
@@ -56,10 +58,10 @@ async function askForToken(page: Page): Promise<{ status: number; token: string 
 
 function expectLimits(token: string) {
   const statuses = {
-    "the user's own like": statusOf("PUT", "/v1/posts/product%2Fa%2F%2Fb%20%25%3F/likes/7", token),
+    "the user's own like": statusOf("PUT", `/v1/posts/product%2Fa%2F%2Fb%20%25%3F/likes/${USER}`, token),
     "another user": statusOf("PUT", "/v1/posts/product%2F1/likes/8", token),
-    "another kind": statusOf("PUT", "/v1/posts/product%2F1/likes/7?kind=spam", token),
-    "a guest": statusOf("PUT", "/v1/posts/product%2F1/likes/7"),
+    "another kind": statusOf("PUT", `/v1/posts/product%2F1/likes/${USER}?kind=spam`, token),
+    "a guest": statusOf("PUT", `/v1/posts/product%2F1/likes/${USER}`),
     metrics: statusOf("GET", "/metrics"),
   };
   deepEqual(statuses, { "the user's own like": 200, "another user": 403, "another kind": 400, "a guest": 401, metrics: 404 });
@@ -106,7 +108,7 @@ test(`the recipe for a site with logins works with ${FRAMEWORK} behind ${PROXY}`
   if (FRAMEWORK === "Django") await startDjango(t, PYTHON_ENVIRONMENT);
   else await startExpress(t);
 
-  const [user, guest] = [await open(t, `${SITE}/login/7`), await open(t, SITE)];
+  const [user, guest] = [await open(t, `${SITE}/login/${USER}`), await open(t, SITE)];
   await shows(guest, "body", "Like 👍: 0 🎉: 0");
   await click(user, "like-button", "Like");
   await click(user, "like-reactions", "🎉");

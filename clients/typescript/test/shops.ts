@@ -19,6 +19,7 @@ const DJANGO_SETTINGS = `
 SECRET_KEY = "only for this test"
 ALLOWED_HOSTS = ["*"]
 ROOT_URLCONF = "urls"
+USE_THOUSAND_SEPARATOR = True
 INSTALLED_APPS = ["django.contrib.auth", "django.contrib.contenttypes", "django.contrib.sessions"]
 MIDDLEWARE = [
     "django.contrib.sessions.middleware.SessionMiddleware",
@@ -86,7 +87,7 @@ async function run(t: TestContext, command: string) {
   await eventually(() => match(shell("curl -sS http://127.0.0.1:3000/"), /A product/));
 }
 
-/** `environment` is a virtual environment with Django and PyJWT. */
+/** `environment` is a virtual environment with only Django, because the route must need no other package. */
 export async function startDjango(t: TestContext, environment: string) {
   mount(shell(`echo '${environment}'/lib/*/site-packages`).trim(), "packages");
   writePage(inlineCode(PAGE, "5.", "user="));

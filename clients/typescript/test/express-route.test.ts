@@ -1,0 +1,66 @@
+// The route for Express of docs/building/logins.md, in the sites that owners have. NODE_18 is a Node.js as old as Debian 12's.
+
+import { equal, ok } from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { type TestContext, test } from "node:test";
+
+import { Likewise } from "likewise";
+
+import { writeKeys } from "./jwt.js";
+import { codeOf } from "./manual.js";
+import { eventually, startNode } from "./nodes.js";
+
+const [ROUTE] = codeOf("building/logins.md")("In Express");
+const SITES = [
+  { runtime: "Node.js 18", file: "app.cjs", firstLine: 'const express = require("express4");' },
+  { runtime: "Node.js 18", file: "app.mjs", firstLine: 'import express from "express";' },
+  { runtime: "this Node.js", file: "app.cjs", firstLine: 'const express = require("express");' },
+  { runtime: "this Node.js", file: "app.mjs", firstLine: 'import express from "express4";' },
+];
+
+/** The user 1234 is logged in. The site prints its port. */
+const appWith = (firstLine: string, keys: string) => `${firstLine}
+const app = express();
+app.use((request, _, next) => {
+  request.session = { userId: 1234 };
+  next();
+});
+${ROUTE.replace("/etc/likewise/site-key.json", keys)}
+const server = app.listen(0, "127.0.0.1", () => console.log(server.address().port));
+`;
+
+/** Returns the address of the site's route. */
+async function startSite(t: TestContext, runtime: string, file: string): Promise<string> {
+  const program = runtime === "Node.js 18" ? process.env.NODE_18 : process.execPath;
+  ok(program, "NODE_18 is not set; set it to the path of Node.js 18");
+  const site = spawn(program, [file]);
+  t.after(() => site.kill());
+  let [port, errors] = ["", ""];
+  site.stdout.on("data", (text) => (port += text));
+  site.stderr.on("data", (text) => (errors += text));
+  await eventually(() => ok(port.endsWith("\n"), `the site has not started: ${errors}`));
+  return `http://127.0.0.1:${port.trim()}/like-token`;
+}
+
+for (const { runtime, file, firstLine } of SITES) {
+  test(`the route works on ${runtime} after ${firstLine}`, async (t) => {
+    // The folder is inside the application, so that it finds Express.
+    const folder = resolve(mkdtempSync("express-"));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const keys = writeKeys(folder);
+    const node = await startNode(t, "--jwks-file", keys, "--jwt-issuer", "https://shop.example", "--jwt-audience", "likes");
+    writeFileSync(`${folder}/${file}`, appWith(firstLine, keys));
+    const route = await startSite(t, runtime, `${folder}/${file}`);
+
+    const { token } = await (await fetch(route)).json();
+    equal((await new Likewise(node.url, { token }).like("product/42", "1234")).likes, 1);
+
+    // In Express 4, a rejected promise of a route would end the whole site.
+    rmSync(keys);
+    equal((await fetch(route)).status, 500);
+    writeKeys(folder);
+    equal((await fetch(route)).status, 200);
+  });
+}
