@@ -7,6 +7,8 @@
 //!
 //! The measure is what the kernel counts, not a sum of our structures: the kernel also ends a process for its buffers, and
 //! for the gaps in its heap.
+//!
+//! Reads don't fill a node. Their [`caches`] live in the reserve above the capacity, and are dropped before a level begins.
 
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -15,6 +17,7 @@ use bytesize::ByteSize;
 use likewise_replica::request::memory::Memory;
 use likewise_state::state::State;
 
+pub(crate) mod caches;
 pub(crate) mod release;
 mod system;
 
@@ -37,8 +40,15 @@ const RESERVE_BYTES: u64 = 64 << 20;
 /// two sketches of 12 bytes, the 8 bytes of a user's hash, and 16 bytes to sort a list. None of these depends on the ids.
 const RESERVE_BYTES_PER_LIKE: u64 = 48;
 
-/// The part of the limit that the sorted lists of popular posts and busy users may take.
-const SORTED_LISTS_SHARE: u64 = 8;
+/// The part of the limit that the caches may take.
+const CACHES_SHARE: u64 = 8;
+
+/// The caches may take this part more than their estimate before a node drops them. Otherwise a node that is nearly full
+/// would drop them after each read.
+const CACHES_ERROR_SHARE: u64 = 4;
+
+/// The part of the reserve that is for running reads: 16 of the [`RESERVE_BYTES_PER_LIKE`].
+const READS_SHARE: u64 = 3;
 
 /// A level ends this many percent of the limit below its beginning, so that a node does not flap between two.
 const HYSTERESIS_PERCENT: u64 = 1;
@@ -48,20 +58,25 @@ const HYSTERESIS_PERCENT: u64 = 1;
 pub struct MemoryLimit {
     max: u64,
     meter: Meter,
-    /// The last measurement.
-    used: AtomicU64,
+    /// The last measurement, with the caches.
+    resident: AtomicU64,
+    caches: AtomicU64,
     slot_reserve: AtomicU64,
 }
 
 /// How much of its limit a node uses.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MemoryUsage {
-    /// Bytes in use.
+    /// Bytes in use, without the caches.
     pub used: u64,
     /// The limit in bytes.
     pub max: u64,
     /// The bytes that it takes to repair and to sort the largest slot.
     slot_reserve: u64,
+    /// The estimated bytes of the caches.
+    caches: u64,
+    /// Whether a long read was running. Its memory is part of `used`, and has no estimate.
+    is_reading: bool,
 }
 
 impl MemoryLimit {
@@ -84,21 +99,35 @@ impl MemoryLimit {
                 ByteSize(allowed)
             );
         }
-        Some(Self { max, meter, used: AtomicU64::new(0), slot_reserve: AtomicU64::new(0) })
+        let (resident, caches, slot_reserve) = Default::default();
+        Some(Self { max, meter, resident, caches, slot_reserve })
     }
 
     /// Measures the process, which takes one system call.
     pub fn measure(&self) -> MemoryUsage {
-        if let Some(used) = self.meter.read() {
-            self.used.store(used, Ordering::Relaxed);
+        if let Some(resident) = self.meter.read() {
+            self.resident.store(resident, Ordering::Relaxed);
         }
         self.last()
     }
 
+    /// Measures a process that serves reads of this state. `is_reading` tells whether a long read is running.
+    pub(crate) fn measure_with(&self, state: &State, is_reading: impl Fn() -> bool) -> MemoryUsage {
+        // A read can begin or end during the measurement.
+        let was_reading = is_reading();
+        self.caches.store(state.cache_bytes() as u64, Ordering::Relaxed);
+        let usage = self.measure();
+        MemoryUsage { is_reading: was_reading || is_reading(), ..usage }
+    }
+
     /// The last measurement.
     pub(crate) fn last(&self) -> MemoryUsage {
+        let resident = self.resident.load(Ordering::Relaxed);
+        let caches = self.caches.load(Ordering::Relaxed).min(resident);
         MemoryUsage {
-            used: self.used.load(Ordering::Relaxed),
+            used: resident - caches,
+            caches,
+            is_reading: false,
             max: self.max,
             slot_reserve: self.slot_reserve.load(Ordering::Relaxed),
         }
@@ -106,7 +135,7 @@ impl MemoryLimit {
 
     /// Adapts the reserve to the state, and the state to the limit. O(slots).
     pub(crate) fn adapt_reserve(&self, state: &State) {
-        state.limit_sorted_lists((self.max / SORTED_LISTS_SHARE) as usize);
+        state.limit_caches(self.last().caches_max() as usize);
         let reserve = slot_reserve(state.largest_slot());
         self.slot_reserve.store(reserve, Ordering::Relaxed);
     }
@@ -137,11 +166,34 @@ impl MemoryUsage {
         self.used < self.threshold(Memory::Critical)
     }
 
+    /// The bytes that the caches may take. They leave half of the room for the changes of peers.
+    fn caches_max(self) -> u64 {
+        let room = self.threshold(Memory::Critical).saturating_sub(self.used);
+        (self.max / CACHES_SHARE).min(room / 2)
+    }
+
+    /// The bytes by which reads may have raised `used`.
+    fn margin_for_reads(self) -> u64 {
+        let of_running_reads =
+            if self.is_reading { (self.max - self.capacity()) / READS_SHARE } else { 0 };
+        of_running_reads + self.caches / CACHES_ERROR_SHARE
+    }
+
     /// The level of a node that was at the level `before`.
+    ///
+    /// The estimate of the caches only delays the level *full*. The higher levels protect the process from the kernel, which
+    /// counts the caches too. No level ends by an estimate either, so that a node does not flap with its reads.
     pub(crate) fn level(self, before: Memory) -> Memory {
+        let resident = self.used + self.caches;
         let is_reached = |&level: &Memory| {
-            let margin = if level <= before { self.max / 100 * HYSTERESIS_PERCENT } else { 0 };
-            self.used + margin >= self.threshold(level)
+            let threshold = self.threshold(level);
+            if level <= before {
+                resident + self.max / 100 * HYSTERESIS_PERCENT >= threshold
+            } else if level == Memory::Full {
+                self.used.saturating_sub(self.margin_for_reads()) >= threshold
+            } else {
+                resident >= threshold
+            }
         };
         [Memory::Exhausted, Memory::Critical, Memory::Full]
             .into_iter()
@@ -173,7 +225,7 @@ impl Load {
     /// The bytes at which the node refuses new likes if its limit is `max`.
     pub(crate) fn capacity(self, max: u64) -> u64 {
         let Self { used, slot_reserve } = self;
-        MemoryUsage { used, max, slot_reserve }.capacity()
+        MemoryUsage { used, max, slot_reserve, ..MemoryUsage::default() }.capacity()
     }
 
     /// The reverse: the limit of the node if it has this capacity. The report of a node has only its capacity.
@@ -223,7 +275,7 @@ mod tests {
     use super::*;
 
     fn level(used: u64, max: u64, before: Memory) -> Memory {
-        MemoryUsage { used: used << 20, max: max << 20, slot_reserve: 0 }.level(before)
+        MemoryUsage { used: used << 20, max: max << 20, ..MemoryUsage::default() }.level(before)
     }
 
     #[test]
@@ -242,8 +294,25 @@ mod tests {
     }
 
     #[test]
+    fn a_running_read_may_use_a_third_of_the_reserve() {
+        let reading = |used: u64| MemoryUsage {
+            used: used << 20,
+            max: 1_200 << 20,
+            is_reading: true,
+            ..MemoryUsage::default()
+        };
+        assert_eq!([999, 1_000].map(|used| reading(used).level(Available)), [Available, Full]);
+    }
+
+    #[test]
+    fn the_caches_leave_room_for_the_changes_of_peers() {
+        let caches_max = |used| MemoryUsage { used, max: 8 << 30, ..MemoryUsage::default() }.caches_max();
+        assert_eq!([1 << 30, 7 << 30, 8 << 30].map(|used| caches_max(used) >> 20), [1_024, 307, 0]);
+    }
+
+    #[test]
     fn a_very_popular_post_needs_a_larger_reserve() {
-        let usage = MemoryUsage { used: 0, max: 256 << 20, slot_reserve: 160 << 20 };
+        let usage = MemoryUsage { max: 256 << 20, slot_reserve: 160 << 20, ..MemoryUsage::default() };
         assert_eq!(usage.threshold(Full), 96 << 20);
     }
 

@@ -15,6 +15,7 @@
 //! | [`dropping`] | slots that have moved to another shard |
 //! | [`entries`], [`entry_ref`] | reading entries, and references to them |
 //! | `lacking` | whether the state has all that a backup has |
+//! | `caches` | the memory that reads build, and that can be dropped |
 //! | `older` | the deletions of earlier releases |
 
 use std::sync::atomic::{AtomicBool, AtomicU64};
@@ -53,6 +54,7 @@ pub mod dropping;
 pub mod entries;
 pub mod entry_ref;
 mod lacking;
+mod caches;
 mod older;
 
 /// The random numbers of a state.
@@ -178,15 +180,6 @@ impl State {
         self.settle();
         drop(self.take_removals());
         self.user_floors.write().clean.set_all_clean();
-    }
-
-    /// Limits the memory of sorted lists, of ladders and of the totals of scopes. Beyond the limit, those that were not read
-    /// recently are dropped. Leaderboards are small, and need no share of this limit.
-    pub fn limit_sorted_lists(&self, bytes: usize) {
-        self.store.likers.set_bytes_max(bytes / 4);
-        self.store.liked_posts.set_bytes_max(bytes / 4);
-        self.store.ladders.set_bytes_max(bytes / 4);
-        self.store.tallies.set_bytes_max(bytes / 4);
     }
 
     /// Yields the same likes or entries in the same order, and prefetches what the state holds of them.

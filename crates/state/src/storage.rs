@@ -28,7 +28,7 @@ pub(crate) mod gaps;
 mod large;
 mod section;
 mod time_column;
-mod recent_times;
+pub(crate) mod recent_times;
 pub(crate) mod ranked_list;
 pub(crate) mod holds;
 pub(crate) mod listed;

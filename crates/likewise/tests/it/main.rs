@@ -11,6 +11,8 @@ mod public;
 mod http_limits;
 mod overload;
 mod crowd;
+#[cfg(target_os = "linux")]
+mod full_memory;
 mod ui;
 mod middleware;
 mod redirects;

@@ -2,7 +2,7 @@
 //! deletions.
 //!
 //! Threads that allocate may have to wait meanwhile. So it is asked only when the state has changed much, when the process
-//! grows towards its capacity, or when the memory is full.
+//! grows towards its capacity, when the caches have changed much, or when the memory is full.
 //!
 //! The state keeps some freed memory too. A full node makes the state return that memory once deletions have ended.
 
@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use likewise_replica::request::memory::Memory;
 use likewise_state::state::State;
 
 use super::MemoryUsage;
@@ -44,6 +45,8 @@ pub(crate) struct Releases {
     size_max: u64,
     /// The fewest bytes that the process has used since the last release that its growth caused.
     used_min: u64,
+    /// The bytes of the caches at the last release that they caused.
+    released_caches: u64,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -75,8 +78,10 @@ impl Releases {
     pub(crate) fn make_room(&mut self, mut measure: impl FnMut() -> MemoryUsage) -> MemoryUsage {
         let before = measure();
         let capacity = before.capacity();
-        if before.used < capacity {
-            if self.is_idle() && self.take_due_by_growth(before.used, capacity) {
+        if before.level(Memory::Available) == Memory::Available {
+            if self.is_idle()
+                && (self.take_due_by_growth(before.used, capacity) || self.take_due_by_caches(before))
+            {
                 self.begin(None);
             }
             return before;
@@ -133,6 +138,15 @@ impl Releases {
         let is_due = used - self.used_min >= (room / 2).max(capacity / GROWTH_SHARE);
         if is_due {
             self.used_min = used;
+        }
+        is_due
+    }
+
+    /// A read that builds a cache frees about as much as it keeps, and that memory would count as used.
+    fn take_due_by_caches(&mut self, usage: MemoryUsage) -> bool {
+        let is_due = usage.caches.abs_diff(self.released_caches) >= usage.capacity() / GROWTH_SHARE;
+        if is_due {
+            self.released_caches = usage.caches;
         }
         is_due
     }
@@ -242,7 +256,7 @@ mod tests {
         let mut measurements = measurements.iter();
         let measure = || {
             let used = measurements.next().expect("a further measurement") << 10;
-            MemoryUsage { used, max: 64 << 20, slot_reserve: 0 }
+            MemoryUsage { used, max: 64 << 20, ..MemoryUsage::default() }
         };
         releases.make_room(measure).used >> 10
     }

@@ -53,6 +53,7 @@ use super::requests::Reply;
 use super::turns::{Loop, Next};
 use super::{ClusterView, Event, Node, RequestError};
 use crate::memory;
+use crate::memory::caches::CacheDrops;
 use crate::memory::release::{Releases, StateSample};
 
 /// Time between two updates of the [`ClusterView`]. A link that opens or closes causes an update at once, because a script may
@@ -95,6 +96,7 @@ pub(super) struct EventLoop {
     next_measurement: Duration,
     next_reserve: Duration,
     releases: Releases,
+    cache_drops: CacheDrops,
     /// The counters of repair that were published last.
     repair: RepairMetrics,
     /// The voter status that was published last.
@@ -162,6 +164,7 @@ impl EventLoop {
             next_measurement: Duration::ZERO,
             next_reserve: Duration::ZERO,
             releases: Releases::default(),
+            cache_drops: CacheDrops::default(),
             repair: RepairMetrics::default(),
             moves: 0,
             layouts: 0,
@@ -242,9 +245,9 @@ impl EventLoop {
         let Some(limit) = self.node.0.memory_limit.get() else { return };
         self.next_measurement = now + MEMORY_INTERVAL;
         let before = *self.node.0.memory.lock();
+        let state = self.node.state();
         if now >= self.next_reserve {
             self.next_reserve = now + RESERVE_INTERVAL;
-            let state = self.node.state();
             let Totals { posts, likes, users } = state.totals();
             limit.adapt_reserve(state);
             let is_sweeping = state.sweep_due() == SweepDue::Now;
@@ -252,11 +255,15 @@ impl EventLoop {
             let sample = StateSample { size: posts + likes + users, is_sweeping, is_full };
             self.releases.poll(state, sample, now);
         }
-        let usage = if before == Memory::Available {
-            self.releases.make_room(|| limit.measure())
-        } else {
-            limit.measure()
-        };
+        let measure = || limit.measure_with(state, || self.node.has_long_read());
+        let mut usage =
+            if before == Memory::Available { self.releases.make_room(measure) } else { measure() };
+        if self.cache_drops.take_due(usage, before, now) {
+            // Clients had better wait for a moment than be refused.
+            state.drop_caches();
+            memory::release();
+            usage = measure();
+        }
         let level = usage.level(before);
         if level == before {
             return;

@@ -304,7 +304,7 @@ impl Node {
     /// The level of the memory and its usage, if there is a limit.
     #[must_use]
     pub fn memory(&self) -> Option<(Memory, MemoryUsage)> {
-        let usage = self.0.memory_limit.get()?.measure();
+        let usage = self.0.memory_limit.get()?.measure_with(self.state(), || self.has_long_read());
         Some((*self.0.memory.lock(), usage))
     }
 

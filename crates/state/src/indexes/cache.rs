@@ -21,6 +21,9 @@ const BYTES_MAX: usize = 1 << 30;
 /// The indexes that a cache keeps: those that were read last.
 const INDEXES_MAX: usize = 1_024;
 
+/// About the bytes that an index takes even if it is empty: its key, its lock and its place in the cache.
+const EMPTY_INDEX_BYTES: usize = 512;
+
 /// The selected kinds, the prefix, and the slots unless they are all.
 pub(crate) type ScopeKey = (String, String, Option<Box<Slots>>);
 
@@ -36,6 +39,8 @@ pub(crate) trait Cached: Default {
 /// Indexes by key.
 pub(crate) struct Cache<K, I> {
     kept: Mutex<BTreeMap<K, Kept<I>>>,
+    /// The bytes of all kept indexes, for callers that must not wait for the lock. Changed under the lock.
+    bytes: AtomicUsize,
     bytes_max: AtomicUsize,
 }
 
@@ -49,7 +54,7 @@ struct Kept<I> {
 
 impl<K, I> Default for Cache<K, I> {
     fn default() -> Self {
-        Self { kept: Mutex::default(), bytes_max: AtomicUsize::new(BYTES_MAX) }
+        Self { kept: Mutex::default(), bytes: AtomicUsize::new(0), bytes_max: AtomicUsize::new(BYTES_MAX) }
     }
 }
 
@@ -57,6 +62,20 @@ impl<K: Clone + Ord, I> Cache<K, I> {
     /// Sets how many bytes all indexes may take. The one that was read last is kept even if it takes more.
     pub(crate) fn set_bytes_max(&self, bytes: usize) {
         self.bytes_max.store(bytes, Ordering::Relaxed);
+    }
+
+    /// About how much memory all indexes take. O(1).
+    pub(crate) fn bytes(&self) -> usize {
+        self.bytes.load(Ordering::Relaxed)
+    }
+
+    /// Drops all indexes. A reader who has one goes on with it.
+    pub(crate) fn clear(&self) {
+        let mut kept = self.kept.lock();
+        let dropped = std::mem::take(&mut *kept);
+        self.bytes.store(0, Ordering::Relaxed);
+        // Freeing the dropped indexes takes time, so the lock is released first.
+        drop((kept, dropped));
     }
 
     /// The epoch of an index at the end of its last read, or 0.
@@ -70,6 +89,7 @@ impl<K: Clone + Ord, I> Cache<K, I> {
 
     /// Keeps an index that was read in this epoch. To make room, it drops the indexes whose last read is the oldest.
     pub(crate) fn put(&self, key: K, index: Arc<I>, epoch: u64, bytes: usize) {
+        let bytes = EMPTY_INDEX_BYTES + bytes;
         let mut kept = self.kept.lock();
         let mut dropped = Vec::from_iter(kept.remove(&key));
         let room_for_others = self.bytes_max.load(Ordering::Relaxed).saturating_sub(bytes);
@@ -82,6 +102,7 @@ impl<K: Clone + Ord, I> Cache<K, I> {
             dropped.extend(kept.remove(&oldest_key));
         }
         kept.insert(key, Kept { index, epoch, bytes });
+        self.bytes.store(bytes_of_others + bytes, Ordering::Relaxed);
         // Freeing the dropped indexes takes time, so the lock is released first.
         drop(kept);
     }

@@ -83,6 +83,20 @@ impl<N: Copy + Ord> Orders<N> {
         self.bytes_max.store(bytes, Ordering::Relaxed);
     }
 
+    /// About how much memory all orders take. O(1).
+    pub(crate) fn bytes(&self) -> usize {
+        self.kept.read().bytes
+    }
+
+    /// Drops all orders. A reader who has one goes on with it.
+    pub(crate) fn clear(&self) {
+        let mut kept = self.kept.write();
+        let dropped = std::mem::take(&mut kept.orders);
+        kept.bytes = 0;
+        // Freeing takes time, in which writers should not wait.
+        drop((kept, dropped));
+    }
+
     /// A like has come into a list, or has left it. The slot of its post must be locked.
     #[inline]
     pub(crate) fn note(&self, key: OrderKey, like: Timed<N>, is_present: bool) {

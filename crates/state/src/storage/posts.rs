@@ -147,6 +147,13 @@ fn kind_key<'a>(key: &TableKey, post: u32, kind: Kind<'a>) -> Key<'a> {
 }
 
 impl Posts {
+    /// Drops the [sorted times](super::recent_times) of all posts. O(sections of large posts).
+    pub(crate) fn clear_recent_times(&self) {
+        for section in self.large.values().flat_map(Large::sections) {
+            section.recent.clear();
+        }
+    }
+
     /// Becomes a copy of other posts, mostly in the memory that it has.
     pub(crate) fn copy_from(&mut self, Self { table, kinds, large, deleted }: &Self) {
         self.table.copy_from(table);

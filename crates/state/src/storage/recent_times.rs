@@ -3,6 +3,7 @@
 //! The first reader sorts the times that it needs, and writers keep them sorted from then on. Each takes four bytes.
 
 use std::ops::RangeInclusive;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 
@@ -12,6 +13,14 @@ use crate::storage::ranked_list::RankedList;
 /// An [outline](SortedTimes::outline) overstates the likes since any time by at most one of this many.
 const OUTLINE_PARTS: usize = 16;
 
+/// The bytes of all sorted times in this process. A section does not know its state, and a pointer would enlarge each section.
+static BYTES: AtomicUsize = AtomicUsize::new(0);
+
+/// About how much memory the sorted times of all states in this process take. O(1).
+pub(crate) fn bytes_in_process() -> usize {
+    BYTES.load(Ordering::Relaxed)
+}
+
 /// The sorted times of a post, if a reader has needed them.
 #[derive(Default)]
 pub(super) struct RecentTimes(Mutex<Option<Box<SortedTimes>>>);
@@ -20,6 +29,14 @@ pub(super) struct RecentTimes(Mutex<Option<Box<SortedTimes>>>);
 pub(super) struct SortedTimes {
     since: Time,
     times: RankedList<Time>,
+    /// The share of these times in [`BYTES`]. Only readers update the share, so that a like costs no more.
+    counted_bytes: usize,
+}
+
+impl Drop for SortedTimes {
+    fn drop(&mut self) {
+        BYTES.fetch_sub(self.counted_bytes, Ordering::Relaxed);
+    }
 }
 
 /// A writer copies a section while a reader has it, and must not wait for that reader's sort. The next reader sorts anew.
@@ -38,12 +55,19 @@ impl RecentTimes {
     ) -> MappedMutexGuard<'_, SortedTimes> {
         MutexGuard::map(self.0.lock(), |sorted| {
             sorted.take_if(|sorted| sorted.since > since);
-            &mut **sorted.get_or_insert_with(|| {
+            let sorted = sorted.get_or_insert_with(|| {
                 let mut times = load();
                 times.sort_unstable();
-                Box::new(SortedTimes { since, times: RankedList::new(&times) })
-            })
+                Box::new(SortedTimes { since, times: RankedList::new(&times), counted_bytes: 0 })
+            });
+            sorted.count_bytes();
+            &mut **sorted
         })
+    }
+
+    /// Drops the sorted times. The next reader sorts anew.
+    pub(super) fn clear(&self) {
+        *self.0.lock() = None;
     }
 
     /// A like with this time has come, or has gone.
@@ -56,6 +80,15 @@ impl RecentTimes {
 }
 
 impl SortedTimes {
+    fn count_bytes(&mut self) {
+        let bytes = self.times.len() * size_of::<Time>();
+        if bytes != self.counted_bytes {
+            BYTES.fetch_add(bytes, Ordering::Relaxed);
+            BYTES.fetch_sub(self.counted_bytes, Ordering::Relaxed);
+            self.counted_bytes = bytes;
+        }
+    }
+
     /// O(log n).
     pub(super) fn count_within(&self, times: &RangeInclusive<Time>) -> u64 {
         let end = self.times.partition_point(|time| time <= *times.end());
@@ -81,6 +114,17 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+
+    #[test]
+    fn sorted_times_are_counted_and_can_be_dropped() {
+        let since = Time::new(1).unwrap();
+        let recent = RecentTimes::default();
+        let count = |loaded| recent.since(since, || vec![since; loaded]).count_within(&(since..=since));
+        assert_eq!([count(100_000), count(5)], [100_000, 100_000]);
+        assert!(bytes_in_process() >= 400_000);
+        recent.clear();
+        assert_eq!(count(5), 5);
+    }
 
     proptest! {
         #[test]

@@ -23,7 +23,7 @@ const UNSORTED_LIKES_MAX: u64 = 4_096;
 pub(super) struct Section {
     pub(super) users: RoaringBitmap,
     pub(super) times: TimeColumn,
-    recent: RecentTimes,
+    pub(super) recent: RecentTimes,
     /// The lengths of 2 and more, including those of users who have removed their like.
     pub(super) longer: BTreeMap<u32, CausalLength>,
     /// No length in `longer` is greater.

@@ -128,6 +128,10 @@ proptest! {
             site.check_reads(first);
             site.change(10_000);
         }
+        prop_assert!(site.state.cache_bytes() > 1 << 20);
+        site.state.drop_caches();
+        site.change(1_000);
+        site.check_reads(firsts[2]);
     }
 
     #[test]

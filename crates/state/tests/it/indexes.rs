@@ -47,6 +47,7 @@ enum Step {
     Drop(usize, usize),
     Restart,
     LimitLists(usize),
+    DropCaches,
 }
 
 fn any_step() -> impl Strategy<Value = Step> {
@@ -66,6 +67,7 @@ fn any_step() -> impl Strategy<Value = Step> {
         1 => (1..500usize).prop_map(Step::Sweep),
         1 => (0..3usize, 1..500usize).prop_map(|(first, entries)| Step::Drop(first, entries)),
         1 => prop_oneof![Just(Step::Restart), (0..20_000usize).prop_map(Step::LimitLists)],
+        1 => Just(Step::DropCaches),
     ]
 }
 
@@ -104,7 +106,8 @@ fn apply(state: &mut State, step: &Step) {
             (first..SLOTS).step_by(3).for_each(|slot| drop_slot(state, slot, entries));
         }
         Step::Restart => *state = image::load(&image::write(state), Keys::for_tests()).unwrap(),
-        Step::LimitLists(bytes) => state.limit_sorted_lists(bytes),
+        Step::LimitLists(bytes) => state.limit_caches(bytes),
+        Step::DropCaches => state.drop_caches(),
     }
 }
 

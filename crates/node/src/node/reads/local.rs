@@ -116,6 +116,11 @@ impl Node {
         local.finish(snapshot.await)
     }
 
+    /// Whether a long read is running.
+    pub(in crate::node) fn has_long_read(&self) -> bool {
+        self.0.long_reads.0.iter().any(|lane| lane.available_permits() < LANE_READS_MAX)
+    }
+
     /// Runs a function with so much work: at once if it is short, and else on a blocking thread.
     pub async fn scan<T: Send + 'static>(
         &self,
