@@ -49,6 +49,8 @@ fn a_node_takes_writes_only_while_it_reaches_another_zone() {
     unavailable(&client(&first).delete("/v1/posts/p"), "read-only");
     unavailable(&client(&first).post("/v1/likes", r#"{"post":"p","user":"ann"}"#), "read-only");
     assert!(unavailable(&client(&first).get("/readyz"), "not-ready").contains("min-copies is 2"));
+    let probe = client(&first).get("/readyz/likes");
+    assert!(unavailable(&probe, "not-ready").contains("min-copies is 2"));
     assert_eq!(client(&first).get("/readyz/reads").json()["writable"], false);
     assert_eq!(client(&first).get("/v1/changes").status, 200);
     assert!(run(&first.url, &["members"]).stdout.contains("warning: This node refuses writes"));

@@ -116,3 +116,19 @@ fn the_caches_of_a_full_node_do_not_keep_it_full() {
     wait_until("likes resume", TIMEOUT, || site.like("real"));
     assert_eq!(site.browse(|| {}), answers);
 }
+
+#[test]
+fn the_probe_for_likes_fails_while_the_memory_is_full() {
+    let mut site = Site::new();
+    let probes = |site: &Site| {
+        let probes = [("GET", "/readyz"), ("GET", "/readyz/likes"), ("HEAD", "/readyz/likes")];
+        probes.map(|(method, path)| site.send(method, path, "").0)
+    };
+    assert_eq!(probes(&site), [200, 200, 200]);
+    site.fill(true);
+    assert_eq!(probes(&site), [200, 503, 503]);
+    let (_, reason) = site.send("GET", "/readyz/likes", "");
+    assert!(reason.contains("the memory is full"), "{reason}");
+    site.set_limit("128MiB");
+    assert_eq!(probes(&site), [200, 200, 200]);
+}

@@ -47,7 +47,7 @@ fn a_node_whose_workers_are_behind_says_so_on_its_monitoring_port() {
 fn the_monitoring_port_serves_only_probes_and_metrics() {
     let node = named("unused".as_ref()).with(&["--in-memory", "--monitoring", ANY_PORT]).start();
     let url = node.monitoring.as_ref().unwrap();
-    for path in ["/livez", "/readyz", "/readyz/reads", "/metrics"] {
+    for path in ["/livez", "/readyz", "/readyz/reads", "/readyz/likes", "/metrics"] {
         for url in [url, &node.url] {
             assert_eq!(fetch(&format!("{url}{path}")).unwrap().0, 200, "{url}{path}");
         }

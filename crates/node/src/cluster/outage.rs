@@ -1,4 +1,5 @@
-//! Whether new likes fail at this node, and why. The dashboard shows this first, in words for the owner of a site.
+//! Whether new likes fail at this node, and why. The dashboard shows this first, in words for the owner of a site,
+//! and `/readyz/likes` fails for it.
 //!
 //! This is not the same as `/readyz`. A node whose memory is full is ready, and so is a node that can't reach another
 //! shard. A node that is shutting down is not ready, but still takes likes.

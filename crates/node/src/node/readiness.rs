@@ -8,9 +8,9 @@
 //! | `/readyz/reads` | [`Status::readable`] | it is not shutting down, and its health is *current* or *unsure* |
 //! | `/readyz` | [`Status::ready_for_writes`] | it is readable, and its disk takes writes; with `--min-copies` above 1, it must also reach enough zones, and its disk must not be slow |
 //!
-//! At [`Memory::Full`], a node refuses new likes and says so in [`Status::detail`], but stays ready. From
-//! [`Memory::Critical`] on, the node takes no changes of peers either. Once a peer has other likes, the node is then
-//! *behind*, and not ready.
+//! At [`Memory::Full`], a node refuses new likes and says so in [`Status::detail`], but stays ready. Only
+//! `/readyz/likes` fails then. From [`Memory::Critical`] on, the node takes no changes of peers either. Once a peer has
+//! other likes, the node is then *behind*, and not ready.
 //!
 //! A replica that is stuck publishes nothing. So a node marks its answers when a review of the replica is 2 s late, and
 //! counts as *behind* after 10 s if a peer still sends messages.

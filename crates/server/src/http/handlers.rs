@@ -90,6 +90,7 @@ routes! {
     "/livez", AlwaysServed, Probe: GET Public => monitoring::livez;
     "/readyz", AlwaysServed, Probe: GET Public => monitoring::readyz;
     "/readyz/reads", AlwaysServed, Probe: GET Public => monitoring::ready_for_reads;
+    "/readyz/likes", AlwaysServed, Probe: GET Public => monitoring::ready_for_likes;
     "/metrics", AlwaysServed, OpenLocally: GET Read => monitoring::metrics;
     "/openapi.json", AlwaysServed: GET Public => openapi::serve;
     "/problems/{slug}", AlwaysServed: GET Public => monitoring::problem;

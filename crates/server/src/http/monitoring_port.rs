@@ -24,7 +24,7 @@ use crate::listener::ACCEPT_PAUSE;
 use crate::presence::Presence;
 
 /// The routes of this port.
-const PATHS: [&str; 4] = ["/livez", "/readyz", "/readyz/reads", "/metrics"];
+const PATHS: [&str; 5] = ["/livez", "/readyz", "/readyz/reads", "/readyz/likes", "/metrics"];
 
 /// Answers the requests on `listener` until the future is dropped. Uses TLS if the HTTP port does.
 ///

@@ -4,6 +4,7 @@ use axum::http::HeaderValue;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::Response;
 use likewise_node::node::Status;
+use crate::consistency::Consistency;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -52,6 +53,22 @@ pub(crate) async fn readyz(call: Call<'_>) -> Result<Response, ApiError> {
 )]
 pub(crate) async fn ready_for_reads(call: Call<'_>) -> Result<Response, ApiError> {
     readiness(&call, |status| status.readable)
+}
+
+/// Checks whether the node can save a new like.
+///
+/// This is the probe for uptime monitors. Unlike `/readyz`, it also fails while the memory is full, while another shard takes
+/// no likes, and while too few voters are online for the node's default consistency.
+#[utoipa::path(
+    get, path = "/readyz/likes", operation_id = "checkReadinessForLikes", tag = "operation",
+    responses((status = 200, description = "The node takes new likes", body = StatusAnswer)),
+)]
+pub(crate) async fn ready_for_likes(call: Call<'_>) -> Result<Response, ApiError> {
+    Parameters::parse(call.uri, &[])?;
+    match call.api.cluster.outage(call.api.consistency != Consistency::Local) {
+        Some(outage) => Err(ApiError::NotReady(outage.detail.unwrap_or(outage.summary))),
+        None => readiness(&call, |status| status.ready_for_writes),
+    }
 }
 
 fn readiness(call: &Call<'_>, is_ready: fn(&Status) -> bool) -> Result<Response, ApiError> {

@@ -63,7 +63,7 @@ pub(crate) enum ApiError {
     )]
     SplitId(String),
     #[error(
-        "this port serves only /livez, /readyz, /readyz/reads and /metrics; send {0:?} to the port in --http"
+        "this port serves only /livez, /readyz, /readyz/reads, /readyz/likes and /metrics; send {0:?} to the port in --http"
     )]
     OnMonitoringPort(String),
     #[error("there is no page at {0:?}; start at /ui/")]

@@ -145,6 +145,7 @@ pub(super) const EXAMPLES: &[Example] = &[
     example("checkLiveness", &[Show("Check the process.", "GET /livez")]),
     example("checkReadiness", &[Show("Check a healthy node.", "GET /readyz")]),
     example("checkReadinessForReads", &[Show("Check a healthy node.", "GET /readyz/reads")]),
+    example("checkReadinessForLikes", &[Show("Check a healthy node.", "GET /readyz/likes")]),
     example("getMetrics", &[Show("Read one metric.", "GET /metrics | grep likewise_posts")]),
     on(Stage::Empty, "getSettings", &[Show("Ask a node without access control.", "GET /v1/settings")]),
     on(Stage::Empty, "getCluster", &[Show("Ask a node that runs alone.", "GET /v1/cluster")]),
