@@ -305,8 +305,9 @@ tests:
             exp_annotations:
               summary: b has used 85% of its memory for likes
               description: >-
-                At 100%, the node refuses new likes. Restart the nodes with more memory and the same data folder, one at
-                a time. Before you resize a machine, save its likes. See docs/operating/alerts.md#the-memory-is-full
+                At 100%, the node refuses new likes. If spammers have filled the memory, save an export, and erase
+                those users. Otherwise restart the nodes with more memory and the same data folder, one at a time.
+                Before you resize a machine, save its likes. See docs/operating/alerts.md#the-memory-is-full
 
   - name: a backup is reported if it stands still or its follower is gone, but not if another follower took over
     interval: 1m

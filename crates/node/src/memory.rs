@@ -246,26 +246,23 @@ pub fn default_max() -> u64 {
 }
 
 /// What a level means, and what to do. `None` if all is well.
-pub(crate) fn problem(level: Memory, usage: MemoryUsage, state: &State) -> Option<String> {
+pub(crate) fn problem(level: Memory, usage: MemoryUsage) -> Option<String> {
     let refused = match level {
         Memory::Available => return None,
         Memory::Full => "new likes",
         Memory::Critical => "new likes and the changes of peers",
         Memory::Exhausted => "all changes",
     };
-    let totals = state.totals();
-    let remedy = remedy(level, totals.likes, totals.posts + state.deleted_posts());
-    Some(format!("the memory is full ({usage}): {refused} are refused; {remedy}"))
-}
-
-/// A deletion frees the likes of a post, but the post itself stays. So it helps only a node that has more likes than posts.
-/// An exhausted node refuses deletions too.
-fn remedy(level: Memory, likes: u64, posts: u64) -> &'static str {
-    if likes > posts && level != Memory::Exhausted {
-        "add memory, raise memory-max, or delete posts that have many likes"
-    } else {
+    // An erasure also frees the posts that only its user has touched, whereas a deleted post keeps its id permanently.
+    // An exhausted node refuses erasures too.
+    let remedy = if level == Memory::Exhausted {
         "add memory, or raise memory-max"
-    }
+    } else {
+        "add memory, raise memory-max, or erase any spammers who have filled it"
+    };
+    Some(format!(
+        "the memory is full ({usage}): {refused} are refused; {remedy} (see docs/operating/alerts.md#the-memory-is-full)"
+    ))
 }
 
 #[cfg(test)]
@@ -287,10 +284,9 @@ mod tests {
     }
 
     #[test]
-    fn deleting_is_advised_only_if_posts_have_likes_to_free() {
-        assert!(remedy(Full, 300_000, 1_000).contains("delete"));
-        assert!(!remedy(Exhausted, 300_000, 1_000).contains("delete"));
-        assert!(!remedy(Full, 1_000, 300_000).contains("delete"));
+    fn erasing_is_advised_only_while_the_node_takes_erasures() {
+        let advises = |level| problem(level, MemoryUsage::default()).unwrap().contains("erase");
+        assert_eq!([Full, Critical, Exhausted].map(advises), [true, true, false]);
     }
 
     #[test]

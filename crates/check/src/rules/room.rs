@@ -25,7 +25,8 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
             problem: format!("{percent}% of the memory for likes is used on {nodes}."),
             harm: "At 100%, a node refuses new likes.",
             remedy: format!(
-                "Restart {nodes} with more memory and the same data folder, one node at a time. If you have set \
+                "If spammers have filled the memory, erase those users (see docs/operating/memory.md#erasing-spammers). \
+                 Otherwise restart {nodes} with more memory and the same data folder, one node at a time. If you have set \
                  --memory-max, raise it to at most 90% of that memory. Before you resize a machine, save its likes, \
                  because a resize can wipe a disk (see docs/operating/alerts.md#the-memory-is-full)."
             ),

@@ -1,6 +1,10 @@
 //! Reads don't fill a node, and a node that is full says so and can be freed.
 
+use std::process::Command;
+
+use likewise_harness::binary;
 use likewise_harness::client::{agent, get, metric, send};
+use likewise_harness::command::run;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
@@ -85,6 +89,21 @@ impl Site {
         }
         answers
     }
+
+    /// Runs the commands of the manual for erasing spammers.
+    fn follow_manual(&self) {
+        let manual = include_str!("../../../../docs/operating/memory.md");
+        let (_, section) = manual.split_once("### Erasing spammers").unwrap();
+        let blocks = section.split("```sh").skip(1);
+        let script: String = blocks.map(|block| block.split("```").next().unwrap()).collect();
+        let folder = self.folder.path();
+        std::os::unix::fs::symlink(binary::path(), folder.join("likewise")).unwrap();
+        let path = format!("{}:{}", folder.display(), std::env::var("PATH").unwrap());
+        let mut bash = binary::without_settings(Command::new("bash"));
+        bash.args(["-e", "-o", "pipefail", "-c", &script]).current_dir(folder);
+        let output = bash.env("PATH", path).env("LIKEWISE_URL", &self.node.url).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
 }
 
 #[test]
@@ -131,4 +150,39 @@ fn the_probe_for_likes_fails_while_the_memory_is_full() {
     assert!(reason.contains("the memory is full"), "{reason}");
     site.set_limit("128MiB");
     assert_eq!(probes(&site), [200, 200, 200]);
+}
+
+#[test]
+fn the_advice_frees_a_node_that_is_full_of_likes_of_invented_posts() {
+    advice_frees_the_node(true);
+}
+
+#[test]
+fn the_advice_frees_a_node_that_is_full_of_unlikes_of_invented_posts() {
+    advice_frees_the_node(false);
+}
+
+fn advice_frees_the_node(liked: bool) {
+    let mut site = Site::new();
+    site.like("early").unwrap();
+    site.fill(liked);
+    let refusal = site.like("late").unwrap_err();
+    let logged = site.node.expect_log("the memory is full");
+    let checked = || run(&site.node.url, &["check"]).stdout;
+    for advice in [refusal, logged, checked()] {
+        let names_way_out = advice.contains("erase") && advice.contains("#the-memory-is-full");
+        assert!(names_way_out && !advice.contains("delete"), "{advice}");
+    }
+
+    site.follow_manual();
+    wait_until("likes resume", TIMEOUT, || site.like("late"));
+    wait_until("the check is content", TIMEOUT, || {
+        let findings = checked();
+        check(!findings.contains("memory-low"), || findings)
+    });
+    assert_eq!(site.send("GET", "/readyz/likes", "").0, 200);
+
+    site.set_limit("64MiB");
+    wait_until("a restart keeps the room", TIMEOUT, || site.like("after-restart"));
+    assert_eq!(get(&format!("{}/v1/users/ann", site.node.url)).unwrap()["likes"], 3);
 }

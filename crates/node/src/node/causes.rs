@@ -41,7 +41,7 @@ impl Node {
     /// What this node refuses because its memory is full, if it is.
     pub(crate) fn memory_problem(&self) -> Option<String> {
         let (level, usage) = self.memory()?;
-        memory::problem(level, usage, self.state())
+        memory::problem(level, usage)
     }
 
     pub(super) fn describe_wait(&self, wait: Wait) -> String {

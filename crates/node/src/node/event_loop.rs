@@ -270,7 +270,7 @@ impl EventLoop {
         }
         *self.node.0.memory.lock() = level;
         self.replica.handle(Input::Memory(level), now);
-        match memory::problem(level, usage, self.node.state()) {
+        match memory::problem(level, usage) {
             Some(problem) => tracing::error!("{problem}"),
             None => tracing::info!("the memory has room again ({usage}): likes resume"),
         }

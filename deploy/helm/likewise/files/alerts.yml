@@ -81,8 +81,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its memory for likes"
           description: >-
-            At 100%, the node refuses new likes. Restart the nodes with more memory and the same data folder, one at a
-            time. Before you resize a machine, save its likes. See docs/operating/alerts.md#the-memory-is-full
+            At 100%, the node refuses new likes. If spammers have filled the memory, save an export, and erase those
+            users. Otherwise restart the nodes with more memory and the same data folder, one at a time. Before you
+            resize a machine, save its likes. See docs/operating/alerts.md#the-memory-is-full
 
       - alert: LikewiseMemoryFillsUp
         # A new node grows quickly, so the trend counts only from half of the capacity on.
@@ -103,9 +104,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses new likes: its memory is full"
           description: >-
-            No like is lost. Restart the nodes with more memory and the same data folder, one at a time. Before you
-            resize a machine, save its likes, because a resize can wipe a disk. See
-            docs/operating/alerts.md#the-memory-is-full
+            No like is lost. If spammers have filled the memory, save an export, and erase those users. Otherwise
+            restart the nodes with more memory and the same data folder, one at a time. Before you resize a machine,
+            save its likes, because a resize can wipe a disk. See docs/operating/alerts.md#the-memory-is-full
 
       - alert: LikewiseNodeBehind
         expr: likewise_behind == 1

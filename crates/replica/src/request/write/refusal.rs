@@ -72,8 +72,8 @@ pub enum Refusal {
     ShardReadOnly,
     /// The write needs memory, and the node that holds the post is near its limit.
     #[error(
-        "the node that holds the post is out of memory, and reads go on; retry after the operator has raised \
-         memory-max or deleted posts"
+        "the node that holds the post is out of memory, and reads go on; retry after the operator has added \
+         memory or erased spammers (see docs/operating/alerts.md#the-memory-is-full)"
     )]
     MemoryFull,
     /// The click has lost against a newer click that the node had missed, and the node could not safely redo it.
