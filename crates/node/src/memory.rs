@@ -302,13 +302,15 @@ mod tests {
 
     #[test]
     fn the_caches_leave_room_for_the_changes_of_peers() {
-        let caches_max = |used| MemoryUsage { used, max: 8 << 30, ..MemoryUsage::default() }.caches_max();
+        let caches_max =
+            |used| MemoryUsage { used, max: 8 << 30, ..MemoryUsage::default() }.caches_max();
         assert_eq!([1 << 30, 7 << 30, 8 << 30].map(|used| caches_max(used) >> 20), [1_024, 307, 0]);
     }
 
     #[test]
     fn a_very_popular_post_needs_a_larger_reserve() {
-        let usage = MemoryUsage { max: 256 << 20, slot_reserve: 160 << 20, ..MemoryUsage::default() };
+        let usage =
+            MemoryUsage { max: 256 << 20, slot_reserve: 160 << 20, ..MemoryUsage::default() };
         assert_eq!(usage.threshold(Full), 96 << 20);
     }
 

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::time::Instant;
 
+use likewise_harness::client::fetch;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::TIMEOUT;
 use serde_json::Value;
@@ -104,4 +105,17 @@ fn a_node_stops_while_a_request_waits_for_voters() {
     let took = began.elapsed();
     assert!(took.as_secs() < 30, "the node has waited for the timeout of the request: {took:?}");
     assert!(waiting.join().unwrap());
+}
+
+#[test]
+fn the_probe_for_likes_fails_while_a_like_needs_missing_voters() {
+    for (consistency, expected) in [("local", 200), ("quorum", 503)] {
+        let folder = tempfile::tempdir().unwrap();
+        let voters = ["--voters", "tested,second,third", "--consistency", consistency];
+        let node = Setup::new("tested", folder.path()).with(&voters).start();
+        node.wait_until_ready();
+        let (status, body) = fetch(&format!("{}/readyz/likes", node.url)).unwrap();
+        assert_eq!(status, expected, "{body}");
+        assert_eq!(body.contains("too few voters"), expected == 503, "{body}");
+    }
 }

@@ -80,7 +80,8 @@ impl Releases {
         let capacity = before.capacity();
         if before.level(Memory::Available) == Memory::Available {
             if self.is_idle()
-                && (self.take_due_by_growth(before.used, capacity) || self.take_due_by_caches(before))
+                && (self.take_due_by_growth(before.used, capacity)
+                    || self.take_due_by_caches(before))
             {
                 self.begin(None);
             }

@@ -101,7 +101,11 @@ fn encode_health(lines: &mut Lines<'_>, node: &Node) -> fmt::Result {
 
 fn encode_memory(lines: &mut Lines<'_>, node: &Node) -> fmt::Result {
     let Some((level, usage)) = node.memory() else { return Ok(()) };
-    lines.size("memory_used", "Memory in use, without the caches of reads, which give way to likes", usage.used)?;
+    lines.size(
+        "memory_used",
+        "Memory in use, without the caches of reads, which give way to likes",
+        usage.used,
+    )?;
     let help = "Used memory at which new likes are refused";
     lines.size("memory_capacity", help, usage.capacity())?;
     lines.size("memory_max", "The memory limit", usage.max)?;

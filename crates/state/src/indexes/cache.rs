@@ -54,7 +54,11 @@ struct Kept<I> {
 
 impl<K, I> Default for Cache<K, I> {
     fn default() -> Self {
-        Self { kept: Mutex::default(), bytes: AtomicUsize::new(0), bytes_max: AtomicUsize::new(BYTES_MAX) }
+        Self {
+            kept: Mutex::default(),
+            bytes: AtomicUsize::new(0),
+            bytes_max: AtomicUsize::new(BYTES_MAX),
+        }
     }
 }
 

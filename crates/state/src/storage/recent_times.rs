@@ -119,7 +119,8 @@ mod tests {
     fn sorted_times_are_counted_and_can_be_dropped() {
         let since = Time::new(1).unwrap();
         let recent = RecentTimes::default();
-        let count = |loaded| recent.since(since, || vec![since; loaded]).count_within(&(since..=since));
+        let count =
+            |loaded| recent.since(since, || vec![since; loaded]).count_within(&(since..=since));
         assert_eq!([count(100_000), count(5)], [100_000, 100_000]);
         assert!(bytes_in_process() >= 400_000);
         recent.clear();

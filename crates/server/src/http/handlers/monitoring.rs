@@ -1,10 +1,10 @@
 //! Probes, metrics and problem pages, for operators.
 
+use crate::consistency::Consistency;
 use axum::http::HeaderValue;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::Response;
 use likewise_node::node::Status;
-use crate::consistency::Consistency;
 use serde::Serialize;
 use utoipa::ToSchema;
 

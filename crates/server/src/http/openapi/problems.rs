@@ -114,7 +114,9 @@ fn own(operation_id: &str) -> Vec<&'static Problem> {
         "openShard" | "closeShard" => {
             vec![&SHARDS_UNCHANGED, &OVERLOADED, &READ_ONLY, &OUTCOME_UNKNOWN, &SHUTTING_DOWN]
         }
-        "checkSetup" | "checkReadiness" | "checkReadinessForReads" | "checkReadinessForLikes" => vec![&NOT_READY],
+        "checkSetup" | "checkReadiness" | "checkReadinessForReads" | "checkReadinessForLikes" => {
+            vec![&NOT_READY]
+        }
         _ => Vec::new(),
     }
 }
