@@ -99,6 +99,7 @@ impl MemoryLimit {
                 ByteSize(allowed)
             );
         }
+        release::adapt_to_limit(max);
         let (resident, caches, slot_reserve) = Default::default();
         Some(Self { max, meter, resident, caches, slot_reserve })
     }

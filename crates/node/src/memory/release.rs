@@ -6,7 +6,9 @@
 //!
 //! The state keeps some freed memory too. A full node makes the state return that memory once deletions have ended.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -31,6 +33,14 @@ const GROWTH_SHARE: u64 = 64;
 
 /// A full node compacts its state when the state has shrunk by one in this many. Compacting copies the whole state.
 const COMPACTION_SHARE: u64 = 200;
+
+/// A release can't return the free end of a thread's heap. That end may have one in this many bytes of the memory limit,
+/// within these bounds. A longer end saves system calls in bulk requests, but a few long reads would fill a small node.
+const HEAP_END_SHARE: u64 = 512;
+const HEAP_END_BYTES: RangeInclusive<u64> = (128 << 10)..=(2 << 20);
+
+/// The longest free end of a heap. It is a static because the process has one allocator.
+static HEAP_END_MAX: AtomicU64 = AtomicU64::new(*HEAP_END_BYTES.end());
 
 /// Decides when to release memory.
 #[derive(Default)]
@@ -168,10 +178,17 @@ impl Releases {
     }
 }
 
+/// Adapts the allocator to a memory limit of `max` bytes.
+pub(super) fn adapt_to_limit(max: u64) {
+    let bytes = (max / HEAP_END_SHARE).clamp(*HEAP_END_BYTES.start(), *HEAP_END_BYTES.end());
+    HEAP_END_MAX.store(bytes, Ordering::Relaxed);
+    release();
+}
+
 /// Returns freed memory now. Allocators other than that of glibc do so by themselves.
 pub fn release() {
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
-    glibc::release();
+    glibc::release(HEAP_END_MAX.load(Ordering::Relaxed));
 }
 
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
@@ -188,10 +205,10 @@ mod glibc {
         safe fn mallopt(parameter: c_int, value: c_int) -> c_int;
     }
 
-    pub(super) fn release() {
+    pub(super) fn release(heap_end_max: u64) {
         // `malloc_trim` leaves the free end of each thread's heap, which can otherwise grow to 64 MiB. Setting one threshold
         // stops both from adapting.
-        mallopt(M_TRIM_THRESHOLD, 2 << 20);
+        mallopt(M_TRIM_THRESHOLD, heap_end_max as c_int);
         mallopt(M_MMAP_THRESHOLD, 4 << 20);
         malloc_trim(0);
     }
