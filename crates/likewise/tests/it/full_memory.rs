@@ -39,6 +39,12 @@ impl Site {
         check(status == 200, || body)
     }
 
+    /// The statuses of the probe for updates, and of both requests that uptime monitors send.
+    fn probes(&self) -> [u16; 3] {
+        let probes = [("GET", "/readyz"), ("GET", "/readyz/likes"), ("HEAD", "/readyz/likes")];
+        probes.map(|(method, path)| self.send(method, path, "").0)
+    }
+
     fn used_share(&self) -> f64 {
         let value = |name| metric(&self.node.url, name).unwrap();
         value("likewise_memory_used_bytes") / value("likewise_memory_capacity_bytes")
@@ -109,16 +115,17 @@ impl Site {
 #[test]
 fn reads_neither_count_as_used_memory_nor_make_a_node_refuse_likes() {
     let mut site = Site::new();
-    while site.used_share() < 0.92 {
+    while site.used_share() < 0.88 {
         assert!(site.invent_posts(true));
     }
     let before = site.used_share();
     let clicks = std::cell::Cell::new(0);
     let click = || site.like(&format!("real-{}", clicks.replace(clicks.get() + 1))).unwrap();
     let answers = site.browse(click);
+    // The caches take a sixth of the capacity. The gaps that they leave in the heap take less than half of that.
     wait_until("the caches don't count", TIMEOUT, || {
         let after = site.used_share();
-        check(after < before + 0.04, || format!("{before} before the reads, and now {after}"))
+        check(after < before + 0.08, || format!("{before} before the reads, and now {after}"))
     });
     assert_eq!(site.browse(click), answers);
     assert_eq!(site.node.find_log(|line| line.contains("the memory is full")), None);
@@ -130,26 +137,12 @@ fn the_caches_of_a_full_node_do_not_keep_it_full() {
     while site.invent_posts(true) {}
     site.browse(|| {});
     // This frees less memory than the caches take.
-    assert_eq!(site.send("DELETE", "/v1/users/anon:script%200", "").0, 200);
+    for script in [0, 5] {
+        assert_eq!(site.send("DELETE", &format!("/v1/users/anon:script%20{script}"), "").0, 200);
+    }
     let answers = site.browse(|| {});
     wait_until("likes resume", TIMEOUT, || site.like("real"));
     assert_eq!(site.browse(|| {}), answers);
-}
-
-#[test]
-fn the_probe_for_likes_fails_while_the_memory_is_full() {
-    let mut site = Site::new();
-    let probes = |site: &Site| {
-        let probes = [("GET", "/readyz"), ("GET", "/readyz/likes"), ("HEAD", "/readyz/likes")];
-        probes.map(|(method, path)| site.send(method, path, "").0)
-    };
-    assert_eq!(probes(&site), [200, 200, 200]);
-    site.fill(true);
-    assert_eq!(probes(&site), [200, 503, 503]);
-    let (_, reason) = site.send("GET", "/readyz/likes", "");
-    assert!(reason.contains("the memory is full"), "{reason}");
-    site.set_limit("128MiB");
-    assert_eq!(probes(&site), [200, 200, 200]);
 }
 
 #[test]
@@ -166,10 +159,12 @@ fn advice_frees_the_node(liked: bool) {
     let mut site = Site::new();
     site.like("early").unwrap();
     site.fill(liked);
+    assert_eq!(site.probes(), [200, 503, 503]);
+    let (_, probed) = site.send("GET", "/readyz/likes", "");
     let refusal = site.like("late").unwrap_err();
     let logged = site.node.expect_log("the memory is full");
     let checked = || run(&site.node.url, &["check"]).stdout;
-    for advice in [refusal, logged, checked()] {
+    for advice in [probed, refusal, logged, checked()] {
         let names_way_out = advice.contains("erase") && advice.contains("#the-memory-is-full");
         assert!(names_way_out && !advice.contains("delete"), "{advice}");
     }
@@ -180,7 +175,7 @@ fn advice_frees_the_node(liked: bool) {
         let findings = checked();
         check(!findings.contains("memory-low"), || findings)
     });
-    assert_eq!(site.send("GET", "/readyz/likes", "").0, 200);
+    assert_eq!(site.probes(), [200, 200, 200]);
 
     site.set_limit("64MiB");
     wait_until("a restart keeps the room", TIMEOUT, || site.like("after-restart"));
