@@ -36,8 +36,13 @@ TEMPLATES = [{
 
 // The last pattern takes every address, as that of a content management system does.
 const DJANGO_URLS = `
+import warnings
+
 from django import shortcuts, urls
 from django.contrib import auth
+
+# A deprecated call would stop all likes at the next major release of PyJWT.
+warnings.filterwarnings("error", message=".*PyJWT 3")
 
 
 def log_in(request, number):
@@ -87,7 +92,7 @@ async function run(t: TestContext, command: string) {
   await eventually(() => match(shell("curl -sS http://127.0.0.1:3000/"), /A product/));
 }
 
-/** `environment` is a virtual environment with only Django, because the route must need no other package. */
+/** `environment` is a virtual environment with only Django and PyJWT. */
 export async function startDjango(t: TestContext, environment: string) {
   mount(shell(`echo '${environment}'/lib/*/site-packages`).trim(), "packages");
   writePage(inlineCode(PAGE, "5.", "user="));
