@@ -158,7 +158,8 @@ export async function startSite(t: TestContext, { hasBackup = false } = {}): Pro
   t.after(() => site?.node.kill());
   const shell = openShell(t);
   shell.bash("mkdir target");
-  const backup = hasBackup ? ["--backup", `${shell.folder}/target`] : [];
+  const today = new Date().toISOString().slice(0, "2026-03-01".length);
+  const backup = hasBackup ? ["--backup", `${shell.folder}/target`, "--backup-claim", today] : [];
   site = new Site(await startNode(t, "--data", `${shell.folder}/data`, ...backup), shell);
   return site;
 }

@@ -24,7 +24,7 @@ use crate::jwt::{ClaimRules, Verifier};
 use crate::permission::Caller;
 use crate::provider::Provider;
 use crate::reload::{Reloaded, Reloader};
-use crate::tokens::Tokens;
+use crate::tokens::{TokenHash, Tokens};
 use crate::visitors::VisitorRules;
 
 pub mod permission;
@@ -164,6 +164,12 @@ impl Access {
     #[must_use]
     pub fn anonymous_secrets(&self) -> Option<Arc<Secrets>> {
         self.anonymous.as_ref().map(Reloaded::now)
+    }
+
+    /// The hashes of the listed tokens, as they are now.
+    #[must_use]
+    pub fn token_hashes(&self) -> Vec<TokenHash> {
+        self.tokens.as_ref().map(|tokens| tokens.now().hashes()).unwrap_or_default()
     }
 
     /// A set that is equal for nodes which accept the same tokens. Only a keyed digest of it may leave the node.

@@ -39,6 +39,9 @@ const PREFIX: &str = "likewise_";
 /// The prefix of a hash.
 const HASH_PREFIX: &str = "sha256:";
 
+/// The SHA-256 of a token.
+pub type TokenHash = [u8; 32];
+
 /// The valid tokens. Its `Debug` shows only their number, so that they can't be logged.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Tokens(Vec<Entry>);
@@ -51,7 +54,7 @@ impl fmt::Debug for Tokens {
 
 #[derive(Clone, PartialEq, Eq)]
 struct Entry {
-    hash: [u8; 32],
+    hash: TokenHash,
     permission: Permission,
     name: String,
 }
@@ -135,6 +138,12 @@ impl Tokens {
             );
         }
         self
+    }
+
+    /// The hash of each token.
+    #[must_use]
+    pub fn hashes(&self) -> Vec<TokenHash> {
+        self.0.iter().map(|entry| entry.hash).collect()
     }
 
     /// The hash of each token with its permission. Names and comments don't decide who gets in, and are left out.

@@ -23,6 +23,9 @@ use crate::target::Target;
 /// The oldest that the last restore point before some time should be. An idle follower writes one each minute.
 pub const AGE_EXPECTED_MAX: SignedDuration = SignedDuration::from_mins(2);
 
+/// How many folders of a target without a backup are searched for one.
+const FOLDERS_SEARCHED_MAX: usize = 32;
+
 /// The series of a target, as they were listed at one time.
 pub struct Catalog<'a> {
     target: &'a Target,
@@ -251,6 +254,19 @@ impl<'a> Cluster<'a> {
         let overlaps = self.since <= other.end().1 && other.since <= self.end().1;
         self.id != other.id && overlaps && !self.supersedes(other) && !other.supersedes(self)
     }
+}
+
+/// The address of a folder directly below the target that has a backup. A copy easily lands one folder too deep.
+#[must_use]
+pub fn backup_below(target: &Target) -> Option<String> {
+    // The result only explains a missing backup, so a folder that can't be listed has none.
+    let has_series = |folder: &String| {
+        let names = target.list(folder).unwrap_or_default();
+        names.iter().any(|name| SeriesName::parse(name).is_some())
+    };
+    let names = target.list("").unwrap_or_default();
+    let found = names.into_iter().take(FOLDERS_SEARCHED_MAX).find(has_series)?;
+    Some(format!("{target}/{found}"))
 }
 
 /// A line for each cluster, with all that helps to recognize it.

@@ -9,9 +9,6 @@ use likewise_backup::error::BackupError;
 /// Tells the operator a line about something that is no error, or an error that is retried.
 pub type Log = fn(&str);
 
-/// The system's error code for a disk that can't read a sector.
-const EIO: i32 = 5;
-
 /// Why a file, a folder or a bucket can't be used for a backup or a restore.
 #[derive(Debug, thiserror::Error)]
 pub enum ArchiveError {
@@ -178,12 +175,8 @@ impl ArchiveError {
 
     /// Whether a file is missing or damaged. An outage of the store is no damage.
     #[must_use]
-    pub fn is_damage(&self) -> bool {
-        match self {
-            Self::Broken { .. } | Self::Damaged { .. } => true,
-            Self::File { source, .. } => source.raw_os_error() == Some(EIO),
-            _ => false,
-        }
+    pub const fn is_damage(&self) -> bool {
+        matches!(self, Self::Broken { .. } | Self::Damaged { .. })
     }
 
     /// Adds to a system error what was tried, as in "read FILE".

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use crate::catalog::Catalog;
 use crate::error::ArchiveError;
+use crate::s3::is_hiccup;
 use crate::source::{Members, Source};
 
 pub mod metrics;
@@ -18,6 +19,7 @@ pub mod follower;
 mod appender;
 mod others;
 pub mod expiry;
+pub mod read_back;
 mod full;
 
 use appender::{Appender, CurrentSeries};
@@ -26,6 +28,9 @@ use full::FullBackups;
 
 /// Why a follower ends. Its caller sends `Ok` to stop it.
 pub type End = Result<(), ArchiveError>;
+
+/// What the metrics and the log call the work of the first thread.
+const TASK: &str = "saving changes";
 
 /// How often a follower that [finishes](follower::Settings::finishes) looks for its first full backup.
 const FINISH_INTERVAL: Duration = Duration::from_millis(10);
@@ -83,7 +88,7 @@ fn wait_for_members(
     loop {
         let wait = match nodes.members() {
             Ok(members) => return Ok(Some(members)),
-            Err(error) => failures.judge(follower, "saving changes", Err(error))?,
+            Err(error) => failures.judge(follower, TASK, Err(error))?,
         };
         if ended.recv_timeout(wait).is_ok() {
             return Ok(None);
@@ -115,7 +120,7 @@ fn follow(
     loop {
         let started = Instant::now();
         let appended = append(follower, current, nodes);
-        let wait = failures.judge(follower, "saving changes", appended)?;
+        let wait = failures.judge(follower, TASK, appended)?;
         if let Ok(result) = ended.recv_timeout(wait.saturating_sub(started.elapsed())) {
             result?;
             if follower.settings.finishes {
@@ -131,7 +136,7 @@ fn follow(
     }
 }
 
-/// Stores all changes since the last piece, and outlasts failures of the target for that.
+/// Stores all changes since the last piece, and outlasts hiccups of the target for that.
 fn finish(follower: &Follower, current: &CurrentSeries, nodes: &dyn Source) -> End {
     loop {
         let had_series = current.lock().is_some();
@@ -144,8 +149,17 @@ fn finish(follower: &Follower, current: &CurrentSeries, nodes: &dyn Source) -> E
             Ok(Duration::ZERO) => {}
             Ok(_) => std::thread::sleep(FINISH_INTERVAL),
             Err(error) if error.is_lasting() => return Err(error),
-            // The time is short, so the pauses don't grow, and the caller warns if the time runs out.
-            Err(_) => std::thread::sleep(LAST_RETRY_INTERVAL),
+            Err(error) => {
+                follower.metrics.fail(TASK, error.to_string());
+                // Clients wait for the next process meanwhile, and only that process can have a new key.
+                let is_refusal = !is_hiccup(&error) && !matches!(error, ArchiveError::Source(..));
+                let lasting = follower.metrics.failing_for(follower.settings.interval);
+                if is_refusal && lasting.contains_key(TASK) {
+                    return Err(error);
+                }
+                // The time is short, so the pauses don't grow, and the caller warns if the time runs out.
+                std::thread::sleep(LAST_RETRY_INTERVAL);
+            }
         }
     }
 }

@@ -14,6 +14,9 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 use ring::digest::{SHA256, digest};
 
+/// A piece ends with the page that makes the piece this large. The whole piece is held in memory.
+pub(crate) const PIECE_BYTES: usize = 4 << 20;
+
 /// How far the clocks of two followers may differ. A time that is further ahead proves that a clock is or was wrong.
 const CLOCK_DIFFERENCE_MAX: SignedDuration = SignedDuration::from_secs(10);
 

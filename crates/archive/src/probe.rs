@@ -4,10 +4,12 @@ use std::io::{self, ErrorKind};
 use std::sync::mpsc;
 use std::time::Duration;
 
+use likewise_access::tokens::TokenHash;
+
 use crate::error::ArchiveError;
 use crate::series::SeriesName;
 use crate::target::Target;
-use crate::writer;
+use crate::writer::{self, Record};
 
 /// The retry timeout for a target that is probed.
 pub const RETRY_TIMEOUT: Duration = Duration::from_secs(2);
@@ -24,10 +26,33 @@ const NAME: &str = "init-probe";
 
 const CONTENT: &[u8] = b"`likewise init` has tried this target. You can delete this file.\n";
 
-/// Whether the target has a backup, or the file `writer` of a node.
-pub fn is_used(target: &Target) -> Result<bool, ArchiveError> {
+/// What earlier writers have left in a target.
+pub struct Traces {
+    /// Whether the target has a backup.
+    pub has_series: bool,
+    /// The file `writer`.
+    pub record: Option<Record>,
+}
+
+/// Looks for a backup, and reads the file `writer`.
+pub fn traces(target: &Target) -> Result<Traces, ArchiveError> {
     let names = in_time("list", target, LIST_TIMEOUT, |target| target.list(""))?;
-    Ok(names.iter().any(|name| name == writer::NAME || SeriesName::parse(name).is_some()))
+    let has_series = names.iter().any(|name| SeriesName::parse(name).is_some());
+    let mut record = None;
+    if names.iter().any(|name| name == writer::NAME) {
+        let read = |target: &Target| Record::read(target, FILE_TIMEOUT);
+        record = in_time("read from", target, FILE_TIMEOUT, read)?;
+    }
+    Ok(Traces { has_series, record })
+}
+
+/// Writes the first file `writer`, which gives an unused target to the site with these tokens.
+pub fn give_to_site(target: &Target, tokens: &[TokenHash]) -> Result<(), ArchiveError> {
+    let mut record = Record { is_released: true, ..Record::default() };
+    record.site.add(tokens);
+    in_time("write to", target, FILE_TIMEOUT, move |target| {
+        target.write_top(writer::NAME, record.to_bytes(), None)
+    })
 }
 
 /// Writes, reads and deletes a file. The error names the first request that has failed.
@@ -51,7 +76,7 @@ fn in_time<T: Send + 'static>(
     action: &str,
     target: &Target,
     limit: Duration,
-    request: fn(&Target) -> Result<T, ArchiveError>,
+    request: impl FnOnce(&Target) -> Result<T, ArchiveError> + Send + 'static,
 ) -> Result<T, ArchiveError> {
     let (sender, receiver) = mpsc::channel();
     let asked = target.clone();

@@ -17,7 +17,7 @@ use crate::error::ArchiveError;
 use crate::piece::{Piece, compact, id_of};
 use crate::reading::{for_each_entry, for_each_part};
 use crate::s3::is_denied;
-use crate::target::Target;
+use crate::target::{Fetched, Target};
 
 /// After this many unreadable pieces at the end of a series, its origin counts as unknown.
 const UNREADABLE_PIECES_MAX: usize = 8;
@@ -144,15 +144,16 @@ impl<'a> Series<'a> {
 
     /// Fetches a piece, and compares it with its name.
     pub fn read(&self, piece: &Piece) -> Result<Vec<u8>, ArchiveError> {
-        let problem = match self.target.read(&self.name.to_string(), &piece.to_string())? {
-            Some(bytes) if id_of(&bytes) == piece.id => return Ok(bytes),
-            Some(_) => "damaged: its checksum differs from the one in its name",
-            None => "missing",
+        let problem = match self.target.read_piece(&self.name.to_string(), &piece.to_string())? {
+            Fetched::Bytes(bytes) if id_of(&bytes) == piece.id => return Ok(bytes),
+            Fetched::Bytes(_) => {
+                "damaged: its checksum differs from the one in its name".to_owned()
+            }
+            Fetched::Missing => "missing".to_owned(),
+            Fetched::Unreadable(cause) => format!("unreadable: {cause}"),
         };
         let before = piece.time.checked_sub(SignedDuration::from_millis(1)).unwrap_or(piece.time);
-        let piece = format!("{self}/{piece}");
-        let problem = problem.to_owned();
-        Err(ArchiveError::Broken { piece, problem, before })
+        Err(ArchiveError::Broken { piece: format!("{self}/{piece}"), problem, before })
     }
 
     /// Decodes the result of [`Self::read`].

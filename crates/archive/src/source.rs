@@ -25,6 +25,9 @@ pub trait Source: Send {
     /// Is called when a restore point is stored that has changes, or that completes the changes of earlier pieces.
     fn note_stored_changes(&self, _point: Timestamp) {}
 
+    /// Is called with a cursor whose earlier changes were all stored before the last [permit](Self::permit).
+    fn note_safe_cursor(&self, _cursor: &str) {}
+
     /// Is called when all changes up to the last page were stored, and the feed has no more. `has_all_pieces` lists the series,
     /// and says whether its pieces are still there.
     fn note_caught_up(&self, _has_all_pieces: &dyn Fn() -> bool) {}

@@ -12,7 +12,10 @@ use parking_lot::Mutex;
 
 use crate::error::{ArchiveError, Log};
 use crate::file::{PendingFile, sync_folder};
-use crate::s3::{S3, is_denied};
+use crate::s3::{S3, is_denied, is_hiccup};
+
+/// The system's error code for a disk that can't read a sector.
+const EIO: i32 = 5;
 
 /// Only the owner may look into a folder of backups.
 const MODE: u32 = 0o700;
@@ -24,6 +27,16 @@ pub struct Target {
     /// Whether a write creates the folder of the target if that is missing.
     is_created: bool,
     log: Log,
+    /// The same prefix with a short time for retries, if a piece that keeps failing counts as lost.
+    impatient: Option<Box<S3>>,
+}
+
+/// The result of a read that the store has answered.
+pub(crate) enum Fetched {
+    Bytes(Vec<u8>),
+    Missing,
+    /// The store works, but can't read this file.
+    Unreadable(String),
 }
 
 #[derive(Clone)]
@@ -39,13 +52,13 @@ impl Target {
             Some(s3) => Place::S3(Box::new(s3)),
             None => Place::Folder(path.to_owned()),
         };
-        Ok(Self { place, is_created: false, log })
+        Ok(Self { place, is_created: false, log, impatient: None })
     }
 
     /// The target at an address that is already open.
     #[must_use]
     pub fn in_s3(s3: S3, log: Log) -> Self {
-        Self { place: Place::S3(Box::new(s3)), is_created: false, log }
+        Self { place: Place::S3(Box::new(s3)), is_created: false, log, impatient: None }
     }
 
     /// The same target, whose reads and lists are repeated after a hiccup for as long as `repeat` says so. That function gets
@@ -60,6 +73,13 @@ impl Target {
             s3.repeat = Some(Arc::new(Mutex::new(repeat)));
         }
         target
+    }
+
+    /// The same target, in which a piece counts as lost if its reads keep failing while the store answers other requests.
+    /// `impatient` is the same prefix with a short time for retries.
+    #[must_use]
+    pub fn giving_up_on_pieces(self, impatient: S3) -> Self {
+        Self { impatient: Some(Box::new(impatient)), ..self }
     }
 
     /// How many requests have met a hiccup so far.
@@ -152,6 +172,32 @@ impl Target {
                     .map_err(ArchiveError::file(format!("read {}", path.display())))
             }
             Place::S3(s3) => s3.read(&format!("{folder}/{name}"), None),
+        }
+    }
+
+    /// Like [`Self::read`], but tells a file that is lost from a store that fails.
+    pub(crate) fn read_piece(&self, folder: &str, name: &str) -> Result<Fetched, ArchiveError> {
+        let found = |bytes: Option<Vec<u8>>| bytes.map_or(Fetched::Missing, Fetched::Bytes);
+        if let Some(impatient) = &self.impatient {
+            let read = || impatient.read(&format!("{folder}/{name}"), None);
+            let mut result = read();
+            if result.as_ref().is_err_and(is_hiccup) {
+                // This request waits for the end of an outage.
+                self.list("")?;
+                result = read();
+            }
+            if !result.as_ref().is_err_and(is_hiccup) {
+                return result.map(found);
+            }
+            if impatient.list("").is_ok() {
+                return Ok(Fetched::Unreadable("the store fails each request for it".to_owned()));
+            }
+        }
+        match self.read(folder, name) {
+            Err(ArchiveError::File { source, .. }) if source.raw_os_error() == Some(EIO) => {
+                Ok(Fetched::Unreadable(source.to_string()))
+            }
+            result => result.map(found),
         }
     }
 

@@ -1,5 +1,5 @@
 //! The format of the file `writer`, which a node with `--backup` keeps in its target. The file is the lock of the target,
-//! has the proof for the node's next start, and says how far the backup must reach.
+//! has the proof for the node's next start, says how far the backup must reach, and tells which site the target belongs to.
 
 use std::time::Duration;
 
@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::catalog::Catalog;
 use crate::error::ArchiveError;
+use crate::fingerprints::Fingerprints;
 use crate::piece::millisecond;
 use crate::target::Target;
 
@@ -40,6 +41,8 @@ pub struct Record {
     pub stored: Option<i64>,
     /// The proof for the announced pieces.
     pub proof: Option<Proof>,
+    /// The tokens of the site. Release 0.9.0 drops this field.
+    pub site: Fingerprints,
 }
 
 /// A journal that has these records has all that the announced pieces have.

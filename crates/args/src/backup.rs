@@ -41,7 +41,7 @@ pub struct FollowArgs {
     #[arg(long, requires = "follow", default_value = "1d", value_name = "TIME", value_parser = duration)]
     pub full_every: Duration,
     /// How far back a restore can go; older backups are deleted
-    #[arg(long, requires = "follow", default_value = "7d", value_name = "TIME", value_parser = duration)]
+    #[arg(long, requires = "follow", default_value = "7d", value_name = "TIME", value_parser = time_to_keep)]
     pub keep: Duration,
     /// How long to wait for a node that is down, before copying all its likes again from another node
     #[arg(long, requires = "follow", default_value = "5s", value_name = "TIME", value_parser = duration)]
@@ -63,7 +63,7 @@ pub struct RestoreArgs {
     /// With --until: also bring back the users who were erased after that time. By default, they stay erased
     #[arg(long, requires = "until")]
     pub skip_erasures: bool,
-    /// Restore all readable pieces of a damaged or unfinished continuous backup, and name each gap. An earlier full backup fills gaps in the latest one. Erased users may come back
+    /// Restore all readable pieces of a damaged, unfinished or incomplete continuous backup, or a single piece, and name each gap. An earlier full backup fills gaps in the latest one. Erased users may come back
     #[arg(long, conflicts_with_all = ["until", "anew"])]
     pub skip_damaged: bool,
     /// Id of the cluster whose backup to restore. If several clusters wrote backups to this place at the same time, the command fails without this flag, and lists their ids
@@ -95,6 +95,24 @@ pub struct RestoreArgs {
 fn duration(text: &str) -> Result<Duration, String> {
     let time = humantime::parse_duration(text).ok().filter(|time| time.as_millis() > 0);
     time.ok_or_else(|| "use a time of at least 1ms, such as 5s, 12h or 7d".to_owned())
+}
+
+fn time_to_keep(text: &str) -> Result<Duration, String> {
+    refuse_bare_m(text)?;
+    duration(text)
+}
+
+/// Checks a time for which backups are kept. An owner who writes `3m` for three months would lose all older backups.
+///
+/// # Errors
+/// The remedy, if the time has the unit `m`.
+pub fn refuse_bare_m(text: &str) -> Result<(), &'static str> {
+    if text.split(|letter: char| !letter.is_alphabetic()).any(|unit| unit == "m") {
+        return Err(
+            "m could mean minutes or months; use 3min for three minutes, or 90d for three months",
+        );
+    }
+    Ok(())
 }
 
 pub(crate) fn cluster_id(text: &str) -> Result<u64, String> {

@@ -87,6 +87,10 @@ pub struct OwnBackup {
     pub has_all: bool,
     /// The error with which deleting old backups fails. No like is missing then, so it is not a `trouble`.
     pub expiry_error: Option<String>,
+    /// When the node has last read its backup back without finding damage, in seconds since 1970 by the clock of the node.
+    pub read_back: Option<i64>,
+    /// The damage that the node has found in its latest series, or the error with which reading that series fails.
+    pub read_back_error: Option<String>,
 }
 
 /// A cause and its remedy. Both texts begin with a small letter, and have no full stop.

@@ -60,7 +60,7 @@ pub(crate) fn note_silent_members(survey: &Survey, report: &mut Report) {
 fn safe_restart(nodes: &str) -> String {
     format!(
         "It is safe to restart {nodes} with the same settings, because a node restores its backup when it starts. \
-         No node looks for damaged files, so first verify the target with `likewise restore --check TARGET`. \
+         First verify the newest files of the target with `likewise restore --check TARGET`. \
          If the folder had a file anonymous.key, first put your copy of that file back, or anonymous visitors get new ids."
     )
 }

@@ -138,7 +138,7 @@ pub enum ClientError {
         /// What is wrong with it, and what to do.
         problem: String,
     },
-    /// A restore with `--anew` can't do what was asked for.
+    /// A restore can't do what was asked for.
     #[error("nothing was restored: {0}")]
     NotRestored(String),
     /// The backup does not cover the period of an undo.

@@ -1,7 +1,7 @@
 //! `likewise restore`: checks the whole backup first, then sends it to a node, a few blocks at a time.
 //!
-//! The `sender` passes a backup, or a `selection` from a continuous one, to the node. `remains` finds what is left of a
-//! damaged continuous backup. `anew` undoes a deletion, whose time `undeletion` finds.
+//! The `sender` passes a backup, or a `selection` from a continuous one, to the node. The `survey` lists that backup, and
+//! `remains` finds what is left of a damaged one. An earlier state keeps the later `erasures`. `anew` undoes a deletion, whose time `undeletion` finds.
 //!
 //! Sending a block twice has no effect, so an interrupted restore can simply be started again.
 
@@ -11,14 +11,13 @@ use std::time::Duration;
 
 use indicatif::ProgressBar;
 use likewise_archive::anonymous::Anonymous;
-use likewise_archive::catalog::Catalog;
+use likewise_archive::catalog::backup_below;
 use likewise_archive::error::ArchiveError;
 use likewise_archive::piece::Piece;
 use likewise_archive::reading::for_each_entry;
 use likewise_archive::s3::transfer::Download;
 use likewise_archive::s3::{RETRY_TIMEOUT, S3, is_hiccup};
 use likewise_archive::target::Target;
-use likewise_archive::writer::Record;
 use likewise_args::backup::RestoreArgs;
 use serde_json::{Value, json};
 
@@ -30,16 +29,19 @@ use crate::restore::anew::Chosen;
 use crate::restore::remains::Remains;
 use crate::restore::selection::Selection;
 use crate::restore::sender::{Sender, Visit};
+use crate::restore::survey::Survey;
 use crate::transfer::{is_dash, progress};
 
+mod survey;
+mod erasures;
 mod selection;
 mod remains;
 mod sender;
 mod anew;
 mod undeletion;
 
-/// How long the command tries to read the file `writer`, which it needs only for a warning.
-const WRITER_TIMEOUT: Duration = Duration::from_secs(5);
+/// With `--skip-damaged`, how long each of two attempts at a piece repeats its request while the store fails.
+const PIECE_RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Runs `likewise restore`.
 ///
@@ -61,7 +63,15 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), ClientError> {
     match S3::of(&args.file, RETRY_TIMEOUT, note)? {
         Some(s3) => match s3.size_unless_prefix()? {
             Some(size) => from_file(args, client, Download::begin(&s3, size), Some(size)),
-            None => from_target(args, client, &Target::in_s3(s3, note)),
+            None => {
+                let mut target = Target::in_s3(s3, note);
+                if args.skip_damaged
+                    && let Some(impatient) = S3::of(&args.file, PIECE_RETRY_TIMEOUT, note)?
+                {
+                    target = target.giving_up_on_pieces(impatient);
+                }
+                from_target(args, client, &target)
+            }
         },
         None if args.file.is_dir() => {
             from_target(args, client, &Target::at(&args.file, RETRY_TIMEOUT, note)?)
@@ -85,11 +95,11 @@ fn from_file(
 ) -> Result<(), ClientError> {
     refuse_flags_of_targets(args)?;
     let name = args.file.display().to_string();
-    let piece = args.file.file_name().and_then(|name| Piece::parse(name.to_str()?));
-    if piece.is_some() && !args.check {
-        note(&format!(
-            "warning: {name} is only a piece of a continuous backup; for all of it, name the target, two levels above"
-        ));
+    if is_piece(args) && !args.skip_damaged {
+        return Err(ClientError::NotRestored(format!(
+            "{name} is only a piece of a continuous backup; for all of it, name the target, two levels above; for this piece \
+             alone, add --skip-damaged"
+        )));
     }
     if let Some(client) = client.filter(|_| args.anew) {
         let chosen = Chosen::new(args);
@@ -121,15 +131,17 @@ fn from_target(
     client: Option<&Client>,
     target: &Target,
 ) -> Result<(), ClientError> {
-    let catalog = read_catalog(args, target)?;
+    let survey = Survey::of(args, target)?;
     if args.skip_damaged {
-        return from_remains(args, client, target, &catalog);
+        return from_remains(args, client, target, &survey);
     }
     // An erasure may be the very mistake that `--user` undoes.
     let repeats_erasures = !args.skip_erasures && args.user.is_empty();
-    let selection = match Selection::of(&catalog, args.cluster_id, args.until, repeats_erasures) {
+    survey.check_end(args.until.filter(|_| !repeats_erasures))?;
+    let selected = Selection::of(&survey.catalog, &survey.late, args.cluster_id, args.until);
+    let mut selection = match selected {
         Err(ArchiveError::Empty { target })
-            if remains::unfinished(&catalog, args.cluster_id).is_some() =>
+            if remains::unfinished(&survey.catalog, args.cluster_id).is_some() =>
         {
             let error = ArchiveError::Unfinished { target };
             if !args.if_exists {
@@ -138,11 +150,12 @@ fn from_target(
             note(&format!("warning: {error}"));
             return report_none(args);
         }
-        Err(ArchiveError::Empty { .. }) if args.if_exists => {
-            return report_none(args);
-        }
+        Err(error @ ArchiveError::Empty { .. }) => return without_backup(args, target, error),
         selection => selection?,
     };
+    if args.until.is_some() && repeats_erasures {
+        selection.add_later_erasures(&survey.catalog).map_err(naming_the_flag)?;
+    }
     if let Some(client) = client.filter(|_| args.anew) {
         let chosen = Chosen::new(args);
         if args.until.is_none() {
@@ -157,10 +170,11 @@ fn from_target(
     }
     // This first pass reads and checks every piece, so that a damaged series fails before anything is sent.
     let mut anonymous = Anonymous::default();
-    selection.for_each_entry(|entry, _| {
+    let checked = selection.for_each_entry(|entry, _| {
         anonymous.look_at(entry);
         Ok(())
-    })?;
+    });
+    checked.map_err(naming_the_flag)?;
     remind(anonymous);
     let summary = selection.summary();
     let sentence = selection.sentence();
@@ -169,22 +183,31 @@ fn from_target(
     sender.report(args, summary, &sentence)
 }
 
-/// Lists the series of a target, and warns if the newest files of a node's own backup are gone.
-fn read_catalog<'a>(args: &RestoreArgs, target: &'a Target) -> Result<Catalog<'a>, ArchiveError> {
-    let record = Record::read(&Target::at(&args.file, WRITER_TIMEOUT, |_| {})?, WRITER_TIMEOUT);
-    let catalog = Catalog::read(target)?;
-    match record.map(|record| record?.missing_point(&catalog)) {
-        Ok(Some(point)) => note(&format!(
-            "warning: {target} lacks its newest files: its node has stored a restore point at {point:.3}, but the target \
-             has only older changes; if you have a more complete copy of the target, restore that copy too"
-        )),
-        Err(error) if is_hiccup(&error) => {
-            note(&format!("warning: can't tell whether {target} has its newest files: {error}"));
+/// Adds the way out to the error of a read, if `--skip-damaged` would skip that piece.
+fn naming_the_flag(error: ClientError) -> ClientError {
+    match error {
+        ClientError::Archive(error) if error.is_denial() || is_hiccup(&error) => {
+            ClientError::NotRestored(format!(
+                "{error}; if only this piece fails, `likewise restore` merges all other pieces with `--skip-damaged`"
+            ))
         }
-        // A restore needs only the pieces, and a key may allow nothing else.
-        Ok(None) | Err(_) => {}
+        error => error,
     }
-    Ok(catalog)
+}
+
+/// Ends the command for a target without a backup. `--if-exists` must not hide a backup that is one folder deeper.
+fn without_backup(
+    args: &RestoreArgs,
+    target: &Target,
+    error: ArchiveError,
+) -> Result<(), ClientError> {
+    match backup_below(target) {
+        Some(folder) => Err(ClientError::NotRestored(format!(
+            "{target} has no backup, but the folder {folder} has one; name that folder"
+        ))),
+        None if args.if_exists => report_none(args),
+        None => Err(error.into()),
+    }
 }
 
 /// Restores the readable pieces of a continuous backup. Without a client, the gaps are only named.
@@ -192,10 +215,10 @@ fn from_remains(
     args: &RestoreArgs,
     client: Option<&Client>,
     target: &Target,
-    catalog: &Catalog<'_>,
+    survey: &Survey<'_>,
 ) -> Result<(), ClientError> {
-    let remains = match Remains::find(catalog, args.cluster_id) {
-        Err(ArchiveError::Empty { .. }) if args.if_exists => return report_none(args),
+    let remains = match Remains::find(survey, args.cluster_id) {
+        Err(error @ ArchiveError::Empty { .. }) => return without_backup(args, target, error),
         remains => remains?,
     };
     for gap in &remains.gaps {
@@ -237,11 +260,15 @@ fn send<'a>(
     Ok(sender)
 }
 
+fn is_piece(args: &RestoreArgs) -> bool {
+    args.file.file_name().and_then(|name| Piece::parse(name.to_str()?)).is_some()
+}
+
 fn refuse_flags_of_targets(args: &RestoreArgs) -> Result<(), ClientError> {
     let flag = match (args.until, args.cluster_id) {
         (Some(_), _) => "--until",
         (_, Some(_)) => "--cluster-id",
-        (None, None) if args.skip_damaged => "--skip-damaged",
+        (None, None) if args.skip_damaged && !is_piece(args) => "--skip-damaged",
         (None, None) => return Ok(()),
     };
     Err(ClientError::Usage(format!(

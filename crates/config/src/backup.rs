@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use jiff::civil::Date;
+use likewise_args::backup::refuse_bare_m;
 use likewise_keeper::settings::{self, TICK};
 use likewise_replica::cluster::shard::OwnShard;
 
@@ -17,10 +19,13 @@ pub(super) fn backup(
         return Ok(None);
     };
     let keep = typed.backup_keep.as_deref().expect("it has a default");
+    refuse_bare_m(keep).map_err(|remedy| invalid("backup-keep", keep, remedy))?;
     let time = humantime::parse_duration(keep).ok().filter(|&time| time >= Duration::from_secs(1));
     let keep = time.ok_or_else(|| {
         invalid("backup-keep", keep, "use a time of at least 1s, such as 12h or 7d")
     })?;
+    let claim = typed.backup_claim.as_deref().filter(|claim| !claim.is_empty());
+    let claim = claim.map(claimed_day).transpose()?;
     let scheme = target.split_once("://").map(|(scheme, _)| scheme);
     if let Some(scheme) = scheme.filter(|&scheme| scheme != "s3") {
         // The rest of such an address may have a password.
@@ -42,5 +47,10 @@ pub(super) fn backup(
                       folder, or for a new site a file from `likewise keygen FILE`";
         return Err(invalid("backup", shown, remedy));
     }
-    Ok(Some(settings::Settings { target: target.into(), keep, tick: TICK }))
+    Ok(Some(settings::Settings { target: target.into(), keep, claim, tick: TICK }))
+}
+
+fn claimed_day(text: &str) -> Result<Date, ConfigError> {
+    let remedy = "use today's date in UTC, as `date -u +%F` prints it";
+    text.parse().map_err(|_| invalid("backup-claim", text, remedy))
 }

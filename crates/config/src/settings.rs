@@ -63,6 +63,11 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_BACKUP_KEEP", value_name = "TIME")]
     pub backup_keep: Option<String>,
 
+    /// Today's date in UTC, such as 2026-03-01. On that day and the next, a node without likes may begin an unused target,
+    /// or restore a target whose site has other tokens. Otherwise such a node waits. `likewise init` needs no claim
+    #[arg(long, env = "LIKEWISE_BACKUP_CLAIM", value_name = "DATE")]
+    pub backup_claim: Option<String>,
+
     /// When the node syncs writes to disk: `always` syncs before each response, `interval` syncs every 100 ms, and
     /// `never` leaves it to the operating system. With the last two, a power failure can lose the latest likes
     #[arg(long, env = "LIKEWISE_DURABILITY", value_name = "WHEN")]

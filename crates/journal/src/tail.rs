@@ -131,6 +131,17 @@ impl<D: Disk> Tail<D> {
         Ok(excerpt)
     }
 
+    /// Begins a run with this random id, and forgets all earlier runs. No bookmark is valid afterwards.
+    ///
+    /// # Errors
+    /// If the file of the runs can't be written.
+    pub fn forget_runs(&self, id: u64) -> Result<(), JournalError> {
+        let first = self.extent.lock().end.record;
+        let runs = Runs::default().begin(&self.disk, self.store, id, first)?;
+        self.extent.lock().runs = runs;
+        Ok(())
+    }
+
     /// Checks that the journal has all that a reader may know of. Returns the number of the next record.
     fn accept(&self, Bookmark { run, seen, position }: Bookmark) -> Result<u64, TailError> {
         // It is not enough that the reader's position exists. The reader got present values from the state, and those may come

@@ -1,6 +1,7 @@
 //! Decides whether a node may serve, merge or write. Each decision is a function of plain facts, and reads no clock and no
 //! file. Another thread can change some of these facts, so the caller reads each fact once for each decision.
 
+use jiff::civil::Date;
 use likewise_archive::writer::Record;
 
 use crate::settings::SILENT_POLLS;
@@ -29,10 +30,8 @@ pub(crate) struct LockFacts {
 /// What a node that serves does if it lacks something of the history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AfterLack {
-    /// The next start merges the history.
-    Report,
-    /// The next start merges the history only if the proof is gone.
-    VoidProof,
+    /// The node has gone back to a snapshot, or a separate follower has written after it.
+    Refill,
     /// Another node has continued the history while this one was cut off or stood still.
     KeepOut,
 }
@@ -64,12 +63,15 @@ impl LockFacts {
     pub(crate) const fn after_lack(self) -> AfterLack {
         if self.has_owned_history && !self.is_own_process && !self.is_proven() {
             AfterLack::KeepOut
-        } else if self.is_proven() || self.may_have_gone_back {
-            // The proof is right, but a separate follower has written after it. Or the proof may pass by mistake.
-            AfterLack::VoidProof
         } else {
-            AfterLack::Report
+            AfterLack::Refill
         }
+    }
+
+    /// Whether another process has the lock that this one had, and no peer saves the changes of this node. If such a node must
+    /// keep out, it ends: it can't know whether its disk outlasts the process.
+    pub(crate) const fn is_replaced(self, has_peers: bool) -> bool {
+        self.has_owned_history && !self.is_own_process && !has_peers
     }
 
     pub(crate) const fn after_failed_write(self, has_own_likes: bool) -> AfterFailedWrite {
@@ -157,6 +159,35 @@ impl Watch {
     }
 }
 
+/// Whether `--backup-claim` counts today. The setting expires, so that it does no harm if it stays in the settings.
+pub(crate) fn is_claimed(claim: Option<Date>, today: Date) -> bool {
+    claim.is_some_and(|day| day == today || day.tomorrow().is_ok_and(|next| next == today))
+}
+
+/// Whether the target is meant for the site of this node.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct SiteFacts {
+    /// The target has the file `writer`, from `likewise init` or from a node.
+    pub(crate) has_writer: bool,
+    /// That file has the fingerprints of tokens, and this node has none of those tokens.
+    pub(crate) has_other_tokens: bool,
+    /// The data folder of this node has continued the history that the file names.
+    pub(crate) was_continued: bool,
+    /// See [`is_claimed`].
+    pub(crate) is_claimed: bool,
+}
+
+impl SiteFacts {
+    pub(crate) const fn is_of_other_site(self) -> bool {
+        self.has_other_tokens && !self.was_continued && !self.is_claimed
+    }
+
+    /// Only an empty node must wait. The likes of any other node tell whether the history is its own.
+    pub(crate) const fn must_wait(self, has_own_likes: bool) -> bool {
+        self.is_of_other_site() && !has_own_likes
+    }
+}
+
 /// What the latest history of a target has to do with this node.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct HistoryFacts {
@@ -173,6 +204,9 @@ pub(crate) struct HistoryFacts {
     pub(crate) is_own: bool,
     /// Another node has continued the history while this one was running.
     pub(crate) is_refused: bool,
+    /// The target has no piece, but a folder directly below it has a backup.
+    pub(crate) has_backup_below: bool,
+    pub(crate) site: SiteFacts,
 }
 
 /// Which history a node writes, or why the node writes none.
@@ -185,6 +219,8 @@ pub(crate) enum Claim {
     Unfinished,
     Foreign,
     Rival,
+    TooDeep,
+    Unclaimed,
 }
 
 impl HistoryFacts {
@@ -199,9 +235,9 @@ impl HistoryFacts {
         } else if has_only_the_target && self.exists && !self.is_complete {
             Claim::Unfinished
         } else if !self.exists {
-            Claim::Begin
+            self.claim_unused(has_own_likes, has_peers)
         } else if !has_own_likes {
-            // An empty node can't know its site, and replaces the node that has written the history.
+            // An empty node of this site replaces the node that has written the history.
             Claim::Continue
         } else if !self.is_own {
             Claim::Foreign
@@ -209,6 +245,21 @@ impl HistoryFacts {
             Claim::Rival
         } else {
             Claim::Continue
+        }
+    }
+
+    /// An empty node can't tell a first start from a mistyped target, in which it would serve zeros.
+    const fn claim_unused(self, has_own_likes: bool, has_peers: bool) -> Claim {
+        if self.site.is_of_other_site() {
+            Claim::Foreign
+        } else if has_own_likes || self.site.is_claimed {
+            Claim::Begin
+        } else if self.has_backup_below {
+            Claim::TooDeep
+        } else if has_peers || self.site.has_writer {
+            Claim::Begin
+        } else {
+            Claim::Unclaimed
         }
     }
 }

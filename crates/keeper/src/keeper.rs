@@ -5,9 +5,11 @@ use std::sync::{Arc, OnceLock, mpsc};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+use likewise_access::Access;
 use likewise_archive::error::ArchiveError;
-use likewise_archive::follow::expiry;
 use likewise_archive::follow::follower::{self, Follower};
+use likewise_archive::follow::{expiry, read_back};
+use likewise_archive::source::START;
 use likewise_archive::target::Target;
 use likewise_changes::log::Log;
 use likewise_check::facts::{BackupTrouble, OwnBackup};
@@ -16,6 +18,7 @@ use likewise_node::node::Node;
 use likewise_state::state::State;
 use parking_lot::{Mutex, RwLock};
 use tokio::runtime::Handle;
+use tokio::sync::watch;
 use tokio::time::timeout_at;
 
 use crate::lock::{self, Claimant};
@@ -50,18 +53,34 @@ pub struct Keeper {
 #[derive(Clone)]
 pub struct Report(Arc<Shared>);
 
+/// The node has ended, because another node has taken its target over.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "another node has taken the backup {target} over, so this node has stopped; {}; run only one node for each target",
+    if *.is_saved {
+        "the other node will merge the last changes of this node"
+    } else {
+        "the last changes of this node could not be saved, so keep its data folder"
+    }
+)]
+pub struct Replaced {
+    target: String,
+    is_saved: bool,
+}
+
 /// A target whose address is valid.
 pub struct Opened {
     settings: Settings,
+    access: Access,
     follower: Arc<Follower>,
 }
 
 impl Opened {
-    /// Checks the address and the variables for S3. This sends no request.
+    /// Checks the address and the variables for S3. This sends no request. The tokens in `access` name the site.
     ///
     /// # Errors
     /// If one of them is invalid.
-    pub fn new(settings: &Settings) -> Result<Self, ArchiveError> {
+    pub fn new(settings: &Settings, access: &Access) -> Result<Self, ArchiveError> {
         // The keeper repeats a failed step by itself, and must be able to say why it does so.
         let target = Target::at(&settings.target, settings.poll(), log)?;
         let of_follower = follower::Settings {
@@ -69,9 +88,11 @@ impl Opened {
             full_every: settings.full_every(),
             keep: settings.keep,
             finishes: true,
+            read_back_after: Some(settings.read_back_delay()),
         };
         Ok(Self {
             settings: settings.clone(),
+            access: access.clone(),
             follower: Arc::new(Follower::new(target, of_follower)),
         })
     }
@@ -91,7 +112,7 @@ impl Keeper {
     /// Outside of a runtime, or if the system can't start a thread.
     #[must_use]
     pub fn start(
-        Opened { settings, follower }: Opened,
+        Opened { settings, access, follower }: Opened,
         id: u64,
         name: &str,
         has_peers: bool,
@@ -110,6 +131,7 @@ impl Keeper {
             writer_file: WriterFile::new(settings.tick),
             settings,
             follower,
+            access,
             start,
             started: Instant::now(),
             point_at_start: OnceLock::new(),
@@ -117,6 +139,9 @@ impl Keeper {
             has_likes,
             trouble: Mutex::new(None),
             saved: Mutex::new(None),
+            safe_cursor: Mutex::new(START.to_owned()),
+            saved_until: Mutex::new(None),
+            is_replaced: watch::Sender::new(false),
             lock_due: Mutex::new(None),
             is_stopping: AtomicBool::new(false),
             end,
@@ -135,6 +160,7 @@ impl Keeper {
             pace,
             has_read_lock: false,
             may_have_gone_back: false,
+            is_refilled: false,
         };
         let thread =
             std::thread::Builder::new().name("backup".to_owned()).spawn(move || owner.run());
@@ -208,8 +234,11 @@ impl Keeper {
     }
 
     /// Stores the last changes and releases the lock, within a time limit. The node must still run, and have no clients.
-    pub async fn stop(self) {
-        let Shared { settings, follower, lock_due, .. } = &*self.report.0;
+    ///
+    /// # Errors
+    /// If another node has replaced this one.
+    pub async fn stop(self) -> Result<(), Replaced> {
+        let Shared { settings, follower, lock_due, is_replaced, .. } = &*self.report.0;
         let began = Instant::now();
         self.signal_stop();
         while !self.thread.is_finished() {
@@ -224,11 +253,16 @@ impl Keeper {
             tokio::time::sleep(STOP_POLL_INTERVAL).await;
         }
         let is_failing = follower.metrics.failing_for(Duration::ZERO).contains_key(TASK);
-        if is_failing || !self.thread.is_finished() {
+        let is_saved = !is_failing && self.thread.is_finished();
+        if *is_replaced.borrow() {
+            return Err(Replaced { target: follower.target.to_string(), is_saved });
+        }
+        if !is_saved {
             tracing::warn!(
                 "the backup may lack the last changes; keep the data folder of this node"
             );
         }
+        Ok(())
     }
 
     fn signal_stop(&self) {
@@ -257,6 +291,12 @@ impl Drop for Keeper {
 }
 
 impl Report {
+    /// Returns when the node must stop, because another node has replaced it.
+    pub async fn replaced(&self) {
+        // This handle keeps the sender, so the wait can't fail.
+        let _ = self.0.is_replaced.subscribe().wait_for(|&is_replaced| is_replaced).await;
+    }
+
     /// What the check knows about the backup of the node with this state.
     #[must_use]
     pub fn facts(&self, state: &State, is_on_data_disk: bool) -> OwnBackup {
@@ -264,6 +304,7 @@ impl Report {
         // A single failure is no finding.
         let mut failures = follower.metrics.failing_for(settings.failure_time_max());
         let expiry_error = failures.remove(expiry::TASK);
+        let read_back_error = failures.remove(read_back::TASK);
         let failure = failures.pop_first().map(|(task, error)| BackupTrouble {
             problem: format!("{task} fails: {error}"),
             remedy: remedy_for_target(true).to_owned(),
@@ -278,6 +319,8 @@ impl Report {
             trouble: trouble.lock().clone().or(failure),
             has_all: recent_failures.is_empty() && saved == Some(state.root_digest()),
             expiry_error,
+            read_back: follower.metrics.read_back().map(|time| time.as_second()),
+            read_back_error,
         }
     }
 }

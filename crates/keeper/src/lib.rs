@@ -15,6 +15,10 @@
 //! A *history* is all series of one site in a target. The crate `likewise_archive` calls that a cluster, because the
 //! separate follower saves a whole cluster. A replacement continues the history of the node that it replaces.
 //! An *outsider* serves, but neither merges nor writes that history. Each refusal ends with a new target.
+//! An empty node knows its site only by its tokens, and begins no target that `likewise init` or the operator has not set up.
+//!
+//! A node that already serves *refills* itself with what it finds missing. A lone node whose target another node has taken
+//! leaves its last changes in a [late file](likewise_archive::late), and ends its process.
 //!
 //! Once the target has answered, a hiccup of its store repeats one read, and not the steps before that read. An owner that
 //! loses its lock begins at the first step again, because a late write of a stopped process looks like a takeover.
@@ -32,6 +36,8 @@ pub mod store;
 mod start;
 mod shared;
 mod lock;
+mod refill;
 mod source;
+mod late;
 mod owner;
 pub mod keeper;

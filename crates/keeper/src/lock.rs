@@ -69,6 +69,7 @@ impl Lock {
             folder_identity: claimant.folder_identity.clone(),
             is_released: false,
             history,
+            site: seen.record.as_ref().map(|record| record.site.clone()).unwrap_or_default(),
             ..previous.unwrap_or_default()
         };
         let held = Held { record, written: Instant::now(), holding: Holding::Held };
@@ -112,20 +113,13 @@ impl Lock {
         self.held.lock().record.stored = Some(point.as_millisecond());
     }
 
-    /// Makes the next start compare the backup, whatever the present proof says.
-    pub(crate) fn void_proof(&self) -> Result<(), Trouble> {
-        self.rewrite(|record| record.proof = None)
-    }
-
-    /// Lets the next node begin at once. After a failure, that node waits for silence. Returns how the lock has ended.
+    /// Lets the next node begin at once. After a failure, that node waits for silence. Returns whether this process
+    /// had the lock until then.
     pub(crate) fn release(&self) -> Holding {
         let _ = self.rewrite(|record| record.is_released = true);
         self.shared.follower.metrics.succeed(TASK);
         let held = &mut *self.held.lock();
-        if held.holding == Holding::Held {
-            held.holding = Holding::Lost;
-        }
-        held.holding
+        std::mem::replace(&mut held.holding, Holding::Lost)
     }
 
     pub(crate) fn is_lost(&self) -> bool {
@@ -155,13 +149,14 @@ impl Lock {
     /// Writes the file, after a read that `began` at this time has found that this process may do so.
     fn write(&self, held: &mut Held, began: Instant) -> Result<(), Trouble> {
         assert_eq!(held.holding, Holding::Held, "a lost lock is not written");
-        let Shared { settings, follower, writer_file, .. } = &*self.shared;
+        let Shared { settings, follower, writer_file, access, .. } = &*self.shared;
         // After a longer time, another node may have taken the silence for a death, and have the lock by now.
         if began.elapsed() > settings.failure_time_max() {
             return Err(Trouble::Slow);
         }
         // A write that fails may arrive later, so it uses up its beat too.
         held.record.beat = held.record.beat.wrapping_add(1);
+        held.record.site.add(&access.token_hashes());
         writer_file.write(&follower.target, &held.record)?;
         held.written = began;
         Ok(())

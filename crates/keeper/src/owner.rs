@@ -6,23 +6,24 @@ use std::sync::mpsc::Receiver;
 use std::time::Instant;
 
 use jiff::Timestamp;
-use likewise_archive::catalog::Catalog;
+use likewise_archive::catalog::{self, Catalog};
 use likewise_archive::follow::End;
 use likewise_archive::target::Target;
 use likewise_changes::log::Log;
 use likewise_check::facts::BackupTrouble;
 
-use crate::decisions::{Claim, HistoryFacts, Holding, LockFacts};
+use crate::decisions::{Claim, HistoryFacts, Holding, LockFacts, SiteFacts, is_claimed};
 use crate::lock::Claimant;
 use crate::note::Note;
 use crate::reading::{History, Pace};
-use crate::settings::random_id;
+use crate::settings::{random_id, today};
 use crate::shared::{Shared, TASK};
 use crate::sighting::Sighting;
 use crate::start::Running;
 use crate::store;
 use crate::trouble::Trouble;
 
+mod leaving;
 mod waiting;
 mod merging;
 mod writing;
@@ -45,6 +46,8 @@ pub(crate) struct Owner {
     pub(crate) has_read_lock: bool,
     /// See [`LockFacts::may_have_gone_back`].
     pub(crate) may_have_gone_back: bool,
+    /// Whether the node has been refilled since it last had the lock.
+    pub(crate) is_refilled: bool,
 }
 
 impl Owner {
@@ -59,21 +62,25 @@ impl Owner {
             let Err(trouble) = self.attempt() else { return };
             let problem = trouble.to_string();
             let remedy = trouble.remedy(self.shared.serves_own_likes());
-            let is_settled = trouble.is_final() || trouble.is_lasting();
+            let is_settled =
+                trouble.is_final() || trouble.is_lasting() || trouble.is_wrong_target();
             follower.metrics.fail(TASK, problem.clone());
-            follower.metrics.set_lacking(matches!(trouble, Trouble::Lacking));
             start.complain(
                 &format!("{problem}; {remedy}"),
                 if is_settled { Instant::now() } else { deadline },
             );
-            *shared.trouble.lock() =
-                is_settled.then(|| BackupTrouble { problem, remedy: remedy.to_owned() });
+            *shared.trouble.lock() = is_settled.then_some(BackupTrouble { problem, remedy });
+            if matches!(trouble, Trouble::Replaced) {
+                return self.leave();
+            }
             if trouble.is_final() || was_stopping {
                 return;
             }
             // The end of the node cuts this pause short, for a last attempt.
-            let _ = self.ended.recv_timeout(if is_settled {
+            let _ = self.ended.recv_timeout(if trouble.is_lasting() {
                 settings.long_pause()
+            } else if is_settled {
+                settings.tick
             } else {
                 settings.poll()
             });
@@ -96,7 +103,10 @@ impl Owner {
             // Listing the target would only slow the rest of the start down.
             self.wait_for_node()?;
         }
+        self.check_site(&seen)?;
         let seen = self.wait_for_silence(seen, &target)?;
+        // The writer of a long wait may have got its first tokens meanwhile.
+        self.check_site(&seen)?;
         start.tell(format!("listing the backup {}", follower.target), 0, settings.step_time_max());
         let catalog = Catalog::read(&target)?;
         let record = seen.record.as_ref();
@@ -113,7 +123,10 @@ impl Owner {
             if !has_all && start.is_waiting() {
                 merged = Some(self.merge(history)?);
             } else if !has_all {
-                self.compare(history, &seen)?;
+                self.refill(history, &seen)?;
+            }
+            if let Some(complete) = complete.filter(|_| !has_all) {
+                follower.metrics.note_read_back(complete.name);
             }
         }
         // The lock comes after the merge. So a target that can only be read is still merged, and a node that fails in the
@@ -122,8 +135,11 @@ impl Owner {
         drop(history);
         let result = self.own(&lock, id, merged, catalog);
         *shared.saved.lock() = None;
-        if lock.release() == Holding::GoneBack {
-            self.may_have_gone_back = true;
+        match lock.release() {
+            Holding::Held => {}
+            // The last piece may have arrived after the takeover.
+            Holding::Lost => self.save_late_if_stopping()?,
+            Holding::GoneBack => self.may_have_gone_back = true,
         }
         result
     }
@@ -156,6 +172,27 @@ impl Owner {
         }
     }
 
+    fn site_facts(&self, seen: &Sighting) -> SiteFacts {
+        let Shared { settings, access, .. } = &*self.shared;
+        let is_claimed = is_claimed(settings.claim, today());
+        let Some(record) = &seen.record else {
+            return SiteFacts { is_claimed, ..SiteFacts::default() };
+        };
+        SiteFacts {
+            has_writer: true,
+            has_other_tokens: !record.site.is_empty()
+                && !record.site.has_any(&access.token_hashes()),
+            was_continued: self.note.is_own(record.history),
+            is_claimed,
+        }
+    }
+
+    /// Fails if this empty node would get the likes of another site.
+    fn check_site(&self, seen: &Sighting) -> Result<(), Trouble> {
+        let must_wait = self.site_facts(seen).must_wait(self.shared.serves_own_likes());
+        if must_wait { Err(Trouble::OtherTokens) } else { Ok(()) }
+    }
+
     fn wait_for_node(&mut self) -> Result<Running, Trouble> {
         if self.running.is_none() {
             self.running = self.runs.recv().ok();
@@ -174,6 +211,9 @@ impl Owner {
         let id = history.map_or_else(random_id, History::id);
         let record = seen.record.clone().unwrap_or_default();
         let missing_point = record.missing_point(catalog);
+        let has_own_likes = self.shared.serves_own_likes();
+        let searches = history.is_none() && !has_own_likes;
+        let below = searches.then(|| catalog::backup_below(&self.shared.follower.target)).flatten();
         let facts = HistoryFacts {
             exists: history.is_some(),
             is_complete: history.and_then(History::complete).is_some(),
@@ -181,13 +221,15 @@ impl Owner {
             lacks_last_point: record.is_released && missing_point.is_some(),
             is_own: self.note.is_own(id) || history.is_some_and(|found| found.names_node(self.id)),
             is_refused: self.note.is_refused(id),
+            has_backup_below: below.is_some(),
+            site: self.site_facts(seen),
         };
         let is_unfinished = facts.exists && !facts.is_complete;
         let gap = match missing_point {
             Some(point) => Some(Trouble::MissingPoint(point)),
             None => is_unfinished.then_some(Trouble::Unfinished),
         };
-        match facts.claim(self.shared.serves_own_likes(), self.has_peers) {
+        match facts.claim(has_own_likes, self.has_peers) {
             Claim::Begin | Claim::Continue => {
                 if let Some(gap) = gap {
                     tracing::warn!(
@@ -202,6 +244,8 @@ impl Owner {
             Claim::Unfinished => Err(Trouble::Unfinished),
             Claim::Foreign => Err(Trouble::Foreign),
             Claim::Rival => Err(Trouble::Rival),
+            Claim::TooDeep => Err(Trouble::TooDeep(below.unwrap_or_default())),
+            Claim::Unclaimed => Err(Trouble::Unclaimed),
         }
     }
 }

@@ -27,6 +27,7 @@ const WAITING_BLOCKS_MAX: usize = 8;
 
 /// The latest history of a target.
 pub(crate) struct History<'a> {
+    id: u64,
     cluster: &'a Cluster<'a>,
     /// The latest complete series, if there is one, and then those whose full backup has begun later and has not ended.
     series: Vec<&'a Series<'a>>,
@@ -64,11 +65,13 @@ impl<'a> History<'a> {
                 series.push(other);
             }
         }
-        Ok(Some(Self { cluster, series }))
+        // If no piece can be read, only the lock says which history this is.
+        let id = locked.filter(|_| cluster.id == 0).unwrap_or(cluster.id);
+        Ok(Some(Self { id, cluster, series }))
     }
 
     pub(crate) const fn id(&self) -> u64 {
-        self.cluster.id
+        self.id
     }
 
     /// Whether a piece says that it is from the node with this id.

@@ -4,6 +4,10 @@ use std::hash::{BuildHasher, RandomState};
 use std::path::PathBuf;
 use std::time::Duration;
 
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+
 /// The time between two pieces, and between two signs of life in the target.
 pub const TICK: Duration = Duration::from_secs(5);
 
@@ -14,6 +18,8 @@ pub struct Settings {
     pub target: PathBuf,
     /// How far back a restore can go.
     pub keep: Duration,
+    /// On this day and the next, the node may begin the target, or continue it with other tokens.
+    pub claim: Option<Date>,
     /// This is [`TICK`]. There is no setting for it: only tests shorten it.
     pub tick: Duration,
 }
@@ -34,13 +40,23 @@ impl Settings {
     }
 
     /// The time between writing a new lock and reading it back. Of two nodes that write at once, one then finds the other.
-    pub(crate) fn read_back_delay(&self) -> Duration {
+    pub(crate) fn lock_check_delay(&self) -> Duration {
         self.tick / 10
     }
 
     /// How long a node with likes waits for a target that fails or does not answer, at its start.
     pub(crate) fn failure_time_max(&self) -> Duration {
         self.tick * 2
+    }
+
+    /// How soon after its start a node reads its backup back. The start itself and the first clients have priority.
+    pub(crate) fn read_back_delay(&self) -> Duration {
+        self.tick * 6
+    }
+
+    /// How long the writes of clients stay paused if a refill makes no progress.
+    pub(crate) fn pause_time_max(&self) -> Duration {
+        self.tick * 5
     }
 
     /// How long a node that stops tries to store its last changes. A piece takes three requests, and waits for up to five
@@ -60,10 +76,16 @@ impl Settings {
         self.tick * 720
     }
 
-    /// The pause after a failed attempt that has read the whole backup, or may have.
+    /// The pause after a failed attempt that may have read the whole backup, and the longest one between two searches for late
+    /// files.
     pub(crate) fn long_pause(&self) -> Duration {
         self.tick * 12
     }
+}
+
+/// The date in UTC, so that all machines agree on it.
+pub(crate) fn today() -> Date {
+    Timestamp::now().to_zoned(TimeZone::UTC).date()
 }
 
 /// A number that no other process or history has.

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
+use likewise_access::Access;
 use likewise_archive::follow::End;
 use likewise_archive::follow::follower::Follower;
 use likewise_archive::target::Target;
@@ -13,6 +14,7 @@ use likewise_check::facts::BackupTrouble;
 use likewise_state::digest::Digest;
 use parking_lot::{Mutex, RwLock};
 use tokio::runtime::Handle;
+use tokio::sync::watch;
 
 use crate::settings::Settings;
 use crate::sighting::WriterFile;
@@ -26,6 +28,8 @@ pub(crate) struct Shared {
     pub(crate) settings: Settings,
     pub(crate) follower: Arc<Follower>,
     pub(crate) writer_file: WriterFile,
+    /// Has the present tokens of the site.
+    pub(crate) access: Access,
     pub(crate) start: Start,
     pub(crate) started: Instant,
     /// The last restore point that the start has found in the target.
@@ -39,6 +43,12 @@ pub(crate) struct Shared {
     pub(crate) trouble: Mutex<Option<BackupTrouble>>,
     /// The digest of the latest state that the target is known to have completely, while the node's disk takes no writes.
     pub(crate) saved: Mutex<Option<Digest>>,
+    /// Each later owner of the target has the changes before this cursor.
+    pub(crate) safe_cursor: Mutex<String>,
+    /// The target has all changes that were durable at this time.
+    pub(crate) saved_until: Mutex<Option<Instant>>,
+    /// Whether the node must end, because another node has replaced it.
+    pub(crate) is_replaced: watch::Sender<bool>,
     /// When the lock of a process that has died can be taken.
     pub(crate) lock_due: Mutex<Option<Instant>>,
     pub(crate) is_stopping: AtomicBool,
@@ -50,6 +60,11 @@ impl Shared {
     /// Whether the node serves, or will serve, likes that are not from the target. The answer can change at any time.
     pub(crate) fn serves_own_likes(&self) -> bool {
         self.has_likes || !self.start.is_waiting()
+    }
+
+    /// Runs a future of the node on this thread. `None` once the node has stopped.
+    pub(crate) fn wait_for<T>(&self, future: impl Future<Output = T>) -> Option<T> {
+        Some(self.runtime.read().as_ref()?.block_on(future))
     }
 
     /// Whether the thread has nothing left to save: the node has given up its start, or has stopped waiting for the thread.

@@ -5,6 +5,7 @@
 
 use std::cell::Cell;
 use std::sync::Arc;
+use std::time::Instant;
 
 use jiff::Timestamp;
 use likewise_archive::error::{ArchiveError, SourceFailure};
@@ -31,19 +32,14 @@ pub(crate) struct OwnNode {
     pub(crate) history: u64,
     pub(crate) lock: Arc<Lock>,
     pub(crate) shared: Arc<Shared>,
-    /// The digest of the node's state just before the last page.
-    pub(crate) before_page: Cell<Option<Digest>>,
+    /// The time just before the last page, and the digest of the node's state then.
+    pub(crate) before_page: Cell<Option<(Instant, Digest)>>,
 }
 
 impl OwnNode {
-    /// `None` once the node has stopped.
-    fn wait_for<T>(&self, future: impl Future<Output = T>) -> Option<T> {
-        Some(self.shared.runtime.read().as_ref()?.block_on(future))
-    }
-
     /// `None` if the memory may be ahead of the journal, as it is while the disk is full.
     fn prove(&self) -> Option<Proof> {
-        let end = self.wait_for(self.cluster.node().journal_end())??;
+        let end = self.shared.wait_for(self.cluster.node().journal_end())??;
         Some(Proof { node: self.id, run: end.run, seen: end.seen })
     }
 }
@@ -64,29 +60,8 @@ impl Source for OwnNode {
         if self.lock.is_lost() {
             return Err(Trouble::Contested.ending_follower());
         }
-        let node = self.cluster.node();
-        let begun = Timestamp::now().as_millisecond().cast_unsigned();
-        let was_current = node.health().is_readable() && !node.is_stale();
-        self.before_page.set(Some(node.state().root_digest()));
-        let page = self.wait_for(node.read_own_page(cursor));
-        let page = page.ok_or_else(|| Trouble::Late.ending_follower())?.map_err(|error| {
-            let is_invalid = matches!(error, OwnFeedError::Interrupted(_));
-            let failure = if is_invalid { SourceFailure::Invalid } else { SourceFailure::Passing };
-            ArchiveError::Source(error.to_string(), failure)
-        })?;
-        let end = PageEnd {
-            cursor: page.cursor.seal(node.state()),
-            has_more: page.more,
-            is_replaying: page.is_replaying(),
-            unavailable: String::new(),
-            stale: (!was_current).then(|| {
-                "the backup may lack recent likes of peers, because this node is not current"
-                    .to_owned()
-            }),
-        };
-        let cluster = self.cluster.name().to_owned();
-        let header = Header { cluster, node: node.name().to_owned(), begun, ..Header::default() };
-        Ok(Page { url: URL.to_owned(), header, blocks: page.into_entries(), end })
+        self.before_page.set(Some((Instant::now(), self.cluster.node().state().root_digest())));
+        read_page(&self.shared, &self.cluster, cursor)
     }
 
     fn confirm(&self) {
@@ -97,10 +72,16 @@ impl Source for OwnNode {
         self.lock.note_stored_changes(point);
     }
 
+    fn note_safe_cursor(&self, cursor: &str) {
+        cursor.clone_into(&mut self.shared.safe_cursor.lock());
+    }
+
     fn note_caught_up(&self, has_all_pieces: &dyn Fn() -> bool) {
         // Only a node whose disk has failed needs to know this, so only such a node pays for the list.
         let has_all = self.cluster.node().disk_problem().is_some() && has_all_pieces();
-        *self.shared.saved.lock() = self.before_page.get().filter(|_| has_all);
+        let (time, digest) = self.before_page.get().unzip();
+        *self.shared.saved.lock() = digest.filter(|_| has_all);
+        *self.shared.saved_until.lock() = time;
     }
 
     /// A node follows only once it has all that the target has, and the lock shows if a running node loses anything.
@@ -113,8 +94,39 @@ impl Source for OwnNode {
             Some(piece) => self.lock.announce(piece.time, || self.prove()),
             None => self.lock.check(),
         };
-        // If the lock is lost, the next page ends the follower.
-        permitted
-            .map_err(|trouble| ArchiveError::Source(trouble.to_string(), SourceFailure::Passing))
+        permitted.map_err(|trouble| match trouble {
+            Trouble::Target(error) => error,
+            // If the lock is lost, the next page ends the follower.
+            other => ArchiveError::Source(other.to_string(), SourceFailure::Passing),
+        })
     }
+}
+
+/// The page of the node's changes after a cursor.
+pub(crate) fn read_page(
+    shared: &Shared,
+    cluster: &Cluster,
+    cursor: &str,
+) -> Result<Page, ArchiveError> {
+    let node = cluster.node();
+    let begun = Timestamp::now().as_millisecond().cast_unsigned();
+    let was_current = node.health().is_readable() && !node.is_stale();
+    let page = shared.wait_for(node.read_own_page(cursor));
+    let page = page.ok_or_else(|| Trouble::Late.ending_follower())?.map_err(|error| {
+        let is_invalid = matches!(error, OwnFeedError::Interrupted(_));
+        let failure = if is_invalid { SourceFailure::Invalid } else { SourceFailure::Passing };
+        ArchiveError::Source(error.to_string(), failure)
+    })?;
+    let end = PageEnd {
+        cursor: page.cursor.seal(node.state()),
+        has_more: page.more,
+        is_replaying: page.is_replaying(),
+        unavailable: String::new(),
+        stale: (!was_current).then(|| {
+            "the backup may lack recent likes of peers, because this node is not current".to_owned()
+        }),
+    };
+    let cluster = cluster.name().to_owned();
+    let header = Header { cluster, node: node.name().to_owned(), begun, ..Header::default() };
+    Ok(Page { url: URL.to_owned(), header, blocks: page.into_entries(), end })
 }

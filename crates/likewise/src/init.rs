@@ -67,11 +67,15 @@ fn repeat(plan: &Plan) -> Result<String, InitError> {
 fn set_up(plan: &Plan, settings: &str) -> Result<(), InitError> {
     files::check_existing(plan)?;
     check_port(plan)?;
-    let target = target::unused(plan)?;
+    let (target, is_new) = target::open(plan)?;
     // The folder comes first, because it may be the parent of the target.
     files::create_folder(plan)?;
     target::prepare(plan, &target)?;
-    files::write(plan, settings)
+    files::write_secrets(plan)?;
+    if is_new {
+        target::give_to_site(plan, &target)?;
+    }
+    files::write_settings(plan, settings)
 }
 
 fn check_port(plan: &Plan) -> Result<(), InitError> {

@@ -98,8 +98,8 @@ impl Server {
         let address = ports.http_address;
         let mut access = Access::load(&config.access, &mut reloader).map_err(StartError::Access)?;
         let secret = Arc::new(secret(&config)?);
-        let backup =
-            config.backup.as_ref().map(Opened::new).transpose().map_err(StartError::Backup)?;
+        let backup = config.backup.as_ref().map(|settings| Opened::new(settings, &access));
+        let backup = backup.transpose().map_err(StartError::Backup)?;
         let bound = match &config.cluster {
             Some(cluster) => Some(bind_cluster(cluster).await?),
             None => None,
@@ -206,20 +206,28 @@ impl Server {
         &self.cluster
     }
 
-    /// Serves until `shutdown` completes or an operator asks the node to leave. Then shuts down as the
-    /// documentation of this module describes. Each step has a time limit.
+    /// Serves until `shutdown` completes, an operator asks the node to leave, or another node has replaced it. Then shuts
+    /// down as the documentation of this module describes. Each step has a time limit.
     ///
     /// # Errors
-    /// If the journal can't write everything at the end.
+    /// If the journal can't write everything at the end, or another node has replaced this one.
     pub async fn run(self, shutdown: impl Future<Output = ()> + Send) -> Result<(), StartError> {
         let Self { config, ports, cluster, thread, api, reloader, checker, keeper, .. } = self;
         let checking = tokio::spawn(checker.run());
         let reloading = tokio::spawn(reloader.run());
         let ticking = tokio::spawn(early_timer::tick());
         let leaving = cluster.clone();
+        let backup = keeper.as_ref().map(Keeper::report);
+        let replaced = async move {
+            backup?.replaced().await;
+            Some(())
+        };
         let shutdown = async move {
             tokio::select! {
                 () = shutdown => {}
+                Some(()) = replaced => {
+                    tracing::warn!("another node has taken the backup over: shutting down");
+                }
                 () = leaving.leave_requested() => {
                     tracing::info!("an operator asked this node to leave: shutting down");
                 }
@@ -231,9 +239,10 @@ impl Server {
         ports.serve(Api::new(cluster.clone(), api), &config.middleware, shutdown).await;
         // The ports have stopped, so no client adds a change while the node waits for its peers.
         cluster.leave().await;
-        if let Some(keeper) = keeper {
-            keeper.stop().await;
-        }
+        let kept = match keeper {
+            Some(keeper) => keeper.stop().await,
+            None => Ok(()),
+        };
         checking.abort();
         reloading.abort();
         ticking.abort();
@@ -245,7 +254,8 @@ impl Server {
         let stopped = stopped.await;
         stopped
             .unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
-            .map_err(StartError::Journal)
+            .map_err(StartError::Journal)?;
+        kept.map_err(StartError::Replaced)
     }
 }
 

@@ -75,6 +75,7 @@ mod persisting;
 mod readiness;
 mod causes;
 mod reads;
+mod refilling;
 mod requests;
 mod scheduling;
 mod streams;
@@ -94,6 +95,7 @@ pub use reads::Reading;
 use reads::asking::WaitingPermits;
 use reads::bundling::Bundling;
 use reads::local::Lanes;
+use refilling::Pause;
 use requests::Reply;
 pub use streams::ShardStream;
 pub use streams::round::CHANGES_UNAVAILABLE;
@@ -125,6 +127,7 @@ struct Shared {
     /// The disk error that made the node read-only, while it lasts.
     read_only: Mutex<Option<String>>,
     readiness: Readiness,
+    pause: Pause,
     memory_limit: OnceLock<MemoryLimit>,
     /// The level that the replica knows.
     memory: Mutex<Memory>,
@@ -298,6 +301,7 @@ impl Node {
             persisting: Persisting::default(),
             read_only: Mutex::new(None),
             readiness: Readiness::new(Decided::by(&replica)),
+            pause: Pause::default(),
             memory_limit: OnceLock::new(),
             memory: Mutex::default(),
             next_link: AtomicU64::new(0),

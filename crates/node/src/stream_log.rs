@@ -25,6 +25,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use likewise_changes::log::{Bookmark, Excerpt, Log as FeedLog, Position, Size, TailError};
+use likewise_journal::error::JournalError;
 pub use likewise_replica::shards::query::streams::Cursor;
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
@@ -88,6 +89,8 @@ impl Batch {
 
 struct Log {
     number: u32,
+    /// Changes the [run](Log::run) without ending the subscriptions.
+    run_offset: u64,
     batches: VecDeque<Arc<Batch>>,
     bytes: usize,
     bytes_max: usize,
@@ -111,6 +114,7 @@ impl StreamLog {
     fn with_bound(number: u32, bytes_max: usize) -> Arc<Self> {
         let log = Log {
             number,
+            run_offset: 0,
             batches: VecDeque::new(),
             bytes: 0,
             bytes_max,
@@ -255,6 +259,11 @@ impl Log {
         self.exact_from = 0;
     }
 
+    /// The run in the bookmarks of the change feed.
+    fn run(&self) -> u64 {
+        self.run_offset.wrapping_add(self.number.into())
+    }
+
     /// The offset of the oldest change in the log.
     fn oldest(&self) -> u64 {
         self.batches.front().map_or(self.changes, |batch| batch.offset)
@@ -380,14 +389,14 @@ impl FeedLog for StreamLog {
         self.recording.store(true, Ordering::Release);
         log.idle_since = Instant::now();
         let position = Position { record: log.changes, ..Position::default() };
-        Bookmark { run: log.number.into(), seen: log.changes, position }
+        Bookmark { run: log.run(), seen: log.changes, position }
     }
 
     fn read(&self, from: Bookmark, size: Size) -> Result<Excerpt, TailError> {
         let mut excerpt = Excerpt { next: from.position, ..Excerpt::default() };
         while !excerpt.is_full(size) {
             let (log, offset) = (self.log(), excerpt.next.record);
-            if from.run != u64::from(log.number) || offset > log.changes {
+            if from.run != log.run() || offset > log.changes {
                 return Err(TailError::Diverged);
             }
             if offset < log.oldest().max(log.exact_from) {
@@ -399,6 +408,11 @@ impl FeedLog for StreamLog {
             excerpt.next.record += excerpt.add(&batch.delta, &batch.removals, skipped, size) as u64;
         }
         Ok(excerpt)
+    }
+
+    fn forget_runs(&self, id: u64) -> Result<(), JournalError> {
+        self.log().run_offset = id;
+        Ok(())
     }
 }
 

@@ -11,6 +11,7 @@ use socket2::Socket;
 
 use crate::log::Log;
 use crate::process::{Process, free_address};
+use crate::site;
 use crate::view::View;
 use crate::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
 use crate::{binary, client, port};
@@ -86,6 +87,12 @@ impl Setup {
     pub fn with(mut self, more: &[&str]) -> Self {
         self.more.extend(more.iter().map(|word| (*word).to_owned()));
         self
+    }
+
+    /// Adds a target, which the node may begin without having likes.
+    #[must_use]
+    pub fn with_first_backup(self, target: &str) -> Self {
+        self.with(&["--backup", target, site::CLAIM_FLAG, &site::today()])
     }
 
     /// Sets a command that runs the binary, such as a tracer.

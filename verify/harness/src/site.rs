@@ -1,7 +1,7 @@
 //! Nodes with `--backup`, the writes that they have acknowledged, and what can happen to their disks.
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use serde_json::Value;
 use tempfile::TempDir;
@@ -18,6 +18,9 @@ pub const TICK: Duration = Duration::from_secs(1);
 
 /// The flag that sets [`TICK`].
 pub const TICK_FLAG: &str = "--test-backup-tick";
+
+/// The flag with which an empty node begins a target. Its value is [`today`].
+pub const CLAIM_FLAG: &str = "--backup-claim";
 
 /// The prefix of the posts whose likes are only counted.
 const FILLER: &str = "filler/";
@@ -53,6 +56,7 @@ impl Site {
             }
             let mut node = setup.node();
             set_flag(&mut node, "--backup", site.new_folder().to_str());
+            set_flag(&mut node, CLAIM_FLAG, Some(&today()));
             set_flag(&mut node, TICK_FLAG, Some(&format!("{}ms", TICK.as_millis())));
             node.choose_ports();
             site.nodes.push(node);
@@ -247,6 +251,11 @@ impl Site {
             self.assert_at(&restored(&target(node), &[]).unwrap());
         }
     }
+}
+
+/// The date in UTC.
+pub fn today() -> String {
+    humantime::format_rfc3339(SystemTime::now()).to_string()[.."2026-03-01".len()].to_owned()
 }
 
 /// Sets or removes a flag, for the next start of a node.

@@ -21,6 +21,9 @@ mod throttling;
 mod lock;
 mod gaps;
 mod expiry;
+mod late;
+mod read_back;
+mod refilling;
 mod hiccups;
 #[cfg(feature = "update")]
 mod update;

@@ -162,7 +162,7 @@ impl Site {
 
     /// Starts a node with the target, and waits until the node is ready.
     fn start(&self, name: &str) -> Node {
-        nodes::start(Setup::new(name, &self.folder).with(&["--backup", text(&self.target)]))
+        nodes::start(Setup::new(name, &self.folder).with_first_backup(text(&self.target)))
     }
 
     fn start_with_new_target(&self) -> Node {

@@ -11,12 +11,9 @@ use parking_lot::Mutex;
 use super::follower::Follower;
 use crate::anonymous::{Anonymous, REMINDER};
 use crate::error::{ArchiveError, SourceFailure};
-use crate::piece::{Piece, id_of, is_future, millisecond};
+use crate::piece::{PIECE_BYTES, Piece, id_of, is_future, millisecond};
 use crate::series::{Ending, Series, SeriesName};
 use crate::source::{Members, Page, PageEnd, START, Source};
-
-/// A piece ends with the page that makes the piece this large. The whole piece is held in memory.
-const PIECE_BYTES: usize = 4 << 20;
 
 /// Without changes, an empty piece is written this often. It proves that the follower ran, and that the target works.
 const IDLE_INTERVAL: Duration = Duration::from_secs(60);
@@ -230,6 +227,9 @@ impl Appender {
         nodes: &dyn Source,
     ) -> Result<(), ArchiveError> {
         nodes.permit(Some(piece))?;
+        if self.last.is_some_and(|last| last.is_point) {
+            nodes.note_safe_cursor(&self.cursor);
+        }
         let written = follower.target.write(&self.series.to_string(), &piece.to_string(), bytes);
         if written.is_err() {
             self.is_storing = false;

@@ -21,7 +21,8 @@ pub const TASK: &str = "deleting old backups";
 pub struct Expiry<'a> {
     /// The writer of the target.
     pub follower: &'a Follower,
-    /// The latest series of this cluster whose full backup is complete. If that series has lost pieces, nothing expires.
+    /// The latest series of this cluster whose full backup is complete. If that series has lost pieces, or has yet to be
+    /// [read back](super::read_back), nothing expires.
     pub complete: &'a Series<'a>,
     /// The series whose full backup is being written.
     pub next: Option<SeriesName>,
@@ -38,6 +39,10 @@ impl Expiry<'_> {
         let target = &self.follower.target;
         let keep = self.follower.settings.keep;
         let Some(point) = self.complete.sound_point() else { return Ok(()) };
+        let reads_back = self.follower.settings.read_back_after.is_some();
+        if reads_back && !self.follower.metrics.has_read_back(self.complete.name) {
+            return Ok(());
+        }
         // A series that ends after the last point of `complete` may have changes that `complete` lacks, so such a
         // series is kept.
         let mut limit = point.min(ago(keep));

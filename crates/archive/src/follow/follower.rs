@@ -26,6 +26,8 @@ pub struct Settings {
     /// Whether a follower that is stopped first finishes a replay or its first full backup, and outlasts failures of the
     /// target for that. The caller limits that time.
     pub finishes: bool,
+    /// How soon after its start the follower [reads the latest series back](super::read_back), if it does that at all.
+    pub read_back_after: Option<Duration>,
 }
 
 /// The writer of a target.

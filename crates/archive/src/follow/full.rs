@@ -1,4 +1,5 @@
-//! Makes full backups, each of which begins a series, and decides when to look for expired series.
+//! Makes full backups, each of which begins a series, and decides when to read a series back and when to look for expired
+//! series.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,6 +11,7 @@ use super::appender::{Appender, CurrentSeries};
 use super::expiry::{self, Expiry};
 use super::follower::{Failures, Follower};
 use super::others;
+use super::read_back::ReadBack;
 use crate::catalog::{Catalog, Cluster};
 use crate::error::ArchiveError;
 use crate::piece::ago;
@@ -45,6 +47,8 @@ pub(super) struct FullBackups {
     complete: Option<SeriesName>,
     /// Whether the series `complete` has lost pieces.
     is_broken: bool,
+    /// The reading of the series `complete`, unless that series needs none.
+    read_back: Option<ReadBack>,
     /// The series whose full backup is being written.
     next: Option<Appender>,
     /// The series whose likes the cluster must have, or else `next` is not completed. A cluster that has lost all its
@@ -73,7 +77,10 @@ impl FullBackups {
         {
             next = Appender::resume(newest, own.origin(*era, members))?;
         }
+        let unread = complete.filter(|&series| !follower.metrics.has_read_back(series));
+        let read_back = follower.settings.read_back_after.zip(unread);
         Ok(Self {
+            read_back: read_back.map(|(delay, series)| ReadBack::after(delay, series)),
             nodes,
             follower,
             current,
@@ -92,6 +99,11 @@ impl FullBackups {
         let expiry_interval = EXPIRY_INTERVAL.min(follower.settings.keep);
         let mut next_expiry = Instant::now();
         while !has_ended.load(Ordering::Relaxed) {
+            if let Some(read_back) = &mut self.read_back
+                && read_back.advance(&follower)?
+            {
+                next_expiry = Instant::now();
+            }
             if Instant::now() >= next_expiry {
                 let attempt = self.expire().map(|()| Duration::ZERO);
                 // A hiccup must not count as a failure until the next search.
@@ -160,6 +172,8 @@ impl FullBackups {
         // The new series has caught up with the feed, so the old series can end here without a gap.
         *self.current.lock() = self.next.take();
         (self.complete, self.is_broken) = (Some(series), false);
+        let reads_back = follower.settings.read_back_after.is_some();
+        self.read_back = reads_back.then(|| ReadBack::after(Duration::ZERO, series));
         follower.metrics.complete_full_backup(Timestamp::now());
         follower.target.log(format!("the full backup {}/{series} is complete", follower.target));
         Ok(Step::Done(Duration::ZERO))
@@ -169,6 +183,7 @@ impl FullBackups {
         let due = ago(self.follower.settings.full_every);
         let must_end = |current: &Appender| current.is_foreign || current.is_ahead();
         self.is_broken
+            || self.read_back.as_ref().is_some_and(ReadBack::needs_full_backup)
             || self.complete.is_none_or(|series| series.begun <= due)
             || self.current.lock().as_ref().is_none_or(must_end)
     }

@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use parking_lot::Mutex;
 
 use crate::piece::{Piece, is_future};
-use crate::series::Series;
+use crate::series::{Series, SeriesName};
 
 /// What a follower has achieved.
 pub struct Metrics {
@@ -25,6 +25,8 @@ struct Values {
     /// Like `point`, but a restore point from a node that is not current counts too.
     stored: Timestamp,
     full: Timestamp,
+    /// The last series that this process has read back without finding damage, and when.
+    read_back: Option<(SeriesName, Timestamp)>,
     is_lacking: bool,
     deletion_of_other_cluster: Option<Timestamp>,
     failures: u64,
@@ -62,6 +64,20 @@ impl Metrics {
 
     pub(super) fn complete_full_backup(&self, now: Timestamp) {
         self.values.lock().full = now;
+    }
+
+    /// Notes that the pieces of a series have been read, and are undamaged.
+    pub fn note_read_back(&self, series: SeriesName) {
+        self.values.lock().read_back = Some((series, Timestamp::now()));
+    }
+
+    pub(super) fn has_read_back(&self, series: SeriesName) -> bool {
+        self.values.lock().read_back.is_some_and(|(name, _)| name == series)
+    }
+
+    /// When this process has last read a series back without finding damage.
+    pub fn read_back(&self) -> Option<Timestamp> {
+        self.values.lock().read_back.map(|(_, time)| time)
     }
 
     /// Notes whether the cluster lacks likes of the backup.

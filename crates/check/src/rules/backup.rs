@@ -1,5 +1,5 @@
 //! Is there a backup? Any node serves the likes of all shards, so one node that has served a backup is enough.
-//! A node that keeps its own backup knows more: when the last restore point was stored.
+//! A node that keeps its own backup knows more: when the last restore point was stored, and when the backup was read back.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,16 +17,19 @@ const POINT_AGE_MAX: Duration = Duration::from_mins(5);
 
 pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     let mut ages = Vec::new();
+    let mut read_back_ages = Vec::new();
     let mut stored_in = BTreeSet::new();
     let mut targets = BTreeSet::new();
     let mut is_on_data_disk = false;
     for (member, facts) in survey.facts() {
         let Some(own) = &facts.setup.own_backup else { continue };
         let clock = survey.now + member.clock_lead.unwrap_or_default();
-        let age = own.stored.map(|stored| clock.saturating_sub(stored).max(0).cast_unsigned());
+        let age_of = |time: i64| clock.saturating_sub(time).max(0).cast_unsigned();
+        let age = own.stored.map(age_of);
         judge_own(member, own, age, report);
         if let Some(age) = age {
             ages.push(age);
+            read_back_ages.push(own.read_back.map(age_of));
             stored_in.insert(own.target.clone());
         }
         targets.insert(own.target.clone());
@@ -39,14 +42,19 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
             1 => format!("The last restore point was stored {age} ago, in {places}."),
             nodes => format!("{nodes} nodes stored a restore point within {age}, in {places}."),
         };
+        // The node whose backup was read back least recently counts.
+        let read_back_ages: Option<Vec<_>> = read_back_ages.into_iter().collect();
+        if let Some(age) = read_back_ages.and_then(|ages| ages.into_iter().max()) {
+            answer = format!("{answer} The backup was last read back {} ago.", rounded(age));
+        } else {
+            let text = "Whether the files of the backup are undamaged. A node reads them back 30 seconds after its start.";
+            report.unknown.push((Question::Backup, text.to_owned()));
+        }
         if is_on_data_disk {
             answer.push_str(" But a backup is on the disk of its node's data folder; move it.");
             report.notes.insert(Question::Backup);
         }
         report.answer(Question::Backup, answer);
-        let text = "Whether the files of the backup are undamaged. No node verifies them, so run \
-                    `likewise restore --check TARGET` from time to time.";
-        report.unknown.push((Question::Backup, text.to_owned()));
     } else if targets.is_empty() {
         judge_served(survey, report);
     } else {
@@ -54,6 +62,15 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
         let places = listed(targets.into_iter());
         let text = format!("The age of the backup in {places}. No restore point is known yet.");
         report.unknown.push((Question::Backup, text));
+    }
+}
+
+/// An age in the unit that people would use.
+fn rounded(seconds: u64) -> String {
+    match seconds {
+        ..120 => counted(seconds, "second"),
+        120..7_200 => counted(seconds / 60, "minute"),
+        _ => counted(seconds / 3_600, "hour"),
     }
 }
 
@@ -67,6 +84,7 @@ fn judge_own(member: &Member, own: &OwnBackup, age: Option<u64>, report: &mut Re
             format!("no restore point was stored for {} minutes", POINT_AGE_MAX.as_secs() / 60),
             "check that the target answers; a large first backup only needs more time",
         ),
+        None if own.read_back_error.is_some() => return judge_read_back(member, own, report),
         None => return judge_expiry(member, own, report),
     };
     let mut letters = remedy.chars();
@@ -75,6 +93,16 @@ fn judge_own(member: &Member, own: &OwnBackup, age: Option<u64>, report: &mut Re
         problem: format!("The backup of {node} in {} is not being written: {cause}.", own.target),
         harm: "The backup lacks the latest likes, so the loss of all disks would lose those likes.",
         remedy: format!("{first}{}.", letters.as_str()),
+    });
+}
+
+fn judge_read_back(member: &Member, own: &OwnBackup, report: &mut Report) {
+    let Some(error) = &own.read_back_error else { return };
+    report.find(Name::BackupStopped, &[member], |node| Texts {
+        problem: format!("The backup of {node} in {} can't be read back: {error}.", own.target),
+        harm: "A restore may lack likes. No old backup is deleted meanwhile.",
+        remedy: "Check the disk or the store of the target. The node replaces a damaged backup by itself, but only once a \
+                 day. Delete a damaged file to get a new full backup within ten minutes.".to_owned(),
     });
 }
 

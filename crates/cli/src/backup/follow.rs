@@ -34,8 +34,8 @@ pub(super) fn run(args: &BackupArgs) -> Result<(), ClientError> {
     let mut target = Target::at(&args.file, RETRY_TIMEOUT, log)?;
     target.create()?;
     let FollowArgs { interval, full_every, keep, metrics, .. } = args.settings;
-    let follower =
-        Arc::new(Follower::new(target, Settings { interval, full_every, keep, finishes: false }));
+    let settings = Settings { interval, full_every, keep, finishes: false, read_back_after: None };
+    let follower = Arc::new(Follower::new(target, settings));
     // A failure ends the process here, so the requests are repeated as long as those of any command.
     let at_start = Target::at(&args.file, s3::RETRY_TIMEOUT, log)?;
     let catalog = Catalog::read(&at_start)?;

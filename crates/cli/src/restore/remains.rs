@@ -9,6 +9,7 @@ use likewise_api::wording::counted;
 use likewise_archive::anonymous::Anonymous;
 use likewise_archive::catalog::{Catalog, Cluster};
 use likewise_archive::error::ArchiveError;
+use likewise_archive::late::LateFile;
 use likewise_archive::parallel;
 use likewise_archive::piece::Piece;
 use likewise_archive::series::Series;
@@ -18,12 +19,14 @@ use serde_json::json;
 
 use crate::bulk::pieces::read;
 use crate::error::ClientError;
+use crate::restore::survey::Survey;
 use crate::transfer::progress;
 
 #[derive(Default)]
 pub(super) struct Remains<'a> {
     /// Series with only their readable pieces. The latest comes first, so that its erasures precede older likes.
     series: Vec<Series<'a>>,
+    late: Vec<&'a LateFile>,
     /// A sentence about each gap.
     pub(super) gaps: Vec<String>,
     pub(super) anonymous: Anonymous,
@@ -31,7 +34,8 @@ pub(super) struct Remains<'a> {
 
 impl<'a> Remains<'a> {
     /// Reads and checks the pieces of the cluster with this id, or else of the latest cluster.
-    pub(super) fn find(catalog: &Catalog<'a>, id: Option<u64>) -> Result<Self, ArchiveError> {
+    pub(super) fn find(survey: &'a Survey<'a>, id: Option<u64>) -> Result<Self, ArchiveError> {
+        let Survey { catalog, late, missing_end } = survey;
         let cluster = match catalog.choose(id, Timestamp::MAX) {
             Ok((cluster, _)) => cluster,
             Err(error @ (ArchiveError::Empty { .. } | ArchiveError::Broken { .. })) => {
@@ -62,6 +66,11 @@ impl<'a> Remains<'a> {
                 break;
             }
         }
+        remains.gaps.extend(missing_end.clone());
+        for file in late.iter().filter(|file| file.name.history == cluster.id) {
+            remains.gaps.extend(file.for_each_block(|_| Ok::<_, ArchiveError>(()))?);
+            remains.late.push(file);
+        }
         Ok(remains)
     }
 
@@ -88,7 +97,7 @@ impl<'a> Remains<'a> {
                 Err(ArchiveError::Broken { problem, .. }) => problem,
                 Err(ArchiveError::Damaged { error, .. }) => format!("invalid: {error}"),
                 // S3 denies access to a piece that a rule of the bucket has moved to an archive.
-                Err(error) if error.is_damage() || error.is_denial() => {
+                Err(error) if error.is_denial() => {
                     format!("unreadable: {error}")
                 }
                 Err(error) => return Err(error),
@@ -118,6 +127,10 @@ impl<'a> Remains<'a> {
     ) -> Result<(), ClientError> {
         for series in &self.series {
             read(series, |entry, value, _| visit(entry, value))?;
+        }
+        for file in &self.late {
+            // The gaps already name a damaged file.
+            file.for_each_entry(&mut visit)?;
         }
         Ok(())
     }

@@ -4,24 +4,31 @@ use jiff::{SignedDuration, Timestamp};
 use likewise_api::wording::counted;
 use likewise_archive::catalog::{AGE_EXPECTED_MAX, Catalog};
 use likewise_archive::error::ArchiveError;
+use likewise_archive::late::LateFile;
 use likewise_archive::series::Series;
 use likewise_archive::target::Target;
+use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
-use likewise_state::floor::{Floor, is_closed};
 use likewise_state::value::Value;
 use serde_json::json;
 
 use crate::bulk::pieces::read;
 use crate::error::ClientError;
 use crate::output::note;
+use crate::restore::erasures;
+use crate::restore::sender::Visit;
 
 pub(super) struct Selection<'a> {
     /// The pieces of one series up to the requested time.
     state: Series<'a>,
     /// The time of the last restore point among them.
     point: Timestamp,
-    /// Pieces of the latest series. A restore of an earlier state takes the erasures from them, and nothing else.
-    later: Option<Series<'a>>,
+    /// The requested time.
+    end: Timestamp,
+    /// The late files of the chosen cluster, also those after the requested time.
+    late: Vec<&'a LateFile>,
+    /// The erasures after the requested time.
+    erasures: Delta,
     /// The id of the cluster, if the user has named one.
     cluster: Option<u64>,
 }
@@ -30,9 +37,9 @@ impl<'a> Selection<'a> {
     /// Selects the state at `until` or the latest one, and checks that none of its pieces is missing.
     pub(super) fn of(
         catalog: &Catalog<'a>,
+        late: &'a [LateFile],
         cluster: Option<u64>,
         until: Option<Timestamp>,
-        repeats_erasures: bool,
     ) -> Result<Self, ArchiveError> {
         let end = until.unwrap_or(Timestamp::MAX);
         let (chosen, state) = catalog.choose(cluster, end)?;
@@ -40,22 +47,29 @@ impl<'a> Selection<'a> {
         state.check(end)?;
         state.pieces.retain(|piece| piece.time <= end);
         let point = state.point(end).expect("the latest series has a restore point");
-        let mut later = None;
-        if until.is_some() && repeats_erasures {
-            later = catalog.latest(Some(chosen)).cloned();
-        }
-        if let Some(later) = &mut later {
-            later.check(Timestamp::MAX)?;
-            // A newer series repeats all floors in its full backup, so the series between the two are not needed.
-            later.pieces.retain(|piece| later.name != state.name || piece.time > end);
-        }
+        let late = Vec::from_iter(late.iter().filter(|file| file.name.history == chosen.id));
         if until.is_some_and(|until| until.duration_since(point) > AGE_EXPECTED_MAX) {
             note(&format!(
                 "warning: the last complete state before {end:.3} is that of {point:.3}; the backup was not being written or \
                  was behind, or its last files are lost"
             ));
         }
-        Ok(Self { state, point, later, cluster })
+        Ok(Self { state, point, end, late, erasures: Delta::default(), cluster })
+    }
+
+    /// Reads the pieces and the late files after the requested time, and takes their erasures and nothing else.
+    pub(super) fn add_later_erasures(&mut self, catalog: &Catalog<'_>) -> Result<(), ClientError> {
+        let (chosen, _) = catalog.choose(self.cluster, self.end)?;
+        let mut later = catalog.latest(Some(chosen)).unwrap_or(&self.state).clone();
+        later.check(Timestamp::MAX)?;
+        // A newer series repeats all floors in its full backup, so the series between the two are not needed.
+        later.pieces.retain(|piece| later.name != self.state.name || piece.time > self.end);
+        let read_later = |visit: &mut Visit<'_>| {
+            read(&later, |entry, value, _| visit(entry, value))?;
+            self.late.iter().try_for_each(|file| read_late(file, visit))
+        };
+        self.erasures = erasures::find(read_later, |visit| self.for_each_entry(visit))?;
+        Ok(())
     }
 
     /// Reads and checks all pieces. The later erasures come first, so that the likes of these users never appear.
@@ -72,13 +86,13 @@ impl<'a> Selection<'a> {
         &self,
         mut visit: impl FnMut(Entry<'_>, Value, Option<Timestamp>) -> Result<(), ClientError>,
     ) -> Result<(), ClientError> {
-        if let Some(later) = &self.later {
-            read(later, |entry, value, saved| match is_erasure(entry, value) {
-                true => visit(entry, value, saved.after),
-                false => Ok(()),
-            })?;
+        let last_point = Some(self.point);
+        self.erasures.entries().try_for_each(|(entry, value)| visit(entry, value, last_point))?;
+        read(&self.state, |entry, value, saved| visit(entry, value, saved.after))?;
+        for file in self.late.iter().filter(|file| file.name.time <= self.end) {
+            read_late(file, &mut |entry, value| visit(entry, value, last_point))?;
         }
-        read(&self.state, |entry, value, saved| visit(entry, value, saved.after))
+        Ok(())
     }
 
     /// The time of the state that is selected.
@@ -90,7 +104,7 @@ impl<'a> Selection<'a> {
     pub(super) fn earlier(&self, target: &'a Target) -> Result<Option<Self>, ArchiveError> {
         let first_point = self.state.points().next().unwrap_or(self.point);
         let until = first_point - SignedDuration::from_millis(1);
-        match Self::of(&Catalog::read(target)?, self.cluster, Some(until), false) {
+        match Self::of(&Catalog::read(target)?, &[], self.cluster, Some(until)) {
             Err(ArchiveError::TooEarly { .. }) => Ok(None),
             selection => selection.map(Some),
         }
@@ -120,11 +134,10 @@ impl<'a> Selection<'a> {
     }
 }
 
-/// Whether an entry says that a user is erased, or was erased and then reopened.
-///
-/// The clear of a user who was reopened at any earlier time looks the same, and so counts too. Going back in time must
-/// not bring back personal data.
-const fn is_erasure(entry: Entry<'_>, value: Value) -> bool {
-    let is_of_user = matches!(entry, Entry::Floor(Floor::User(_) | Floor::Pseudonym(..)));
-    is_of_user && (is_closed(value.length()) || value.length().is_past_first_generation())
+/// Reads and checks a late file.
+fn read_late(file: &LateFile, visit: &mut Visit<'_>) -> Result<(), ClientError> {
+    let Some(damage) = file.for_each_entry(visit)? else { return Ok(()) };
+    Err(ClientError::NotRestored(format!(
+        "{damage}; `likewise restore` merges all other changes with `--skip-damaged`"
+    )))
 }

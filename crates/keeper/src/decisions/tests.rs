@@ -29,6 +29,11 @@ fn history(words: &str) -> HistoryFacts {
             "lacks-point" => facts.lacks_last_point = true,
             "own" => facts.is_own = true,
             "refused" => facts.is_refused = true,
+            "below" => facts.has_backup_below = true,
+            "writer" => facts.site.has_writer = true,
+            "other-tokens" => facts.site.has_other_tokens = true,
+            "continued" => facts.site.was_continued = true,
+            "claimed" => facts.site.is_claimed = true,
             _ => panic!("unknown fact {word}"),
         }
     }
@@ -76,9 +81,18 @@ fn only_silence_ends_the_wait_and_only_an_empty_node_waits_for_a_running_one() {
 
 #[test]
 fn a_node_with_likes_continues_only_its_own_history_and_a_lone_empty_one_only_a_whole_one() {
-    use Claim::{Begin, Continue, Emptied, Foreign, MissingPoint, Rival, Unfinished};
+    use Claim::*;
     for (facts, when_empty, empty_with_peers, with_likes) in [
-        ("", Begin, Begin, Begin),
+        ("", Unclaimed, Begin, Begin),
+        ("claimed", Begin, Begin, Begin),
+        ("writer", Begin, Begin, Begin),
+        ("writer other-tokens", Foreign, Foreign, Foreign),
+        ("writer other-tokens claimed", Begin, Begin, Begin),
+        ("below", TooDeep, TooDeep, Begin),
+        ("below writer", TooDeep, TooDeep, Begin),
+        ("below claimed", Begin, Begin, Begin),
+        ("was-complete claimed", Emptied, Emptied, Begin),
+        ("exists complete was-complete claimed", Continue, Continue, Foreign),
         ("was-complete", Emptied, Emptied, Begin),
         ("exists was-complete own", Emptied, Emptied, Continue),
         ("exists own", Unfinished, Continue, Continue),
@@ -95,15 +109,41 @@ fn a_node_with_likes_continues_only_its_own_history_and_a_lone_empty_one_only_a_
 }
 
 #[test]
-fn a_lack_makes_an_outsider_only_of_an_owner_that_was_replaced() {
-    for (situation, facts, decision) in [
-        ("a snapshot during an outage", "held", AfterLack::Report),
-        ("a separate follower", "passes", AfterLack::VoidProof),
-        ("a takeover", "held owned", AfterLack::KeepOut),
-        ("a takeover that has ended", "owned", AfterLack::KeepOut),
-        ("a snapshot with memory", "held own-process owned gone-back", AfterLack::VoidProof),
+fn an_empty_node_with_other_tokens_waits_unless_the_target_is_its_own_or_claimed() {
+    for (facts, when_empty) in [
+        ("writer", false),
+        ("writer other-tokens", true),
+        ("writer other-tokens continued", false),
+        ("writer other-tokens claimed", false),
+    ] {
+        assert_eq!(history(facts).site.must_wait(false), when_empty, "{facts}");
+        assert!(!history(facts).site.must_wait(true), "{facts}");
+    }
+}
+
+#[test]
+fn a_claim_counts_on_its_day_and_the_next() {
+    let claim = Some(jiff::civil::date(2026, 12, 31));
+    for (today, counts) in
+        [("2026-12-30", false), ("2026-12-31", true), ("2027-01-01", true), ("2027-01-02", false)]
+    {
+        assert_eq!(is_claimed(claim, today.parse().unwrap()), counts, "{today}");
+    }
+    assert!(!is_claimed(None, Date::MAX) && !is_claimed(Some(Date::MAX), Date::MIN));
+}
+
+#[test]
+fn only_an_owner_that_was_replaced_keeps_out_after_a_lack_and_only_a_lone_one_ends() {
+    for (situation, facts, decision, is_replaced) in [
+        ("a snapshot during an outage", "held", AfterLack::Refill, false),
+        ("a separate follower", "passes", AfterLack::Refill, false),
+        ("a takeover", "held owned", AfterLack::KeepOut, true),
+        ("a takeover that has ended", "owned", AfterLack::KeepOut, true),
+        ("a snapshot with memory", "held own-process owned gone-back", AfterLack::Refill, false),
     ] {
         assert_eq!(lock(facts).after_lack(), decision, "{situation}");
+        assert_eq!(lock(facts).is_replaced(false), is_replaced, "{situation}");
+        assert!(!lock(facts).is_replaced(true), "{situation}, with peers");
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use likewise_archive::follow::expiry::Expiry;
+use likewise_archive::follow::read_back;
 use likewise_archive::series::Series;
 use likewise_archive::target::Target;
 
@@ -28,7 +29,11 @@ impl Owner {
         let mut watch = Watch::default();
         while let Some(record) = &seen.record {
             let name = &record.name;
-            match watch.decide(self.lock_facts(&seen), shared.serves_own_likes()) {
+            let facts = self.lock_facts(&seen);
+            if facts.is_replaced(self.has_peers) {
+                self.save_late_if_stopping()?;
+            }
+            match watch.decide(facts, shared.serves_own_likes()) {
                 Waiting::Over => break,
                 Waiting::Checking => {
                     let doing = format!(
@@ -43,10 +48,7 @@ impl Owner {
                     );
                     start.complain(&reason, Instant::now());
                 }
-                Waiting::KeepOut => {
-                    self.note.refuse(record.history);
-                    return Err(Trouble::Rival);
-                }
+                Waiting::KeepOut => return Err(self.keep_out(record.history, &seen)),
             }
             follower.metrics.succeed(TASK);
             *shared.lock_due.lock() = Some(Instant::now() + settings.poll() * watch.polls_left());
@@ -136,13 +138,12 @@ impl Owner {
         let Shared { follower, writer_file, .. } = &*self.shared;
         let Some(complete) = complete else { return };
         let expiry = Expiry { follower, complete, next: None };
-        let deleted = expiry.delete(
-            || Ok(self.shared.second_clock()),
-            || {
-                let is_unchanged = writer_file.read(&follower.target)?.is_same_as(seen);
-                if is_unchanged { Ok(()) } else { Err(Trouble::Contested.ending_follower()) }
-            },
-        );
+        let permit = || {
+            let is_unchanged = writer_file.read(&follower.target)?.is_same_as(seen);
+            if is_unchanged { Ok(()) } else { Err(Trouble::Contested.ending_follower()) }
+        };
+        let deleted = read_back::at_once(follower, complete)
+            .and_then(|()| expiry.delete(|| Ok(self.shared.second_clock()), permit));
         if let Err(error) = deleted {
             tracing::warn!("backup: can't delete old backups to make room: {error}");
         }

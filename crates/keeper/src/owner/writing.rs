@@ -11,6 +11,7 @@ use likewise_archive::source::{START, Source};
 
 use super::Owner;
 use super::merging::Merged;
+use crate::late;
 use crate::lock::Lock;
 use crate::shared::{Shared, TASK};
 use crate::source::OwnNode;
@@ -29,7 +30,7 @@ impl Owner {
         let shared = Arc::clone(&self.shared);
         let Shared { settings, follower, start, end, .. } = &*shared;
         if !shared.serves_own_likes() {
-            std::thread::sleep(settings.read_back_delay());
+            std::thread::sleep(settings.lock_check_delay());
             while let Err(trouble) = lock.renew() {
                 if !trouble.is_hiccup() {
                     return Err(trouble);
@@ -48,7 +49,9 @@ impl Owner {
         start.let_serve();
 
         let Running { cluster, first_cursor } = self.wait_for_node()?;
-        let cursor = if std::mem::take(&mut self.may_have_gone_back) {
+        let has_lost_records = self.may_have_gone_back || self.is_refilled;
+        (self.may_have_gone_back, self.is_refilled) = (false, false);
+        let cursor = if has_lost_records {
             // The cursor of the series may count records that the journal has lost, and would skip their successors.
             Some(START.to_owned())
         } else if has_merged {
@@ -57,6 +60,7 @@ impl Owner {
         } else {
             None
         };
+        START.clone_into(&mut shared.safe_cursor.lock());
         let source = OwnNode {
             cluster,
             id: self.id,
@@ -65,6 +69,7 @@ impl Owner {
             shared: Arc::clone(&shared),
             before_page: Cell::new(None),
         };
+        let _watching = late::watch(source.clone());
         let sources: [Box<dyn Source>; 2] = [Box::new(source.clone()), Box::new(source)];
         // The follower of a lost lock may have left its error here.
         self.ended.try_iter().for_each(drop);

@@ -90,8 +90,8 @@ pub(super) fn create_folder(plan: &Plan) -> Result<(), InitError> {
     Ok(())
 }
 
-/// Writes the files that are missing, and then the settings.
-pub(super) fn write(plan: &Plan, settings: &str) -> Result<(), InitError> {
+/// Writes the secrets that are missing.
+pub(super) fn write_secrets(plan: &Plan) -> Result<(), InitError> {
     if !exists(plan, ADMIN_TOKEN) {
         write_admin_token(plan)?;
     }
@@ -105,6 +105,11 @@ pub(super) fn write(plan: &Plan, settings: &str) -> Result<(), InitError> {
             chown(&file, Some(service.user), None).map_err(failed)?;
         }
     }
+    Ok(())
+}
+
+/// Writes Caddy's files that are missing, and then the settings.
+pub(super) fn write_settings(plan: &Plan, settings: &str) -> Result<(), InitError> {
     for caddyfile in Caddyfile::all(plan) {
         write_if_missing(plan, &caddyfile)?;
     }
@@ -153,16 +158,21 @@ fn write_file(plan: &Plan, name: &str, text: &str, readers: Readers) -> Result<(
     Ok(pending.publish()?)
 }
 
+/// The tokens of the site, if it has a valid tokens file.
+pub(super) fn tokens(plan: &Plan) -> Option<Tokens> {
+    let lines = fs::read(plan.file(TOKENS)).map(as_utf8).ok()?;
+    Tokens::parse(Path::new(TOKENS), &lines).ok()
+}
+
 fn is_admin_token_valid(plan: &Plan) -> bool {
-    let read = |name| fs::read(plan.file(name)).map(as_utf8);
-    let (Ok(token), Ok(lines)) = (read(ADMIN_TOKEN), read(TOKENS)) else { return false };
-    let Ok(tokens) = Tokens::parse(Path::new(TOKENS), &lines) else { return false };
+    let token = fs::read(plan.file(ADMIN_TOKEN)).map(as_utf8);
+    let (Ok(token), Some(tokens)) = (token, tokens(plan)) else { return false };
     let caller = tokens.find(String::from_utf8_lossy(&token).trim());
     matches!(caller, Some(Caller::Token { permission: Permission::Admin, .. }))
 }
 
 /// A broken link counts too, because it may lead to a secret on a disk that is not mounted.
-fn exists(plan: &Plan, name: &str) -> bool {
+pub(super) fn exists(plan: &Plan, name: &str) -> bool {
     fs::symlink_metadata(plan.file(name)).is_ok()
 }
 

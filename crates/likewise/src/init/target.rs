@@ -1,23 +1,28 @@
-//! Checks that the target of the backup is unused, and that the node will be able to use it.
+//! Checks that the target of the backup belongs to no other site and that the node will be able to use it, and gives the
+//! target to this site.
 
 use std::collections::BTreeMap;
 use std::fs::DirBuilder;
-use std::os::unix::fs::{DirBuilderExt, chown};
+use std::os::unix::fs::{DirBuilderExt, lchown};
 use std::path::Path;
 
+use likewise_access::tokens::TokenHash;
 use likewise_archive::error::ArchiveError;
-use likewise_archive::probe;
+use likewise_archive::probe::{self, Traces};
 use likewise_archive::s3::S3;
 use likewise_archive::target::Target;
+use likewise_archive::writer;
 
 use super::error::InitError;
+use super::files;
 use super::plan::Plan;
 
 /// Only the owner may look into a folder of backups.
 const MODE: u32 = 0o700;
 
-/// Opens the target as the node will, and refuses a target that another node has used. This writes nothing.
-pub(super) fn unused(plan: &Plan) -> Result<Target, InitError> {
+/// Opens the target as the node will, and refuses the target of another site. Also returns whether the target is new. This
+/// writes nothing.
+pub(super) fn open(plan: &Plan) -> Result<(Target, bool), InitError> {
     if let (Some(service), Some(folder)) = (&plan.service, plan.backup_folder()) {
         service.check_target(folder)?;
     }
@@ -31,15 +36,30 @@ pub(super) fn unused(plan: &Plan) -> Result<Target, InitError> {
         }
         _ => Target::at(path, probe::RETRY_TIMEOUT, |_| {})?,
     };
-    if probe::is_used(&target).map_err(|error| explained(plan, error))? {
+    let Traces { has_series, record } =
+        probe::traces(&target).map_err(|error| explained(plan, error))?;
+    let is_new = !has_series && record.is_none();
+    let has_own_tokens = record.is_some_and(|record| record.site.has_any(&token_hashes(plan)));
+    let is_own = has_own_tokens && (!has_series || files::exists(plan, plan.key_name()));
+    if !is_new && !is_own {
         return Err(InitError::Refused(format!(
-            "{target} already has the backup of a node, and new secrets would lock that node's visitors out of their \
+            "{target} already has the backup of a node, or is set up for one, and new secrets would lock that node's visitors out of their \
              likes; to continue with that node, unpack its saved settings instead, and the node restores lost likes \
              by itself; to start over, or for a second node, give --backup a new target; `likewise restore` can then \
              load the old backup"
         )));
     }
-    Ok(target)
+    Ok((target, is_new))
+}
+
+/// Lets the first node of this site begin the target, and keeps the empty nodes of other sites out.
+pub(super) fn give_to_site(plan: &Plan, target: &Target) -> Result<(), InitError> {
+    probe::give_to_site(target, &token_hashes(plan)).map_err(|error| explained(plan, error))?;
+    give_to_service(plan, writer::NAME)
+}
+
+fn token_hashes(plan: &Plan) -> Vec<TokenHash> {
+    files::tokens(plan).map(|tokens| tokens.hashes()).unwrap_or_default()
 }
 
 /// Creates a missing folder, tries the requests that a node needs, and gives a folder to the service.
@@ -54,9 +74,16 @@ pub(super) fn prepare(plan: &Plan, target: &Target) -> Result<(), InitError> {
         })?;
     }
     probe::try_requests(target).map_err(|error| explained(plan, error))?;
+    give_to_service(plan, "")
+}
+
+/// Gives the service a file in a target that is a folder, or with `""` that folder itself.
+fn give_to_service(plan: &Plan, name: &str) -> Result<(), InitError> {
     if let (Some(service), Some(folder)) = (&plan.service, plan.backup_folder()) {
-        let failed = ArchiveError::file(format!("give {target} to the user likewise"));
-        chown(folder, Some(service.user), Some(service.group)).map_err(failed)?;
+        let path = Path::new(folder).join(name);
+        let failed = ArchiveError::file(format!("give {} to the user likewise", path.display()));
+        // The service may write to this folder, so root must not follow a link in it.
+        lchown(path, Some(service.user), Some(service.group)).map_err(failed)?;
     }
     Ok(())
 }

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use likewise_access::file_error::AccessFileError;
 use likewise_archive::error::ArchiveError;
 use likewise_journal::error::JournalError;
+use likewise_keeper::keeper::Replaced;
 use likewise_node::cluster::key_file::KeyFileError;
 use likewise_node::traces::ExportError;
 use likewise_replica::shards::moving::placement::SavedError;
@@ -30,6 +31,9 @@ pub enum StartError {
     /// The address of the backup, or a variable for S3, is invalid.
     #[error("can't use --backup: {0}")]
     Backup(#[source] ArchiveError),
+    /// Another node has taken the backup over.
+    #[error(transparent)]
+    Replaced(Replaced),
     /// An address can't be bound.
     #[error("can't listen on {address}: {source}; {}", bind_remedy(setting, source))]
     Bind {

@@ -6,6 +6,7 @@ use likewise_harness::binary;
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::follower::Follower;
 use likewise_harness::node::{Node, Setup};
+use likewise_harness::site::{CLAIM_FLAG, today};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use super::folder::pack;
@@ -147,7 +148,8 @@ fn wait_for_text(file: &Path, wanted: &str) {
 fn record_own_backup(release: &Version, scratch: &Path) {
     let target = release.file(TARGET);
     std::fs::create_dir(&target).unwrap();
-    let mut node = with_backup(&scratch.join(FOLDER), &target).start();
+    let mut node =
+        with_backup(&scratch.join(FOLDER), &target).with(&[CLAIM_FLAG, &today()]).start();
     node.wait_until_ready();
     write_round(&node, 1);
     assert!(node.stop().success());

@@ -9,6 +9,7 @@ use likewise_harness::{binary, jwt};
 use serde_json::{Value, json};
 
 mod site;
+mod ownership;
 mod refusals;
 mod special_characters;
 

@@ -2,15 +2,18 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::time::SystemTime;
 
+use likewise_harness::binary;
 use likewise_harness::client::{agent, fetch, metric};
 use likewise_harness::command::{output, run};
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::node::{ANY_PORT, Node, Setup};
 use likewise_harness::site::{
-    Site, TICK_FLAG, Unmounted, likes_of, pieces, restored, set_flag, target, wait_for_reason,
+    CLAIM_FLAG, Site, TICK_FLAG, Unmounted, likes_of, pieces, restored, set_flag, target,
+    wait_for_reason,
 };
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
-use likewise_harness::writes::{monday, tuesday, wednesday};
+use likewise_harness::writes::{Write, likes_after, monday, tuesday, wednesday};
 use serde_json::Value;
 
 use crate::check::findings;
@@ -61,7 +64,7 @@ fn a_clean_stop_stores_the_last_writes_and_an_ordinary_restart_merges_nothing() 
 }
 
 #[test]
-fn a_restore_warns_if_the_newest_files_of_the_target_are_gone() {
+fn a_restore_needs_a_flag_if_the_newest_files_of_the_target_are_gone() {
     let mut site = site();
     let target = target(site.node());
     site.stop();
@@ -69,26 +72,137 @@ fn a_restore_warns_if_the_newest_files_of_the_target_are_gone() {
     site.boot();
     site.write(tuesday());
     site.stop();
-    let node = Node::in_memory();
-    let assert_warns = |is_expected: bool| {
-        for more in [&[][..], &["--check"], &["--skip-damaged"]] {
-            let ended = run(&node.url, &[&["restore", &target], more].concat());
-            assert_eq!(ended.code, Some(0), "{more:?}: {ended:?}");
-            let warns = ended.stderr.contains("lacks its newest files");
-            assert_eq!(warns, is_expected, "{more:?}: {ended:?}");
-        }
-    };
-    assert_warns(false);
     for piece in &pieces(&target)[of_monday..] {
         std::fs::remove_file(piece).unwrap();
     }
-    assert_warns(true);
+    let node = Node::in_memory();
+    let restore = |more: &[&str]| run(&node.url, &[&["restore", &target], more].concat());
+    for more in [&[][..], &["--check"], &["--if-exists"], &["--until", "0s", "--skip-erasures"]] {
+        let ended = restore(more);
+        assert_eq!(ended.code, Some(1), "{more:?}: {ended:?}");
+        assert!(ended.stderr.contains("lacks its newest files"), "{more:?}: {ended:?}");
+    }
+    assert!(likes_of(&node).is_empty());
 
-    // A folder in place of the file can't be read.
+    // Both ways out that the error names work.
+    let error = restore(&[]).stderr;
+    let flags = Vec::from_iter(error.split('`').filter(|part| part.starts_with("--")));
+    assert_eq!(flags.len(), 2, "{error}");
+    for flags in flags {
+        let node = restored(&target, &Vec::from_iter(flags.split(' '))).unwrap();
+        assert_eq!(likes_of(&node), likes_after(&monday()), "{flags}");
+    }
+    assert!(restore(&["--check", "--skip-damaged"]).stdout.contains("is incomplete"));
+
+    // A folder in place of the file can't be read, which stops nothing.
     let writer = Path::new(&target).join("writer");
     std::fs::remove_file(&writer).unwrap();
     std::fs::create_dir(&writer).unwrap();
-    assert_warns(false);
+    assert_eq!(restore(&[]).code, Some(0));
+}
+
+#[test]
+fn a_restore_of_a_single_piece_needs_a_flag() {
+    let mut site = site();
+    site.stop();
+    let piece = pieces(&target(site.node())).pop().unwrap();
+    let piece = piece.to_str().unwrap();
+    for more in [&[][..], &["--check"]] {
+        let error = restored(piece, more).unwrap_err();
+        assert!(error.contains("only a piece") && error.contains("--skip-damaged"), "{error}");
+    }
+    assert!(!likes_of(&restored(piece, &["--skip-damaged"]).unwrap()).is_empty());
+}
+
+#[test]
+fn an_earlier_state_keeps_later_erasures_and_undoes_later_clears() {
+    let mut site = Site::start(1);
+    let url = site.node().url.clone();
+    let command = |line: &str| output(&url, &Vec::from_iter(line.split(' ')));
+    for user in ["cleared", "erased", "reopened"] {
+        command(&format!("erase {user}"));
+        command(&format!("erase {user} --reopen"));
+        site.write([Write::Like("p".to_owned(), user.to_owned())]);
+    }
+    site.save([]);
+    let until = humantime::format_rfc3339_millis(SystemTime::now()).to_string();
+    for line in ["cleared --likes", "erased", "reopened", "reopened --reopen"] {
+        command(&format!("erase {line}"));
+    }
+    site.stop();
+    let likes = likes_of(&restored(&target(site.node()), &["--until", &until]).unwrap());
+    let users = likes.iter().filter(|(post, _)| post == "p").map(|(_, user)| user);
+    assert_eq!(Vec::from_iter(users), ["cleared"]);
+}
+
+#[test]
+fn an_empty_node_begins_no_target_without_the_claim_that_it_prints() {
+    let mut site = Site::new(1);
+    set_flag(site.node_mut(), CLAIM_FLAG, Some("2020-01-01"));
+    site.node_mut().launch();
+    wait_for_reason(site.node(), "correct --backup, or mount the disk");
+    let line = site.node().expect_log(CLAIM_FLAG);
+    site.stop();
+    assert_eq!(Path::new(&target(site.node())).read_dir().unwrap().count(), 0);
+
+    let (_, date) = line.split_once(&format!("{CLAIM_FLAG} ")).unwrap();
+    set_flag(site.node_mut(), CLAIM_FLAG, Some(date.trim()));
+    site.boot();
+    site.write(monday());
+    site.stop();
+
+    // A node with likes needs no claim for a new target.
+    let new = site.new_folder();
+    set_flag(site.node_mut(), CLAIM_FLAG, None);
+    set_flag(site.node_mut(), "--backup", new.to_str());
+    site.boot();
+    site.stop();
+    site.assert_saved();
+}
+
+#[test]
+fn a_backup_that_was_copied_one_folder_too_deep_is_named() {
+    let mut site = site();
+    site.stop();
+    let outer = site.new_folder();
+    let inner = outer.join("likes");
+    std::fs::rename(target(site.node()), &inner).unwrap();
+    let hint = format!("the folder {} has one", inner.display());
+    for more in [&[][..], &["--if-exists"], &["--skip-damaged"]] {
+        let error = restored(outer.to_str().unwrap(), more).unwrap_err();
+        assert!(error.contains(&hint), "{error}");
+    }
+
+    site.replace_disk(0, None);
+    set_flag(site.node_mut(), "--backup", outer.to_str());
+    set_flag(site.node_mut(), CLAIM_FLAG, None);
+    set_flag(site.node_mut(), TICK_FLAG, Some("1s"));
+    site.node_mut().launch();
+    wait_for_reason(site.node(), &hint);
+    site.node().pause();
+    for file in inner.read_dir().unwrap().map(Result::unwrap) {
+        std::fs::rename(file.path(), outer.join(file.file_name())).unwrap();
+    }
+    site.node().resume();
+    site.settle();
+    site.assert_whole();
+}
+
+#[test]
+fn a_time_to_keep_that_could_mean_months_and_a_claim_without_a_date_are_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    let target = folder.path().to_str().unwrap();
+    let serve = ["serve", "--in-memory", "--http", ANY_PORT, "--backup", target];
+    for (command, more, remedy) in [
+        (&serve[..], ["--backup-keep", "3m"], "use 3min for three minutes, or 90d"),
+        (&serve, ["--backup-keep", "1y 6 m"], "use 3min for three minutes, or 90d"),
+        (&["backup", "--follow", target], ["--keep", "3m"], "use 3min for three minutes, or 90d"),
+        (&serve, [CLAIM_FLAG, "true"], "date -u +%F"),
+    ] {
+        let ended = binary::run(&[command, &more].concat());
+        let error = String::from_utf8_lossy(&ended.stderr);
+        assert!(ended.status.code() == Some(2) && error.contains(remedy), "{more:?}: {error}");
+    }
 }
 
 #[test]
@@ -187,9 +301,13 @@ fn the_check_and_the_metrics_know_the_last_restore_point() {
     site.node().wait_for_metric("likewise_backup_last_full_timestamp_seconds", TIMEOUT, is_set);
     wait_until("the check knows the restore point", TIMEOUT, || {
         let text = run(url, &["check"]).stdout;
-        let parts = ["The last restore point was stored", "on the disk of its node's data folder"];
+        let parts = [
+            "The last restore point was stored",
+            "The backup was last read back",
+            "on the disk of its node's data folder",
+        ];
         // Only Linux tells a node where its folders are.
-        let expected = if cfg!(target_os = "linux") { &parts[..] } else { &parts[..1] };
+        let expected = if cfg!(target_os = "linux") { &parts[..] } else { &parts[..2] };
         check(expected.iter().all(|part| text.contains(part)), || text)
     });
     assert_eq!(findings(site.node(), &[]), [""; 0]);
@@ -285,7 +403,11 @@ fn the_lock_and_the_note_keep_their_fields() {
     let lock = read(target(site.node()).as_ref(), "writer");
     let note = read(&site.node().setup.data, "backup");
     for (file, expected) in [
-        (&lock, "announced beat has_stored history is_released name process proof seat stored"),
+        (
+            &lock,
+            "announced beat has_stored history is_released name process proof seat site stored",
+        ),
+        (&lock["site"], "salt tokens"),
         (&lock["proof"], "node run seen"),
         (&note, "own refused"),
     ] {

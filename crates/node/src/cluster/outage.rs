@@ -27,6 +27,8 @@ impl Shared {
             Some("the disk is full, has failed or is too slow")
         } else if node.copy_status().shortage().is_some() {
             Some("too few nodes can store a copy")
+        } else if node.is_refilling() {
+            Some("the server is merging lost changes from its backup")
         } else if node.memory_problem().is_some() {
             Some("the memory is full")
         } else {

@@ -6,7 +6,7 @@
 //! | probe | field | the node is ready if |
 //! |---|---|---|
 //! | `/readyz/reads` | [`Status::readable`] | it is not shutting down, and its health is *current* or *unsure* |
-//! | `/readyz` | [`Status::ready_for_writes`] | it is readable, and its disk takes writes; with `--min-copies` above 1, it must also reach enough zones, and its disk must not be slow |
+//! | `/readyz` | [`Status::ready_for_writes`] | it is readable, its disk takes writes, and it is not [refilling](super::refilling); with `--min-copies` above 1, it must also reach enough zones, and its disk must not be slow |
 //!
 //! At [`Memory::Full`], a node refuses new likes and says so in [`Status::detail`], but stays ready. Only
 //! `/readyz/likes` fails then. From [`Memory::Critical`] on, the node takes no changes of peers either. Once a peer has
@@ -32,7 +32,7 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::clock::Uptime;
-use super::{Event, Node};
+use super::{Event, Node, RequestError};
 use crate::memory::{MemoryLimit, MemoryUsage};
 
 /// The replica decides the health again at regular *reviews*. If a review is later than this, answers are marked as stale. A
@@ -180,7 +180,7 @@ impl Node {
     pub fn is_stale(&self) -> bool {
         let readiness = &self.0.readiness;
         let until = readiness.stale_from_second.load(Ordering::Relaxed);
-        until != u64::MAX && readiness.uptime.now().as_secs() >= until
+        (until != u64::MAX && readiness.uptime.now().as_secs() >= until) || self.is_refilling()
     }
 
     /// The time on the replica's clock.
@@ -207,12 +207,15 @@ impl Node {
         let writable = self.read_only().is_none();
         let disk_problem = self.disk_problem();
         let shortage = copies.shortage().map(|shortage| shortage.to_string());
-        let ready_for_writes = readable && disk_problem.is_none() && shortage.is_none();
+        let refill = self.is_refilling().then(|| RequestError::Refilling.to_string());
+        let ready_for_writes =
+            readable && disk_problem.is_none() && shortage.is_none() && refill.is_none();
         // The detail names one cause: the one that the operator has to remove first.
         let detail = draining
             .or_else(|| self.explain(report).filter(|_| !readable))
             .or(disk_problem)
             .or(shortage)
+            .or(refill)
             .or_else(|| self.memory_problem())
             .or_else(|| self.explain(report))
             .unwrap_or_else(|| "recovered and writable".to_owned());

@@ -34,6 +34,17 @@ impl Node {
         writes: Writes,
         consistency: Consistency,
     ) -> Result<Vec<Outcome>, RequestError> {
+        if self.is_refilling() {
+            return Err(RequestError::Refilling);
+        }
+        self.write_despite_pause(writes, consistency).await
+    }
+
+    pub(super) async fn write_despite_pause(
+        &self,
+        writes: Writes,
+        consistency: Consistency,
+    ) -> Result<Vec<Outcome>, RequestError> {
         let mut writes = writes.made_at_micros(self.0.clock.now()).with_consistency(consistency);
         let span = self.traces().and_then(|traces| match consistency {
             Consistency::Local => traces.commit(),

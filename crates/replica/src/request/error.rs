@@ -74,6 +74,12 @@ pub enum RequestError {
          have clicked again; nothing was written; if the write is still wanted, retry it"
     )]
     Abandoned,
+    /// The node merges changes of its own backup. Nothing was done.
+    #[error(
+        "this node is merging lost changes from its backup, and takes no writes until then; nothing was written, so retry in \
+         a moment"
+    )]
+    Refilling,
     /// The node is shutting down. The outcome of this write is unknown; retrying is safe.
     #[error("the node is shutting down; retry on another node, which is safe")]
     ShuttingDown,
@@ -83,7 +89,7 @@ impl RequestError {
     /// The outcome of each write for one shard, if only that part of a request has failed.
     pub(crate) const fn of_each_write(&self) -> Refusal {
         match self {
-            Self::Overloaded | Self::ShardOverloaded(_) | Self::Abandoned => {
+            Self::Overloaded | Self::ShardOverloaded(_) | Self::Abandoned | Self::Refilling => {
                 Refusal::ShardOverloaded
             }
             Self::ReadOnly(_) | Self::TooFewCopies(_) | Self::ShardReadOnly(_) => {

@@ -4,7 +4,8 @@
 //! has a lower version of a like than a backup has lost that like.
 
 use crate::algebra::entry::Entry;
-use crate::algebra::floor::Floor;
+use crate::algebra::floor::{Floor, is_closed};
+use crate::algebra::generation::LAST_GENERATION;
 use crate::algebra::id::Kind;
 use crate::algebra::length::CausalLength;
 use crate::encoding::delta::Delta;
@@ -17,6 +18,16 @@ impl State {
     pub fn lacking(&self, delta: &Delta) -> u64 {
         let entries = self.prefetch(delta.entries());
         entries.filter(|&(entry, value)| self.lacks(entry, value.length())).count() as u64
+    }
+
+    /// Whether a user's floor of this length can only be a clear, given the floor that this state has of that user.
+    ///
+    /// A later generation began with an erasure. In the last generation, a clear looks like a reopening.
+    #[must_use]
+    pub fn is_only_cleared_by(&self, floor: Floor<'_>, length: CausalLength) -> bool {
+        let parts = length.parts();
+        let is_same_generation = !self.lacks(floor.into(), parts.start_of_user());
+        !is_closed(length) && parts.user_generation < LAST_GENERATION && is_same_generation
     }
 
     fn lacks(&self, entry: Entry<'_>, length: CausalLength) -> bool {

@@ -2,6 +2,7 @@
 
 use likewise_harness::client::agent;
 use likewise_harness::node::Node;
+use likewise_harness::site::{CLAIM_FLAG, today};
 use likewise_harness::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
 
 use crate::browser::{Browser, browse};
@@ -140,7 +141,7 @@ fn a_node_that_waits_for_its_backup_shows_why() {
     let folder = tempfile::tempdir().unwrap();
     let target = folder.path().join("backup");
     std::fs::create_dir(&target).unwrap();
-    let start = || Site::start(1, &["--backup", target.to_str().unwrap()]);
+    let start = || Site::start(1, &["--backup", target.to_str().unwrap(), CLAIM_FLAG, &today()]);
     browse("a_node_that_waits_for_its_backup_shows_why", start, |browser, site| {
         let node = &mut site.nodes[0];
         like(&node.url, "hello", "ann");

@@ -17,6 +17,9 @@ pub(super) const TARGET: &str = "s3://b/likes";
 /// The key of the lock.
 pub(super) const WRITER: &str = "likes/writer";
 
+/// The beginning of the key of each late file.
+pub(super) const LATE: &str = "likes/late/";
+
 pub(super) const SLOW_DOWN: Refusal = Some((503, "SlowDown"));
 
 /// The tick for tests in which a fault uses up one of the two ticks that a node waits. The other tick is left for a busy
@@ -84,8 +87,20 @@ fn has(piece: &[u8], user: &str) -> bool {
 
 /// The folders of the series, oldest first.
 pub(super) fn series(objects: &Objects) -> BTreeSet<String> {
-    let pieces = objects.keys().filter(|key| *key != WRITER);
+    let pieces = objects.keys().filter(|key| *key != WRITER && !key.starts_with(LATE));
     pieces.map(|key| key.rsplit_once('/').unwrap().0.to_owned()).collect()
+}
+
+/// The keys of the late files.
+pub(super) fn late_files(bucket: &Bucket) -> Vec<String> {
+    bucket.objects().keys().filter(|key| key.starts_with(LATE)).cloned().collect()
+}
+
+pub(super) fn wait_until_late_files_are_gone(bucket: &Bucket) {
+    wait_until("the late files are deleted", TIMEOUT, || {
+        let left = late_files(bucket);
+        check(left.is_empty(), || left.join(" "))
+    });
 }
 
 /// A field of a version of `writer`.
@@ -106,6 +121,6 @@ impl Request {
     }
 
     pub(super) fn is_for_piece(&self, method: &str) -> bool {
-        self.method == method && !self.is_list && self.key != WRITER
+        self.method == method && !self.is_list && self.key != WRITER && !self.key.starts_with(LATE)
     }
 }

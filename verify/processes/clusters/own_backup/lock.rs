@@ -5,9 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Instant;
 
-use likewise_harness::site::{
-    Site, TICK, serves_within, wait_for_reason, wait_until_backup_stopped,
-};
+use likewise_harness::site::{Site, TICK, serves_within, wait_for_reason};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::writes::{monday, tuesday, wednesday};
 
@@ -187,7 +185,7 @@ fn bucket_that_can_freeze() -> (Bucket, impl Fn(&Site, &mut dyn FnMut())) {
 /// No test can take a snapshot of a machine's memory. So the node is frozen, a copy of the node goes on, and the lock that
 /// the copy leaves gets the identity of the frozen process.
 #[test]
-fn a_rollback_with_the_memory_is_reported_and_a_restart_merges_the_backup() {
+fn a_node_that_was_rolled_back_with_its_memory_merges_the_backup() {
     let (bucket, while_frozen) = bucket_that_can_freeze();
     let mut site = booted_on_monday(site_in(&bucket), &bucket);
     let mut future = site_in(&bucket);
@@ -209,10 +207,7 @@ fn a_rollback_with_the_memory_is_reported_and_a_restart_merges_the_backup() {
     site.mark();
     let mark = site.mark();
     site.send([mark]);
-    wait_until_backup_stopped(site.node(), "Restart this node, which then merges");
-    site.node().wait_for_metric("likewise_backup_cluster_lacks_likes", TIMEOUT, |is| is == 1.0);
-    site.stop();
-    site.boot();
+    site.node().expect_log("merged the changes of the backup");
     site.assert_whole();
     save(&mut site, &bucket, wednesday());
     site.stop();

@@ -1,6 +1,6 @@
 //! Other sites that have the target of production in their settings.
 
-use likewise_harness::command::{output, run};
+use likewise_harness::command::run;
 use likewise_harness::site::{
     Site, pieces, serves_within, set_flag, target, wait_for_reason, wait_until_backup_stopped,
 };
@@ -83,20 +83,6 @@ fn a_node_with_likes_neither_merges_nor_writes_the_target_of_a_stranger() {
     stranger.assert_whole();
     stranger.stop();
     assert_eq!(pieces(&target(site.node())), stored);
-}
-
-#[test]
-fn a_frozen_node_that_was_replaced_writes_no_more_pieces() {
-    let mut site = site_on_monday(1);
-    let new = site.container(0);
-    let old = std::mem::replace(site.node_mut(), new);
-    old.pause();
-    site.boot();
-    site.save(tuesday());
-    old.resume();
-    output(&old.url, &["delete", "photo"]);
-    wait_until_backup_stopped(&old, NEW_TARGET);
-    assert_survives_loss_of_disk(&mut site);
 }
 
 #[test]

@@ -14,7 +14,7 @@ use likewise_harness::site::{
 use likewise_harness::wait::TIMEOUT;
 use likewise_harness::writes::{monday, tuesday};
 
-use super::in_bucket::use_bucket;
+use super::in_bucket::{LONG_TICK, assert_restores, site_in, use_bucket, use_long_tick};
 use super::{WATCH_TIME, assert_recovers, flip_byte, site_on_monday, time_of, use_new_target};
 use crate::bucket::Bucket;
 
@@ -32,26 +32,6 @@ fn an_outage_of_the_target_is_reported_and_ends_without_a_restart() {
     site.boot();
     site.assert_whole();
     unmounted.mount();
-    assert_recovers(&mut site);
-}
-
-#[test]
-fn a_rollback_during_an_outage_leaves_the_backup_alone_until_a_restart_merges_it() {
-    let mut site = site_on_monday(1);
-    let snapshot = site.snapshot(0);
-    site.save(tuesday());
-    site.stop();
-    site.replace_disk(0, Some(&snapshot));
-    let stored = pieces(&target(site.node()));
-    let unmounted = Unmounted::target_of(site.node());
-    site.boot();
-    let mark = site.mark();
-    site.write([mark]);
-    unmounted.mount();
-    wait_until_backup_stopped(site.node(), "Restart this node, which then merges");
-    site.node().wait_for_metric("likewise_backup_cluster_lacks_likes", TIMEOUT, |is| is == 1.0);
-    site.stop();
-    assert_eq!(pieces(&target(site.node())), stored);
     assert_recovers(&mut site);
 }
 
@@ -159,6 +139,32 @@ fn a_stop_repeats_the_write_of_its_last_changes() {
     site.replace_disk(0, None);
     site.boot();
     site.assert_whole();
+}
+
+#[test]
+fn a_stop_does_not_wait_for_a_key_that_the_store_keeps_refusing() {
+    let is_revoked = Arc::new(AtomicBool::new(false));
+    let for_rule = Arc::clone(&is_revoked);
+    let bucket = Bucket::start(move |_| {
+        for_rule.load(Ordering::Relaxed).then_some((403, "InvalidAccessKeyId"))
+    });
+    let mut site = site_in(&bucket);
+    use_long_tick(&mut site);
+    site.boot();
+    site.node().expect_log("is complete");
+    is_revoked.store(true, Ordering::Relaxed);
+    site.write(monday());
+    wait_until_backup_stopped(site.node(), "403");
+    let began = Instant::now();
+    site.stop();
+    // The limit of a stop is five ticks.
+    assert!(began.elapsed() < LONG_TICK * 4, "{:?}", began.elapsed());
+    site.node().expect_log("the backup may lack the last changes");
+
+    is_revoked.store(false, Ordering::Relaxed);
+    site.boot();
+    site.stop();
+    assert_restores(&mut site);
 }
 
 #[test]

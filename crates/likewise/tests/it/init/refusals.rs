@@ -8,7 +8,7 @@ use std::process::Command;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use likewise_harness::node::Node;
+use likewise_harness::node::Setup;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use super::site::{BLOG, Site};
@@ -86,7 +86,8 @@ fn the_target_of_another_node_is_refused() {
     let site = Site::new();
     let target = Path::new(&site.backup);
     fs::create_dir(target).unwrap();
-    let mut node = Node::start(&site.root.path().join("other"), &["--backup", &site.backup]);
+    let mut node =
+        Setup::single(&site.root.path().join("other")).with_first_backup(&site.backup).start();
     wait_until("the target has a series and the lock", TIMEOUT, || {
         let has_series = fs::read_dir(target).unwrap().any(|entry| entry.unwrap().path().is_dir());
         check(has_series && target.join("writer").exists(), String::new)

@@ -177,6 +177,7 @@ fn problem_of(error: &RequestError) -> &'static Problem {
         }
         Refused(Refusal::NotRedone) => &problem::OUTCOME_UNKNOWN,
         Abandoned => &problem::OVERLOADED,
+        Refilling => &problem::NOT_READY,
         ShuttingDown => &problem::SHUTTING_DOWN,
         NoVoters => &problem::NO_VOTERS,
         NoMajority(_) => &problem::NO_MAJORITY,

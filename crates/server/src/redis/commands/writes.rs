@@ -263,7 +263,7 @@ fn write_error(error: &RequestError) -> String {
         ReadOnly(_) | ShardReadOnly(_) | Refused(Refusal::ShardReadOnly) => "MISCONF",
         TooFewCopies(_) => "MISCONF",
         Refused(Refusal::MemoryFull) => "OOM",
-        ShuttingDown => "LOADING",
+        Refilling | ShuttingDown => "LOADING",
         Refused(_) | Unanswerable(_) | NoVoters | NoMajority(_) => "ERR",
     };
     format!("{code} {error}")

@@ -10,7 +10,8 @@ use likewise_harness::writes::Write;
 use super::faults::Hiccup;
 use crate::bucket::Bucket;
 use crate::own_backup::in_bucket::{
-    assert_restores, save, site_in, use_long_tick, wait_until_serving,
+    assert_restores, save, site_in, use_long_tick, wait_until_late_files_are_gone,
+    wait_until_serving,
 };
 
 /// How a node with a backup is replaced by another process.
@@ -21,10 +22,12 @@ pub(super) struct Story {
     replace: fn(&mut World, &Hiccup),
 }
 
-pub(super) const STORIES: [Story; 3] = [
+pub(super) const STORIES: [Story; 5] = [
     Story { name: "restore", replace: World::lose_disk },
     Story { name: "rollback", replace: World::roll_back },
     Story { name: "deploy", replace: World::deploy },
+    Story { name: "damage", replace: World::restart_with_damage },
+    Story { name: "wake", replace: World::wake_replaced_node },
 ];
 
 struct World {
@@ -119,6 +122,35 @@ impl World {
         self.site.replace_disk(0, Some(&snapshot));
         hiccup.begin();
         self.site.node_mut().launch();
+    }
+
+    /// The restarted node must read its backup back, and replace it.
+    fn restart_with_damage(&mut self, hiccup: &Hiccup) {
+        self.click_and_stop();
+        let mut objects = self.bucket.objects();
+        let (_, first_piece) = objects.iter_mut().next().expect("the backup has a piece");
+        first_piece.push(0);
+        drop(objects);
+        hiccup.begin();
+        self.site.node_mut().launch();
+        self.site.node_mut().wait_for_log("is complete");
+    }
+
+    /// The old node leaves a like in a late file, which the new node must merge, store and delete.
+    fn wake_replaced_node(&mut self, hiccup: &Hiccup) {
+        let mut new = self.site.container(0);
+        new.setup.name.push_str("-new");
+        self.site.node().pause();
+        new.launch();
+        wait_until_serving(&mut new);
+        hiccup.begin();
+        self.site.node().resume();
+        let mark = self.site.mark();
+        self.site.send([mark]);
+        assert_eq!(self.site.node_mut().wait().code(), Some(1));
+        new.wait_for_log("merged the last changes of a replaced node");
+        wait_until_late_files_are_gone(&self.bucket);
+        self.site.nodes.insert(0, new);
     }
 
     /// The new container waits while the old one writes two pieces.

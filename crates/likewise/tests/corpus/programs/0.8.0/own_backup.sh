@@ -28,7 +28,8 @@ stop() {
 trap 'kill "$node" 2>/dev/null; wait' EXIT
 mkdir target
 
-start --data first --backup target --backup-keep 12h
+# The claim is the upgrade step of 0.10.0.
+LIKEWISE_BACKUP_CLAIM=$(date -u +%F) start --data first --backup target --backup-keep 12h
 likewise like p ann
 likewise like p bob
 until [[ $(metric last_success_timestamp_seconds) =~ ^[1-9] ]]; do sleep 0.05; done
