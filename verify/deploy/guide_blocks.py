@@ -10,12 +10,15 @@ spaces, and another number of seconds. The character `…` stands for any text.
 
 import re
 import sys
+from datetime import datetime, timezone
 from pathlib import Path
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 HEADING_OR_BLOCK = re.compile(
     r"^#+ (?P<heading>[^\n]*)|^```(?P<language>\w+)\n(?P<text>.*?)^```", re.MULTILINE | re.DOTALL
 )
+# The guides tell the reader to fill in today's date here.
+CLAIM = re.compile(r'^backup-claim = "[0-9-]+"', re.MULTILINE)
 
 
 def blocks_under(page: str, heading: str, language: str | None = None) -> list[str]:
@@ -26,7 +29,7 @@ def blocks_under(page: str, heading: str, language: str | None = None) -> list[s
         if found["heading"]:
             is_in_section = heading in found["heading"]
         elif is_in_section and language in (None, found["language"]):
-            blocks.append(found["text"])
+            blocks.append(CLAIM.sub(f'backup-claim = "{datetime.now(timezone.utc).date()}"', found["text"]))
     assert blocks, f"{page} has no such block under {heading!r}"
     return blocks
 

@@ -120,8 +120,14 @@ impl<D: Disk> Journal<D> {
             threads: options.threads,
             now: options.now,
         };
-        let (active, sequence) = replay.run(&mut report)?;
-        report.lost_segment = (active.number < last_begun).then(|| segment::name(last_begun));
+        let last_present = names.iter().filter_map(|name| segment::number(name)).max();
+        let has_lost_end = options.accepts_lost_end && last_present.unwrap_or(0) < last_begun;
+        report.lost_segment = has_lost_end.then(|| segment::name(last_begun));
+        let (active, sequence) = if has_lost_end && last_present < Some(replay.first_segment) {
+            replay.begin_anew(&options, store)?
+        } else {
+            replay.run(&mut report)?
+        };
         if let Some(number) = damaged {
             fallback::set_aside(&disk, number, store, active.number)?;
         }
@@ -246,12 +252,18 @@ fn create<D: Disk>(disk: &D, names: &[String], options: &Options) -> Result<(), 
     for name in names.iter().filter(|name| newest::number(name).is_some()) {
         disk.remove(name).map_err(|error| JournalError::failed("remove", name, error))?;
     }
-    let bytes = options.segment_bytes.clamp(SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX);
-    let name = "spare-0000000000.tmp".to_owned();
-    SpareJob { disk: disk.clone(), name: name.clone(), bytes }.run()?;
+    let (name, _) = make_first_spare(disk, options)?;
     let named = disk.rename(&name, &first).and_then(|()| disk.sync_folder());
     named.map_err(|error| JournalError::failed("create", &first, error))?;
     store::create(disk, options.new_store, &options.node)
+}
+
+/// Makes a file of zeros that can become a segment. Returns its name and its size.
+fn make_first_spare<D: Disk>(disk: &D, options: &Options) -> Result<(String, u64), JournalError> {
+    let bytes = options.segment_bytes.clamp(SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX);
+    let name = "spare-0000000000.tmp".to_owned();
+    SpareJob { disk: disk.clone(), name: name.clone(), bytes }.run()?;
+    Ok((name, bytes))
 }
 
 /// Loads the newest snapshot and checks the headers of older ones. Returns the valid ones, the oldest first.
@@ -326,6 +338,22 @@ impl<D: Disk> Replay<'_, D> {
         }
         let missing = || segment::missing(self.first_segment);
         Ok((active.ok_or_else(missing)?, self.sequence))
+    }
+
+    /// Replaces the first segment after the snapshot by an empty one, because that segment and all later ones are gone. The
+    /// file gets its name last, so a crash leaves no segment without a header.
+    fn begin_anew(
+        self,
+        options: &Options,
+        store: StoreId,
+    ) -> Result<(Active<D::File>, u64), JournalError> {
+        let (spare, bytes) = make_first_spare(self.disk, options)?;
+        let name = segment::name(self.first_segment);
+        let failed = |error| JournalError::failed("create", &name, error);
+        let file = self.disk.open(&spare).map_err(failed)?;
+        let active = self.begin(file, self.first_segment, bytes, store)?;
+        self.disk.rename(&spare, &name).and_then(|()| self.disk.sync_folder()).map_err(failed)?;
+        Ok((active, self.sequence))
     }
 
     /// Whether the last file was renamed to a segment, but has no header because of a power cut. This can't be the

@@ -57,7 +57,7 @@ impl Owner {
         let Shared { settings, follower, start, .. } = &*shared;
         // The time of the start counts as the beginning of a first failure.
         let deadline = Instant::now() + settings.failure_time_max();
-        loop {
+        while !shared.is_abandoned() {
             let was_stopping = shared.is_stopping.load(Ordering::Relaxed);
             let Err(trouble) = self.attempt() else { return };
             let problem = trouble.to_string();

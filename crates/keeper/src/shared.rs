@@ -59,7 +59,12 @@ pub(crate) struct Shared {
 impl Shared {
     /// Whether the node serves, or will serve, likes that are not from the target. The answer can change at any time.
     pub(crate) fn serves_own_likes(&self) -> bool {
-        self.has_likes || !self.start.is_waiting()
+        self.has_likes || (!self.start.is_waiting() && !self.has_given_up())
+    }
+
+    /// Whether the node was stopped before it has served.
+    fn has_given_up(&self) -> bool {
+        self.is_stopping.load(Ordering::Relaxed) && !self.start.has_succeeded()
     }
 
     /// Runs a future of the node on this thread. `None` once the node has stopped.
@@ -69,8 +74,7 @@ impl Shared {
 
     /// Whether the thread has nothing left to save: the node has given up its start, or has stopped waiting for the thread.
     pub(crate) fn is_abandoned(&self) -> bool {
-        let has_given_up = self.is_stopping.load(Ordering::Relaxed) && !self.start.has_succeeded();
-        has_given_up || self.runtime.read().is_none()
+        self.has_given_up() || self.runtime.read().is_none()
     }
 
     /// Reports a request that has failed, and waits until the request may be repeated. A node with likes serves from the

@@ -140,9 +140,9 @@ run_container_with_backup() {
     install -d -o 65532 -g 65532 "$disk" "$disk/likes"
     start_saved() {
         docker run --detach --name saved --read-only --cap-drop ALL --volume "$disk:/backup" --env LIKEWISE_BACKUP=/backup/likes \
-            --env "LIKEWISE_TOKENS=$token_line" --publish 127.0.0.1:8080:8080 --health-interval 200ms likewise >/dev/null
+            --env "LIKEWISE_TOKENS=$token_line" --publish 127.0.0.1:8080:8080 --health-interval 200ms "$@" likewise >/dev/null
     }
-    start_saved
+    start_saved --env "LIKEWISE_BACKUP_CLAIM=$(date -u +%F)"
     until_true healthy saved
     engine_curl -o /dev/null -X PUT http://127.0.0.1:8080/v1/posts/p/likes/ann
     stop_well saved

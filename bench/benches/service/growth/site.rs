@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use likewise_harness::node::Setup;
+use likewise_harness::site::{TICK, TICK_FLAG};
 
 use super::data::Data;
 use super::table::Figure;
@@ -22,6 +23,9 @@ use crate::recovery::nodes;
 use crate::recovery::own_backup::{text, wait_for_restore_point};
 use crate::service::{Durability, Service};
 use crate::{Scale, restore};
+
+/// A little less than the six ticks from the start of a node's backup until its reading back.
+const READ_BACK_DELAY: Duration = TICK.saturating_mul(6).saturating_sub(Duration::from_millis(100));
 
 /// The name of the node that has the likes.
 const NAME: &str = "filled";
@@ -125,13 +129,41 @@ impl Site {
         figures
     }
 
+    /// The node reads its backup back after a start: once without clicks, and once with them.
+    pub(super) fn read_back(&mut self) -> Vec<Figure> {
+        let wait = |node: &Node| _ = node.child.expect_log("back, and found no damage");
+        let mut node = self.start_until_read_back();
+        let stopwatch = Stopwatch::start();
+        wait(&node);
+        let cost = stopwatch.stop(Duration::ZERO);
+        node.stop();
+
+        let mut node = self.start_until_read_back();
+        let during = self.click_during(&node, || wait(&node));
+        let alone = self.click_during(&node, || std::thread::sleep(self.time_alone));
+        node.stop();
+        vec![
+            Seconds.of("reading back: CPU time", cost.cpu),
+            Latency.of("p99 of 1,000 clicks a second, during the reading back", p99(&during)),
+            Latency.of("p99 of the clicks after the reading back", p99(&alone)),
+        ]
+    }
+
+    /// Returns just before the node begins to read its backup back.
+    fn start_until_read_back(&self) -> Node {
+        let tick = format!("{}ms", TICK.as_millis());
+        let node = nodes::start(self.setup(NAME).with(&[TICK_FLAG, &tick]));
+        node.child.expect_log("continuing");
+        std::thread::sleep(READ_BACK_DELAY);
+        node
+    }
+
     /// Clicks during a full backup, which begins when the node is ready, and then clicks alone.
     pub(super) fn click(&mut self) -> Vec<Figure> {
         let mut node = self.start_with_new_target();
         let during = self.click_during(&node, || wait_for_restore_point(&node));
         let alone = self.click_during(&node, || std::thread::sleep(self.time_alone));
         node.stop();
-        let p99 = |outcome: &Outcome| quantile(&outcome.clicks, 0.99).as_secs_f64();
         vec![
             Latency.of("p99 of 1,000 clicks a second, during a full backup", p99(&during)),
             Latency.of("p99 of those clicks alone", p99(&alone)),
@@ -162,7 +194,11 @@ impl Site {
 
     /// Starts a node with the target, and waits until the node is ready.
     fn start(&self, name: &str) -> Node {
-        nodes::start(Setup::new(name, &self.folder).with_first_backup(text(&self.target)))
+        nodes::start(self.setup(name))
+    }
+
+    fn setup(&self, name: &str) -> Setup {
+        Setup::new(name, &self.folder).with_first_backup(text(&self.target))
     }
 
     fn start_with_new_target(&self) -> Node {
@@ -195,6 +231,10 @@ impl Site {
     fn memory(&self, node: &Node) -> f64 {
         node.memory_bytes() - self.empty_bytes
     }
+}
+
+fn p99(outcome: &Outcome) -> f64 {
+    quantile(&outcome.clicks, 0.99).as_secs_f64()
 }
 
 /// The most resident memory since the start of a node, without the pages of its code.

@@ -320,9 +320,9 @@ fn every_flipped_byte_of_a_header_is_detected_if_records_follow() {
 
 #[test]
 fn a_last_segment_without_a_complete_header_is_reused() {
-    let disk = written(3);
-    let whole = disk.bytes(FIRST).unwrap();
     for head in [vec![], vec![1; HEADER]] {
+        let disk = written(3);
+        let whole = disk.bytes(FIRST).unwrap();
         let mut bytes = head;
         bytes.resize(whole.len(), 0);
         disk.put("journal-0000000002.log", &bytes);
@@ -331,7 +331,6 @@ fn a_last_segment_without_a_complete_header_is_reused() {
         commit(&mut journal, &state, 3..5);
         drop(journal);
         assert_holds_exactly(&open(&disk).unwrap().1, 5);
-        disk.remove("journal-0000000002.log").unwrap();
     }
 }
 

@@ -208,6 +208,13 @@ fn temporary_files_of_the_journal_are_removed_and_others_are_kept() {
     drop(open(&disk).unwrap());
     assert_eq!(
         disk.list().unwrap(),
-        ["incarnation", "journal-0000000001.log", "notes.tmp", "runs", "store"]
+        [
+            "incarnation",
+            "journal-0000000001.log",
+            "newest-0000000001",
+            "notes.tmp",
+            "runs",
+            "store"
+        ]
     );
 }

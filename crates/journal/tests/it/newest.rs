@@ -49,12 +49,19 @@ fn a_last_segment_of_zeros_is_no_unused_file() {
 
 #[test]
 fn a_node_with_a_backup_starts_and_reports_the_loss_once() {
-    let (disk, segments) = several_segments(0);
-    disk.remove(segments.last().unwrap()).unwrap();
-    let options = Options { accepts_lost_end: true, ..options() };
-    let (_, recovery) = Journal::open(disk.clone(), options, &state()).unwrap();
-    assert_eq!(recovery.lost_segment.as_ref(), segments.last());
-    assert_eq!(open(&disk).unwrap().2.lost_segment, None);
+    for (snapshots, lost) in [(0, 1), (1, 1), (1, usize::MAX), (0, usize::MAX)] {
+        let (disk, segments) = several_segments(snapshots);
+        segments.iter().rev().take(lost).for_each(|name| disk.remove(name).unwrap());
+        let options = Options { accepts_lost_end: true, ..options() };
+        let recovered = state();
+        let (mut journal, recovery) = Journal::open(disk.clone(), options, &recovered).unwrap();
+        assert_eq!(recovery.lost_segment.as_ref(), segments.last());
+        assert_eq!(holds(&recovered, 0), snapshots > 0 || lost == 1);
+        commit(&mut journal, &recovered, 299..300);
+        drop(journal);
+        let (_, state, recovery) = open(&disk).unwrap();
+        assert!(holds(&state, 299) && recovery.lost_segment.is_none());
+    }
 }
 
 #[test]

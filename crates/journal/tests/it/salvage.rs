@@ -186,7 +186,9 @@ proptest! {
         flips in prop::collection::vec((0..999usize, prop_oneof![0..800usize, 0..999_999usize]), 0..6),
     ) {
         let history = history(snapshots, version);
-        let names = names(&history.disk, "");
+        let mut names = names(&history.disk, "");
+        // That file is empty.
+        names.retain(|name| !name.starts_with("newest-"));
         for (file, bit) in &flips {
             change(&history.disk, &names[file % names.len()], |bytes| {
                 let at = bit / 8 % bytes.len();

@@ -28,9 +28,9 @@ const COMMON_SETTINGS: [(&str, &[&str]); 2] = [
 
 const SERVE_EXAMPLES: &str = "\
 Examples:
-  # One node that requires a token; `likewise token -h` shows how to create the file
+  # One node with tokens from `likewise token`; at the first start, claim with today's date
   likewise serve --http 10.0.0.1:8080 --data /var/lib/likewise --tokens-file tokens \\
-    --backup s3://backups/likes
+    --backup s3://backups/likes --backup-claim 2026-03-01
 
   # One of three nodes; on the other two machines, change --http, --cluster and --backup
   likewise serve --http 10.0.0.1:8080 --data /var/lib/likewise --tokens-file tokens \\

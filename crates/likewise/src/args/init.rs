@@ -40,7 +40,7 @@ pub enum InitCommand {
 /// The arguments that both forms of `likewise init` share.
 #[derive(Debug, clap::Args)]
 pub struct InitArgs {
-    /// Where the node keeps its backup: s3://bucket/prefix, or a folder. The target must not have a backup yet. Without
+    /// Where the node keeps its backup: s3://bucket/prefix, or a folder. The target must not belong to another site. Without
     /// --dir, the key for S3 must be in /etc/likewise/s3.env, and a folder must be in /var/lib/likewise-backups
     #[arg(long, value_name = "TARGET")]
     pub backup: String,

@@ -26,6 +26,7 @@ settings:
   access-log: true
   connection-age-max: 10m
   drain-delay: 5s
+  backup-claim: "2026-03-01"
   erase-within: 12h
   keep-changes: 3h
   jwt-issuer: https://issuer.example.org

@@ -39,17 +39,20 @@ fn the_pages_show_the_backup_and_the_load_without_the_metrics() {
 }
 
 #[test]
-fn the_backup_of_each_node_is_named_and_not_called_verified() {
+fn the_backup_of_each_node_is_named_with_the_time_of_its_reading_back() {
     let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
     let targets = folders.each_ref().map(|folder| folder.path().to_str().unwrap());
     let start = || Site::start_each(2, |number| vec!["--backup", targets[number - 1]]);
-    browse("the_backup_of_each_node_is_named_and_not_called_verified", start, |browser, site| {
-        browser.open(&site.page("server.html"));
-        browser.wait_for_text("#backup", "2 nodes stored a restore point");
-        for target in targets {
-            browser.wait_for_text("#backup", target);
-        }
-        browser.wait_for_text("#backup", "No node verifies them");
-        browser.wait_for_text("#backup code", "likewise restore --check");
-    });
+    browse(
+        "the_backup_of_each_node_is_named_with_the_time_of_its_reading_back",
+        start,
+        |browser, site| {
+            browser.open(&site.page("server.html"));
+            browser.wait_for_text("#backup", "2 nodes stored a restore point");
+            for target in targets {
+                browser.wait_for_text("#backup", target);
+            }
+            browser.wait_for_text("#backup", "The backup was last read back");
+        },
+    );
 }

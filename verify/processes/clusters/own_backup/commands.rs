@@ -1,13 +1,18 @@
 //! The commands that meet a node with `--backup`, or its target.
 
+use std::sync::{Arc, Mutex};
+
 use likewise_harness::binary;
 use likewise_harness::command::{output, run};
 use likewise_harness::follower::Follower;
+use likewise_harness::node::Node;
 use likewise_harness::site::{Site, likes_of, pieces, set_flag, target};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
-use likewise_harness::writes::{Write, monday, tuesday};
+use likewise_harness::writes::{Write, likes, likes_after, monday, tuesday};
 
+use super::in_bucket::{TARGET, save, site_in};
 use super::{assert_recovers, site_on_monday, time_of, use_new_target};
+use crate::bucket::Bucket;
 
 fn time_of_last_piece(site: &Site) -> String {
     time_of(pieces(&target(site.node())).last().unwrap()).to_owned()
@@ -112,4 +117,27 @@ fn no_shard_opens_while_a_member_keeps_its_own_backup() {
         assert_eq!(ended.code, Some(1), "{ended:?}");
         check(ended.stderr.contains("likes-3 keeps its own backup"), || ended.stderr)
     });
+}
+
+#[test]
+fn a_restore_names_the_flag_for_a_piece_that_the_store_keeps_failing_and_the_flag_skips_it() {
+    let failure = Arc::new(Mutex::new((String::new(), None::<(u16, &str)>)));
+    let for_rule = Arc::clone(&failure);
+    let bucket = Bucket::start(move |request| {
+        let (key, refusal) = &*for_rule.lock().unwrap();
+        refusal.filter(|_| request.key == *key)
+    });
+    let mut site = site_in(&bucket);
+    site.boot();
+    save(&mut site, &bucket, []);
+    let lost = bucket.objects().keys().rfind(|key| key.ends_with(".point")).unwrap().clone();
+    save(&mut site, &bucket, likes("news", 0..3));
+    site.stop();
+
+    *failure.lock().unwrap() = (lost.clone(), Some((403, "InvalidObjectState")));
+    bucket.assert_prints(&["restore", "--check", TARGET], 1, "`--skip-damaged`");
+    *failure.lock().unwrap() = (lost, Some((500, "InternalError")));
+    let node = Node::in_memory();
+    bucket.assert_prints(&["restore", "--skip-damaged", TARGET, "--url", &node.url], 0, "1 gap");
+    assert_eq!(likes_of(&node), likes_after(&site.history[1..]));
 }

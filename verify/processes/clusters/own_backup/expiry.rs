@@ -10,7 +10,7 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::writes::{monday, tuesday, wednesday};
 
 use super::WATCH_TIME;
-use super::in_bucket::{assert_restores, save, series, site_in, use_bucket};
+use super::in_bucket::{WRITER, assert_restores, save, series, site_in, use_bucket};
 use crate::bucket::{Bucket, Refusal};
 
 const FULL: Refusal = Some((403, "QuotaExceeded"));
@@ -18,6 +18,8 @@ const FULL: Refusal = Some((403, "QuotaExceeded"));
 /// Starts the node with a clock that is off by this much, such as `-2d`.
 fn boot_at(site: &mut Site, bucket: &Bucket, offset: &str) {
     use_bucket(site, &bucket.endpoint);
+    // The claim has another date than this clock, so the target is set up as by `likewise init`.
+    bucket.objects().entry(WRITER.to_owned()).or_insert_with(|| br#"{"is_released":true}"#.into());
     site.node_mut().setup.under.extend([
         "LD_PRELOAD=/usr/$LIB/faketime/libfaketimeMT.so.1".to_owned(),
         "FAKETIME_DONT_FAKE_MONOTONIC=1".to_owned(),
@@ -103,8 +105,10 @@ fn a_start_with_a_clock_that_is_a_month_ahead_expires_no_series() {
     let mut site = site_with_three_series(&bucket);
     let before = series(&bucket.objects());
     boot_at(&mut site, &bucket, "+30d");
-    // A node looks for expired series before its first full backup.
-    site.node_mut().wait_for_log("is complete");
+    // A node looks for expired series right after it has read its full backup back.
+    site.node_mut().wait_for_log("found no damage");
+    save(&mut site, &bucket, wednesday());
+    save(&mut site, &bucket, []);
     let after = series(&bucket.objects());
     assert!(after.is_superset(&before), "{before:?} became {after:?}");
 }

@@ -33,12 +33,12 @@ fn rolled_back_site() -> (Site, Unmounted) {
 fn the_node_merges_the_backup_once_the_target_is_back_and_its_feed_replays() {
     let (mut site, unmounted) = rolled_back_site();
     let changes = format!("{}/v1/changes", site.node().url);
-    let cursor = get(&format!("{changes}?after=now")).unwrap()["cursor"].take();
+    let cursor = get(&format!("{changes}?after=now")).unwrap()["next"].take();
     unmounted.mount();
     site.node().expect_log(MERGED);
     site.assert_whole();
     let page = get(&format!("{changes}?after={}", cursor.as_str().unwrap())).unwrap();
-    assert!(page.to_string().contains("replay"), "{page}");
+    assert!(page["changes"][0]["replay"] == true, "{page}");
 
     site.save([]);
     site.kill();

@@ -21,7 +21,8 @@ fn container(site: &Site, tokens: &str, more: &[&str]) -> Node {
     let [tokens, target] =
         [format!("LIKEWISE_TOKENS={tokens}"), format!("LIKEWISE_BACKUP={}", site.backup)];
     let setup = Setup::single(site.root.path()).under(&["env", &tokens, &target]);
-    let mut node = setup.with(&["--in-memory", "--public", TICK_FLAG, "1s"]).with(more).node();
+    let mut node =
+        setup.with(&["--in-memory", "--public=counts", TICK_FLAG, "1s"]).with(more).node();
     node.choose_ports();
     node.launch();
     node

@@ -116,7 +116,9 @@ fn a_key_needs_each_permission_and_is_saved_nowhere() {
     let object = Object::default();
     let output = init_at(&site, &bucket("nothing", Arc::clone(&object))).output().unwrap();
     assert!(output.status.success(), "{output:?}");
-    assert_eq!(*object.lock().unwrap(), None);
+    // The last write is that of the file `writer`.
+    let writer = String::from_utf8(object.lock().unwrap().take().unwrap()).unwrap();
+    assert!(writer.contains("is_released") && !writer.contains("dummy"), "{writer}");
     assert!(site.files().values().all(|text| !text.contains("dummy")));
 }
 
