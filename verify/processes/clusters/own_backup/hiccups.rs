@@ -23,7 +23,7 @@ use stories::{STORIES, Story};
 const VARIABLE: &str = "LIKEWISE_HICCUPS";
 
 /// After a crash, requests 2 to 21 watch the lock for silence. The lists and the pieces come next.
-const SAMPLE: [&str; 16] = [
+const SAMPLE: [&str; 20] = [
     // A node with likes must repeat these reads, or else it serves its old snapshot.
     "rollback/busy/18",
     "rollback/busy/22",
@@ -44,6 +44,11 @@ const SAMPLE: [&str; 16] = [
     "restore/busy/25",
     "restore/busy/29",
     "restore/hang/23",
+    // These meet the reading back, the full backup that replaces a damaged one, and the write and the merge of a late file.
+    "damage/busy/27",
+    "damage/busy/35",
+    "wake/busy/13",
+    "wake/busy/17",
 ];
 
 /// A run takes about 25 seconds, and mostly waits.

@@ -38,7 +38,7 @@ fn the_node_merges_the_backup_once_the_target_is_back_and_its_feed_replays() {
     site.node().expect_log(MERGED);
     site.assert_whole();
     let page = get(&format!("{changes}?after={}", cursor.as_str().unwrap())).unwrap();
-    assert!(page["changes"][0]["replay"] == true, "{page}");
+    assert!(page["replaying"] == true, "{page}");
 
     site.save([]);
     site.kill();

@@ -18,7 +18,7 @@ use crate::own_backup::in_bucket::{
 #[derive(Clone, Copy)]
 pub(super) struct Story {
     pub(super) name: &'static str,
-    /// Begins the hiccup, and ends when the site's node is the new process, which need not serve yet.
+    /// Begins the hiccup, and ends when the site's node is the new process, and serves.
     replace: fn(&mut World, &Hiccup),
 }
 
@@ -50,7 +50,6 @@ impl Story {
         world.save();
 
         (self.replace)(&mut world, hiccup);
-        wait_until_serving(world.site.node_mut());
         world.click();
         world.site.assert_whole();
         save(&mut world.site, &world.bucket, []);
@@ -107,12 +106,17 @@ impl World {
         self.site.stop();
     }
 
+    fn start_during(&mut self, hiccup: &Hiccup) {
+        hiccup.begin();
+        self.site.node_mut().launch();
+        wait_until_serving(self.site.node_mut());
+    }
+
     fn lose_disk(&mut self, hiccup: &Hiccup) {
         self.save();
         self.site.kill();
         self.site.replace_disk(0, None);
-        hiccup.begin();
-        self.site.node_mut().launch();
+        self.start_during(hiccup);
     }
 
     fn roll_back(&mut self, hiccup: &Hiccup) {
@@ -120,8 +124,7 @@ impl World {
         self.save();
         self.site.kill();
         self.site.replace_disk(0, Some(&snapshot));
-        hiccup.begin();
-        self.site.node_mut().launch();
+        self.start_during(hiccup);
     }
 
     /// The restarted node must read its backup back, and replace it.
@@ -131,8 +134,7 @@ impl World {
         let (_, first_piece) = objects.iter_mut().next().expect("the backup has a piece");
         first_piece.push(0);
         drop(objects);
-        hiccup.begin();
-        self.site.node_mut().launch();
+        self.start_during(hiccup);
         self.site.node_mut().wait_for_log("is complete");
     }
 
@@ -163,6 +165,7 @@ impl World {
         self.save();
         self.save();
         self.click_and_stop();
+        wait_until_serving(&mut new);
         // The old node stays in the site, so that a failed run prints its log.
         self.site.nodes.insert(0, new);
     }
