@@ -21,7 +21,7 @@ use crate::error::{ArchiveError, SourceFailure};
 use crate::piece::{PIECE_BYTES, compact, id_of, millisecond};
 use crate::reading::for_each_part;
 use crate::source::{Page, START};
-use crate::target::Target;
+use crate::target::{Fetched, Target};
 
 /// The name of the folder.
 pub const FOLDER: &str = "late";
@@ -41,7 +41,8 @@ pub struct LateFile {
     /// Its name.
     pub name: LateName,
     address: String,
-    bytes: Vec<u8>,
+    /// The content, or why the store does not give it.
+    bytes: Result<Vec<u8>, String>,
 }
 
 impl LateName {
@@ -66,8 +67,14 @@ impl LateName {
     /// `None` if the owner has deleted the file since it was listed.
     pub fn read(self, target: &Target) -> Result<Option<LateFile>, ArchiveError> {
         let address = format!("{target}/{FOLDER}/{self}");
-        let bytes = target.read(FOLDER, &self.to_string())?;
-        Ok(bytes.map(|bytes| LateFile { name: self, address, bytes }))
+        let bytes = match target.read_piece(FOLDER, &self.to_string()) {
+            Ok(Fetched::Bytes(bytes)) => Ok(bytes),
+            Ok(Fetched::Missing) => return Ok(None),
+            Ok(Fetched::Unreadable(cause)) => Err(cause),
+            Err(error) if error.is_denial() => Err(error.to_string()),
+            Err(error) => return Err(error),
+        };
+        Ok(Some(LateFile { name: self, address, bytes }))
     }
 
     /// Deletes the file.
@@ -88,8 +95,14 @@ impl LateFile {
         &self,
         mut visit: impl FnMut(&Delta) -> Result<(), E>,
     ) -> Result<Option<String>, E> {
+        let bytes = match &self.bytes {
+            Ok(bytes) => bytes,
+            Err(cause) => {
+                return Ok(Some(format!("the file {} is unreadable: {cause}", self.address)));
+            }
+        };
         let mut visited = Ok(());
-        let read = for_each_part(Reader::default(), &self.address, &self.bytes[..], |part| {
+        let read = for_each_part(Reader::default(), &self.address, &bytes[..], |part| {
             if let (Content::Block(block), Ok(())) = (&part.content, &visited) {
                 visited = visit(block);
             }

@@ -137,7 +137,7 @@ fn from_target(
     }
     // An erasure may be the very mistake that `--user` undoes.
     let repeats_erasures = !args.skip_erasures && args.user.is_empty();
-    survey.check_end(args.until.filter(|_| !repeats_erasures))?;
+    survey.check_end(args.until, repeats_erasures)?;
     let selected = Selection::of(&survey.catalog, &survey.late, args.cluster_id, args.until);
     let mut selection = match selected {
         Err(ArchiveError::Empty { target })

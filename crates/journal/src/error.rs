@@ -149,6 +149,11 @@ pub enum JournalError {
         /// One of the journal files.
         file: String,
     },
+    /// An earlier start has found the newest segments missing, and has not refilled the journal.
+    #[error(
+        "the journal has lost its newest file; start the node with its --backup, or else {START_EMPTY}"
+    )]
+    EndLost,
     /// A delta is too large for one record.
     #[error(
         "a record of {bytes} bytes is too large: split the delta into several of at most {bytes_max} bytes"

@@ -120,6 +120,8 @@ pub struct Journal<D: Disk> {
     pub(crate) poison: Option<JournalError>,
     /// Whether the state has become much smaller since the last snapshot began.
     pub(crate) has_shrunk: bool,
+    /// See [`Self::has_lost_end`].
+    pub(crate) has_lost_end: bool,
     /// Whether slots of other shards are still to come.
     pub(crate) is_filling: bool,
     pub(crate) record: Builder,
@@ -171,6 +173,24 @@ impl<D: Disk> Journal<D> {
             self.forget_runs()?;
         }
         self.commit_if(deltas, removals, |_, _| true).map(drop)
+    }
+
+    /// Whether the newest segments have gone missing, and the journal has not been [refilled](Self::note_refilled) since.
+    #[must_use]
+    pub const fn has_lost_end(&self) -> bool {
+        self.has_lost_end
+    }
+
+    /// Notes durably that the journal has the changes of a backup in place of any lost end.
+    ///
+    /// # Errors
+    /// If the folder can't be written.
+    pub fn note_refilled(&mut self) -> Result<(), JournalError> {
+        if self.has_lost_end {
+            newest::forget_loss(&self.disk)?;
+            self.has_lost_end = false;
+        }
+        Ok(())
     }
 
     /// Begins a new run and forgets all earlier ones, because the journal lacks some removals. No bookmark

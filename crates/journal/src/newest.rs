@@ -5,12 +5,18 @@
 //!
 //! The file gets a number only after the header of that segment is durable. So it may lag behind, after a power cut or after
 //! a release that does not know it, but it is never ahead. Only a journal that ends before that segment has lost something.
+//!
+//! A node with a backup opens such a journal, which then gets a new end. The empty file `lost-end` keeps the loss known until
+//! the node has merged its backup.
 
 use std::io;
 
 use crate::disk::Disk;
 use crate::error::JournalError;
 use crate::header::number_in;
+
+/// The file that says that the journal has lost its end, and has not been refilled.
+pub(crate) const LOSS_NAME: &str = "lost-end";
 
 fn name(number: u64) -> String {
     format!("newest-{number:010}")
@@ -23,6 +29,23 @@ pub(crate) fn number(name: &str) -> Option<u64> {
 /// The newest segment that has begun, according to the names of a folder's files. It is 0 if they don't tell.
 pub(crate) fn among(names: &[String]) -> u64 {
     names.iter().filter_map(|name| number(name)).max().unwrap_or(0)
+}
+
+/// Whether the names of a folder's files have the note of a loss.
+pub(crate) fn has_loss(names: &[String]) -> bool {
+    names.iter().any(|name| name == LOSS_NAME)
+}
+
+/// Notes durably that the journal has lost its end.
+pub(crate) fn note_loss<D: Disk>(disk: &D) -> Result<(), JournalError> {
+    let noted = disk.create(LOSS_NAME).and_then(|_| disk.sync_folder());
+    noted.map_err(|error| JournalError::failed("create", LOSS_NAME, error))
+}
+
+/// Removes that note durably.
+pub(crate) fn forget_loss<D: Disk>(disk: &D) -> Result<(), JournalError> {
+    let removed = disk.remove(LOSS_NAME).and_then(|()| disk.sync_folder());
+    removed.map_err(|error| JournalError::failed("remove", LOSS_NAME, error))
 }
 
 /// Notes durably that this segment is the newest. On a full disk, or without a file descriptor, the note lags behind until the

@@ -59,8 +59,6 @@ pub struct Recovery {
     pub placement: Option<Vec<u8>>,
     /// The data that was dropped because it was never acknowledged. The node logs it.
     pub torn: Option<Torn>,
-    /// The newest segment, if it is gone and [`Options::accepts_lost_end`] is set. The node logs it.
-    pub lost_segment: Option<String>,
     /// The damaged snapshot that the recovery has done without. The node logs it.
     pub damaged: Option<Damaged>,
 }
@@ -109,6 +107,9 @@ impl<D: Disk> Journal<D> {
         let snapshots = load_snapshots(&disk, &names, options.threads, state, &mut report)?;
         let newest = snapshots.last();
         let last_begun = newest::among(&names);
+        let last_present = names.iter().filter_map(|name| segment::number(name)).max();
+        let has_lost_end =
+            accept_lost_end(&disk, &names, &options, last_present.unwrap_or(0) < last_begun)?;
         let replay = Replay {
             disk: &disk,
             state,
@@ -116,13 +117,10 @@ impl<D: Disk> Journal<D> {
             first_segment: newest.map_or(1, |snapshot| snapshot.first_segment),
             sequence: newest.map_or(1, |snapshot| snapshot.first_sequence),
             from_snapshot: newest.is_some(),
-            last_needed: if options.accepts_lost_end { 0 } else { last_begun },
+            last_needed: if has_lost_end { 0 } else { last_begun },
             threads: options.threads,
             now: options.now,
         };
-        let last_present = names.iter().filter_map(|name| segment::number(name)).max();
-        let has_lost_end = options.accepts_lost_end && last_present.unwrap_or(0) < last_begun;
-        report.lost_segment = has_lost_end.then(|| segment::name(last_begun));
         let (active, sequence) = if has_lost_end && last_present < Some(replay.first_segment) {
             replay.begin_anew(&options, store)?
         } else {
@@ -145,6 +143,7 @@ impl<D: Disk> Journal<D> {
             spare: None,
             spares_made: 0,
             poison: None,
+            has_lost_end,
             has_shrunk: false,
             is_filling: false,
             record: Builder::default(),
@@ -165,7 +164,9 @@ impl<D: Disk> Journal<D> {
             return Err(segment::missing(active.number));
         }
         newest::note(disk, active.number)?;
-        let runs = Runs::read(disk, *store).begin(disk, *store, self.options.run, self.sequence)?;
+        // The earlier runs would seem to have all their records, so a proof or a cursor would pass by mistake.
+        let earlier = if self.has_lost_end { Runs::default() } else { Runs::read(disk, *store) };
+        let runs = earlier.begin(disk, *store, self.options.run, self.sequence)?;
         let newest_snapshot = self.snapshots.last().copied();
         let active_file = active.file.second_handle().map(Arc::new);
         *self.extent.lock() =
@@ -207,7 +208,6 @@ fn open_store<D: Disk>(
         voter_state: voter_state::FILE.read_opaque(disk, store)?,
         placement: placement::FILE.read_opaque(disk, store)?,
         torn: None,
-        lost_segment: None,
         damaged: None,
     };
     Ok((names, report))
@@ -249,13 +249,32 @@ fn create<D: Disk>(disk: &D, names: &[String], options: &Options) -> Result<(), 
             return Err(JournalError::StoreMissing { file: name.clone() });
         }
     }
-    for name in names.iter().filter(|name| newest::number(name).is_some()) {
+    for name in
+        names.iter().filter(|name| newest::number(name).is_some() || *name == newest::LOSS_NAME)
+    {
         disk.remove(name).map_err(|error| JournalError::failed("remove", name, error))?;
     }
     let (name, _) = make_first_spare(disk, options)?;
     let named = disk.rename(&name, &first).and_then(|()| disk.sync_folder());
     named.map_err(|error| JournalError::failed("create", &first, error))?;
     store::create(disk, options.new_store, &options.node)
+}
+
+/// Whether the journal opens although it has lost its end, just now or before an earlier start that has not refilled it.
+fn accept_lost_end<D: Disk>(
+    disk: &D,
+    names: &[String],
+    options: &Options,
+    is_end_missing: bool,
+) -> Result<bool, JournalError> {
+    if newest::has_loss(names) {
+        return if options.accepts_lost_end { Ok(true) } else { Err(JournalError::EndLost) };
+    }
+    let is_accepted = is_end_missing && options.accepts_lost_end;
+    if is_accepted {
+        newest::note_loss(disk)?;
+    }
+    Ok(is_accepted)
 }
 
 /// Makes a file of zeros that can become a segment. Returns its name and its size.

@@ -70,7 +70,7 @@ impl Salvage {
         threads: NonZeroUsize,
     ) -> Result<Option<Self>, JournalError> {
         let mut names = recovery::list(disk)?;
-        let newest_segment = newest::among(&names);
+        let (newest_segment, has_lost_end) = (newest::among(&names), newest::has_loss(&names));
         names.retain(|name| segment::number(name).or_else(|| snapshot::number(name)).is_some());
         if names.is_empty() {
             return Ok(None);
@@ -97,6 +97,9 @@ impl Salvage {
         let (base, state) = base.unzip();
         let state = state.unwrap_or_else(|| State::new(keys));
         let mut losses = records::merge(&mut folder, base, newest_segment, &state)?;
+        if has_lost_end {
+            folder.damage.push("an earlier start has found the newest segment missing".to_owned());
+        }
         // If segment 1 is gone and no record of it is missed, the journal began with an image.
         let lacks_beginning = base.is_none()
             && folder.numbers(segment::number).first().is_some_and(|&first| first > 1);

@@ -206,6 +206,8 @@ pub(crate) struct HistoryFacts {
     pub(crate) is_refused: bool,
     /// The target has no piece, but a folder directly below it has a backup.
     pub(crate) has_backup_below: bool,
+    /// The journal of this node has lost its end, which only a whole history replaces.
+    pub(crate) node_lacks_end: bool,
     pub(crate) site: SiteFacts,
 }
 
@@ -221,6 +223,7 @@ pub(crate) enum Claim {
     Rival,
     TooDeep,
     Unclaimed,
+    NoRefill,
 }
 
 impl HistoryFacts {
@@ -228,7 +231,9 @@ impl HistoryFacts {
     pub(crate) fn claim(self, has_own_likes: bool, has_peers: bool) -> Claim {
         assert!(self.exists || !self.is_complete, "a restore point is a piece");
         let has_only_the_target = !has_own_likes && !has_peers;
-        if !has_own_likes && self.was_complete && !self.is_complete {
+        if self.node_lacks_end && (!self.is_complete || self.lacks_last_point) {
+            Claim::NoRefill
+        } else if !has_own_likes && self.was_complete && !self.is_complete {
             Claim::Emptied
         } else if has_only_the_target && self.lacks_last_point {
             Claim::MissingPoint

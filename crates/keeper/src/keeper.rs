@@ -122,7 +122,7 @@ impl Keeper {
         let folder_identity = store.folder.as_deref().and_then(lock::folder_identity);
         let journal =
             store.journal.as_ref().map(|journal| Box::new(journal.tail()) as Box<dyn Log>);
-        let has_likes = store.has_likes();
+        let (has_likes, has_lost_end) = (store.has_likes(), store.has_lost_end());
         let pace = Pace::new(store.memory_max());
         let doing = format!("waiting for the backup: {} has not answered yet", follower.target);
         let (start, runs) = Start::new(store, doing, settings.failure_time_max());
@@ -137,6 +137,7 @@ impl Keeper {
             point_at_start: OnceLock::new(),
             runtime: RwLock::new(Some(Handle::current())),
             has_likes,
+            has_lost_end,
             trouble: Mutex::new(None),
             saved: Mutex::new(None),
             safe_cursor: Mutex::new(START.to_owned()),
@@ -174,7 +175,8 @@ impl Keeper {
     /// Returns when the node may serve. Meanwhile `tell` gets what the node does, and a percentage. The call can be
     /// cancelled and repeated.
     pub async fn wait(&self, mut tell: impl FnMut(String, u8)) {
-        let Shared { start, follower, has_likes, .. } = &*self.report.0;
+        let Shared { start, follower, has_likes, has_lost_end, .. } = &*self.report.0;
+        let has_deadline = *has_likes && !has_lost_end;
         let mut receiver = start.progress.subscribe();
         let mut logged = (false, Instant::now());
         loop {
@@ -183,7 +185,7 @@ impl Keeper {
             if may_serve {
                 return;
             }
-            if *has_likes && Instant::now() >= deadline {
+            if has_deadline && Instant::now() >= deadline {
                 tracing::warn!(
                     "serving the likes of the data folder without the backup, after {doing}"
                 );
@@ -202,7 +204,7 @@ impl Keeper {
             }
             tell(doing, percent);
             let next_line = Instant::now() + PROGRESS_LOG_INTERVAL;
-            let wake = if *has_likes { deadline.min(next_line) } else { next_line };
+            let wake = if has_deadline { deadline.min(next_line) } else { next_line };
             let _ = timeout_at(wake.into(), receiver.changed()).await;
         }
     }

@@ -23,17 +23,13 @@ pub(crate) fn names(target: &Target, history: u64) -> Result<Vec<LateName>, Trou
     Ok(names)
 }
 
-/// Passes the blocks of a late file to `visit`. A damaged file must not stop the backup for good, so its rest is given up.
+/// Passes the readable blocks of a late file to `visit`, and returns any damage. A bad file must not stop the node.
 pub(crate) fn for_each_block(
     target: &Target,
     name: LateName,
     visit: impl FnMut(&Delta) -> Result<(), Trouble>,
-) -> Result<(), Trouble> {
-    let Some(file) = name.read(target)? else { return Ok(()) };
-    if let Some(damage) = file.for_each_block(visit)? {
-        tracing::warn!("backup: {damage}, so the last changes of a replaced node may be lost");
-    }
-    Ok(())
+) -> Result<Option<String>, Trouble> {
+    name.read(target)?.map_or(Ok(None), |file| file.for_each_block(visit))
 }
 
 /// Looks for late files on a thread of its own, until the result is dropped. The pauses grow, because such a file is most
@@ -75,20 +71,25 @@ struct Watcher {
 }
 
 impl Watcher {
-    /// Returns whether there was a new file.
+    /// Returns whether there was a new file. A bad file stays, so that the check reports it until the operator has decided.
     fn merge_new(&mut self) -> Result<bool, Trouble> {
         let OwnNode { shared, cluster, history, .. } = &self.owner;
         let target = &shared.follower.target;
         let mut new = names(target, *history)?;
         new.retain(|name| !self.merged.contains_key(name));
         let mut refill = Refill::new(shared, cluster.node());
-        for &name in &new {
-            for_each_block(target, name, |block| refill.merge(block, || Ok(())))?;
+        let mut result = Ok(!new.is_empty());
+        for name in new {
+            let damage = for_each_block(target, name, |block| refill.merge(block, || Ok(())))?;
+            if let Some(damage) = damage {
+                result = Err(Trouble::BadLateFile(damage));
+                continue;
+            }
             refill.wait_until_durable()?;
             self.merged.insert(name, Instant::now());
             tracing::info!(file = %name, "backup: merged the last changes of a replaced node");
         }
-        Ok(!new.is_empty())
+        result
     }
 
     /// Deletes the files whose changes are in a restore point.

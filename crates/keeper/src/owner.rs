@@ -221,6 +221,7 @@ impl Owner {
             lacks_last_point: record.is_released && missing_point.is_some(),
             is_own: self.note.is_own(id) || history.is_some_and(|found| found.names_node(self.id)),
             is_refused: self.note.is_refused(id),
+            node_lacks_end: self.shared.lacks_end(),
             has_backup_below: below.is_some(),
             site: self.site_facts(seen),
         };
@@ -245,6 +246,7 @@ impl Owner {
             Claim::Foreign => Err(Trouble::Foreign),
             Claim::Rival => Err(Trouble::Rival),
             Claim::TooDeep => Err(Trouble::TooDeep(below.unwrap_or_default())),
+            Claim::NoRefill => Err(Trouble::NoRefill),
             Claim::Unclaimed => Err(Trouble::Unclaimed),
         }
     }

@@ -39,6 +39,8 @@ pub(crate) struct Shared {
     pub(crate) runtime: RwLock<Option<Handle>>,
     /// Whether the node had likes at its start.
     pub(crate) has_likes: bool,
+    /// Whether the journal had lost its end at the start.
+    pub(crate) has_lost_end: bool,
     /// Why the thread writes nothing, if the cause will not go away by itself.
     pub(crate) trouble: Mutex<Option<BackupTrouble>>,
     /// The digest of the latest state that the target is known to have completely, while the node's disk takes no writes.
@@ -60,6 +62,11 @@ impl Shared {
     /// Whether the node serves, or will serve, likes that are not from the target. The answer can change at any time.
     pub(crate) fn serves_own_likes(&self) -> bool {
         self.has_likes || (!self.start.is_waiting() && !self.has_given_up())
+    }
+
+    /// Whether the node still waits for the likes that its journal has lost. Such a node never serves without its backup.
+    pub(crate) fn lacks_end(&self) -> bool {
+        self.has_lost_end && !self.start.has_succeeded()
     }
 
     /// Whether the node was stopped before it has served.

@@ -37,6 +37,16 @@ impl Store {
         self.state.root_digest() != Digest::default()
     }
 
+    /// Whether the node knows that it lacks its latest likes.
+    pub(crate) fn has_lost_end(&self) -> bool {
+        self.journal.as_ref().is_some_and(Journal::has_lost_end)
+    }
+
+    /// Notes that a merge of the whole backup is durable.
+    pub(crate) fn note_refilled(&mut self) -> Result<(), Trouble> {
+        self.journal.as_mut().map_or(Ok(()), Journal::note_refilled).map_err(Trouble::Disk)
+    }
+
     /// A state to merge into, if the store can take such a state as a whole.
     pub(crate) fn fresh_state(&self) -> Option<State> {
         let is_unused = self.journal.as_ref().is_none_or(Journal::is_unused);

@@ -33,6 +33,8 @@ pub(crate) enum Trouble {
     OtherTokens,
     #[error("the target has no backup, and this node has no likes")]
     Unclaimed,
+    #[error("the newest file of the journal is gone, and the target has no whole backup")]
+    NoRefill,
     #[error("the target has no backup, but the folder {0} has one")]
     TooDeep(String),
     #[error("the target has the backups of another site, or of another node")]
@@ -49,6 +51,10 @@ pub(crate) enum Trouble {
         "the target has likes or deletions that this node lacks, and their merge has failed: {0}"
     )]
     Lacking(String),
+    #[error(
+        "{0}; unless you can mend that file, delete it, and repeat the erasures and deletions of the time in its name"
+    )]
+    BadLateFile(String),
     #[error("the backup does not fit into the memory ({0})")]
     NoRoom(MemoryUsage),
     #[error("the likes of the backup can't be saved: {0}")]
@@ -87,8 +93,12 @@ impl Trouble {
             Self::Emptied if !has_likes => &format!(
                 "put the series back, or set --backup to a new target and add {claim}, so that this node starts without likes"
             ),
+            Self::NoRefill => {
+                "correct --backup, or mount the disk of the target; if the backup is lost, make a backup of the data folder with \
+                 `likewise data salvage FOLDER FILE`, start with an empty data folder, and run `likewise restore FILE`"
+            }
             Self::Replaced => "run only one node for each target",
-            Self::Contested | Self::Emptied | Self::Late => FIX_OR_REPLACE,
+            Self::Contested | Self::Emptied | Self::BadLateFile(_) | Self::Late => FIX_OR_REPLACE,
             Self::Rival | Self::Foreign => {
                 "restart this node with --backup set to a new, empty target; each node needs a target of its own. If the \
                  target is this site's own backup, first stop any other writer, and run `likewise restore TARGET`. Without a \
@@ -113,7 +123,7 @@ impl Trouble {
 
     /// Whether the target is probably the wrong one. A few requests show whether the operator has mounted or moved it.
     pub(crate) const fn is_wrong_target(&self) -> bool {
-        matches!(self, Self::OtherTokens | Self::Unclaimed | Self::TooDeep(_))
+        matches!(self, Self::OtherTokens | Self::Unclaimed | Self::TooDeep(_) | Self::NoRefill)
     }
 
     /// Whether the cause is in the content of the target, so that another attempt is costly and will probably fail too.

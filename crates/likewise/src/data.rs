@@ -39,7 +39,7 @@ pub enum DataError {
     Damaged(PathBuf),
     /// The folder is not a data folder.
     #[error(
-        "{0} is not a data folder, because it has no journal and no snapshot; give the folder of `likewise serve --data`"
+        "{0} is not a data folder, or has lost all its likes, because it has no journal and no snapshot; give the folder of `likewise serve --data`"
     )]
     NoData(PathBuf),
     /// A node runs on the folder.

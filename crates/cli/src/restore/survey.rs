@@ -13,6 +13,7 @@ use likewise_args::backup::RestoreArgs;
 
 use crate::error::ClientError;
 use crate::output::note;
+use crate::restore::remains::unfinished;
 
 /// How long the command tries to read the file `writer`. A restore can do without that file.
 const WRITER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -53,18 +54,30 @@ impl<'a> Survey<'a> {
         Ok(Self { catalog, late, missing_end })
     }
 
-    /// Fails if the newest files are gone, unless the restore needs nothing after the time `needed`.
-    pub(super) fn check_end(&self, needed: Option<Timestamp>) -> Result<(), ClientError> {
+    /// Fails if the newest files are gone, unless the restore needs only the state at `until`, and none of the later erasures.
+    pub(super) fn check_end(
+        &self,
+        until: Option<Timestamp>,
+        repeats_erasures: bool,
+    ) -> Result<(), ClientError> {
         let Some(problem) = &self.missing_end else { return Ok(()) };
         let last = self.catalog.latest(None).and_then(|series| series.point(Timestamp::MAX));
-        if needed.is_some() && needed <= last {
+        if until.is_some() && until <= last && !repeats_erasures {
             return Ok(());
         }
-        let earlier = last.map(|last| format!(", or with `--until {last:.3} --skip-erasures`"));
+        let earlier = |time: Timestamp| format!("`--until {time:.3} --skip-erasures`");
+        let flags = match (until, last) {
+            (Some(until), Some(last)) => earlier(until.min(last)),
+            (None, Some(last)) => format!("`--skip-damaged`, or with {}", earlier(last)),
+            (_, None) if unfinished(&self.catalog, None).is_some() => "`--skip-damaged`".to_owned(),
+            (_, None) => {
+                let problem = format!("{problem}, or none; use another copy of the target");
+                return Err(ClientError::NotRestored(problem));
+            }
+        };
         Err(ClientError::NotRestored(format!(
             "{problem}; unless you have a more complete copy of the target, `likewise restore` merges the older changes with \
-             `--skip-damaged`{}",
-            earlier.unwrap_or_default()
+             {flags}; repeat your later erasures afterwards"
         )))
     }
 }

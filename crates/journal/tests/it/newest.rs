@@ -3,6 +3,7 @@
 use std::num::NonZeroUsize;
 
 use likewise_journal::salvage::Salvage;
+use likewise_journal::tail::Size;
 
 use super::*;
 
@@ -48,19 +49,31 @@ fn a_last_segment_of_zeros_is_no_unused_file() {
 }
 
 #[test]
-fn a_node_with_a_backup_starts_and_reports_the_loss_once() {
+fn a_node_with_a_backup_opens_the_journal_which_knows_the_loss_until_it_is_refilled() {
     for (snapshots, lost) in [(0, 1), (1, 1), (1, usize::MAX), (0, usize::MAX)] {
         let (disk, segments) = several_segments(snapshots);
+        // A later run has begun after all records of the run that this bookmark names.
+        let bookmark = open(&disk).unwrap().0.tail().end();
+        drop(Journal::open(disk.clone(), Options { run: 1, ..options() }, &state()).unwrap());
         segments.iter().rev().take(lost).for_each(|name| disk.remove(name).unwrap());
-        let options = Options { accepts_lost_end: true, ..options() };
+        let options = Options { accepts_lost_end: true, run: 2, ..options() };
         let recovered = state();
-        let (mut journal, recovery) = Journal::open(disk.clone(), options, &recovered).unwrap();
-        assert_eq!(recovery.lost_segment.as_ref(), segments.last());
+        let (journal, _) = Journal::open(disk.clone(), options.clone(), &recovered).unwrap();
         assert_eq!(holds(&recovered, 0), snapshots > 0 || lost == 1);
-        commit(&mut journal, &recovered, 299..300);
+        assert!(journal.tail().read(bookmark, Size { changes: 0, bytes: 0 }).is_err());
         drop(journal);
-        let (_, state, recovery) = open(&disk).unwrap();
-        assert!(holds(&state, 299) && recovery.lost_segment.is_none());
+        let disk = all_lost(&disk);
+        assert!(open_error(&disk).1.contains("has lost its newest file"));
+        let salvage = Salvage::read(&disk, Keys::for_tests(), NonZeroUsize::MIN).unwrap().unwrap();
+        assert!(!salvage.damage.is_empty());
+
+        let (mut journal, _) = Journal::open(disk.clone(), options, &state()).unwrap();
+        assert!(journal.has_lost_end());
+        commit(&mut journal, &recovered, 299..300);
+        journal.note_refilled().unwrap();
+        drop(journal);
+        let (journal, state, _) = open(&disk).unwrap();
+        assert!(holds(&state, 299) && !journal.has_lost_end());
     }
 }
 

@@ -46,7 +46,9 @@ impl Owner {
                 None => store.merge(block),
             })
         };
-        let merge_late = |&name| late::for_each_block(&target, name, |it| merge_block(it, 99));
+        // The owner reports a bad file once the node serves.
+        let merge_late =
+            |&name| late::for_each_block(&target, name, |it| merge_block(it, 99)).map(drop);
         let merged = history
             .for_each_block(Order::OldestFirst, self.pace, merge_block)
             .and_then(|()| late_names.iter().try_for_each(merge_late));
@@ -117,6 +119,9 @@ impl Owner {
             );
             start.with_store(|store| store.adopt(fresh).map_err(Trouble::Disk))?;
             start.progress.send_modify(|progress| progress.equals_backup = is_one_series);
+        }
+        if self.shared.lacks_end() {
+            start.with_store(Store::note_refilled)?;
         }
         let seconds = began.elapsed().as_secs_f64();
         let target = follower.target.to_string();

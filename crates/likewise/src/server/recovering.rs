@@ -33,7 +33,8 @@ pub(super) fn recover(
 
     let mut options = Options::new(StoreId(random()?), config.name.clone());
     options.keeps_node = config.name_is_default;
-    options.accepts_lost_end = config.backup.is_some();
+    // The backup may lack the last writes that a voter has confirmed.
+    options.accepts_lost_end = config.backup.is_some() && config.voters.is_none();
     options.durability = config.durability;
     options.erase_within = config.erase_within;
     options.keep_changes = config.keep_changes;
@@ -42,6 +43,12 @@ pub(super) fn recover(
     options.threads = std::thread::available_parallelism().unwrap_or(options.threads);
     let opened = Journal::open_despite_damage(&disk, &options, empty_state);
     let (journal, recovery, state) = opened.map_err(StartError::Journal)?;
+    if journal.has_lost_end() {
+        tracing::error!(
+            "the newest file of the journal is gone, so the node waits until it has merged its backup; find out what has \
+             removed the file"
+        );
+    }
     // Recovery has freed its buffers, and the likes that were deleted since the snapshot.
     likewise_node::memory::release();
     Ok((Arc::new(state), Some((journal, recovery))))
@@ -55,13 +62,6 @@ pub(super) fn warn_of_damage(recovery: &Recovery) {
             offset = torn.offset,
             bytes = torn.bytes,
             "the last write before the crash was incomplete: dropped; it had not been acknowledged"
-        );
-    }
-    if let Some(file) = &recovery.lost_segment {
-        tracing::error!(
-            file,
-            "the newest file of the journal is gone, so the node needs its backup for the latest likes; find out what has \
-             removed the file"
         );
     }
     if let Some(damaged) = &recovery.damaged {

@@ -9,8 +9,8 @@ use likewise_harness::client::{agent, fetch, metric};
 use likewise_harness::command::{output, run};
 use likewise_harness::node::{ANY_PORT, Node, Setup};
 use likewise_harness::site::{
-    CLAIM_FLAG, Site, TICK_FLAG, Unmounted, likes_of, pieces, restored, set_flag, target,
-    wait_for_reason,
+    CLAIM_FLAG, Site, TICK, TICK_FLAG, Unmounted, likes_of, pieces, restored, serves_within,
+    set_flag, target, wait_for_reason,
 };
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::writes::{Write, likes_after, monday, tuesday, wednesday};
@@ -83,6 +83,9 @@ fn a_restore_needs_a_flag_if_the_newest_files_of_the_target_are_gone() {
         assert!(ended.stderr.contains("lacks its newest files"), "{more:?}: {ended:?}");
     }
     assert!(likes_of(&node).is_empty());
+
+    let until = "2020-01-01T00:00:00.000Z";
+    assert!(restore(&["--until", until]).stderr.contains(&format!("`--until {until} --skip")));
 
     // Both ways out that the error names work.
     let error = restore(&[]).stderr;
@@ -223,9 +226,25 @@ fn a_node_whose_newest_journal_file_is_gone_refills_itself_or_refuses_to_start()
     let error = site.node_mut().try_start().unwrap_err();
     assert!(error.contains(".log is missing") && error.contains("data salvage"), "{error}");
 
+    // Neither an empty target nor an unreachable one makes the node serve, or forget the loss.
+    let empty = site.new_folder();
+    set_flag(site.node_mut(), "--backup", empty.to_str());
+    site.node_mut().launch();
+    wait_for_reason(site.node(), "the target has no whole backup");
+    site.stop();
+    set_flag(site.node_mut(), "--backup", None);
+    assert!(site.node_mut().try_start().unwrap_err().contains("has lost its newest file"));
     set_flag(site.node_mut(), "--backup", Some(&target));
+    let unmounted = Unmounted::target_of(site.node());
+    site.node_mut().launch();
+    assert!(!serves_within(site.node(), TICK * 4));
+
+    unmounted.mount();
+    site.settle();
+    site.assert_whole();
+    site.stop();
+    set_flag(site.node_mut(), "--backup", None);
     site.boot();
-    site.node().expect_log("the newest file of the journal is gone");
     site.assert_whole();
 }
 

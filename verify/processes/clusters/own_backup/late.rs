@@ -1,15 +1,19 @@
 //! A node stands still, another node takes its target over, and the first node wakes up.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use likewise_harness::client::{agent, send};
 use likewise_harness::command::output;
 use likewise_harness::node::Node;
 use likewise_harness::site::{Site, Unmounted, restored, target, wait_until_backup_stopped};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
-use likewise_harness::writes::{Write, likes, tuesday};
+use likewise_harness::writes::{Write, likes, tuesday, wednesday};
 
+use super::in_bucket::{LATE, TARGET, save, site_in, wait_until_late_files_are_gone};
 use super::{assert_recovers, flip_byte, site_on_monday};
+use crate::bucket::Bucket;
 
 /// Replaces the site's node while that node is frozen, and returns the frozen node.
 fn replace_frozen_node(site: &mut Site) -> Node {
@@ -130,7 +134,32 @@ fn an_empty_node_has_a_late_file_before_it_serves_and_stores_its_likes_before_it
 }
 
 #[test]
-fn a_damaged_late_file_needs_the_flag_of_a_restore_and_stops_no_node() {
+fn a_late_file_that_is_denied_stops_no_node_and_is_merged_once_it_can_be_read() {
+    let is_denied = Arc::new(AtomicBool::new(true));
+    let for_rule = Arc::clone(&is_denied);
+    let bucket = Bucket::start(move |request| {
+        let is_read = request.method == "GET" && !request.is_list && request.key.starts_with(LATE);
+        (is_read && for_rule.load(Ordering::Relaxed)).then_some((403, "AccessDenied"))
+    });
+    let mut site = site_in(&bucket);
+    site.boot();
+    save(&mut site, &bucket, []);
+    let mut old = replace_frozen_node(&mut site);
+    wake_and_like(&mut site, &old, &["ann"]);
+    old.wait();
+    site.stop();
+    bucket.assert_prints(&["restore", "--check", TARGET], 1, "`--skip-damaged`");
+    bucket.assert_prints(&["restore", "--check", "--skip-damaged", TARGET], 0, "1 gap");
+
+    site.replace_disk(0, None);
+    site.boot();
+    is_denied.store(false, Ordering::Relaxed);
+    wait_until_late_files_are_gone(&bucket);
+    site.assert_whole();
+}
+
+#[test]
+fn a_damaged_late_file_needs_the_flag_of_a_restore_and_is_reported_by_a_node_that_serves() {
     let mut site = site_with_a_late_file(Vec::new());
     flip_byte(&late_files(&site)[0]);
     site.history.retain(|write| !matches!(write, Write::Like(post, _) if post == "late"));
@@ -140,7 +169,8 @@ fn a_damaged_late_file_needs_the_flag_of_a_restore_and_stops_no_node() {
 
     site.replace_disk(0, None);
     site.boot();
-    site.node().expect_log("the last changes of a replaced node may be lost");
-    wait_until_deleted(&site);
+    wait_until_backup_stopped(site.node(), "unless you can mend that file, delete it");
     site.assert_whole();
+    std::fs::remove_file(&late_files(&site)[0]).unwrap();
+    site.save(wednesday());
 }
