@@ -71,11 +71,11 @@ pub(super) fn save(site: &mut Site, bucket: &Bucket, writes: impl IntoIterator<I
     });
 }
 
-/// Whether a piece has a like of this user.
+/// Whether a piece has a like of this user before any damage.
 fn has(piece: &[u8], user: &str) -> bool {
     let mut reader = Reader::default();
     reader.push(piece);
-    while let Some(part) = reader.next_part().unwrap() {
+    while let Ok(Some(part)) = reader.next_part() {
         let Content::Block(block) = part.content else { continue };
         let mut likes = block.entries().filter_map(|(entry, _)| entry.like());
         if likes.any(|like| like.user.as_str() == user) {
