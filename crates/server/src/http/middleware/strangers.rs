@@ -8,6 +8,7 @@ use std::net::IpAddr;
 
 use axum::http::HeaderValue;
 use axum::http::request::Parts;
+use url::Host;
 
 use crate::http::middleware::client_address::address;
 use crate::http::response::error::excerpt;
@@ -76,7 +77,8 @@ pub fn is_local_host(authority: &str) -> bool {
     last_label.eq_ignore_ascii_case("localhost")
         // By this name, a container of Docker Desktop reaches the machine that it runs on.
         || host.eq_ignore_ascii_case("host.docker.internal")
-        || is_loopback(host)
+        // The parser of URLs also knows short forms, such as 127.1.
+        || Host::parse(host).is_ok_and(|host| is_loopback(&host.to_string()))
 }
 
 fn is_loopback(text: &str) -> bool {
@@ -107,7 +109,7 @@ mod tests {
 
     #[test]
     fn only_the_names_and_addresses_of_this_machine_are_local() {
-        let local = "127.0.0.1:8090 127.0.0.1 127.9.9.9:1 localhost LocalHost:80 shop.localhost:5173 [::1]:1 [::1] \
+        let local = "127.0.0.1:8090 127.0.0.1 127.9.9.9:1 127.1:80 localhost LocalHost:80 shop.localhost:5173 [::1]:1 [::1] \
                      [::ffff:127.0.0.1]:80 host.docker.internal:8080";
         for host in local.split(' ') {
             assert!(is_local_host(host), "{host}");
