@@ -141,7 +141,7 @@ fn from_target(
     let selected = Selection::of(&survey.catalog, &survey.late, args.cluster_id, args.until);
     let mut selection = match selected {
         Err(ArchiveError::Empty { target })
-            if remains::unfinished(&survey.catalog, args.cluster_id).is_some() =>
+            if survey::unfinished(&survey.catalog, args.cluster_id).is_some() =>
         {
             let error = ArchiveError::Unfinished { target };
             if !args.if_exists {

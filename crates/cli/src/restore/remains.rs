@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use likewise_api::wording::counted;
 use likewise_archive::anonymous::Anonymous;
-use likewise_archive::catalog::{Catalog, Cluster};
 use likewise_archive::error::ArchiveError;
 use likewise_archive::late::LateFile;
 use likewise_archive::parallel;
@@ -19,7 +18,7 @@ use serde_json::json;
 
 use crate::bulk::pieces::read;
 use crate::error::ClientError;
-use crate::restore::survey::Survey;
+use crate::restore::survey::{Survey, unfinished};
 use crate::transfer::progress;
 
 #[derive(Default)]
@@ -169,15 +168,6 @@ impl<'a> Remains<'a> {
             "the changes until {end:.3} with {gaps}, from {entries} entries in {pieces} of the series {names}"
         )
     }
-}
-
-/// In a target without a restore point: the latest cluster that has pieces, or the one with this id.
-pub(super) fn unfinished<'a, 'b>(
-    catalog: &'b Catalog<'a>,
-    id: Option<u64>,
-) -> Option<&'b Cluster<'a>> {
-    let mut named = catalog.clusters.iter().filter(|cluster| id.is_none_or(|id| id == cluster.id));
-    named.rfind(|cluster| cluster.series.iter().any(|(_, series)| !series.pieces.is_empty()))
 }
 
 /// Each run of pieces that a successor shows to be missing: its first number, and a sentence.

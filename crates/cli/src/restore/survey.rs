@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
-use likewise_archive::catalog::Catalog;
+use likewise_archive::catalog::{Catalog, Cluster};
 use likewise_archive::error::ArchiveError;
 use likewise_archive::late::{LateFile, LateName};
 use likewise_archive::s3::is_hiccup;
@@ -13,7 +13,6 @@ use likewise_args::backup::RestoreArgs;
 
 use crate::error::ClientError;
 use crate::output::note;
-use crate::restore::remains::unfinished;
 
 /// How long the command tries to read the file `writer`. A restore can do without that file.
 const WRITER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -80,4 +79,13 @@ impl<'a> Survey<'a> {
              {flags}; repeat your later erasures afterwards"
         )))
     }
+}
+
+/// In a target without a restore point: the latest cluster that has pieces, or the one with this id.
+pub(super) fn unfinished<'a, 'b>(
+    catalog: &'b Catalog<'a>,
+    id: Option<u64>,
+) -> Option<&'b Cluster<'a>> {
+    let mut named = catalog.clusters.iter().filter(|cluster| id.is_none_or(|id| id == cluster.id));
+    named.rfind(|cluster| cluster.series.iter().any(|(_, series)| !series.pieces.is_empty()))
 }
