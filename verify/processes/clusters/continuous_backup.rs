@@ -113,7 +113,8 @@ fn a_restore_has_the_full_backup_and_every_kind_of_change() {
         [0o700, 0o700, 0o600]
     );
     // A piece is a backup file of its own.
-    output(&restored.url, &["restore", "--check", files(series)[0].to_str().unwrap()]);
+    let piece = files(series).remove(0);
+    output(&restored.url, &["restore", "--check", "--skip-damaged", piece.to_str().unwrap()]);
 }
 
 #[test]
@@ -191,6 +192,9 @@ fn wrong_usage_is_explained() {
     site.save(&site.follow(&[]), &["like p ann"]);
     let (target, piece) = (site.target.as_str(), files(&site.series()[0]).remove(0));
     let parent = Path::new(target).parent().unwrap().to_str().unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let single = &folder.path().join("likes.backup").display().to_string();
+    output(&site.node.url, &["backup", single]);
     for (arguments, code, error) in [
         (&["backup", "--follow", "-"][..], 2, "name a folder"),
         (&["backup", "--follow", target, "--keep", "0s"], 2, "at least 1ms"),
@@ -199,9 +203,9 @@ fn wrong_usage_is_explained() {
         (&["restore", target, "--until", "2026-03-01 08:15"], 2, "with an offset"),
         (&["restore", target, "--until", "1h"], 1, "set --until to 20"),
         (&["restore", piece.to_str().unwrap(), "--until", "1s"], 2, "is a single backup"),
-        (&["restore", piece.to_str().unwrap(), "--skip-damaged"], 2, "remove --skip-damaged"),
+        (&["restore", single, "--skip-damaged"], 2, "remove --skip-damaged"),
         (&["restore", target, "--skip-damaged", "--until", "1s"], 2, "cannot be used with"),
-        (&["restore", piece.to_str().unwrap()], 0, "only a piece"),
+        (&["restore", piece.to_str().unwrap()], 1, "only a piece"),
         (&["restore", parent], 1, "has no complete backup"),
     ] {
         let ended = run(&site.node.url, arguments);
