@@ -1,17 +1,21 @@
 //! Anonymous visitors: a random user id, and a token that proves it.
 //!
 //! ```text
-//! user   anon:ID
+//! seed   random bytes in base64url
+//! user   anon:ID                                         ID is the beginning of SHA-256(seed)
 //! token  likewise_anon_ID HMAC-SHA256(secret, user)     without the space; ID and HMAC in base64url
 //! ```
 //!
 //! A node stores nothing about a visitor, so every node with the secret accepts the token. Tokens don't expire: a
 //! visitor who lost one could no longer remove their likes. Browsers keep the tokens, so this format must stay valid.
+//!
+//! The seed proves the id too. So after the loss of the secret, a visitor gets a new token for the same id.
 
 use std::path::Path;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use ring::digest::{SHA256, digest};
 use ring::hmac;
 
 use crate::denial::Denial;
@@ -29,6 +33,9 @@ const ID_BYTES: usize = 12;
 /// Characters of an id in base64url.
 const ID_CHARS: usize = ID_BYTES / 3 * 4;
 
+/// Random bytes of a seed.
+const SEED_BYTES: usize = 24;
+
 /// Minimum bytes of a secret. A shorter one is an error, because every token lets its owner test guesses.
 const SECRET_BYTES_MIN: usize = 32;
 
@@ -44,6 +51,8 @@ pub struct NewVisitor {
     pub user: String,
     /// The token of that user.
     pub token: String,
+    /// The seed of the id.
+    pub seed: String,
 }
 
 /// Generates the text of a file with one secret.
@@ -123,12 +132,23 @@ impl Secrets {
     /// # Errors
     /// If the system has no random numbers.
     pub fn new_visitor(&self) -> Result<NewVisitor, getrandom::Error> {
-        let mut id = [0; ID_BYTES];
-        getrandom::fill(&mut id)?;
-        let id = URL_SAFE_NO_PAD.encode(id);
+        let mut seed = [0; SEED_BYTES];
+        getrandom::fill(&mut seed)?;
+        Ok(self.visitor_of(&seed))
+    }
+
+    /// Gives the visitor with this seed a new token. `None` if the text is no seed.
+    #[must_use]
+    pub fn renew_visitor(&self, seed: &str) -> Option<NewVisitor> {
+        Some(self.visitor_of(&URL_SAFE_NO_PAD.decode(seed).ok()?.try_into().ok()?))
+    }
+
+    fn visitor_of(&self, seed: &[u8; SEED_BYTES]) -> NewVisitor {
+        let id = URL_SAFE_NO_PAD.encode(&digest(&SHA256, seed).as_ref()[..ID_BYTES]);
         let user = format!("{USER_PREFIX}{id}");
         let signature = URL_SAFE_NO_PAD.encode(hmac::sign(&self.0[0], user.as_bytes()));
-        Ok(NewVisitor { user, token: format!("{TOKEN_PREFIX}{id}{signature}") })
+        let token = format!("{TOKEN_PREFIX}{id}{signature}");
+        NewVisitor { user, token, seed: URL_SAFE_NO_PAD.encode(seed) }
     }
 
     /// Returns the user of a token.
@@ -196,5 +216,22 @@ mod tests {
                 Secrets::parse(Path::new("FILE"), text.as_bytes()).err().unwrap().to_string();
             assert!(error.contains(expected) && !error.contains("hunter2"), "{error}");
         }
+    }
+
+    /// Browsers keep their seeds, so the id of a seed must never change.
+    #[test]
+    fn a_seed_gives_its_id_again_under_another_secret() {
+        let first = secrets(OLD).new_visitor().unwrap();
+        let renewed = secrets(NEW).renew_visitor(&first.seed).unwrap();
+        assert_eq!(secrets(NEW).user(&renewed.token), Ok(first.user));
+        assert_eq!(
+            secrets(NEW).renew_visitor(&"A".repeat(32)).unwrap().user,
+            "anon:nZCOz7ayVt74tJp8"
+        );
+        assert!(
+            ["", "AAAA", &"!".repeat(32)]
+                .iter()
+                .all(|seed| secrets(NEW).renew_visitor(seed).is_none())
+        );
     }
 }

@@ -108,6 +108,17 @@ pub enum Denial {
         /// The post.
         post: String,
     },
+    /// A JWT is used for a post that its claim `posts` lacks.
+    #[error(
+        "the JWT is not for post {post:?}; if this user may like that post, let the site put its id into the claim `posts`"
+    )]
+    NotInClaim {
+        /// The post.
+        post: String,
+    },
+    /// A JWT that is only for some posts is used to read about many.
+    #[error("the JWT is only for the posts in its claim `posts`; ask for those posts by their ids")]
+    LimitedToPosts,
 }
 
 impl Denial {
@@ -131,6 +142,11 @@ impl Denial {
         "post",
     ];
 
+    /// Whether the token is valid, but does not allow the request.
+    pub fn is_for_valid_token(&self) -> bool {
+        matches!(self.reason(), "right" | "user" | "private" | "post")
+    }
+
     /// The `reason` label of the metric.
     pub const fn reason(&self) -> &'static str {
         match self {
@@ -149,7 +165,7 @@ impl Denial {
             Self::Permission(_) | Self::Export => "right",
             Self::User { .. } => "user",
             Self::OthersHidden | Self::Private { .. } => "private",
-            Self::Post { .. } => "post",
+            Self::Post { .. } | Self::NotInClaim { .. } | Self::LimitedToPosts => "post",
         }
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! Sources: RFC 7519 (JWT), RFC 7515 (signatures), RFC 8725 (best practices), RFC 9864 (names of algorithms).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use base64::Engine;
@@ -14,6 +15,7 @@ use serde_json::value::RawValue;
 
 use crate::denial::Denial;
 use crate::jwks::Keys;
+use crate::permission::JwtUser;
 use crate::signature;
 use crate::verified::{Verified, VerifiedJwts};
 
@@ -40,6 +42,8 @@ pub struct ClaimRules {
     pub audience_claim: Option<String>,
     /// The claim with the user, if not `sub`.
     pub user_claim: Option<String>,
+    /// Whether a JWT is only for the posts in its claim `posts`.
+    pub limits_posts: bool,
 }
 
 /// The claims of a JWT, by name. Only those that are needed are parsed: others may hold what `Value` refuses, such as a
@@ -48,7 +52,7 @@ type Claims = BTreeMap<String, Box<RawValue>>;
 
 impl ClaimRules {
     /// Checks the audience and returns the user. The library checks times and issuer.
-    fn user(&self, claims: &Claims) -> Result<String, Denial> {
+    fn user(&self, claims: &Claims) -> Result<JwtUser, Denial> {
         let claim = |name: &str| {
             let text = claims.get(name).map_or("null", |claim| claim.get());
             serde_json::from_str::<Value>(text).map_err(|_| Denial::Claims)
@@ -63,19 +67,32 @@ impl ClaimRules {
         if !is_for_this_node {
             return Err(Denial::Audience);
         }
-        match claim(self.user_claim.as_deref().unwrap_or("sub"))? {
-            Value::String(user) => Ok(user),
-            // A number that was rounded could be the id of another user.
-            Value::Number(user) if !user.is_f64() => Ok(user.to_string()),
-            _ => Err(Denial::Claims),
-        }
+        let id =
+            id_in(claim(self.user_claim.as_deref().unwrap_or("sub"))?).ok_or(Denial::Claims)?;
+        // A claim that is missing or malformed allows no post. The user can still read and remove their own likes.
+        let posts = self.limits_posts.then(|| match claim("posts") {
+            Ok(Value::Array(posts)) => posts.into_iter().filter_map(id_in).collect(),
+            _ => BTreeSet::new(),
+        });
+        Ok(JwtUser { id, posts: posts.map(Arc::new) })
+    }
+}
+
+/// An id is a string or an integer.
+fn id_in(claim: Value) -> Option<String> {
+    match claim {
+        Value::String(id) => Some(id),
+        // A number that was rounded could be another id.
+        Value::Number(id) if !id.is_f64() => Some(id.to_string()),
+        _ => None,
     }
 }
 
 impl Verifier {
     /// The rules for the claims, as texts to compare.
     pub(crate) fn rules(&self) -> Vec<String> {
-        let ClaimRules { issuer, audiences, audience_claim, user_claim } = &self.rules;
+        let ClaimRules { issuer, audiences, audience_claim, user_claim, limits_posts } =
+            &self.rules;
         let claim = audience_claim.as_deref().unwrap_or("aud");
         // The last audience is the whole list as it was typed, whose order must not matter here.
         let audiences = audiences.iter().flat_map(|audience| audience.split(','));
@@ -83,6 +100,7 @@ impl Verifier {
             audiences.map(|audience| format!("{claim} {audience}")).collect();
         rules.push(format!("issuer {}", issuer.as_deref().unwrap_or_default()));
         rules.push(format!("user {}", user_claim.as_deref().unwrap_or("sub")));
+        rules.extend(limits_posts.then(|| "posts".to_owned()));
         rules
     }
 
@@ -103,7 +121,7 @@ impl Verifier {
     }
 
     /// Returns the user of a JWT.
-    pub(crate) fn user(&self, jwt: &str) -> Result<String, Denial> {
+    pub(crate) fn user(&self, jwt: &str) -> Result<JwtUser, Denial> {
         let now = get_current_timestamp();
         self.verified.user(jwt, now, || {
             let claims = self.verify(jwt)?;

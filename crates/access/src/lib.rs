@@ -247,7 +247,7 @@ impl Access {
         let jwts = self.jwts.as_ref().map(Reloaded::now);
         match (caller(tokens.as_deref(), jwts.as_deref(), token), &self.anonymous) {
             // An issuer may let its users choose their names. Such a user must not be able to act as an anonymous visitor.
-            (Ok(Caller::User(user)), Some(_)) if user.starts_with(anonymous::USER_PREFIX) => {
+            (Ok(Caller::User(user)), Some(_)) if user.id.starts_with(anonymous::USER_PREFIX) => {
                 Err(Denial::ReservedUser)
             }
             (Err(Denial::Unknown), Some(secrets)) if token.starts_with(anonymous::TOKEN_PREFIX) => {

@@ -1,5 +1,8 @@
 //! Permissions: what a token grants, and what a route requires.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
 /// A permission of a token. Each includes those before it, except that [`Self::Like`] can't export.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Permission {
@@ -51,11 +54,27 @@ pub enum Caller {
         name: String,
     },
     /// The user of a JWT.
-    User(String),
+    User(JwtUser),
     /// The user of an [anonymous](crate::anonymous) token, who has the permissions of a JWT.
     Anonymous(String),
     /// A client without a token, on a node with `--public`.
     Public,
+}
+
+/// What a JWT says about its user.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct JwtUser {
+    /// The id of the user.
+    pub id: String,
+    /// The posts that the site allows this user. `None` on a node without `--jwt-posts`.
+    pub posts: Option<Arc<BTreeSet<String>>>,
+}
+
+impl From<&str> for JwtUser {
+    /// A user who is not limited to some posts.
+    fn from(id: &str) -> Self {
+        Self { id: id.to_owned(), posts: None }
+    }
 }
 
 impl Permission {
@@ -116,9 +135,20 @@ impl Caller {
     /// The user that the token belongs to, if any.
     pub fn user(&self) -> Option<&str> {
         match self {
-            Self::User(user) | Self::Anonymous(user) => Some(user),
+            Self::User(JwtUser { id, .. }) | Self::Anonymous(id) => Some(id),
             Self::Token { .. } | Self::Public => None,
         }
+    }
+
+    /// Whether the caller has a JWT that is limited to other posts. Without a post, whether the JWT is limited at all.
+    pub fn lacks_claim_for(&self, post: Option<&str>) -> bool {
+        let Self::User(JwtUser { posts: Some(posts), .. }) = self else { return false };
+        post.is_none_or(|post| !posts.contains(post))
+    }
+
+    /// Whether the caller has no token from the tokens file.
+    pub const fn is_visitor(&self) -> bool {
+        !matches!(self, Self::Token { .. })
     }
 
     /// The name of the caller in logs. Never the id of a user, because a log would keep it after the user is erased.
@@ -166,7 +196,7 @@ mod tests {
             (token(Permission::Like), &[Export, ClearAsUser, Write, Admin]),
             (token(Permission::Write), &[Admin]),
             (token(Permission::Admin), &[]),
-            (Caller::User("ann".to_owned()), &[Read, Export, Write, Admin]),
+            (Caller::User("ann".into()), &[Read, Export, Write, Admin]),
             (Caller::Anonymous("anon:a".to_owned()), &[Read, Export, Write, Admin]),
             (Caller::Public, &all[2..]),
         ] {
@@ -181,12 +211,12 @@ mod tests {
         let token = |name: &str| Caller::Token { permission: Permission::Like, name: name.into() };
         assert_eq!(token("web").log_name(), "web");
         assert_eq!(token("").log_name(), "(unnamed)");
-        assert_eq!(Caller::User("ann".to_owned()).log_name(), "(JWT)");
+        assert_eq!(Caller::User("ann".into()).log_name(), "(JWT)");
     }
 
     #[test]
     fn users_read_and_write_their_own_likes_and_readers_write_none() {
-        let user = Caller::User("ann".to_owned());
+        let user = Caller::User("ann".into());
         assert!(user.may_read_user("ann") && !user.may_read_user("bob"));
         assert!(user.may_like_as("ann") && !user.may_like_as("bob") && !user.may_like_as("Ann"));
         let token = |permission| Caller::Token { permission, name: String::new() };

@@ -13,11 +13,16 @@ use std::ops::RangeInclusive;
 use parking_lot::RwLock;
 use sha2::{Digest, Sha256};
 
+use crate::permission::JwtUser;
+
 /// The size of all entries together. The protected part has three quarters of it.
 const BYTES_MAX: usize = 16 << 20;
 
 /// An estimate of the memory of an entry without the id of its user.
 const ENTRY_BYTES: usize = 140;
+
+/// The same for each post of the claim `posts`, without the post's id.
+const POST_BYTES: usize = 56;
 
 /// How long an entry lasts at most, so that abandoned JWTs with a distant expiry don't keep the protected part.
 const ENTRY_SECONDS_MAX: u64 = 3_600;
@@ -46,14 +51,15 @@ struct CachePart {
 
 /// What a valid JWT says.
 pub(crate) struct Verified {
-    pub(crate) user: String,
+    pub(crate) user: JwtUser,
     /// From the verification to the expiry, in seconds since 1970. After the clock is set back, a JWT may not be valid yet.
     pub(crate) valid: RangeInclusive<u64>,
 }
 
 impl Verified {
-    const fn bytes(&self) -> usize {
-        ENTRY_BYTES + self.user.len()
+    fn bytes(&self) -> usize {
+        let posts = self.user.posts.iter().flat_map(|posts| posts.iter());
+        ENTRY_BYTES + self.user.id.len() + posts.map(|post| POST_BYTES + post.len()).sum::<usize>()
     }
 }
 
@@ -76,10 +82,10 @@ impl VerifiedJwts {
         jwt: &str,
         now: u64,
         verify: impl FnOnce() -> Result<Verified, E>,
-    ) -> Result<String, E> {
+    ) -> Result<JwtUser, E> {
         let hash = Sha256::digest(jwt).into();
         if let Some(user) = self.0.read().user(&hash, now) {
-            return Ok(user.to_owned());
+            return Ok(user.clone());
         }
         let Verified { user, valid } = verify()?;
         let valid = *valid.start()..=(now + ENTRY_SECONDS_MAX).min(*valid.end());
@@ -89,7 +95,7 @@ impl VerifiedJwts {
 }
 
 impl Parts {
-    fn user(&self, hash: &Hash, now: u64) -> Option<&str> {
+    fn user(&self, hash: &Hash, now: u64) -> Option<&JwtUser> {
         let known = self.protected.entries.get(hash).or_else(|| self.overflow.entries.get(hash))?;
         known.valid.contains(&now).then_some(&known.user)
     }
@@ -112,7 +118,7 @@ impl Parts {
 }
 
 impl CachePart {
-    const fn has_room_for(&self, verified: &Verified) -> bool {
+    fn has_room_for(&self, verified: &Verified) -> bool {
         self.bytes + verified.bytes() <= self.bytes_max
     }
 
@@ -140,9 +146,9 @@ mod tests {
         let mut is_verified = false;
         let user = cache.user(jwt, now, || {
             is_verified = true;
-            Ok::<_, ()>(Verified { user: jwt.to_owned(), valid: 10..=20 })
+            Ok::<_, ()>(Verified { user: jwt.into(), valid: 10..=20 })
         });
-        assert_eq!(user.as_deref(), Ok(jwt));
+        assert_eq!(user, Ok(jwt.into()));
         is_verified
     }
 
@@ -171,9 +177,9 @@ mod tests {
             let jwt = format!("{name}-{}", number / uses);
             let user = cache.user(&jwt, now, || {
                 verifications += 1;
-                Ok::<_, ()>(Verified { user: jwt.clone(), valid: now..=u64::MAX })
+                Ok::<_, ()>(Verified { user: jwt.as_str().into(), valid: now..=u64::MAX })
             });
-            assert_eq!(user, Ok(jwt));
+            assert_eq!(user, Ok(jwt.as_str().into()));
         }
         verifications
     }

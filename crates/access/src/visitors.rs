@@ -1,11 +1,12 @@
 //! What visitors may see of each other, and which posts they may like.
 //!
 //! A *visitor* is any caller without a token from the tokens file. Every read of posts states its [`Disclosure`], and
-//! [`VisitorRules::check_read`] alone decides on it, for both ports.
+//! [`VisitorRules::check_read`] and [`VisitorRules::check_claim`] alone decide on it, for both ports.
 //!
 //! | visitor | counts | own likes | likes of other users, unless the kind is private |
 //! |---|---|---|---|
 //! | with a JWT | yes | yes | yes |
+//! | with a JWT whose claim `posts` lacks the post | with `--public` | yes | with `--public likers` |
 //! | anonymous | yes | yes | with `--public likers` |
 //! | without a token | with `--public` | has none | with `--public likers` |
 
@@ -89,16 +90,43 @@ impl VisitorRules {
         if is_private { Err(Denial::Private { kinds: kinds.as_str().to_owned() }) } else { Ok(()) }
     }
 
+    /// Checks what [`Self::check_read`] leaves out: whether the caller's JWT is for the post. `post` is `None` for a read of
+    /// many posts. Of other posts, a JWT shows its user's own likes, and what no token shows.
+    ///
+    /// # Errors
+    /// If the answer would reveal more.
+    pub fn check_claim(
+        &self,
+        caller: &Caller,
+        post: Option<&str>,
+        disclosure: Disclosure<'_>,
+    ) -> Result<(), Denial> {
+        let is_shown = match disclosure {
+            Disclosure::User(user) if caller.user() == Some(user) => true,
+            Disclosure::Counts => self.public.is_some(),
+            _ => self.public == Some(PublicReads::Likers),
+        };
+        if is_shown || !caller.lacks_claim_for(post) {
+            return Ok(());
+        }
+        Err(post
+            .map_or(Denial::LimitedToPosts, |post| Denial::NotInClaim { post: post.to_owned() }))
+    }
+
     /// Checks that a caller who may write likes may add one to this post.
     ///
     /// # Errors
-    /// If the caller is a visitor, and the post has none of the prefixes.
+    /// If the caller is a visitor, and the post has none of the prefixes, or the caller's JWT is for other posts.
     pub fn check_post(&self, caller: &Caller, post: PostId<'_>) -> Result<(), Denial> {
-        let is_prefix = |prefix: &String| post.as_str().starts_with(prefix);
-        let is_trusted = matches!(caller, Caller::Token { .. });
-        if is_trusted || self.prefixes.is_empty() || self.prefixes.iter().any(is_prefix) {
-            return Ok(());
+        let post = post.as_str();
+        let has_prefix = |prefix: &String| post.starts_with(prefix);
+        if caller.is_visitor() && !self.prefixes.is_empty() && !self.prefixes.iter().any(has_prefix)
+        {
+            return Err(Denial::Post { post: post.to_owned() });
         }
-        Err(Denial::Post { post: post.as_str().to_owned() })
+        if caller.lacks_claim_for(Some(post)) {
+            return Err(Denial::NotInClaim { post: post.to_owned() });
+        }
+        Ok(())
     }
 }

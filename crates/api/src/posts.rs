@@ -21,6 +21,9 @@ pub struct PostAnswer<'a> {
     /// The count of each of the 200 kinds with the most likes. Only if the request asks for several kinds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kinds: Option<BTreeMap<String, u64>>,
+    /// Whether the post is deleted, and so takes no likes. Absent if it is not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub deleted: bool,
 }
 
 /// A page of users who like a post.

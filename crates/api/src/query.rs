@@ -47,6 +47,9 @@ pub struct QueriedPost<'a> {
     #[serde(with = "by_name")]
     #[schema(value_type = Option<BTreeMap<String, QueriedKind>>)]
     pub kinds: Option<Vec<(String, QueriedKind)>>,
+    /// Whether the post is deleted, and so takes no likes. Absent if it is not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub deleted: bool,
 }
 
 /// One kind of a post.

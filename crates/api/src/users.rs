@@ -5,6 +5,10 @@ use utoipa::ToSchema;
 
 use crate::time::At;
 
+/// A made-up user who has no likes. The version of this user's like is therefore the floor of the post. The id needs no
+/// encoding in a URL.
+pub const NO_USER: &str = "likewise-restore";
+
 /// How many posts a user likes.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = User)]

@@ -51,6 +51,8 @@ pub struct Setup {
     pub has_exposed_cluster_port: bool,
     /// Whether the node listens for peers, and has no cluster key.
     pub lacks_cluster_key: bool,
+    /// Whether a JWT is only for some posts, while an anonymous id can like every post.
+    pub has_unlimited_guests: bool,
     /// The data folder and why it will not last, as in "/data is an emptyDir, …".
     pub short_lived_folder: Option<String>,
     /// A file that the next start needs, and that is no longer in the data folder as the node has written it.

@@ -32,9 +32,7 @@ mod retry_after;
 mod token;
 pub(crate) mod trust;
 
-/// A made-up user who has no likes. The version of this user's like is therefore the floor of the post. The id needs no
-/// encoding in a URL.
-pub(crate) const NO_USER: &str = "likewise-restore";
+pub(crate) use likewise_api::users::NO_USER;
 
 /// How long opening a connection may take.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);

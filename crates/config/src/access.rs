@@ -88,12 +88,15 @@ fn claim_rules(settings: &Settings) -> Result<ClaimRules, ConfigError> {
         audiences: settings.jwt_audience.clone().unwrap_or_default(),
         audience_claim: settings.jwt_audience_claim.clone(),
         user_claim: settings.jwt_user_claim.clone(),
+        limits_posts: settings.jwt_posts == Some(true),
     };
+    let limit = rules.limits_posts.then(|| true.to_string());
     for (setting, texts) in [
         ("jwt-issuer", rules.issuer.as_slice()),
         ("jwt-audience", rules.audiences.as_slice()),
         ("jwt-audience-claim", rules.audience_claim.as_slice()),
         ("jwt-user-claim", rules.user_claim.as_slice()),
+        ("jwt-posts", limit.as_slice()),
     ] {
         let Some(text) = texts.first() else { continue };
         if settings.jwks_file.is_none() && settings.jwks_url.is_none() {

@@ -222,6 +222,19 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_JWT_USER_CLAIM", value_name = "NAME")]
     pub jwt_user_claim: Option<String>,
 
+    /// Let a JWT like only the posts whose ids are in its claim `posts`. Of other posts, the JWT then shows only its
+    /// user's likes, and what --public shows
+    #[arg(
+        long,
+        env = "LIKEWISE_JWT_POSTS",
+        value_name = "BOOL",
+        value_parser = BoolishValueParser::new(),
+        num_args = 0..=1,
+        require_equals = true,
+        default_missing_value = "true"
+    )]
+    pub jwt_posts: Option<bool>,
+
     /// What clients can read without a token: `counts` allows the counts of posts, and `likers` also allows the users
     /// who like a post. Everything else then needs a token
     #[arg(long, env = "LIKEWISE_PUBLIC", value_name = "WHAT")]
@@ -403,6 +416,7 @@ impl Settings {
             insecure: Some(false),
             open: Some(false),
             consistency: Some(Consistency::Local.as_str().to_owned()),
+            jwt_posts: Some(false),
             anonymous: Some(false),
             anonymous_per_day: Some(visitor.anonymous_per_day),
             visitor_changes_per_day: Some(visitor.changes_per_day),

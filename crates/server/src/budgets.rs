@@ -59,7 +59,7 @@ impl Budgets {
     pub(crate) fn visitor(&self, caller: &Caller, client: ClientKey) -> Option<Visitor> {
         match caller {
             Caller::Token { .. } => None,
-            Caller::User(user) => Some(self.visitor_of(Owner::User(user))),
+            Caller::User(user) => Some(self.visitor_of(Owner::User(&user.id))),
             // With an account for each anonymous id, a client could collect ids and add up their budgets.
             Caller::Anonymous(_) | Caller::Public => Some(self.visitor_at(client)),
         }

@@ -21,6 +21,9 @@ impl Api {
     /// A user can always remove a like, even if its kind or its post takes no new ones. Such an unlike loses its `seen`.
     /// With a `seen`, an unlike leaves an entry even where there was no like, so a client could fill the memory with
     /// forbidden posts or kinds. A retry is safe without `seen`, because the like can't come back in between.
+    ///
+    /// A like with an odd `seen` counts as the repeat of an earlier like, and gets no time. The even number below has the same
+    /// effect otherwise, so a visitor gets that number.
     pub(crate) fn permit(
         &self,
         caller: Option<&Caller>,
@@ -33,6 +36,9 @@ impl Api {
             return Err(Refused::Denied(Denial::User { user: user.to_owned() }));
         }
         match self.may_add(caller, like) {
+            Ok(()) if action == Action::Like && caller.is_some_and(Caller::is_visitor) => {
+                Ok(seen.and_then(|seen| CausalLength::new(seen.value() - seen.value() % 2)))
+            }
             Ok(()) => Ok(seen),
             Err(_) if action == Action::Unlike => Ok(None),
             Err(refused) => Err(refused),

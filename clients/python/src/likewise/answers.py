@@ -46,6 +46,8 @@ class Count(TypedDict):
     kind: NotRequired[str]
     likes: int
     kinds: NotRequired[dict[str, int]]
+    deleted: NotRequired[bool]
+    """Present if the post is deleted, and so takes no likes."""
 
 
 class Liker(TypedDict):
@@ -82,6 +84,8 @@ class FeedKind(TypedDict):
 class FeedPost(FeedKind):
     post: str
     kinds: NotRequired[dict[str, FeedKind]]
+    deleted: NotRequired[bool]
+    """Present if the post is deleted, and so takes no likes."""
 
 
 class Ranked(TypedDict):

@@ -17,8 +17,8 @@ fn verifier() -> Verifier {
     Verifier::new(keys(JWKS), Some(ISSUER), Some("likewise"))
 }
 
-fn ann() -> Result<String, Denial> {
-    Ok("ann".to_owned())
+fn ann() -> Result<JwtUser, Denial> {
+    Ok("ann".into())
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn other_claims_may_hold_any_json() {
 fn an_integer_is_the_user_with_these_digits() {
     for id in [json!(0), json!(-7), json!(u64::MAX)] {
         let jwt = signed(&but(claims("ann"), "sub", id.clone()));
-        assert_eq!(verifier().user(&jwt), Ok(id.to_string()));
+        assert_eq!(verifier().user(&jwt), Ok(id.to_string().as_str().into()));
     }
 }
 
@@ -127,6 +127,7 @@ fn configured_claims_replace_sub_and_aud() {
         audiences: vec!["likewise".to_owned(), "app".to_owned()],
         audience_claim: Some("client_id".to_owned()),
         user_claim: Some("https://shop.example/id".to_owned()),
+        limits_posts: false,
     };
     let user = |claims| Verifier::with_rules(keys(JWKS), &rules).user(&signed(&claims));
     let own = json!({ "exp": now() + 600, "client_id": "app", "https://shop.example/id": "ann" });

@@ -101,6 +101,7 @@ names! {
     }
     Access {
         OpenNode "open-node",
+        GuestsUnlimited "guests-unlimited",
         NoClusterKey "no-cluster-key",
         TokensDiffer "tokens-differ",
         JwtKeysDiffer "jwt-keys-differ",

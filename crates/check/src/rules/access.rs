@@ -90,6 +90,12 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
         compare(survey, &comparison, report);
     }
     find_outdated_files(survey, report);
+    let unlimited = survey.with(|facts| facts.setup.has_unlimited_guests);
+    report.find(Name::GuestsUnlimited, &unlimited, |nodes| Texts {
+        problem: format!("At {nodes}, a JWT is only for some posts, but an anonymous id is for all."),
+        harm: "A user can get around the rules of your site, and like a draft or an invented id as a guest.",
+        remedy: "Set --visitor-prefixes to the prefixes of your posts, or remove --anonymous.".to_owned(),
+    });
     if is_guarded {
         report.answer(Question::Access, "Only the clients and visitors that your settings allow.");
     } else {

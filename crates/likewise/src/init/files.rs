@@ -15,7 +15,7 @@ use likewise_archive::file::PendingFile;
 
 use super::caddyfile::Caddyfile;
 use super::error::InitError;
-use super::plan::{ADMIN_TOKEN, Form, Plan, SETTINGS, TOKENS};
+use super::plan::{ADMIN_TOKEN, Form, Plan, SETTINGS, TOKENS, WEB_TOKEN};
 use crate::{keygen, token};
 
 /// Who may read a file.
@@ -51,15 +51,25 @@ pub(super) fn check_existing(plan: &Plan) -> Result<(), InitError> {
     if exists(plan, plan.key_name()) {
         keygen::check(Path::new(&plan.file(plan.key_name())), is_for_jwts(plan))?;
     }
-    // The operator may have revoked this token, so it must not get a new line.
-    if exists(plan, ADMIN_TOKEN) && !is_admin_token_valid(plan) {
-        return Err(InitError::Refused(format!(
-            "{} does not give the permission admin to the token in {}; move the second file away to get a new token",
-            plan.file(TOKENS),
-            plan.file(ADMIN_TOKEN)
-        )));
+    for (name, permission) in tokens_of(plan) {
+        // The operator may have revoked this token, so it must not get a new line.
+        if exists(plan, name) && !has_permission(plan, name, permission) {
+            return Err(InitError::Refused(format!(
+                "{} does not give the permission {} to the token in {}; move the second file away to get a new token",
+                plan.file(TOKENS),
+                permission.as_str(),
+                plan.file(name)
+            )));
+        }
     }
     Ok(())
+}
+
+/// The files with the tokens of a site. A new site with logins gets one for its back end, which may then take the file away.
+fn tokens_of(plan: &Plan) -> impl Iterator<Item = (&'static str, Permission)> {
+    let of_back_end =
+        (is_for_jwts(plan) && !exists(plan, SETTINGS)).then_some((WEB_TOKEN, Permission::Write));
+    [(ADMIN_TOKEN, Permission::Admin)].into_iter().chain(of_back_end)
 }
 
 /// The warnings for a repeated run, which makes no file again. A new secret would hide the loss of the old one.
@@ -92,8 +102,8 @@ pub(super) fn create_folder(plan: &Plan) -> Result<(), InitError> {
 
 /// Writes the secrets that are missing.
 pub(super) fn write_secrets(plan: &Plan) -> Result<(), InitError> {
-    if !exists(plan, ADMIN_TOKEN) {
-        write_admin_token(plan)?;
+    for (name, permission) in tokens_of(plan).filter(|(name, _)| !exists(plan, name)) {
+        write_token(plan, name, permission)?;
     }
     if !exists(plan, plan.key_name()) {
         write_file(plan, plan.key_name(), &keygen::generate(is_for_jwts(plan))?, Readers::Node)?;
@@ -126,8 +136,8 @@ pub(super) fn write_if_missing(plan: &Plan, caddyfile: &Caddyfile<'_>) -> Result
 }
 
 /// The line comes first. An interruption then leaves only the hash of a token that no client has.
-fn write_admin_token(plan: &Plan) -> Result<(), InitError> {
-    let made = tokens::make(Permission::Admin, "admin")
+fn write_token(plan: &Plan, name: &str, permission: Permission) -> Result<(), InitError> {
+    let made = tokens::make(permission, name.trim_end_matches(".token"))
         .map_err(|error| ArchiveError::file("get random numbers")(std::io::Error::other(error)))?;
     if exists(plan, TOKENS) {
         let file = plan.file(TOKENS);
@@ -136,7 +146,7 @@ fn write_admin_token(plan: &Plan) -> Result<(), InitError> {
     } else {
         write_file(plan, TOKENS, &format!("{}\n", made.line), Readers::Node)?;
     }
-    write_file(plan, ADMIN_TOKEN, &format!("{}\n", made.token), Readers::Operator)
+    write_file(plan, name, &format!("{}\n", made.token), Readers::Operator)
 }
 
 fn write_file(plan: &Plan, name: &str, text: &str, readers: Readers) -> Result<(), InitError> {
@@ -164,11 +174,11 @@ pub(super) fn tokens(plan: &Plan) -> Option<Tokens> {
     Tokens::parse(Path::new(TOKENS), &lines).ok()
 }
 
-fn is_admin_token_valid(plan: &Plan) -> bool {
-    let token = fs::read(plan.file(ADMIN_TOKEN)).map(as_utf8);
+fn has_permission(plan: &Plan, name: &str, needed: Permission) -> bool {
+    let token = fs::read(plan.file(name)).map(as_utf8);
     let (Ok(token), Some(tokens)) = (token, tokens(plan)) else { return false };
     let caller = tokens.find(String::from_utf8_lossy(&token).trim());
-    matches!(caller, Some(Caller::Token { permission: Permission::Admin, .. }))
+    matches!(caller, Some(Caller::Token { permission, .. }) if permission >= needed)
 }
 
 /// A broken link counts too, because it may lead to a secret on a disk that is not mounted.

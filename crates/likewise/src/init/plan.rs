@@ -13,6 +13,7 @@ pub(super) const CADDYFILE: &str = "Caddyfile";
 pub(super) const DASHBOARD_CADDYFILE: &str = "dashboard.caddyfile";
 pub(super) const TOKENS: &str = "tokens";
 pub(super) const ADMIN_TOKEN: &str = "admin.token";
+pub(super) const WEB_TOKEN: &str = "web.token";
 
 /// The sort of site.
 pub(super) enum Form {
@@ -90,6 +91,10 @@ impl Plan {
         let mut names = vec![SETTINGS, CADDYFILE, TOKENS, ADMIN_TOKEN, self.key_name()];
         if matches!(self.form, Form::Logins { dashboard: Some(_) }) {
             names.push(DASHBOARD_CADDYFILE);
+        }
+        // The operator may have moved this file to the back end.
+        if Path::new(&self.file(WEB_TOKEN)).exists() {
+            names.push(WEB_TOKEN);
         }
         names
     }

@@ -47,7 +47,9 @@ pub(super) fn needed(plan: &Plan) -> Result<Needed, InitError> {
     let wanted = Settings::parse(Path::new(&file), &text).map_err(invalid)?;
     Config::new(wanted.clone()).map_err(invalid)?;
     let defaults = Settings::defaults();
-    if defaults.overlaid(&existing) == defaults.overlaid(&wanted) {
+    // A site turns this setting on once its JWTs have the claim, and can give its dashboard an address before that.
+    let but_for_posts = Settings { jwt_posts: wanted.jwt_posts, ..existing.clone() };
+    if defaults.overlaid(&but_for_posts) == defaults.overlaid(&wanted) {
         return Ok(Needed::Nothing);
     }
     let defaults = defaults.table();
@@ -136,6 +138,9 @@ public = "counts"
 jwks-file = {key}
 jwt-issuer = {issuer}
 jwt-audience = ["likes"]
+
+# A JWT likes only the posts in its claim `posts`, and lists the likers of no other post.
+jwt-posts = true
 "#
     )
 }

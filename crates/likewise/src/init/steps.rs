@@ -1,6 +1,6 @@
 //! The steps that remain for the operator. Each command stands alone on its line, so that it can be copied.
 
-use super::plan::{ADMIN_TOKEN, CADDYFILE, DASHBOARD_CADDYFILE, Form, Plan, SETTINGS};
+use super::plan::{ADMIN_TOKEN, CADDYFILE, DASHBOARD_CADDYFILE, Form, Plan, SETTINGS, WEB_TOKEN};
 use super::quoting::{for_caddy, for_shell};
 
 /// The steps, which name the files with secrets, and never show a secret.
@@ -79,9 +79,12 @@ fn dashboard(plan: &Plan) -> String {
         Form::Logins { .. } => format!(
             "\n   The file {} has the key with which your site signs the JWTs of its users.\n   \
              Other users can't read that file, so give the user of your site a copy.\n   \
-             A JWT needs the claims \"iss\": \"{}\" and \"aud\": \"likes\".",
+             A JWT needs the claims \"iss\": \"{}\" and \"aud\": \"likes\",\n   \
+             and \"posts\" with the ids of the posts that its user may like. Everyone sees the counts of all posts.\n   \
+             The file {} has the token with which your back end deletes posts and erases users.",
             plan.file(plan.key_name()),
-            plan.site
+            plan.site,
+            plan.file(WEB_TOKEN)
         ),
     };
     format!(

@@ -117,6 +117,9 @@ impl Checker {
                 .as_ref()
                 .is_some_and(exposure::has_exposed_port),
             lacks_cluster_key: config.cluster.is_some() && !self.secret.is_secret(),
+            has_unlimited_guests: config.access.claims.limits_posts
+                && config.access.anonymous
+                && config.access.visitors.prefixes.is_empty(),
             short_lived_folder: self.short_lived_folder.clone(),
             missing_file: self.surroundings.missing_file.clone(),
             is_folder_gone: self.surroundings.is_folder_gone,

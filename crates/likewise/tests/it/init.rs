@@ -16,11 +16,11 @@ mod special_characters;
 use site::{BLOG, LOGINS, Site, step};
 
 /// The modes of the folder and of its files.
-fn assert_modes(site: &Site, key: &str) {
+fn assert_modes(site: &Site, own_secrets: &[&str]) {
     let mode = |name: &str| site.folder.join(name).metadata().unwrap().permissions().mode() & 0o777;
-    assert_eq!(site.files().len(), 5, "{:?}", site.files().keys());
+    assert_eq!(site.files().len(), 4 + own_secrets.len(), "{:?}", site.files().keys());
     assert_eq!([".", "likewise.toml", "Caddyfile"].map(mode), [0o755, 0o644, 0o644]);
-    assert_eq!(["admin.token", "tokens", key].map(mode), [0o600; 3]);
+    assert!(["admin.token", "tokens"].iter().chain(own_secrets).all(|name| mode(name) == 0o600));
     assert_eq!(mode(&site.backup), 0o700);
 }
 
@@ -29,7 +29,7 @@ fn a_reader_of_a_blog_likes_a_post_after_the_printed_steps() {
     let site = Site::new();
     let steps =
         site.set_up(&["blog", "https://blog.example/ann/", "--at", "https://likes.example"]);
-    assert_modes(&site, "anonymous.key");
+    assert_modes(&site, &["anonymous.key"]);
     assert!(steps.contains(" https://likes.example/\n"), "{steps}");
     assert!(!steps.contains(site.read("admin.token").trim()), "{steps}");
     let origins = site.settings().cors_origins.unwrap();
@@ -50,10 +50,10 @@ fn a_reader_of_a_blog_likes_a_post_after_the_printed_steps() {
 }
 
 #[test]
-fn a_user_with_a_jwt_likes_any_post_after_the_printed_steps() {
+fn a_user_with_a_jwt_likes_only_its_posts_after_the_printed_steps() {
     let site = Site::new();
     let steps = site.set_up(LOGINS);
-    assert_modes(&site, "jwks.json");
+    assert_modes(&site, &["jwks.json", "web.token"]);
     let (_, port) = site.http.split_once(':').unwrap();
     assert_eq!(step(&steps, "ssh "), format!("-N -L {port}:{} shop.example", site.http));
     assert_eq!(step(&steps, "http://"), format!("{}/", site.http));
@@ -63,10 +63,12 @@ fn a_user_with_a_jwt_likes_any_post_after_the_printed_steps() {
     let _node = site.start(&steps);
     let keys: Value = serde_json::from_str(&site.read("jwks.json")).unwrap();
     let key = URL_SAFE_NO_PAD.decode(keys["keys"][0]["k"].as_str().unwrap()).unwrap();
-    let claims = json!({ "sub": "7", "iss": "https://shop.example", "aud": "likes", "exp": jwt::now() + 600 });
+    let claims = json!({ "sub": "7", "iss": "https://shop.example", "aud": "likes", "exp": jwt::now() + 600, "posts": ["book/77"] });
     let token = jwt::signed_by(&key, &json!({ "alg": "HS256" }), &claims);
     let like = |token| site.send("PUT", "/v1/posts/book%2F77/likes/7", token).0;
     assert_eq!([like(None), like(Some(&token))], [401, 200]);
+    assert_eq!(site.send("PUT", "/v1/posts/draft/likes/7", Some(&token)).0, 403);
+    assert_eq!(site.send("DELETE", "/v1/users/7", Some(site.read("web.token").trim())).0, 200);
     assert_ne!(site.send("POST", "/v1/visitors", None).0, 200);
     site.check(&steps);
 }

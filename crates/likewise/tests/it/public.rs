@@ -19,6 +19,8 @@ mod listed_kinds;
 mod private_kinds;
 mod settings;
 mod shared_limits;
+mod site_rules;
+mod own_history;
 
 /// Timed reads cost more on a busy machine.
 const ANY_WORK: &str = "--visitor-work-per-minute=1h";

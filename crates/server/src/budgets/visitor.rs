@@ -7,12 +7,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use likewise_state::value::Time;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::budgets::accounts::{Account, DAY, MINUTE};
 use crate::budgets::{Budgets, Exceeded};
-use crate::timestamp::{now, seconds};
+use crate::timestamp::seconds;
 
 /// The work of a request or a command without its bytes.
 pub(crate) const REQUEST_WORK: Duration = Duration::from_micros(20);
@@ -150,11 +149,6 @@ impl Drop for Bill<'_> {
     fn drop(&mut self) {
         self.visitor.charge(self.work);
     }
-}
-
-/// The time of a like that a visitor has dated. A future like would stay at the top of lists.
-pub(crate) fn at_latest_now(at: Time) -> Time {
-    Time::new(now()).map_or(at, |now| at.min(now))
 }
 
 fn work_of(bytes: usize) -> Duration {

@@ -90,8 +90,8 @@ impl Acl {
 }
 
 const NO_KEYS: [i64; 3] = [0, 0, 0];
-const ONE_KEY: [i64; 3] = [1, 1, 1];
-const ALL_KEYS: [i64; 3] = [1, -1, 1];
+pub(crate) const ONE_KEY: [i64; 3] = [1, 1, 1];
+pub(crate) const ALL_KEYS: [i64; 3] = [1, -1, 1];
 
 macro_rules! commands {
     ($($run:ident = $name:literal, $arity:literal, $acl:ident, $keys:ident, $summary:literal;)*) => {

@@ -23,7 +23,7 @@ use crate::redis::commands::short_reads::PendingReads;
 use crate::redis::commands::transaction::{Queue, Transaction};
 use crate::redis::commands::wait::Copies;
 use crate::redis::commands::writes::Pending;
-use crate::redis::commands::{Acl, Command, Run, unsupported};
+use crate::redis::commands::{ALL_KEYS, Acl, Command, ONE_KEY, Run, unsupported};
 use crate::redis::connected::Connected;
 use crate::redis::limits::TOKEN_TIME;
 use crate::redis::lists::List;
@@ -339,7 +339,17 @@ impl Session {
             // A new command is hidden from visitors, like a list, until it is named above.
             _ => Disclosure::Likers,
         };
-        let checked = self.api.access.visitors().check_read(caller, Kind::LIKE.into(), disclosure);
+        let rules = self.api.access.visitors();
+        let check_claim =
+            |key| rules.check_claim(caller, std::str::from_utf8(key).ok(), disclosure);
+        let checked = rules.check_read(caller, Kind::LIKE.into(), disclosure).and_then(|()| {
+            match command.keys {
+                _ if !caller.lacks_claim_for(None) => Ok(()),
+                ONE_KEY => check_claim(arguments.at(1)),
+                ALL_KEYS => arguments.from(1).try_for_each(check_claim),
+                _ => rules.check_claim(caller, None, disclosure),
+            }
+        });
         checked.map_err(|denial| self.denied("NOPERM", &denial))
     }
 

@@ -59,6 +59,16 @@ impl Value {
         self.length
     }
 
+    /// The value as if the user had clicked at most once.
+    #[must_use]
+    pub fn without_history(self) -> Self {
+        if self.length.liked() {
+            Self::new(CausalLength::LIKED_ONCE, self.at)
+        } else {
+            Self::default()
+        }
+    }
+
     /// When the user liked the post. `None` if that is unknown, or if the user doesn't like it.
     #[must_use]
     pub const fn at(self) -> Option<Time> {

@@ -33,6 +33,7 @@ settings:
   jwt-audience: [likes, shop]
   jwt-audience-claim: client_id
   jwt-user-claim: uid
+  jwt-posts: true
   open: false
   tokens: |
     like sha256:0000000000000000000000000000000000000000000000000000000000000001 web

@@ -75,8 +75,8 @@ Refuses incompatible settings. The node would refuse them too, but only after a 
 {{- if and (hasKey $settings "anonymous-secret-file") (not (get $settings "anonymous")) }}
 {{- fail "settings.anonymous-secret-file: set anonymous too" }}
 {{- end }}
-{{- range list "jwt-issuer" "jwt-audience" "jwt-audience-claim" "jwt-user-claim" }}
-{{- if and (hasKey $settings .) (not (or $.Values.auth.jwksSecret (hasKey $settings "jwks-url"))) }}
+{{- range list "jwt-issuer" "jwt-audience" "jwt-audience-claim" "jwt-user-claim" "jwt-posts" }}
+{{- if and (get $settings .) (not (or $.Values.auth.jwksSecret (hasKey $settings "jwks-url"))) }}
 {{- fail (printf "settings.%s: set auth.jwksSecret or settings.jwks-url too, the keys of the JWT issuer" .) }}
 {{- end }}
 {{- end }}

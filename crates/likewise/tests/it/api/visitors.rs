@@ -253,7 +253,7 @@ fn costly_reads_are_refused_beyond_the_budget_of_work_and_clicks_go_on() {
 }
 
 #[test]
-fn only_a_token_can_date_a_like_to_the_future() {
+fn only_a_token_can_date_a_like() {
     let (node, _folder) = start(&[]);
     let stored = |user: &str, at: &str| {
         let mut caller = connect(&node, user);
@@ -262,8 +262,10 @@ fn only_a_token_can_date_a_like_to_the_future() {
         like["at"].as_str().unwrap().to_owned()
     };
     let (past, future) = ("2020-01-01T00:00:00Z", "2100-01-01T00:00:00Z");
-    assert_eq!([stored("ann", past), stored("admin", future)], [past, future]);
-    assert!(humantime::parse_rfc3339(&stored("ann", future)).unwrap().elapsed().unwrap() < TIMEOUT);
+    for at in [future, past] {
+        assert_eq!(stored("admin", at), at);
+        assert!(humantime::parse_rfc3339(&stored("ann", at)).unwrap().elapsed().unwrap() < TIMEOUT);
+    }
 }
 
 #[test]

@@ -56,7 +56,7 @@ parameters!(ToWrite: ANEW);
 /// Repeating the request is safe if each line has `seen`. A line without it means "like now" or "unlike now": repeated
 /// after an unlike, it likes the post again.
 ///
-/// With the token of a visitor, lines for any other user are rejected, and a future `at` becomes now. Each line counts
+/// With the token of a visitor, lines for any other user are rejected, and `at` is ignored. Each line counts
 /// towards the user's budget of changes; beyond it, the request ends with `over-budget` (429).
 #[utoipa::path(
     post, path = "/v1/likes", operation_id = "writeLikes", tag = "likes",

@@ -1,11 +1,16 @@
-//! Clears, deletes and opens posts.
+//! Clears, deletes and opens posts, and tells whether a post is deleted.
 
 use axum::response::Response;
 use likewise_access::visitors::Disclosure;
+use likewise_api::query::QueriedPost;
+use likewise_api::users::NO_USER;
 use likewise_api::writes::{ClearedAnswer, DeletedAnswer};
 use likewise_replica::request::write::{Writes, Written};
-use likewise_state::floor::{Floor, FloorChange};
-use likewise_state::query::posts::Count;
+use likewise_state::floor::{Floor, FloorChange, is_closed};
+use likewise_state::id::{Kind, Like, PostId, UserId};
+use likewise_state::length::CausalLength;
+use likewise_state::query::post_batch::PostBatch;
+use likewise_state::query::posts::{Count, ValueOf};
 
 use crate::api::Api;
 use crate::http::quorum::{QuorumOptions, Retry};
@@ -92,4 +97,38 @@ pub(crate) async fn change(
     let mut writes = Writes::default();
     writes.push_floor(floor, change, Writes::NOW);
     Ok(api.write_with(writes, &Presence::Assumed, voters, Retry::Deletion).await?.remove(0)?)
+}
+
+/// Whether a post is deleted, as known to its shard.
+pub(super) async fn is_deleted(api: &Api, post: PostId<'_>) -> Result<bool, ApiError> {
+    let like = Like { post, kind: Kind::LIKE, user: user_without_likes() };
+    Ok(shows_deletion(api.node.read(&ValueOf(like)).await?.length()))
+}
+
+/// Sets the field `deleted` in the answer to a query.
+pub(super) async fn mark_deleted(api: &Api, posts: &mut [QueriedPost<'_>]) -> Result<(), ApiError> {
+    // A deleted post has no likes, and the version of any user shows the deletion, or a later erasure of that user.
+    let may_be_deleted = |post: &&mut QueriedPost<'_>| {
+        let version = post.version.and_then(CausalLength::new);
+        post.likes == 0 && version.is_none_or(CausalLength::is_past_first_generation)
+    };
+    let mut candidates = Vec::from_iter(posts.iter_mut().filter(may_be_deleted));
+    if candidates.is_empty() {
+        return Ok(());
+    }
+    let posts = candidates.iter().map(|post| PostId::new(post.post)).collect::<Result<_, _>>()?;
+    let user = Some(user_without_likes());
+    let batch = PostBatch { posts, kind: Kind::LIKE, user, among: None, names_max: 0 };
+    for (post, item) in candidates.iter_mut().zip(api.node.read_post_batch(&batch).await?) {
+        post.deleted = item.length.is_some_and(shows_deletion);
+    }
+    Ok(())
+}
+
+fn user_without_likes() -> UserId<'static> {
+    UserId::new(NO_USER).expect("the id is valid")
+}
+
+const fn shows_deletion(floor: CausalLength) -> bool {
+    is_closed(floor) && floor.is_past_first_generation()
 }

@@ -17,6 +17,7 @@ use crate::budgets::visitor::in_turn;
 use crate::http::handlers::scopes::{SCOPE, scope_to_count};
 use crate::http::limits::HISTORY_STEPS_MAX;
 use crate::http::request::call::Call;
+use crate::http::request::page::UNTIL;
 use crate::http::request::parameter::{Form, KINDS, POST, Parameter, SINCE, parameters, query};
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
@@ -26,7 +27,7 @@ use crate::timestamp::now;
 const START: Parameter = query(
     SINCE.name,
     Form::Example("30d"),
-    "How long ago the history begins, or a time such as 2026-03-01T00:00:00Z; 30d by default",
+    "How long ago the history begins, or a time such as 2026-03-01T00:00:00Z; by default 30 days before its end",
 );
 const STEP: Parameter = query(
     "step",
@@ -45,8 +46,8 @@ const DAY: u32 = 86_400;
 /// The most by which a zone sets its clocks back, in seconds.
 const CLOCK_CHANGE_MAX: i64 = 2 * 3_600;
 
-parameters!(ToRead: POST, START, STEP, KINDS, ZONE);
-parameters!(ToReadScope: SCOPE, START, STEP, KINDS, ZONE);
+parameters!(ToRead: POST, START, STEP, KINDS, ZONE, UNTIL);
+parameters!(ToReadScope: SCOPE, START, STEP, KINDS, ZONE, UNTIL);
 
 /// Returns the likes of a post by when they were given, as known to this node.
 ///
@@ -92,8 +93,10 @@ pub(crate) async fn of_scope(call: Call<'_>) -> Result<Response, ApiError> {
 fn period<const N: usize>(parameters: &Parameters<'_, N>) -> Result<(Vec<Time>, Time), ApiError> {
     let step = seconds_of_step(parameters.text(&STEP).unwrap_or("1d"))?;
     let zone = parameters.text(&ZONE).map(zone).transpose()?;
-    let end = Time::new(now().max(1)).expect("it is not 0");
-    let since = parameters.time(&SINCE)?.unwrap_or_else(|| end.seconds().saturating_sub(30 * DAY));
+    let (since, until) = parameters.since_and_until()?;
+    let last = until.map_or(u32::MAX, |until| until.saturating_sub(1)).min(now());
+    let end = Time::new(last.max(1)).expect("it is not 0");
+    let since = since.unwrap_or_else(|| end.seconds().saturating_sub(30 * DAY));
     Ok((starts(since, end.seconds(), step, zone.as_ref())?, end))
 }
 

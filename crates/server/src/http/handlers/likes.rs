@@ -104,6 +104,7 @@ async fn write(mut call: Call<'_>, action: Action) -> Result<Response, ApiError>
         written.choice = Box::pin(standing_choice(api, like, voters)).await;
     }
     written.detail = explanation(&written);
+    written.likes = written.likes.filter(|_| requester.sees_post(like.post, Disclosure::Counts));
     Ok(json(&written))
 }
 
@@ -163,7 +164,9 @@ async fn remove_choice(
     let written = commit(api, permitted, Action::Unlike, voters).await?;
     // The version of a group is always even: the `seen` that switches or removes the choice. So the odd version of a
     // choice that has stayed is rounded up.
-    Ok(json(&WrittenAnswer { version: written.version.next_multiple_of(2), ..written }))
+    let version = written.version.next_multiple_of(2);
+    let likes = written.likes.filter(|_| requester.sees_post(group.post, Disclosure::Counts));
+    Ok(json(&WrittenAnswer { version, likes, ..written }))
 }
 
 /// A write that has passed all checks. Keep it until the like is written.
@@ -260,6 +263,8 @@ fn value_of(api: &Api, like: Like<'_>, agreed: &Agreed) -> Value {
 ///
 /// For a group, the response has the user's `choice`, and an even `version` that is the `seen` to switch or to unlike it.
 /// It ignores `seen`, which does not tell the choice.
+///
+/// To a visitor, the like of another user always looks like a first like or like none, so an unlike stays private.
 #[utoipa::path(
     get, path = "/v1/posts/{post}/likes/{user}", operation_id = "getLike", tag = "likes",
     params(ToRead),
@@ -278,10 +283,13 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
     let like = Like { post, kind, user };
     let seen = parameters.seen()?.unwrap_or_default();
     let voters = parameters.quorum_options(api.consistency)?;
+    let has_versions = requester.sees_versions_of(user.as_str());
     if like.kind.is_group() {
         // The boxes keep the future of a plain read small.
-        return Box::pin(read_choice(api, like, voters, headers)).await;
+        return Box::pin(read_choice(api, like, voters, has_versions, headers)).await;
     }
+    // The answer to a `seen` would tell whether the version is higher.
+    let seen = if has_versions { seen } else { CausalLength::default() };
     let value = match voters {
         // A causal length only grows. So if `seen` is higher, this node is behind, and `seen` is the better answer.
         None => api.node.read(&ValueOf(like)).await?.max(seen.into()),
@@ -291,6 +299,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
             value_of(api, like, &Box::pin(api.agree(operation, timeout)).await?)
         }
     };
+    let value = if has_versions { value } else { value.without_history() };
     // The tag includes the time, because an earlier time can replace a later time without a new version.
     let tag = match value.at() {
         Some(at) => format!("\"{}-{}\"", value.length(), at.seconds()),
@@ -326,13 +335,15 @@ async fn read_choice(
     api: &Api,
     like: Like<'_>,
     voters: Option<QuorumOptions>,
+    has_versions: bool,
     headers: &HeaderMap,
 ) -> Result<Response, ApiError> {
     let group = read_group(api, like, voters).await?;
     let chosen = group.kinds.iter().find(|choice| choice.value.liked());
+    let first_round = 2 * u64::from(chosen.is_some());
     let answer = LikeAnswer {
         choice: chosen.map(|choice| choice.kind.as_str()),
-        version: group.length.value(),
+        version: if has_versions { group.length.value() } else { first_round },
         ..LikeAnswer::new(like, chosen.map(|choice| choice.value).unwrap_or_default())
     };
     // Two choices can have the same version, so the tag also contains the choice and its time.

@@ -18,6 +18,7 @@ use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::in_turn;
+use crate::http::handlers::deletion;
 use crate::http::request::call::Call;
 use crate::http::request::parameter::{
     CONSISTENCY_OF_POSTS, IF_NONE_MATCH, KIND, KINDS, POST, TIMEOUT, parameters,
@@ -32,7 +33,7 @@ parameters!(ToCountKinds: POST, KIND.about("Count only this kind or group; all k
 ///
 /// A post without likes has the count 0. Two nodes return the same ETag exactly if they have the same likes of the
 /// post. With consistency `linearizable`, count and ETag are those of a majority of the voters. That is not offered
-/// for `kind=*`. If some users are hidden from the caller, the ETag depends only on the counts.
+/// for `kind=*`. For a visitor, the ETag depends only on the counts.
 #[utoipa::path(
     get, path = "/v1/posts/{post}", operation_id = "getPost", tag = "posts",
     params(ToCount),
@@ -70,11 +71,14 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
             (all.likes, Some(counts.collect()), digest)
         }
     };
-    let answer = PostAnswer { post: post.as_str(), kind: non_default(kinds), likes, kinds: shown };
-    // The digest covers the users of all kinds. Without a secret cluster key, a client could test guesses against its tag.
-    let tag = match requester.sees(Kinds::ALL, Disclosure::Likers) {
-        true => api.node.state().tag(digest),
-        false => tag_of_counts(&answer),
+    let deleted = likes == 0 && deletion::is_deleted(api, post).await?;
+    let kind = non_default(kinds);
+    let answer = PostAnswer { post: post.as_str(), kind, likes, kinds: shown, deleted };
+    // The digest covers the likes and unlikes of all kinds. Without a secret cluster key, a visitor could test guesses against
+    // its tag.
+    let tag = match requester.is_visitor() || deleted {
+        true => tag_of_counts(&answer),
+        false => api.node.state().tag(digest),
     };
     let mut response = tagged_json(headers, ["W/\"", &tag, "\""].concat(), &answer);
     // It names no user, so caches may store it if they ask each time whether it is current.

@@ -20,6 +20,7 @@ use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::budgets::visitor::{REQUEST_WORK, in_turn};
+use crate::http::handlers::deletion;
 use crate::http::limits::{
     AMONG_MAX, AMONG_NAMES_MAX, CHEAP_QUERY_POSTS_MAX, QUERY_NEWEST_MAX, QUERY_POSTS_MAX,
 };
@@ -74,6 +75,8 @@ parameters!(ToQuery: KIND.about("The kind of like if the body has none, `like` b
 /// such an entry, use the entry of its group, which a cleared group has, or else the `version` of the post. To switch a
 /// vote, take the highest version of all choices in the group, and round it up to an even number.
 ///
+/// With `--jwt-posts`, the response leaves out each post about which the caller's JWT must not learn that much.
+///
 /// With consistency `linearizable`, the posts are read concurrently and each is consistent by itself; together they are
 /// not a snapshot. If the voters don't agree on one post, the whole query fails.
 #[utoipa::path(
@@ -95,15 +98,17 @@ pub(crate) async fn query(call: Call<'_>) -> Result<Response, ApiError> {
     let has_names = query.among.is_some() || query.newest > 0;
     let disclosure = if has_names { Disclosure::LikersByKind } else { Disclosure::Counts };
     let kinds = match &query.kind {
-        Some(text) => requester.read(Kinds::new(text)?, disclosure)?,
-        None => parameters.kinds(requester, disclosure)?,
+        Some(text) => Kinds::new(text)?,
+        None => parameters.unchecked_kinds()?,
     };
+    let mut posts =
+        query.posts.iter().map(|post| PostId::new(&post.0)).collect::<Result<_, _>>()?;
+    let kinds = requester.read_list(&mut posts, kinds, disclosure)?;
     if let Some(user) = &query.user {
-        requester.read(kinds, Disclosure::User(&user.0))?;
+        requester.read_list(&mut posts, kinds, Disclosure::User(&user.0))?;
     }
-    let posts = query.posts.iter().map(|post| PostId::new(&post.0));
     let batch = PostBatch {
-        posts: posts.collect::<Result<_, _>>()?,
+        posts,
         kind: PostBatchKinds { kinds, newest: query.newest },
         user: query.user.as_ref().map(|user| UserId::new(&user.0)).transpose()?,
         among: query.among.as_deref().map(among).transpose()?,
@@ -132,6 +137,10 @@ pub(crate) async fn query(call: Call<'_>) -> Result<Response, ApiError> {
     };
     if has_names && !requester.sees(kinds, Disclosure::Likers) {
         private::hide_users(&mut posts, &batch, requester)?;
+    }
+    deletion::mark_deleted(api, &mut posts).await?;
+    if batch.user.is_some_and(|user| !requester.sees_versions_of(user.as_str())) {
+        private::hide_versions(&mut posts, kinds);
     }
     Ok(json::write(&QueryAnswer { kind: non_default(kinds), posts }).into_response())
 }

@@ -100,7 +100,7 @@ fn against<'a>(
     requester: &'a Requester,
 ) -> Result<Kinds<'a>, ApiError> {
     let minus = Kinds::new(text).map_err(|error| MINUS.error(format!("is no kind: {error}")))?;
-    let minus = requester.read(minus, Disclosure::Counts)?;
+    let minus = requester.read(None, minus, Disclosure::Counts)?;
     if minus.covers(kinds) {
         return Err(MINUS.error(format!(
             "is {text:?}, which leaves no likes of the kind {:?} to count for a post; \

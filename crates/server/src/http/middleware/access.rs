@@ -71,10 +71,7 @@ pub(crate) fn challenge(denial: &Denial) -> HeaderValue {
             format!("{REALM}, error=\"insufficient_scope\", scope=\"{}\"", permission.as_str())
         }
         Denial::Export => return challenge(&Denial::Permission(Permission::Read)),
-        Denial::User { .. }
-        | Denial::OthersHidden
-        | Denial::Private { .. }
-        | Denial::Post { .. } => format!("{REALM}, error=\"insufficient_scope\""),
+        _ if denial.is_for_valid_token() => format!("{REALM}, error=\"insufficient_scope\""),
         _ => format!("{REALM}, error=\"invalid_token\""),
     };
     HeaderValue::try_from(text).expect("the text is printable ASCII")

@@ -142,8 +142,19 @@ impl<'a, const N: usize> Parameters<'a, N> {
         requester: &'s Requester,
         disclosure: Disclosure<'_>,
     ) -> Result<Kinds<'s>, ApiError> {
+        requester.read(self.only_post(), self.unchecked_kinds()?, disclosure)
+    }
+
+    /// The kinds for [`Requester::read_list`].
+    pub(crate) fn unchecked_kinds(&self) -> Result<Kinds<'_>, ApiError> {
         let kinds = self.text(&KIND).map(Kinds::new).transpose()?;
-        requester.read(kinds.unwrap_or_else(|| Kind::LIKE.into()), disclosure)
+        Ok(kinds.unwrap_or_else(|| Kind::LIKE.into()))
+    }
+
+    /// The post of a route that is about one post.
+    fn only_post(&self) -> Option<&str> {
+        let index = self.declared.iter().position(|known| known.name == POST.name)?;
+        self.values[index].as_deref()
     }
 
     /// Like [`Self::kinds`], for a route that takes one kind or a group.
@@ -153,7 +164,8 @@ impl<'a, const N: usize> Parameters<'a, N> {
         disclosure: Disclosure<'_>,
     ) -> Result<Kind<'s>, ApiError> {
         let kind = self.text(&KIND).map_or(Ok(Kind::LIKE), Kind::new_or_group)?;
-        Ok(requester.read(kind.into(), disclosure)?.named().expect("it is still a kind or a group"))
+        let kinds = requester.read(self.only_post(), kind.into(), disclosure)?;
+        Ok(kinds.named().expect("it is still a kind or a group"))
     }
 
     /// The last version that the client has seen.

@@ -1,12 +1,12 @@
 //! The checks that depend on the parameters of a request: its users, its kinds and its posts.
 //!
 //! A handler gets the kind of a request only together with its [`Disclosure`], from [`Requester::read`], or for a write
-//! from [`Requester::permit`]. So no route can skip `--public`, `--private-kinds` or `--kinds`.
+//! from [`Requester::permit`]. So no route can skip `--public`, `--private-kinds`, `--jwt-posts` or `--kinds`.
 
 use likewise_access::denial::Denial;
 use likewise_access::permission::{Caller, RequiredPermission};
 use likewise_access::visitors::Disclosure;
-use likewise_state::id::{Kinds, Like, UserId};
+use likewise_state::id::{Kinds, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
 
 use crate::api::Api;
@@ -30,15 +30,46 @@ impl Requester {
         Self { api: api.clone(), caller, presence }
     }
 
-    /// Returns the kinds to read, in their listed spelling, if the caller may learn this much about them.
+    /// Returns the kinds to read, in their listed spelling, if the caller may learn this much about them. `post` is `None`
+    /// for a read of many posts.
     pub(crate) fn read<'a>(
         &'a self,
+        post: Option<&str>,
+        kinds: Kinds<'a>,
+        disclosure: Disclosure<'_>,
+    ) -> Result<Kinds<'a>, ApiError> {
+        self.check_claim(post, disclosure).map_err(|denial| self.api.denied(denial))?;
+        self.read_list(&mut Vec::new(), kinds, disclosure)
+    }
+
+    /// Like [`Self::read`], for a feed or a stream. Removes the posts about which the caller's JWT must not learn this much.
+    pub(crate) fn read_list<'a>(
+        &'a self,
+        posts: &mut Vec<PostId<'_>>,
         kinds: Kinds<'a>,
         disclosure: Disclosure<'_>,
     ) -> Result<Kinds<'a>, ApiError> {
         let kinds = kinds.one().map_or(kinds, |kind| self.api.kinds.spelling(kind).into());
         self.check_read(kinds, disclosure).map_err(|denial| self.api.denied(denial))?;
+        if self.caller.as_ref().is_some_and(|caller| caller.lacks_claim_for(None)) {
+            posts.retain(|&post| self.sees_post(post, disclosure));
+        }
         Ok(kinds)
+    }
+
+    /// Whether the caller's JWT allows to learn this much about a post.
+    pub(crate) fn sees_post(&self, post: PostId<'_>, disclosure: Disclosure<'_>) -> bool {
+        self.check_claim(Some(post.as_str()), disclosure).is_ok()
+    }
+
+    /// Whether the caller may see the versions of this user's likes. A version tells that the user has taken a like back.
+    pub(crate) fn sees_versions_of(&self, user: &str) -> bool {
+        self.caller.as_ref().is_none_or(|caller| caller.may_read_user(user))
+    }
+
+    /// Whether the caller has no token from the tokens file.
+    pub(crate) fn is_visitor(&self) -> bool {
+        self.caller.as_ref().is_some_and(Caller::is_visitor)
     }
 
     /// Whether the caller may learn this much about these kinds. For the parts of an answer that are left out if not.
@@ -85,6 +116,11 @@ impl Requester {
     fn check_read(&self, kinds: Kinds<'_>, disclosure: Disclosure<'_>) -> Result<(), Denial> {
         let Some(caller) = &self.caller else { return Ok(()) };
         self.api.access.visitors().check_read(caller, kinds, disclosure)
+    }
+
+    fn check_claim(&self, post: Option<&str>, disclosure: Disclosure<'_>) -> Result<(), Denial> {
+        let Some(caller) = &self.caller else { return Ok(()) };
+        self.api.access.visitors().check_claim(caller, post, disclosure)
     }
 
     fn check_user(

@@ -228,14 +228,7 @@ impl ApiError {
             Self::Forget { error: ForgetError::Unknown, .. } => &problem::NO_MEMBER,
             Self::Forget { error: ForgetError::Active, .. } => &problem::MEMBER_ACTIVE,
             Self::Denied(Denial::Missing | Denial::NotPublic) => &problem::MISSING_TOKEN,
-            Self::Denied(
-                Denial::Permission(_)
-                | Denial::Export
-                | Denial::User { .. }
-                | Denial::OthersHidden
-                | Denial::Private { .. }
-                | Denial::Post { .. },
-            ) => &problem::FORBIDDEN,
+            Self::Denied(denial) if denial.is_for_valid_token() => &problem::FORBIDDEN,
             Self::OtherOrigin(_) | Self::Stranger(_) => &problem::FORBIDDEN,
             Self::Denied(Denial::KeysUnavailable) => &problem::KEYS_UNAVAILABLE,
             Self::Denied(_) => &problem::INVALID_TOKEN,

@@ -18,7 +18,6 @@ use tokio::time::timeout;
 
 use crate::audit;
 use crate::budgets::Exceeded;
-use crate::budgets::visitor::at_latest_now;
 use crate::limits::VISITOR_CHUNK_LINES_MAX;
 use crate::redis::arguments::timed_likes::TimedLikes;
 use crate::redis::arguments::{post, user};
@@ -26,6 +25,7 @@ use crate::redis::commands::Run;
 use crate::redis::commands::sets::try_again;
 use crate::redis::protocol::request::Arguments;
 use crate::redis::session::{CommandError, Next, Session};
+use crate::timestamp;
 
 /// Writes that were not sent to the node yet, with their commands.
 #[derive(Default)]
@@ -88,8 +88,10 @@ impl Session {
         }
         self.take_changes(post, likes.len()).await?;
         self.pending.begin(Action::Like, counted);
+        // A visitor's like has the time of the node.
+        let time_of_visitor = self.visitor().and_then(|_| Time::new(timestamp::now()));
         for (user, at) in likes {
-            let at = if self.visitor().is_some() { at_latest_now(at) } else { at };
+            let at = time_of_visitor.unwrap_or(at);
             self.make_room().await;
             let like = Like { post, kind: Kind::LIKE, user };
             self.pending.push(|writes| push_timed(writes, like, at, condition));

@@ -112,7 +112,7 @@ impl StandIns {
             }
             (_, Ok(time)) if time >= self.begun => NOW.to_owned(),
             ("next", _) => self.cursor(&text),
-            ("token", _) => self.shortened(&text),
+            ("token" | "seed", _) => self.shortened(&text),
             ("user", _) if text.starts_with("anon:") => format!("anon:{}", self.shortened(&text)),
             _ if RANDOM.contains(&name) => self.digits(&text),
             _ => return json.to_owned(),

@@ -4,14 +4,16 @@
 
 use axum::body::{Body, HttpBody};
 use likewise_state::id::Like;
+use likewise_state::value::Time;
 
 use super::{Bulk, permit};
 use crate::budgets::pool::SMALL_BYTES_MAX;
-use crate::budgets::visitor::{LINE_WORK, Visitor, at_latest_now};
+use crate::budgets::visitor::{LINE_WORK, Visitor};
 use crate::http::handlers::bulk::lines::NumberedLine;
 use crate::http::limits::{LINE_BYTES_MAX, VISITOR_BULK_BYTES, VISITOR_CHUNK_BYTES_MAX};
 use crate::http::response::error::ApiError;
 use crate::limits::VISITOR_CHUNK_LINES_MAX;
+use crate::timestamp;
 
 /// The bytes that a request with this body holds at a time. A click that switches between two kinds is a small request.
 pub(super) fn bytes_of(body: &Body) -> usize {
@@ -48,13 +50,13 @@ impl Bulk<'_> {
         let parsed: Vec<_> =
             lines.iter().map(|(_, bytes)| super::parse(bytes.as_deref())).collect();
         let mut likes: Vec<Like<'_>> = Vec::new();
-        let mut writes = Vec::new();
+        let mut sources = Vec::new();
         for (&(line, _), write) in lines.iter().zip(&parsed) {
             let write = write.as_ref().map_err(String::clone);
-            match write.and_then(|write| Ok((permit(self.requester, line, write)?, write.at()))) {
-                Ok(((like, source), at)) => {
+            match write.and_then(|write| permit(self.requester, line, write)) {
+                Ok((like, source)) => {
                     likes.push(like);
-                    writes.push((source, at));
+                    sources.push(source);
                 }
                 Err(detail) => self.tally.reject(line, detail),
             }
@@ -64,13 +66,14 @@ impl Bulk<'_> {
         // Invalid lines count too: rejecting them is work.
         visitor.take_changes(lines.len() + for_new_posts)?;
         let checked = visitor.check_kinds(&self.api.node, &likes).await?;
-        for ((like, (source, at)), verdict) in likes.into_iter().zip(writes).zip(&checked.verdicts)
-        {
+        // A visitor's like has the time of the node. A like that is given anew would have no time by itself.
+        let at = self.anew.and_then(|_| Time::new(timestamp::now()));
+        for ((like, source), verdict) in likes.into_iter().zip(sources).zip(&checked.verdicts) {
             if let Err(exceeded) = verdict {
                 self.tally.reject(source.line, exceeded.to_string());
                 continue;
             }
-            self.push(like, source, at.map(at_latest_now));
+            self.push(like, source, at);
         }
         self.submit().await?;
         // If no line passed, nothing else would let other clients use this thread.

@@ -6,6 +6,7 @@ use likewise_access::visitors::Disclosure;
 use likewise_node::node::Selection;
 use likewise_replica::shards::query::streams::EventData;
 use likewise_state::id::{Kind, PostId, UserId};
+use likewise_state::value::Value;
 
 use super::{CHANGES, POSTS, VIEWER};
 use crate::api::Api;
@@ -21,8 +22,10 @@ pub(super) struct Filter {
     pub(super) selection: Selection,
     /// Whether the stream has counts only.
     pub(super) counts_only: bool,
-    /// The client, if it must not see the changes of some of the kinds.
-    restricted: Option<Requester>,
+    /// The client of a stream of changes, if it may not see all of them.
+    visitor: Option<Requester>,
+    /// Whether the stream names another user than its visitor.
+    hides_versions: bool,
     /// The memory of a stream of counts, which depends on its posts.
     _memory: Option<StreamMemory>,
 }
@@ -37,13 +40,9 @@ impl Filter {
     ) -> Result<Self, ApiError> {
         let counts_only = counts_only(parameters)?;
         let disclosure = if counts_only { Disclosure::Counts } else { Disclosure::LikersByKind };
-        let kinds = parameters.kinds(requester, disclosure)?;
-        let user = parameters.text(&VIEWER);
-        if let Some(user) = user {
-            requester.read(kinds, Disclosure::User(user))?;
-        }
-        let user = user.map(UserId::new).transpose()?;
-        let posts = named.iter().map(|post| PostId::new(post)).collect::<Result<Vec<_>, _>>()?;
+        let user = parameters.text(&VIEWER).map(UserId::new).transpose()?;
+        let mut posts =
+            named.iter().map(|post| PostId::new(post)).collect::<Result<Vec<_>, _>>()?;
         if posts.is_empty() && counts_only {
             return Err(CHANGES.error("can only be \"false\" if posts are named; add post=ID"));
         }
@@ -53,24 +52,46 @@ impl Filter {
                 "is given {many} times; name at most {STREAM_POSTS_MAX} posts, and open another stream for the rest"
             )));
         }
-        let is_restricted = !counts_only && !requester.sees(kinds, Disclosure::Likers);
+        let mut kinds = parameters.unchecked_kinds()?;
+        let of_user = user.map(|user| Disclosure::User(user.as_str()));
+        for disclosure in [disclosure].into_iter().chain(of_user) {
+            let first = posts.first().copied();
+            kinds = requester.read_list(&mut posts, kinds, disclosure)?;
+            // An empty list would select all posts, so the stream is denied if none of its posts is left.
+            if let Some(first) = first.filter(|_| posts.is_empty()) {
+                requester.read(Some(first.as_str()), kinds, disclosure)?;
+            }
+        }
+        let hides_versions = user.is_some_and(|user| !requester.sees_versions_of(user.as_str()));
         Ok(Self {
             selection: Selection::new(api.node.state(), &posts, kinds, user),
             counts_only,
-            restricted: is_restricted.then(|| requester.clone()),
+            visitor: (!counts_only && requester.is_visitor()).then(|| requester.clone()),
+            hides_versions,
             _memory: counts_only.then(|| StreamMemory::of(api, named)),
         })
     }
 
-    /// Whether the client may see an event. It must not see the changes that other users make to private kinds.
+    /// What the client may see of an event. It sees neither the changes that other users make to private kinds, nor the
+    /// versions of other users.
     ///
     /// The node that has read the event knows nothing about the client, so this is the only check.
-    pub(super) fn shows(&self, event: &EventData) -> bool {
-        let (Some(requester), EventData::Change { kind, user, .. }) = (&self.restricted, event)
-        else {
-            return true;
-        };
-        Kind::new(kind).is_ok_and(|kind| requester.sees(kind.into(), Disclosure::User(user)))
+    pub(super) fn shown(&self, mut event: EventData) -> Option<EventData> {
+        match (&mut event, &self.visitor) {
+            (EventData::Change { kind, user, value, .. }, Some(visitor))
+                if !visitor.sees_versions_of(user) =>
+            {
+                Kind::new(kind)
+                    .ok()
+                    .filter(|&kind| visitor.sees(kind.into(), Disclosure::Likers))?;
+                *value = value.without_history();
+            }
+            (EventData::Count { length: Some(length), .. }, _) if self.hides_versions => {
+                *length = Value::from(*length).without_history().length();
+            }
+            _ => {}
+        }
+        Some(event)
     }
 }
 

@@ -220,7 +220,7 @@ impl Stream {
     fn write_round(&mut self, shard: usize, round: StreamRound) {
         let began = Instant::now();
         for Event { data, cursor } in round.events {
-            if self.filter.shows(&data) {
+            if let Some(data) = self.filter.shown(data) {
                 self.advance_id(shard, cursor);
                 self.write_event(&data, cursor.is_some());
             }

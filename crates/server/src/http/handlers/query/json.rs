@@ -21,7 +21,16 @@ pub(super) fn write(answer: &QueryAnswer<'_>) -> JsonWriter {
 }
 
 fn write_post(json: &mut JsonWriter, item: &QueriedPost<'_>) {
-    let QueriedPost { post, likes, liked, version, among: None, newest: None, kinds: None } = item
+    let QueriedPost {
+        post,
+        likes,
+        liked,
+        version,
+        among: None,
+        newest: None,
+        kinds: None,
+        deleted: false,
+    } = item
     else {
         return json.value(item);
     };

@@ -1,4 +1,4 @@
-//! Leaves the users of private kinds out of the answer to a query for all kinds.
+//! Leaves out of the answer to a query what a visitor must not see: the users of private kinds, and another user's unlikes.
 
 use likewise_access::visitors::Disclosure;
 use likewise_api::query::{QueriedKind, QueriedPost};
@@ -35,6 +35,23 @@ pub(super) fn hide_users(
             (likes.min(batch.kind.newest) + likes.min(among_max)) * (ID_BYTES_MAX + ITEM_BYTES);
     }
     if bytes > ANSWER_BYTES_MAX { Err(too_large()) } else { Ok(()) }
+}
+
+/// Gives the likes of the query's user the versions of a first like, and removes the kinds that only an unlike has added.
+pub(super) fn hide_versions(posts: &mut [QueriedPost<'_>], kinds: Kinds<'_>) {
+    for post in posts {
+        let liked = u64::from(post.liked == Some(true));
+        post.version = Some(match kinds.named() {
+            Some(group) if group.is_group() => 2 * liked,
+            Some(_) => liked,
+            None => 0,
+        });
+        let Some(kinds) = &mut post.kinds else { continue };
+        kinds.retain(|(_, kind)| kind.likes > 0);
+        for (_, kind) in kinds {
+            kind.version = kind.liked.map(u64::from);
+        }
+    }
 }
 
 fn bytes_of_users(kind: &QueriedKind) -> usize {
