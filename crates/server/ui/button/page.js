@@ -1,31 +1,21 @@
-// The page "Add to your site": a snippet from a few choices, the settings that it needs, and live examples.
+// The page "Add to your site": a snippet from a few choices, the settings that it needs, and previews.
 
-import { base, get, isDenied, token } from "../shared/api.js";
+import { base, get, token } from "../shared/api.js";
 import { choice } from "../shared/choice.js";
 import { connection } from "../shared/connection.js";
 import { byId, find, h, say } from "../shared/dom.js";
 import { keepSite, rule, siteOrigin } from "../shared/link-settings.js";
 import { PAGES, PLACE } from "../shared/links.js";
-import { allowsKind, firstReaders, isOnSite, loadServer, showSettings } from "../shared/settings.js";
+import { firstReaders, isOnSite, loadServer, showSettings } from "../shared/settings.js";
 import { READER_HINTS, offerCopy, showCode, snippetOf } from "../shared/snippet.js";
-import { LikeButton } from "../../like-button.js";
+import "../../like-button.js";
+import "./previews.js";
 
 /** Events on the page. Older ones are removed. */
 const LOG_MAX = 5;
 
-// Uses the token that was entered here or on the dashboard.
-LikeButton.token = token;
-
-// The page shows no badge, because each element has its own connection.
-const connected = connection({ badge: h("span"), place: byId("notices"), retry: () => location.reload() });
-document.addEventListener("like-error", (event) => {
-  const { status, message } = /** @type {CustomEvent} */ (event).detail;
-  if (!isDenied({ status })) return;
-  connected.lost({ status, message });
-  // The examples and the code to copy are of use without a token too.
-  document.body.classList.remove("locked");
-  byId("token").focus();
-});
+// This adds the button "Log out". The page keeps no connection, so it has no badge.
+connection({ badge: h("span"), place: byId("notices"), retry: () => location.reload() });
 
 /* The snippet. */
 
@@ -56,6 +46,13 @@ function cautionOnCounts(isByAddress) {
   const areKnownPaths = !demandedPrefix() || (areIdsPaths && prefix() === rule.prefix);
   if (!isByAddress || areKnownPaths) return "";
   return `${present}. Unless that post is at /${example.slice(prefix().length)}, their pages would start again at 0.`;
+}
+
+/** A blog gets its ids from its addresses, unless its ids are numbers, or the owner's links show that they are no paths. */
+function isBlogOfPaths() {
+  const path = example.startsWith(prefix()) ? example.slice(prefix().length) : null;
+  const hasOtherLinks = Boolean(rule.pattern) && rule.prefix !== prefix();
+  return Boolean(server?.settings.anonymous) && path !== null && !/^\d+$/.test(path) && !hasOtherLinks;
 }
 
 /** @param {boolean} isByAddress */
@@ -96,7 +93,7 @@ function showSnippet() {
   say(byId("readers-hint"), READER_HINTS[choices.readers]);
   const caution = cautionOnCounts(isByAddress);
   say(byId("post-hint"), hintOnPosts(isByAddress) + caution + hintOnOtherPrefixes());
-  byId("post-hint").classList.toggle("problem", Boolean(caution));
+  byId("post-hint").classList.toggle("problem", Boolean(caution) && !isBlogOfPaths());
   const isWrong = Boolean(site.value.trim()) && !choices.origin;
   say(byId("site-hint"), isWrong ? `“${site.value}” is no web address. Write it like ${site.placeholder}.` : "Step 3 uses this address, and says if anything is left to do.");
   byId("site-hint").classList.toggle("problem", isWrong);
@@ -114,6 +111,7 @@ async function findExample(start) {
   const scope = start && `&prefix=${encodeURIComponent(start)}`;
   /** A guest can't list the posts. @type {{ posts: { post: string }[] }} */
   const { posts } = await get(`v1/top?kind=*&limit=2${scope}`).catch(() => ({ posts: [] }));
+  // The previews of earlier releases have stored their likes under this id.
   return posts.find(({ post }) => post !== "button-example")?.post ?? "";
 }
 
@@ -126,8 +124,7 @@ async function fitToNode() {
   const refusesMe = settings.access_control && whyUnseen !== "old";
   byId("only-me").hidden = refusesMe;
   if (!hasChosen || (readers.value() === "me" && refusesMe)) readers.choose(firstReaders(settings));
-  if (!hasChosen && cautionOnCounts(true) && !cautionOnCounts(false)) post.choose("id");
-  if (!allowsKind(settings, "star")) byId("star").removeAttribute("kind");
+  if (!hasChosen && cautionOnCounts(true) && !cautionOnCounts(false) && !isBlogOfPaths()) post.choose("id");
   showSnippet();
 }
 let hasChosen = false;
@@ -152,11 +149,10 @@ showCode(byId("listener"), `document.addEventListener("like-change", (event) => 
 });`);
 
 const log = byId("log");
-for (const name of ["like-change", "like-error", "like-login"]) {
+for (const name of ["like-change", "like-login"]) {
   document.addEventListener(name, (event) => {
-    const { user, kind, liked, likes, source, message } = /** @type {CustomEvent} */ (event).detail;
-    const post = event.target instanceof Element ? event.target.getAttribute("post") : null;
-    const parts = { post, user: user ?? "none", kind: kind ?? undefined, liked, likes, source, message };
+    const { post, user, kind, liked, likes, source } = /** @type {CustomEvent} */ (event).detail;
+    const parts = { post, user: user ?? "none", kind: kind ?? undefined, liked, likes, source };
     const known = Object.entries(parts).filter(([, value]) => value !== undefined);
     const line = h("li", {}, h("strong", { text: name }), ` ${known.map(([key, value]) => `${key}: ${value}`).join(", ")}`);
     if (log.firstElementChild?.className === "muted") log.replaceChildren();

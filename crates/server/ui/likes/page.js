@@ -3,11 +3,12 @@
 import { get, isDenied } from "../shared/api.js";
 import { connection, labelSample } from "../shared/connection.js";
 import { byId, find } from "../shared/dom.js";
+import { later } from "./later.js";
 import { latestLikes } from "./latest.js";
 import { overview } from "./overview.js";
 import { poll } from "../shared/poll.js";
 import { showLost, updateStatus } from "./status.js";
-import { pageOf } from "../shared/subject.js";
+import { keepView, pageOf } from "../shared/subject.js";
 
 /** @typedef {import("../shared/health.js").Cluster} Cluster */
 
@@ -33,10 +34,12 @@ function begin() {
 
 /** @type {HTMLInputElement} */
 const user = byId("user");
-user.form?.addEventListener("submit", (event) => {
+user.form?.addEventListener("submit", async (event) => {
   event.preventDefault();
-  location.href = pageOf("user", user.value);
+  const known = await later(import("../shared/similar.js")).then(({ knownUser }) => knownUser(user.value)).catch(() => "");
+  location.href = pageOf("user", known || user.value);
 });
+addEventListener("pagehide", keepView);
 
 const connected = connection({ badge: find("connection"), place: byId("notices"), retry: () => polling.now() });
 const polling = poll(

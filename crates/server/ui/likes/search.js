@@ -10,7 +10,7 @@ import { POSTS_MAX, hasScores, loadTop, valueOf } from "./top-requests.js";
 /** @typedef {import("./top-requests.js").Scope} Scope */
 
 /** Joins lists of posts into one ranking, which has each post once. @type {(lists: Post[][], scope: Scope) => Post[]} */
-export function joined(lists, { isWorstFirst }) {
+function joined(lists, { isWorstFirst }) {
   const posts = [...new Map(lists.flat().map((post) => [post.post, post])).values()];
   const direction = isWorstFirst && hasScores(posts) ? -1 : 1;
   return posts.sort((a, b) => direction * (valueOf(b) - valueOf(a)) || (a.post < b.post ? -1 : 1));

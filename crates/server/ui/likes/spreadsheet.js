@@ -4,8 +4,8 @@ import { count, counted } from "../shared/format.js";
 import { labelOf } from "../shared/kinds.js";
 import { hasPattern, linkOf } from "../shared/links.js";
 import { download, needsApostrophe } from "./csv.js";
-import { joined, searchTop } from "./search.js";
-import { POSTS_MAX, countedBy, hasScores, loadTop } from "./top-requests.js";
+import { searchTop } from "./search.js";
+import { POSTS_MAX, countedBy, gapOf, hasScores, loadTop } from "./top-requests.js";
 
 /** @typedef {import("./top-requests.js").Post} Post */
 /** @typedef {import("./top-requests.js").Scope} Scope */
@@ -17,20 +17,10 @@ const dateOf = (moment) => new Date(moment - new Date(moment).getTimezoneOffset(
 
 /** The posts of the file, and a sentence on the posts that it lacks, or "". @type {(scope: Scope, text: string) => Promise<{ posts: Post[], lack: string }>} */
 async function loadPosts(scope, text) {
-  const load = (/** @type {Scope} */ scope) => (text ? searchTop(scope, text) : loadTop(scope, POSTS_MAX));
-  const { posts, hasMore, caveat } = await load(scope);
-  if (hasMore) {
-    const limit = `the ${scope.isWorstFirst ? "worst" : "top"} ${count(POSTS_MAX)} posts`;
-    return { posts, lack: text ? `The file may lack posts, because the search sees only ${limit} in full.` : `The file has only ${limit}.` };
-  }
-  if (!scope.minus) return { posts, lack: "" };
-  // A ranking by score lacks the posts that have votes of only the other direction, so the opposite ranking adds them.
-  const opposite = await load({ ...scope, isWorstFirst: !scope.isWorstFirst });
-  if (caveat || opposite.caveat || opposite.hasMore) {
-    return { posts, lack: `The file lacks the posts with only ${scope.isWorstFirst ? "upvotes" : "downvotes"}.` };
-  }
-  // The later list wins for a post that is in both. Only that list counts the likes and reactions of "All kinds".
-  return { posts: joined([opposite.posts, posts], scope), lack: "" };
+  const { posts, hasMore, caveat } = await (text ? searchTop(scope, text) : loadTop(scope, POSTS_MAX));
+  if (caveat || !hasMore) return { posts, lack: caveat };
+  const limit = `the ${scope.isWorstFirst ? "worst" : "top"} ${count(POSTS_MAX)} posts`;
+  return { posts, lack: text ? `The file may lack posts, because the search sees only ${limit} in full.` : `The file has only ${limit}.` };
 }
 
 /** @type {(posts: Post[], scope: Scope) => (string | number)[][]} */
@@ -55,5 +45,5 @@ export async function saveTable(scope, text) {
   const name = `${scope.isWorstFirst ? "worst" : "top"}-posts-${first}-to-${last}${filter && "-filtered"}${lack && "-partial"}.csv`;
   download(name, tableOf(posts, scope));
   const saved = `Saved ${counted(posts.length, "post")}${filter && ` for the search “${filter}”`} as ${name}.`;
-  return [saved, lack, posts.some(({ post }) => needsApostrophe(post)) && APOSTROPHES].filter(Boolean).join(" ");
+  return [saved, lack, gapOf(scope), posts.some(({ post }) => needsApostrophe(post)) && APOSTROPHES].filter(Boolean).join(" ");
 }

@@ -7,7 +7,7 @@ import { offerSetup } from "../shared/link-button.js";
 import { hasPattern, showLink, siteLink } from "../shared/links.js";
 import { nameOfPost, pageOf, parameter, remember } from "../shared/subject.js";
 import { later } from "./later.js";
-import { POSTS_MAX, countedBy, hasScores, loadTop, valueOf } from "./top-requests.js";
+import { POSTS_MAX, countedBy, gapOf, hasScores, loadTop, valueOf } from "./top-requests.js";
 
 /** @typedef {import("./top-requests.js").Post} Post */
 /** @typedef {import("./top-requests.js").Scope & { when: string }} Scope `when` is the period as the end of a sentence. */
@@ -19,6 +19,7 @@ const POSTS_MORE = 30;
 
 /** @type {HTMLInputElement} */
 const field = byId("post");
+field.value = parameter("find");
 
 /** A text that ends in "/" narrows the whole page to the posts that begin with it. Any other text is a search. */
 export const typedPrefix = () => (field.value.endsWith("/") ? field.value : "");
@@ -29,18 +30,12 @@ const load = async (scope, text, limit) => (text ? (await later(import("./search
 
 /** Says what was searched, or why the list is empty. @type {(result: Result, scope: Scope) => string} */
 function noteOn({ posts, describe }, scope) {
-  const { minus, kind, when, prefix } = scope;
-  const needed = minus && kind === "*" ? "likes, reactions or upvotes" : nounOf(countedBy(scope));
+  const { minus, kind, when, prefix, isWorstFirst } = scope;
+  const needed = minus && kind === "*" && !isWorstFirst ? "likes, reactions or upvotes" : nounOf(countedBy(scope));
   const likes = scope.since ? `${needed} ${when}` : needed;
   if (describe) return describe(likes);
   if (prefix) return `${posts.length ? "The page shows only" : `No ${likes} for`} the posts whose ids begin with “${prefix}”.`;
   return posts.length ? "" : `No ${likes}.`;
-}
-
-/** A ranking by score leaves out the posts that have votes of only the other direction. @param {Scope} scope */
-function gapOf({ minus, isWorstFirst }) {
-  if (isWorstFirst) return "Posts without downvotes are not listed.";
-  return minus && "Posts with only downvotes are listed under “Worst”.";
 }
 
 /** @type {(posts: Post[], ...note: (string | Element)[]) => void} */
@@ -104,7 +99,10 @@ export function ranking(onChange) {
   const tell = (words = "") => say(byId("ranking-outcome"), words);
   const tellProblem = (/** @type {Error} */ error) => tell(sentence(error.message));
 
-  field.addEventListener("input", onChange);
+  field.addEventListener("input", () => {
+    remember("find", field.value);
+    onChange();
+  });
   field.form?.addEventListener("submit", (event) => {
     event.preventDefault();
     const scope = shown;
@@ -139,20 +137,14 @@ export function ranking(onChange) {
     /** Loads the posts, and returns a function that shows them. @param {Omit<Scope, "isWorstFirst">} selected */
     async load(selected) {
       const isWorstFirst = Boolean(selected.minus) && parameter("order") === "worst";
-      // Only votes rank the worst posts, because the node can't subtract all other kinds.
-      const scope = { ...selected, isWorstFirst, kind: isWorstFirst ? "vote:" : selected.kind };
+      const scope = { ...selected, isWorstFirst };
       const wanted = limit;
-      const result = await load(scope, typedSearch(), wanted).catch((/** @type {import("../shared/client.js").LikewiseError} */ error) => {
-        // A node or a shard of release 0.8.0 can't rank a period that has ended. The rest of the page still works then.
-        if (scope.until && (error.status === 400 || error.type === "shard-unreachable")) return error;
-        throw error;
-      });
+      const result = await load(scope, typedSearch(), wanted);
       return () => {
         if (scope.when !== shown?.when || scope.kind !== shown.kind || isWorstFirst !== shown.isWorstFirst) tell();
         shown = scope;
         showHeader(scope);
-        if (result instanceof Error) fail(result.message);
-        else show(result, scope, wanted);
+        show(result, scope, wanted);
       };
     },
     fail,

@@ -3,6 +3,7 @@
 import { get } from "../shared/api.js";
 import { DOWNVOTE } from "../shared/kinds.js";
 import { query } from "../shared/subject.js";
+import { later } from "./later.js";
 
 /** @typedef {{ post: string, likes: number, score?: number }} Post A post has a score if the ranking is by score. */
 
@@ -20,15 +21,13 @@ import { query } from "../shared/subject.js";
  * @typedef {object} Ranking
  * @property {Post[]} posts
  * @property {boolean} hasMore whether further posts follow
- * @property {string} caveat why the ranking is not the one that was asked for, or ""
+ * @property {string} caveat which posts the ranking has not compared, or ""
  */
 
 /** The most posts that one request returns. */
 export const POSTS_MAX = 1_000;
 
 const UPVOTE = "vote:up";
-
-const NO_SCORE = "Downvotes are not subtracted, because some nodes can’t rank by score. Upgrade all nodes.";
 
 /**
  * The kind that counts against a post in the ranking of a selector, or "".
@@ -44,23 +43,18 @@ const turned = ({ post, likes, score = 0 }) => ({ post, likes: likes - score, sc
  * @type {(scope: Scope, limit: number) => Promise<Ranking>}
  */
 export async function loadTop({ kind, minus, isWorstFirst, prefix, since, until }, limit) {
-  /** @type {(more: object, caveat?: string) => Promise<Ranking>} */
-  async function ask(more, caveat = "") {
+  /** @type {(more: object) => Promise<Ranking>} */
+  async function ask(more) {
     const { posts, next } = await get(`v1/top${query({ kind, prefix, since, until, limit, ...more })}`);
-    return { posts, hasMore: Boolean(next), caveat };
+    return { posts, hasMore: Boolean(next), caveat: "" };
   }
-  if (!minus) return ask({});
-  try {
-    const ranking = await ask(isWorstFirst ? { kind: minus, minus: UPVOTE } : { minus });
-    const { posts } = ranking;
-    if (posts.every(({ score }) => score !== undefined)) return { ...ranking, posts: isWorstFirst ? posts.map(turned) : posts };
-  } catch (error) {
-    // A node of release 0.7.0 refuses `minus`, and a shard of such nodes can't answer it.
-    if (error.status !== 400 && error.type !== "shard-unreachable") throw error;
+  if (!isWorstFirst) return ask({ minus });
+  if (kind === "*") {
+    const [all, downvoted] = await Promise.all([kind, minus].map((kind) => ask({ kind, limit: POSTS_MAX })));
+    return (await later(import("./worst.js"))).worstOfAllKinds(all, downvoted);
   }
-  if (isWorstFirst) return ask({ kind: minus }, NO_SCORE);
-  // In the plain ranking of all votes, a downvote would lift a post.
-  return ask({ kind: kind === "vote:" ? UPVOTE : kind }, NO_SCORE);
+  const ranking = await ask({ kind: minus, minus: UPVOTE });
+  return { ...ranking, posts: ranking.posts.map(turned) };
 }
 
 /** What a post is ranked by. @param {Post} post */
@@ -73,4 +67,10 @@ export const hasScores = (posts) => posts[0]?.score !== undefined;
 export function countedBy({ kind, minus, isWorstFirst }) {
   if (isWorstFirst) return minus;
   return minus && kind === "vote:" ? UPVOTE : kind;
+}
+
+/** A ranking by score leaves out the posts that have votes of only the other direction. @param {Scope} scope */
+export function gapOf({ minus, isWorstFirst }) {
+  if (isWorstFirst) return "Posts without downvotes are not listed.";
+  return minus && "Posts with only downvotes are listed under “Worst”.";
 }

@@ -32,6 +32,9 @@ const SETTLING_TIME = 300;
  * @property {() => void} [restart] Starts from the beginning.
  */
 
+/** The actions after which nodes compare their likes. */
+const HEALING = ["heal", "restart", "resume"];
+
 const COMMENTS = {
   like: ({ node }) => `A like on ${node}. It travels to every node in reach.`,
   cut: ({ links: [[a, b]] }) => `No link between ${a} and ${b}. Both keep taking likes.`,
@@ -62,8 +65,11 @@ export function experiment(source, start, { storiesFor = stories, onFrame } = {}
   let flying = [];
   let sent = 0;
   let opened = "";
-  /** What was healed last, until all nodes are in sync: a link or a node, and the likes of each side before. */
-  let healed = { action: "", apart: /** @type {number[]} */ ([]) };
+  /**
+   * What was healed last, until all nodes are in sync: a link or a node, and the likes of each side before.
+   * @type {{ action: string, apart: number[], node?: string }}
+   */
+  let healed = { action: "", apart: [] };
   /** Called after each frame; those that return true are done. @type {Set<() => boolean>} */
   const waiting = new Set();
 
@@ -93,17 +99,18 @@ export function experiment(source, start, { storiesFor = stories, onFrame } = {}
     const end = view.now + time;
     return until(() => view.now >= end);
   };
+  const isActive = ({ state }) => state === "running" || state === "starting";
   const isInSync = () => {
-    const active = view.nodes.filter(({ state }) => state === "running" || state === "starting");
+    const active = view.nodes.filter(isActive);
     return active.length > 0 && active.every(({ digest }) => digest && digest === active[0].digest);
   };
 
   async function act(action, detail) {
-    if (action === "heal" || action === "restart") {
+    if (HEALING.includes(action)) {
       const letters = groups(view.nodes);
       const sides = new Map(view.nodes.map(({ likes }, index) => [letters[index], likes]));
       sides.delete("");
-      healed = { action, apart: [...sides.values()] };
+      healed = { action, apart: [...sides.values()], node: detail.node };
       say(find("payoff"), "");
     }
     if (action === "isolate") {
@@ -122,7 +129,7 @@ export function experiment(source, start, { storiesFor = stories, onFrame } = {}
       await act(action, detail);
       say(find("caption"), COMMENTS[action](detail));
       source.share?.(story, step, true);
-      if (action === "heal" || action === "restart") await meet();
+      if (HEALING.includes(action)) await meet();
     } catch (error) {
       say(find("caption"), sentence(error.message));
     }
@@ -131,11 +138,18 @@ export function experiment(source, start, { storiesFor = stories, onFrame } = {}
   /** Waits until all nodes are in sync, and says what healing has cost. */
   async function meet() {
     const old = view;
-    await until(() => view !== old && isInSync() && view.repair.equal_after_ms !== null);
-    const { action, apart } = healed;
+    const { action, apart, node } = healed;
+    const away = () => view.nodes.filter((one) => !isActive(one)).map(({ name }) => name);
+    const isMeasured = () => action === "resume" || away().length > 0 || view.repair.equal_after_ms !== null;
+    await until(() => view !== old && !away().includes(node) && isInSync() && isMeasured());
     healed = { action: "", apart: [] };
+    const together = view.nodes.find(isActive).likes;
+    if (away().length) {
+      const names = away().join(" and ");
+      return say(find("payoff"), `${together} likes on the running nodes. Any likes that are only on ${names} will join them later.`);
+    }
+    if (action === "resume") return say(find("payoff"), `${together} likes on every node again.`);
     const { bytes: moved, equal_after_ms: took } = view.repair;
-    const together = view.nodes.find(({ likes }) => likes !== null).likes;
     const cost = `It took ${duration(took / 1000)} and ${bytes(moved)}.`;
     if (action === "restart") return say(find("payoff"), `${together} likes on every node again. ${cost}`);
     if (apart.length < 2) return undefined;

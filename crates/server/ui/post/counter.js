@@ -207,6 +207,8 @@ export function counter({ post, selector, onSaved, onRefused }) {
       isLoaded = true;
       show();
     },
+    /** Whether the post has no likes of any kind. */
+    isEmpty: () => isLoaded && [...counts.values()].every((likes) => likes === 0),
     /** Applies a count of the stream. @type {(kind: string, likes: number) => void} */
     count(kind, likes) {
       streamed += 1;

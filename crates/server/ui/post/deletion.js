@@ -1,30 +1,43 @@
-// The question before a post is deleted. The page loads it only for those who may delete.
+// The buttons that delete and reopen a post. The page loads them only for those who may delete.
 
-import { del } from "../shared/api.js";
+import { del, put } from "../shared/api.js";
 import { byId, say } from "../shared/dom.js";
 import { askFirst } from "../shared/removal.js";
 
-/** Asks whether to delete the post at `path`. @type {(post: string, path: string, onDeleted: () => void) => void} */
-export function askToDelete(post, path, onDeleted) {
-  // A second click may have come while this script was loading.
-  if (document.querySelector("dialog")) return;
-
-  function onDone() {
-    onDeleted();
+/**
+ * `warnings()` says why the id may be mistyped. `onChange(isDeleted)` follows each action.
+ * @param {{ post: string, path: string, warnings: () => string[], onChange: (isDeleted: boolean) => void }} options
+ */
+export function offerDeletion({ post, path, warnings, onChange }) {
+  /** @type {(isDeleted: boolean, words: string) => void} */
+  function finish(isDeleted, words) {
+    onChange(isDeleted);
     const outcome = byId("outcome");
-    say(outcome, "This post was deleted. It takes no likes.");
+    say(outcome, words);
     outcome.tabIndex = -1;
     outcome.focus();
   }
 
-  askFirst({
-    question: `Delete the post “${post}” with all its likes?`,
-    consequences: [
-      "Its reactions and votes are removed too. Only a backup or an export can bring them back.",
-      "The post takes no new likes until you reopen it with the command “likewise delete --reopen”.",
-    ],
-    verb: "Delete post",
-    act: () => del(path),
-    onDone,
+  byId("remove").addEventListener("click", () => {
+    const doubts = warnings();
+    askFirst({
+      question: `Delete the post “${post}” with all its likes?`,
+      consequences: [
+        ...doubts,
+        "Its reactions and votes are removed too. Only a backup or an export can bring them back.",
+        "The post takes no new likes until you reopen it on this page. Keep the id for that, because no list will show it.",
+      ],
+      verb: "Delete post",
+      act: () => del(path),
+      onDone: () => finish(true, doubts.length ? "This id had no likes to remove. It now takes none." : "This post was deleted."),
+    });
   });
+
+  byId("reopen").addEventListener("click", () => askFirst({
+    question: `Reopen the post “${post}”?`,
+    consequences: ["The post takes likes again. The removed likes don’t come back."],
+    verb: "Reopen",
+    act: () => put(path),
+    onDone: () => finish(false, "The post takes likes again."),
+  }));
 }

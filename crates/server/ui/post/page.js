@@ -1,10 +1,11 @@
 // The page of a post: its live counts, buttons for the kinds, and the users who like it.
 
-import { get, segment } from "../shared/api.js";
+import { get, isDenied, segment } from "../shared/api.js";
 import { during, loadPeriod, periodMenu, sumOf } from "../shared/periods.js";
 import { connection, labelSample } from "../shared/connection.js";
 import { counter } from "./counter.js";
 import { byId, find, say } from "../shared/dom.js";
+import { emptiness } from "../shared/emptiness.js";
 import { capitalized, count, sentence } from "../shared/format.js";
 import { showFailure, showSteps } from "../shared/bar-chart.js";
 import { kindMenu, nounOf, selects } from "../shared/kinds.js";
@@ -50,7 +51,11 @@ const counts = counter({
 });
 
 async function loadCounts() {
-  await counts.load(() => get(`${path}${query({ kind: "*", consistency: "local" })}`));
+  const before = deletions;
+  const answer = get(`${path}${query({ kind: "*", consistency: "local" })}`);
+  await counts.load(() => answer);
+  const { deleted } = await answer;
+  if (deletions === before) isDeleted = Boolean(deleted);
   showCounts();
 }
 
@@ -63,6 +68,7 @@ function showCounts() {
   // The first kind that a post gets becomes the selected one.
   if (stream && menu.value() !== before) likers.restart();
   counts.show();
+  showDeletion();
   likers.total(listed.since ? sumOf(steps) : counts.total(), listed.name);
   const hasOthers = Boolean(listed.since) && counts.total() > 0;
   say(byId("nobody"), hasOthers ? `Nobody ${listed.name}.` : "Nobody yet.");
@@ -192,6 +198,8 @@ function onEvent(type, data) {
     tallies.set(kind, { expected: expected + (data.liked ? 1 : -1), received: received + 1 });
     counts.change({ ...data, kind });
     showChange(data);
+    // Earlier likes take the room of those that were removed.
+    if (!data.liked) stale.add(likers.load);
     return;
   }
   if (type === "count") {
@@ -240,6 +248,7 @@ async function begin() {
     onLive: () => reveal("cluster"),
     onLost(error) {
       if (!error.isTemporary) copies.stop();
+      if (isDenied(error)) connected.offerLogin();
       reveal("cluster");
     },
   });
@@ -273,29 +282,43 @@ showSite();
 
 /* The other nodes, and deletion. */
 
-/** No read of the API says whether a post is deleted, so the page knows only of its own deletion. */
 let isDeleted = false;
+/** Counts the owner's deletions and reopenings. An answer from before the latest one is outdated. */
+let deletions = 0;
+let mayWrite = false;
+const empty = emptiness("post", post);
 
-byId("remove").addEventListener("click", async () => {
-  const { askToDelete } = await import("./deletion.js");
-  askToDelete(post, path, () => {
-    isDeleted = true;
-    byId("deletion").hidden = true;
-  });
-});
+function showDeletion() {
+  for (const part of document.querySelectorAll(".of-subject")) part.toggleAttribute("hidden", isDeleted);
+  byId("deleted").hidden = !isDeleted;
+  byId("reopen").hidden = !mayWrite;
+  byId("deletion").hidden = !mayWrite || isDeleted;
+  empty.update(mayWrite && !isDeleted && counts.isEmpty());
+}
+
+/** @param {boolean} isNowDeleted */
+function onDeletion(isNowDeleted) {
+  deletions += 1;
+  isDeleted = isNowDeleted;
+  showDeletion();
+}
 
 async function showCopies() {
   const cluster = await get("v1/cluster");
-  const { members, sync, verdict, may_write: mayWrite } = cluster;
+  const { members, sync, verdict } = cluster;
   labelSample(cluster);
-  if (mayWrite && !period) {
-    // The question loads before the click, so that it can also appear while the node does not answer.
-    const [{ periodRemoval }] = await Promise.all([import("./period-removal.js"), import("./deletion.js")]);
-    period ??= periodRemoval({ post, selector: menu.value, onRemoved: reloadPlot });
+  if (cluster.may_write && !period) {
+    // The questions load before a click, so that they can also appear while the node does not answer.
+    const [{ periodRemoval }, { offerDeletion }] = await Promise.all([import("./period-removal.js"), import("./deletion.js")]);
+    period = periodRemoval({ post, selector: menu.value, onRemoved: () => (reloadPlot(), likers.restart()) });
     period.show(steps);
+    offerDeletion({ post, path, warnings: empty.warnings, onChange: onDeletion });
   }
+  mayWrite = cluster.may_write;
   period?.allow(mayWrite);
-  byId("deletion").hidden = !mayWrite || isDeleted;
+  showDeletion();
+  // No event tells that a post without likes was deleted or reopened.
+  if (counts.isEmpty()) stale.add(loadCounts);
   const others = members.filter(({ state }) => state !== "left").length;
   say(byId("copies"), others < 2 ? "" : sync === "in-sync" ? `The same on all ${others} nodes` : verdict);
 }

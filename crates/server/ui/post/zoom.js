@@ -7,9 +7,6 @@ import { stepAt } from "../shared/bar-chart.js";
 /** @typedef {import("../shared/periods.js").Step} Step */
 /** @typedef {{ since: number, until: number }} Range In milliseconds since 1970. */
 
-/** A history always ends now, and can have 1,000 steps. The margin is for the first step and for changes of the clocks. */
-const STEPS_MAX = 990;
-
 /** Bars of a zoomed chart. */
 const BARS_MAX = 200;
 
@@ -48,9 +45,11 @@ export function followDrags({ onStart, onDrag, onEnd, onCancel }) {
  * @type {(path: string, selection: import("../shared/periods.js").Selection, range: Range) => Promise<Step[]>}
  */
 export async function loadRange(path, selection, { since, until }) {
-  const [age, length] = [Date.now(), Math.min(until, Date.now())].map((end) => (end - since) / 60_000);
-  const pace = Object.values(PACES).find(({ minutes }) => age / minutes < STEPS_MAX && length / minutes <= BARS_MAX) ?? PACES.months;
-  const steps = await loadSteps(path, selection, new Date(since).toISOString(), pace);
+  const length = (Math.min(until, Date.now()) - since) / 60_000;
+  const pace = Object.values(PACES).find(({ minutes }) => length / minutes <= BARS_MAX) ?? PACES.months;
+  // The last step must be whole, because a removal takes all likes of its steps.
+  const end = new Date(until + 2 * pace.minutes * 60_000).toISOString();
+  const steps = await loadSteps(path, { ...selection, until: end }, new Date(since).toISOString(), pace);
   // The first step contains the beginning of the range.
   return between(steps, Date.parse(steps[0].since), until);
 }

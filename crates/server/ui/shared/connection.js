@@ -21,8 +21,8 @@ function reloadWith(text) {
 /**
  * Controls the connection badge, the notice, the token form and the button "Log out" of a page. `retry` is called when
  * the user wants to try again at once.
- * Returns `{live(), lost(problem, milliseconds)}`, where `milliseconds` is the time until the
- * next attempt.
+ * Returns `{live(), lost(problem, milliseconds), offerLogin()}`, where `milliseconds` is the time until the
+ * next attempt. `offerLogin` is for a page that shows something without a token too.
  * @param {{ badge: HTMLElement, place: Element, retry: () => void }} page
  */
 export function connection({ badge, place, retry }) {
@@ -60,7 +60,26 @@ export function connection({ badge, place, retry }) {
   /** @param {Event} event */
   function submit(event) {
     event.preventDefault();
-    reloadWith(field.value.trim());
+    const text = field.value.trim();
+    // A browser would not even send such a token.
+    const [foreign] = /[^ -~]/u.exec(text) ?? [];
+    if (foreign) explain(`it contains the character ${foreign}; paste only the token`);
+    else reloadWith(text);
+  }
+
+  /** @param {string} rejection why the token is of no use, or "" */
+  function explain(rejection) {
+    say(why, rejection ? `Token rejected: ${rejection}.` : "This tab keeps the token until you close it or log out.");
+    why.classList.toggle("problem", Boolean(rejection));
+    mark(field, { "aria-invalid": rejection ? "true" : null });
+  }
+
+  /** @param {MouseEvent} event */
+  function toggleForm({ target }) {
+    explain("");
+    form.hidden = !document.body.classList.toggle("locked");
+    say(target, form.hidden ? "Log in" : "Cancel");
+    field.focus();
   }
 
   function draw() {
@@ -92,6 +111,9 @@ export function connection({ badge, place, retry }) {
       document.body.classList.remove("locked");
       show("live", "live");
     },
+    offerLogin() {
+      if (!token()) find("theme").before(h("button", { type: "button", id: "log-in", text: "Log in", onclick: toggleForm }));
+    },
     /** @param {Failure} reason */
     lost(reason, milliseconds = 0) {
       next = Date.now() + milliseconds;
@@ -103,12 +125,8 @@ export function connection({ badge, place, retry }) {
       const needsToken = isDenied(reason);
       if (needsToken && form.hidden) {
         form.hidden = false;
-        if (token()) field.setAttribute("aria-invalid", "true");
+        explain(token() ? reason.message : "");
       }
-      say(why, needsToken && token()
-        ? `Token rejected: ${reason.message}.`
-        : "This tab keeps the token until you close it or log out.");
-      why.classList.toggle("problem", needsToken && Boolean(token()));
       // Without a token there is nothing to show.
       document.body.classList.toggle("locked", needsToken);
       notice.hidden = needsToken;

@@ -62,7 +62,7 @@ export function likes({ type, selector, request }) {
     // The stream repeats the visitor's own like, which must stay in view.
     if (change.liked && items.get(added[0])?.at === added[1].at) return;
     items.delete(added[0]);
-    if (!change.liked) return;
+    if (!change.liked) return void shown.delete(added[0]);
     if (order.value() === "newest") items = new Map([added, ...items]);
     // Otherwise there may be unknown likes between the end of the list and this one.
     else if (!hasMore) items = new Map([...items, added]);
@@ -114,7 +114,14 @@ export function likes({ type, selector, request }) {
     const sorted = [...items].sort(([, a], [, b]) => (isNewest ? -1 : 1) * a.at.localeCompare(b.at));
     hasMore ||= sorted.length > limit;
     items = new Map(sorted.slice(0, limit));
-    const fresh = [...items.keys()].filter((key) => !shown.has(key)).length;
+    // A like that the node no longer lists was removed, unless other likes have pushed it beyond the end of the list.
+    const end = [...items.values()].at(-1)?.at ?? "";
+    const isBeyond = (/** @type {string} */ at) => hasMore && (isNewest ? at <= end : at >= end);
+    shown = new Map([...shown].filter(([key, { at }]) => items.has(key) || isBeyond(at)));
+    // An earlier like that takes the room of a removed one moves nothing.
+    const oldest = [...shown.values()].at(-1);
+    const fillsRoom = (/** @type {string} */ at) => isNewest && oldest && at < oldest.at;
+    const fresh = [...items].filter(([key, { at }]) => !shown.has(key) && !fillsRoom(at)).length;
     if (isAsked || shown.size === 0 || fresh === 0) shown = items;
     const mayBeMore = hasMore && fresh === items.size;
     say(byId("fresh"), shown === items ? "" : `Show ${count(fresh)}${mayBeMore ? "+" : ""} new`);

@@ -14,7 +14,7 @@ import { parameter, query, remember } from "./subject.js";
  * @property {string} until
  */
 
-/** @typedef {{ kind: string, prefix?: string }} Selection */
+/** @typedef {{ kind: string, prefix?: string, until?: string }} Selection */
 /** @typedef {{ step: string, unit: string, minutes: number, tick: Intl.DateTimeFormatOptions }} Pace */
 
 /** The time zone of days and weeks: the browser's, or "" for UTC if the node does not know that one. */
@@ -103,7 +103,7 @@ export function named(steps, { unit, minutes, tick }) {
 }
 
 /**
- * Loads the steps from `since` until now, from the history at `path`.
+ * Loads the steps from `since` on, from the history at `path`.
  * @type {(path: string, selection: Selection, since: string, pace: Pace) => Promise<Step[]>}
  */
 export async function loadSteps(path, selection, since, pace) {

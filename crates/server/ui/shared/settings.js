@@ -59,7 +59,7 @@ export function firstReaders({ access_control, anonymous, jwts }) {
 const plain = (kind) => kind.replaceAll("\uFE0F", "");
 
 /** Whether the node takes likes of a kind. An entry that ends with a colon allows a whole group. @type {(settings: Settings, kind: string) => boolean} */
-export function allowsKind({ kinds }, kind) {
+function allowsKind({ kinds }, kind) {
   return kinds.length === 0 || kinds.some((entry) => (entry.endsWith(":") ? kind.startsWith(entry) : plain(entry) === plain(kind)));
 }
 

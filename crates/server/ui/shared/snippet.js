@@ -15,7 +15,7 @@ import { byId, copy, h, say } from "./dom.js";
 /** What each choice of readers means. @type {Record<string, string>} */
 export const READER_HINTS = {
   anyone: "Readers need no account. Each browser gets an id at its first click.",
-  members: "Replace USER_ID with the id of the reader. Your site needs a route /like-token, which returns a JWT for that reader.",
+  members: "Your site needs a route /like-token, which returns a JWT with the reader’s id and the posts that the reader may like.",
   me: "Every click counts for the user “me”. This works only on a server without access control, so keep that server private.",
 };
 
@@ -33,8 +33,8 @@ const ELEMENTS = {
 /** The kinds that an element writes. @param {string} element */
 export const kindsOf = (element) => ELEMENTS[element].kinds ?? ["like"];
 
-/** @type {Record<string, string>} */
-const USERS = { me: 'user="me"', anyone: "anonymous", members: 'user="USER_ID"' };
+/** The attributes that name the user. With logins, the JWT does that. @type {Record<string, string[]>} */
+const USERS = { me: ['user="me"'], anyone: ["anonymous"], members: [] };
 
 /** @param {string} text */
 const escaped = (text) => text.replace(/[&"<]/g, (mark) => `&#${mark.charCodeAt(0)};`);
@@ -51,7 +51,7 @@ export function snippetOf({ element, readers, isByAddress, prefix }, isOnSite) {
     : [`<script type="module" async src="${module}"></script>`];
   // An empty value would look like a blank to fill in.
   const byAddress = prefix ? `page="${escaped(prefix)}"` : "page";
-  const all = [isByAddress ? byAddress : `post="${escaped(prefix)}POST_ID"`, USERS[readers]];
+  const all = [isByAddress ? byAddress : `post="${escaped(prefix)}POST_ID"`, ...USERS[readers]];
   if (kinds) all.push(`kinds="${kinds.join(" ")}"`);
   if (label) all.push(`label="${label}"`);
   const style = ["<style>", "  /* Keeps the page from jumping while the script loads. */", `  ${room}`, "</style>"];

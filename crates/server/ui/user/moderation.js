@@ -2,6 +2,7 @@
 
 import { del, put } from "../shared/api.js";
 import { byId, say } from "../shared/dom.js";
+import { emptiness } from "../shared/emptiness.js";
 import { askFirst } from "../shared/removal.js";
 import { nameOfUser } from "../shared/subject.js";
 
@@ -13,12 +14,14 @@ const LOSS = "This removes all likes, reactions and votes of the user, on all po
  * @param {{ user: string, path: string, onChange: () => void }} options
  */
 export function moderation({ user, path, onChange }) {
-  let shown = { isErased: false, mayWrite: false };
+  let shown = { isErased: false, mayWrite: false, isEmpty: false };
+  const empty = emptiness("user", user);
   const focusAction = () => byId(shown.isErased ? "unblock" : "remove").focus();
 
   /** @param {typeof shown} state */
   function show(state) {
-    const { isErased, mayWrite } = state;
+    const { isErased, mayWrite, isEmpty } = state;
+    empty.update(isEmpty && mayWrite && !isErased);
     const hasChanged = isErased !== shown.isErased;
     // Each state hides all controls of the other one.
     const losesFocus = hasChanged && document.activeElement?.closest(".of-subject, #actions, #erased");
@@ -43,26 +46,30 @@ export function moderation({ user, path, onChange }) {
     if (!document.activeElement?.closest("#actions:not([hidden]), dialog[open]")) focusAction();
   }, { capture: true });
 
-  byId("clear").addEventListener("click", () => askFirst({
+  /** @type {(ask: (isEmpty: boolean) => void) => () => void} */
+  const withEmptiness = (ask) => () => ask(shown.isEmpty);
+
+  byId("clear").addEventListener("click", withEmptiness((isEmpty) => askFirst({
     question: `Remove the likes of “${user}”?`,
-    consequences: [LOSS, "The user is not blocked, and can like posts again at once."],
+    consequences: [...empty.warnings(), LOSS, "The user is not blocked, and can like posts again at once."],
     verb: "Remove the likes",
     act: () => del(`${path}/likes`),
-    onDone: () => finish(false, "The likes were removed. The user can give new ones."),
-  }));
+    onDone: () => finish(false, isEmpty ? "This id had no likes to remove." : "The likes were removed. The user can give new ones."),
+  })));
 
   const [role] = nameOfUser(user);
-  byId("remove").addEventListener("click", () => askFirst({
+  byId("remove").addEventListener("click", withEmptiness((isEmpty) => askFirst({
     question: `Erase and block “${user}”?`,
     consequences: [
+      ...empty.warnings(),
       LOSS,
       "The user can’t like any post until you unblock the user on this page. Keep the id for that, because no list will show it.",
       ...(role === "visitor" ? ["An anonymous visitor can still come back with a new id."] : []),
     ],
     verb: "Erase and block",
     act: () => del(path),
-    onDone: () => finish(true, "The user was erased and blocked."),
-  }));
+    onDone: () => finish(true, isEmpty ? "This id had no likes to remove. It is now blocked." : "The user was erased and blocked."),
+  })));
 
   byId("unblock").addEventListener("click", () => askFirst({
     question: `Unblock “${user}”?`,

@@ -57,10 +57,11 @@ let generation = 0;
 
 async function loadCount() {
   const [kind, began] = [menu.value(), generation];
-  const [all, plain] = await Promise.all([get(`${path}${query({ kind })}`), kind === "*" ? get(path) : null, loadPermission()]);
+  const countOf = (/** @type {string} */ kind) => get(`${path}${query({ kind })}`);
+  const [all, other] = await Promise.all([countOf(kind), countOf(kind === "*" ? "like" : "*"), loadPermission()]);
   if (began !== generation) return;
-  showModeration({ isErased: Boolean(all.erased), mayWrite: Boolean(mayWrite) });
-  const noun = plain?.likes === all.likes ? "like" : kind;
+  showModeration({ isErased: Boolean(all.erased), mayWrite: Boolean(mayWrite), isEmpty: !all.likes && !other.likes });
+  const noun = kind === "*" && other.likes === all.likes ? "like" : kind;
   say(find("count"), count(all.likes));
   say(byId("unit"), `${capitalized(nounOf(noun))} of all time`);
   // The counts are those of all posts.

@@ -1,11 +1,11 @@
 //! The like button, on a page of another site and on its own page.
 
 use likewise_harness::binary::run;
+use likewise_harness::client::get;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
 
 use crate::browser::{Browser, INSECURE_HOST, TAB, browse};
-use crate::dashboard::{log_in, node_with_token, wait_for_login_form};
 use crate::relay::Relay;
 use crate::site::{RESETS, Site, like, likes, reset, serve_page};
 use crate::{accessibility, screenshots};
@@ -280,8 +280,8 @@ fn a_button_reverts_a_like_that_is_refused() {
 }
 
 #[test]
-fn a_button_reverts_a_like_while_its_node_is_down() {
-    let test = "a_button_reverts_a_like_while_its_node_is_down";
+fn a_like_waits_while_its_node_is_down() {
+    let test = "a_like_waits_while_its_node_is_down";
     browse(test, node_with_cors, |browser, site| {
         browser.open(&page_of_other_origin(&site.nodes[0].url, None));
         let ann = Button { browser, id: "ann" };
@@ -291,18 +291,13 @@ fn a_button_reverts_a_like_while_its_node_is_down() {
         for part in broken {
             browser.console.expect(part);
         }
-        browser.console.expect("was not saved");
         site.nodes[0].kill();
         ann.click();
-        wait_until("the like is reverted", TIMEOUT, || {
-            let (pressed, state, _) = ann.status();
-            check(!pressed && state == "error", || format!("{pressed} {state}"))
-        });
+        ann.wait_until_state(true, "waiting", 1);
         let alert = ann.script("return host.shadowRoot.querySelector('[role=alert]').textContent");
-        assert_eq!(alert, "Not saved. Try again.");
+        assert_eq!(alert, "Not saved yet");
         site.nodes[0].restart();
         site.nodes[0].wait_until_ready();
-        ann.click();
         ann.wait_until_state(true, "idle", 1);
         wait_until_stored(site, "ann", (true, 1));
     });
@@ -327,26 +322,9 @@ fn the_page_of_the_button_is_accessible_and_responsive() {
         bob.wait_until_state(false, "idle", 1);
         accessibility::check(browser, "the page of the button");
         screenshots::take(browser, "button");
-    });
-}
-
-#[test]
-fn the_page_of_the_button_asks_for_a_token_at_a_click() {
-    let name = "the_page_of_the_button_asks_for_a_token_at_a_click";
-    let start = || node_with_token("like");
-    browse(name, start, |browser, (site, _, token)| {
-        browser.console.expect("status of 401");
-        browser.console.expect("Likewise:");
-        browser.console.expect("v1/settings");
-        browser.console.expect("v1/top");
-        browser.open(&site.page("button.html"));
-        browser.click_within("#ann", "[part=button]");
-        wait_for_login_form(browser);
-        assert!(browser.is_visible("#snippet").unwrap(), "the form hides the page");
-        log_in(browser, token);
-        let ann = Button { browser, id: "ann" };
-        ann.wait_until_state(false, "idle", 0);
-        browser.click_within("#ann", "[part=button]");
-        ann.wait_until_state(true, "idle", 1);
+        browser.click("#star svg");
+        browser.wait_for_text("#log", "kind: star, liked: true");
+        let total = get(&format!("{}/v1/total?kind=*", site.nodes[0].url)).unwrap();
+        assert_eq!(total["likes"], 0, "a preview has left a like");
     });
 }

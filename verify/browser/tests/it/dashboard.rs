@@ -105,6 +105,24 @@ pub(crate) fn log_in(browser: &Browser, token: &str) {
 }
 
 #[test]
+fn a_token_with_a_curly_quote_is_rejected_in_the_form() {
+    let start = || node_with_token("admin");
+    browse(
+        "a_token_with_a_curly_quote_is_rejected_in_the_form",
+        start,
+        |browser, (site, _, token)| {
+            browser.console.expect("status of 401");
+            browser.open(&site.page(""));
+            browser.fill(&at("token"), &format!("“{token}”"));
+            browser.press(ENTER);
+            browser.wait_for_text("#token-why", "token rejected: it contains the character “");
+            screenshots::take(browser, "rejected-token");
+            log_in(browser, token);
+        },
+    );
+}
+
+#[test]
 fn the_owner_logs_out_on_any_page() {
     let start = || node_with_token("admin");
     browse("the_owner_logs_out_on_any_page", start, |browser, (site, _, token)| {

@@ -133,8 +133,6 @@ fn the_snippets_work_after_init_blog() {
         let snippet = server.first_snippet(browser, &site, "init-blog");
         server.click(browser, &snippet, "like-button", "blog%2Flike-button");
         let snippet = server.snippet_of_reactions(browser, "init-blog-votes");
-        // The blog has a like by now, and the page can't know that the id of that post is a path.
-        let snippet = snippet.replace("POST_ID", "like-reactions");
         server.click(browser, &snippet, "like-reactions", "blog%2Flike-reactions");
     });
 }
@@ -155,16 +153,16 @@ fn the_snippets_work_after_init_logins() {
         let keys = fs::read(server.file("settings/jwks.json")).unwrap();
         let keys: Value = serde_json::from_slice(&keys).unwrap();
         let secret = URL_SAFE_NO_PAD.decode(keys["keys"][0]["k"].as_str().unwrap()).unwrap();
-        let claims = json!({ "sub": "7", "iss": site, "aud": "likes", "exp": now() + 600 });
+        let posts = ["site/like-button", "site/like-reactions"];
+        let claims =
+            json!({ "sub": "7", "iss": site, "aud": "likes", "exp": now() + 600, "posts": posts });
         let token = signed_by(&secret, &json!({ "alg": "HS256" }), &claims);
         fs::write(server.file("pages/like-token"), json!({ "token": token }).to_string()).unwrap();
 
         let snippet = server.first_snippet(browser, "passes /likes/", "init-logins");
         assert!(snippet.contains("from \"/likes/like-button.js\""), "{snippet}");
-        let snippet = snippet.replace("USER_ID", "7");
         server.click(browser, &snippet, "like-button", "site%2Flike-button");
         let snippet = server.snippet_of_reactions(browser, "init-logins-votes");
-        let snippet = snippet.replace("USER_ID", "7");
         server.click(browser, &snippet, "like-reactions", "site%2Flike-reactions");
     });
 }

@@ -19,6 +19,7 @@ mod outage;
 mod post;
 mod user;
 mod moderation;
+mod mistyped;
 mod kinds;
 mod owner;
 mod overview;

@@ -3,10 +3,11 @@
 use serde_json::json;
 
 use crate::browser::{Browser, ENTER, TAB, browse};
+use crate::kinds::wait_for_all;
 use crate::page::at;
 use crate::post::tab_to;
 use crate::screenshots::PHONE;
-use crate::site::{Site, like, like_earlier, likes};
+use crate::site::{Site, like, like_earlier, likes, write};
 use crate::{accessibility, screenshots};
 
 /// More likes than one page of the API has.
@@ -68,6 +69,7 @@ fn the_likes_of_a_period_are_counted_and_then_removed() {
         browser.wait_for_text("#cleanup-outcome", "removed 1,200 likes");
         browser.wait_for_number(&at("count"), 2);
         assert!(likes(url, "other", "bot-1").unwrap().0, "another post has lost a like");
+        wait_for_likers(browser, &["bob", "ann"]);
 
         // The last step is today. A like that arrives after the question was not counted, so it stays.
         like(url, "hello", "carl");
@@ -84,5 +86,54 @@ fn the_likes_of_a_period_are_counted_and_then_removed() {
         for user in ["ann", "bob", "dora"] {
             assert!(likes(url, "hello", user).unwrap().0, "the like of {user} is gone");
         }
+    });
+}
+
+fn wait_for_likers(browser: &Browser, users: &[&str]) {
+    wait_for_all(browser, "[data-test=likes] li", "one.dataset.id", users);
+}
+
+#[test]
+fn the_readers_take_the_place_of_bots_that_are_removed_elsewhere() {
+    let bots = Vec::from_iter((0..300).map(|number| format!("bot-{number}")));
+    let site = || {
+        let site = Site::start(1, &[]);
+        like_earlier(&site.nodes[0].url, bots.iter().map(|bot| ("hello", bot.as_str(), 2)));
+        like_earlier(&site.nodes[0].url, [("hello", "ann", 50), ("hello", "bob", 30)]);
+        site
+    };
+    browse(
+        "the_readers_take_the_place_of_bots_that_are_removed_elsewhere",
+        site,
+        |browser, site| {
+            browser.open(&site.page("post.html?post=hello"));
+            browser.wait_for_text("#likes-note", "newest 30 of 302");
+            let unlike =
+                |bot| format!("{}\n", json!({ "post": "hello", "user": bot, "liked": false }));
+            write(&site.nodes[0].url, &bots.iter().map(unlike).collect::<String>());
+            wait_for_likers(browser, &["bob", "ann"]);
+        },
+    );
+}
+
+#[test]
+fn an_old_burst_can_be_told_from_the_other_likes_of_its_day() {
+    let site = || {
+        let site = Site::start(1, &[]);
+        like_earlier(
+            &site.nodes[0].url,
+            [("hello", "bot", 46 * 24), ("hello", "ann", 46 * 24 + 2)],
+        );
+        site
+    };
+    browse("an_old_burst_can_be_told_from_the_other_likes_of_its_day", site, |browser, site| {
+        browser.resize(PHONE);
+        browser.open(&site.page("post.html?post=hello&period=52w"));
+        browser.wait_for_text("#history-words", "2 likes since");
+        let place = "const bars = [...document.querySelectorAll('[data-test=history] rect')];
+                     return (bars.findLastIndex((bar) => bar.getAttribute('height') > 0) + 0.5) / bars.length";
+        let place = browser.script(place, vec![]).unwrap().as_f64().unwrap();
+        swipe(browser, place, place + 0.001);
+        browser.wait_for_text("#history-title", "likes by hour");
     });
 }

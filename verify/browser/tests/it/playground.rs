@@ -168,6 +168,29 @@ fn the_playground_pauses_and_kills_nodes_without_loss() {
 }
 
 #[test]
+fn the_playground_names_a_paused_node_whose_likes_are_missing() {
+    let test = "the_playground_names_a_paused_node_whose_likes_are_missing";
+    browse(
+        test,
+        || Playground::start(3),
+        |browser, playground| {
+            let likes = playground.open(browser);
+            open_details(browser, "node-3");
+            act(browser, "isolate");
+            browser.wait_for_attribute(&at("link-node-2-node-3"), "data-state", "cut");
+            like(browser, "node-3");
+            browser.wait_for_number(&at("count-node-3"), likes + 1);
+            act(browser, "pause");
+            wait_for_state(browser, "node-3", "paused");
+            browser.click(&at("heal-all"));
+            browser.wait_for_text(&at("payoff"), "only on node-3");
+            act(browser, "resume");
+            browser.wait_for_text(&at("payoff"), &format!("{} likes on every node", likes + 1));
+        },
+    );
+}
+
+#[test]
 fn a_story_plays_with_real_nodes() {
     let start = || Playground::start(3);
     browse("a_story_plays_with_real_nodes", start, |browser, playground| {

@@ -324,8 +324,19 @@ fn a_post_page_answers_for_a_user_and_deletes_the_post() {
         browser.click("#removal-yes");
         browser.wait_for_text("#outcome:focus", "this post was deleted");
         assert!(!browser.is_visible("#remove").unwrap(), "the page offers the deletion again");
-        browser.wait_for_number(&at("count"), 0);
         wait_until_liked(site, "ann", false);
+
+        browser.open(&site.page("post.html?post=hello"));
+        browser.wait_for_text("#reopen:not([hidden])", "reopen");
+        assert!(browser.is_visible("#deleted").unwrap(), "the post looks alive after a reload");
+        accessibility::check(browser, "the page of a deleted post");
+        screenshots::take(browser, "deleted");
+        browser.click("#reopen");
+        browser.click("#removal-yes");
+        browser.wait_for_text("#outcome:focus", "takes likes again");
+        like(&site.nodes[0].url, "hello", "bob");
+        browser.wait_for_number(&at("count"), 1);
+        assert!(!browser.is_visible("#deleted").unwrap(), "the post still looks deleted");
     });
 }
 

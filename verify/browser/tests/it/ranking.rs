@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::accessibility;
 use crate::browser::{Browser, ENTER, browse};
 use crate::kinds::{select, wait_for_all, wait_for_top};
-use crate::overview::{choose_period, given, site_with};
+use crate::overview::{given, site_with};
 use crate::page::at;
 use crate::site::{Site, write};
 
@@ -45,7 +45,14 @@ fn votes_are_ranked_by_score() {
         browser.wait_for_text("#top-measure", "score");
         assert_eq!(
             download(browser),
-            "\u{feff}\"Post\",\"Upvotes\",\"Downvotes\",\"Score\"\r\n\"good\",3,1,2\r\n\"disputed\",9,20,-11\r\n\"hated\",0,30,-30\r\n"
+            "\u{feff}\"Post\",\"Upvotes\",\"Downvotes\",\"Score\"\r\n\"good\",3,1,2\r\n\"disputed\",9,20,-11\r\n"
+        );
+        browser.fill(&at("find"), "d");
+        wait_for_top(browser, &["good 2", "disputed -11"]);
+        assert_eq!(
+            download(browser).lines().count(),
+            1 + 2,
+            "the file has rows that the list lacks"
         );
         browser.fill(&at("find"), "hated");
         browser.wait_for_text("#ranking-note", "“hated” in the ids of the 2 posts with upvotes");
@@ -68,11 +75,21 @@ fn the_worst_post_can_have_only_downvotes() {
             browser.wait_for_text("#top-title", "worst posts");
             browser.wait_for_text("#ranking-note", "posts without downvotes are not listed");
         }
-        let rows =
-            "\"hated\",0,30,-30\r\n\"disputed\",9,20,-11\r\n\"good\",3,1,2\r\n\"loved\",5,0,5\r\n";
+        let rows = "\"hated\",0,30,-30\r\n\"disputed\",9,20,-11\r\n\"good\",3,1,2\r\n";
         let file = download(browser);
         assert!(file.ends_with(rows), "{file:?}");
         accessibility::check(browser, "the worst posts");
+    });
+}
+
+#[test]
+fn a_post_has_one_score_under_all_kinds() {
+    browse("a_post_has_one_score_under_all_kinds", site_with_votes, |browser, site| {
+        write(&site.nodes[0].url, &given("disputed", "like", 50, 2));
+        browser.open(&site.page("?kind=*"));
+        wait_for_top(browser, &["disputed 39", "good 2"]);
+        browser.click("#order [value=worst]");
+        wait_for_top(browser, &["hated -30", "good 2", "disputed 39"]);
     });
 }
 
@@ -96,30 +113,6 @@ fn a_list_or_a_file_that_lacks_posts_says_so() {
             "for (let click = 0; click < 40; click += 1) document.querySelector('#more').click()";
         browser.script(show_all, vec![]).unwrap();
         browser.wait_for_text("#ranking-note", "the list ends after 1,000 posts");
-    });
-}
-
-#[test]
-fn the_ranking_is_plain_while_a_node_has_no_scores() {
-    browse("the_ranking_is_plain_while_a_node_has_no_scores", site_with_votes, |browser, site| {
-        let problem =
-            |status, name| json!({ "status": status, "type": format!("/problems/{name}") });
-        // These stand for a node of release 0.7.0, and for a shard of such nodes.
-        for answer in [
-            problem(400, "invalid-parameter"),
-            problem(503, "shard-unreachable"),
-            json!({ "posts": [{ "post": "hated", "likes": 30 }] }),
-        ] {
-            browser.open(&site.page(""));
-            wait_for_top(browser, &["good 2", "disputed -11"]);
-            let answer_instead = "const [answer] = arguments, fetched = window.fetch;
-                window.fetch = async (url, options) =>
-                  String(url).includes('minus=') ? Response.json(answer, { status: answer.status }) : fetched(url, options);";
-            browser.script(answer_instead, vec![answer]).unwrap();
-            choose_period(browser, "7d");
-            wait_for_top(browser, &["disputed 9", "good 3"]);
-            browser.wait_for_text("#ranking-note", "downvotes are not subtracted");
-        }
     });
 }
 

@@ -248,6 +248,31 @@ fn ids_behind_a_demanded_prefix_are_not_taken_for_paths() {
 }
 
 #[test]
+fn a_blog_with_likes_keeps_its_first_snippet() {
+    let site = || node_for_readers("admin", &["--visitor-prefixes", "blog/"]);
+    browse("a_blog_with_likes_keeps_its_first_snippet", site, |browser, (site, _, token)| {
+        open_with_a_like(browser, site, token, "blog%2Fsoup");
+        browser.wait_for_text("#post-hint", "such as blog/soup");
+        browser.wait_for_text("#snippet", "page=\"blog/\" anonymous");
+    });
+}
+
+#[test]
+fn the_page_of_a_blogs_post_offers_a_login() {
+    let site = || node_for_readers("admin", &[]);
+    browse("the_page_of_a_blogs_post_offers_a_login", site, |browser, (site, _, token)| {
+        browser.console.expect("status of 401");
+        browser.open(&site.page("post.html?post=soup"));
+        browser.click("#log-in");
+        accessibility::check(browser, "the login on the page of a post");
+        screenshots::take(browser, "post-login");
+        log_in(browser, token);
+        browser.click("#remove");
+        browser.wait_for_text("#removal-question", "delete the post “soup”");
+    });
+}
+
+#[test]
 fn a_snippet_keeps_the_longer_prefix_of_the_links() {
     let name = "a_snippet_keeps_the_longer_prefix_of_the_links";
     let site = || node_for_readers("admin", &["--visitor-prefixes", "blog/"]);
@@ -290,7 +315,7 @@ fn a_site_with_logins_and_likes_keeps_its_own_ids() {
     browse("a_site_with_logins_and_likes_keeps_its_own_ids", site, |browser, site| {
         site.nodes[0].wait_until_ready();
         open_with_a_like(browser, site, token.trim(), "site%2F42");
-        browser.wait_for_text("#snippet", "post=\"site/POST_ID\" user=\"USER_ID\"");
+        browser.wait_for_text("#snippet", "post=\"site/POST_ID\">");
         choose(browser, "post", "page");
         browser.wait_for_text("#post-hint", "would start again at 0");
     });

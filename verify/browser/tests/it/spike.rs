@@ -68,6 +68,25 @@ fn a_click_on_a_spike_leads_to_its_user() {
 }
 
 #[test]
+fn the_way_back_from_a_post_keeps_the_bar_and_the_search() {
+    let name = "the_way_back_from_a_post_keeps_the_bar_and_the_search";
+    browse(name, site_with_a_spike, |browser, site| {
+        open(browser, site);
+        click_the_spike(browser);
+        browser.fill(&at("find"), "b");
+        for way_back in ["history.back()", "document.querySelector('nav a').click()"] {
+            wait_for_top(browser, &["b 1"]);
+            browser.click("[data-test=top] a");
+            browser.wait_for_text("#figure-title", "likes in the last");
+            browser.script(way_back, vec![]).unwrap();
+            browser.wait_for_number(&at("figure"), 4);
+            wait_for_all(browser, &at("find"), "one.value", &["b"]);
+        }
+        wait_for_top(browser, &["b 1"]);
+    });
+}
+
+#[test]
 fn the_keyboard_selects_a_bar() {
     browse("the_keyboard_selects_a_bar", site_with_a_spike, |browser, site| {
         open(browser, site);
@@ -95,23 +114,5 @@ fn the_users_of_a_part_of_the_period_say_so() {
         browser.click("#count-users");
         browser.wait_for_text("#users-note", "the top 10 of 20,000 users");
         browser.wait_for_text("#users-note", "only a part of the period: the newest 20,000 likes");
-    });
-}
-
-#[test]
-fn an_older_shard_fails_only_the_ranking_of_a_bar() {
-    browse("an_older_shard_fails_only_the_ranking_of_a_bar", site_with_a_spike, |browser, site| {
-        open(browser, site);
-        // This stands for a shard of release 0.8.0, which can't rank a period that has ended.
-        let refuse = "const fetched = window.fetch;
-            const problem = { type: '/problems/shard-unreachable', detail: 'update the nodes of the shard b' };
-            window.fetch = async (url, options) =>
-              /v1.top.*until=/.test(url) ? Response.json(problem, { status: 503 }) : fetched(url, options);";
-        browser.script(refuse, vec![]).unwrap();
-        click_the_spike(browser);
-        browser.wait_for_text("#ranking-note", "update the nodes of the shard b");
-        wait_for_top(browser, &[]);
-        wait_for_users(browser, &["mallory 3", "ann 1"]);
-        browser.wait_for_number(&at("figure"), 4);
     });
 }
