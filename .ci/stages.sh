@@ -8,8 +8,8 @@
 change=(dependencies tidy lint build test examples clients drills hiccups simulator)
 # These stages take long, rarely break, need the binary of a release, or check outside tools.
 release=(
-    smoke clusters long-clusters long-drills wheels npm nextjs mirror imports s3 browser history fuzz harness counts macos model
-    schedules manifests proxies generated-clients redis-clients http2-clients bench update compatibility package image kubernetes
+    smoke clusters long-clusters long-drills wheels npm nextjs mirror imports s3 browser firefox history fuzz harness counts macos
+    model schedules manifests proxies generated-clients redis-clients http2-clients bench update compatibility package image kubernetes
     cluster-guide long-simulator
 )
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
@@ -18,7 +18,7 @@ computing=(lint counts simulator macos model schedules long-simulator)
 # Compiles for a stage while earlier ones run.
 build_ahead() {
     case $1 in
-        smoke | wheels | npm | nextjs | long-clusters | mirror | imports | long-drills | s3) use_optimized_binary ;;
+        smoke | wheels | npm | nextjs | long-clusters | mirror | imports | long-drills | s3 | firefox) use_optimized_binary ;;
         browser) use_optimized_binary && .ci/lab ;;
         proxies | generated-clients | redis-clients | http2-clients | bench | image | cluster-guide) use_release_binary ;;
         update) use_release_binary && .ci/previous-release && .ci/previous-release 0.2.0 ;;
@@ -167,6 +167,8 @@ stage_browser() {
     .ci/lab
     cargo test --no-fail-fast -p likewise-browser
 }
+
+stage_firefox() { use_optimized_binary; verify/applications/clients/firefox; }
 
 stage_history() { test_workspace --test history; }
 

@@ -58,6 +58,8 @@ export interface Count {
   /** With several kinds, their sum. */
   likes: number;
   kinds?: Record<string, number>;
+  /** Present if the post is deleted, and so takes no likes. */
+  deleted?: true;
 }
 
 export interface Liker {
@@ -88,6 +90,8 @@ export interface FeedPost extends FeedCount {
   post: string;
   /** With several kinds: those that have likes, or a version of `user`. The post's `version` is for all others. */
   kinds?: Record<string, FeedCount>;
+  /** Present if the post is deleted, and so takes no likes. */
+  deleted?: true;
 }
 
 export interface Feed {
@@ -126,6 +130,8 @@ export interface User {
 export interface Visitor {
   user: string;
   token: string;
+  /** Gets a new token for the same id after a 401. Keep it as private as the token. */
+  seed?: string;
 }
 
 export interface BulkLine {

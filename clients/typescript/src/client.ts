@@ -205,9 +205,10 @@ export class Likewise {
     return this.#beginCall({ staysWithNode: method.toUpperCase() !== "GET" }).request({ ...options, method, path });
   }
 
-  /** Creates an anonymous user and its token, on a node with `--anonymous`. */
-  createVisitor(options: options.Abortable = {}): Promise<api.Visitor> {
-    return this.#request("POST", "v1/visitors", options);
+  /** Creates an anonymous user and its token, on a node with `--anonymous`. With a `seed`, that user gets a new token. */
+  createVisitor({ seed, ...options }: options.Abortable & { seed?: string } = {}): Promise<api.Visitor> {
+    if (seed === undefined) return this.#request("POST", "v1/visitors", options);
+    return this.#request("POST", "v1/visitors", options, { seed });
   }
 
   /** Removes a post's likes of one kind or group. */

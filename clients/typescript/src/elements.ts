@@ -2,7 +2,7 @@
 
 import type { Problem } from "./api.js";
 import { LikeButton } from "./embedded/button.js";
-import { defineElements } from "./embedded/element.js";
+import { defineElements } from "./embedded/define.js";
 import { LikeReactions } from "./embedded/reactions.js";
 
 export { LikeButton, LikeReactions };

@@ -150,11 +150,21 @@ test("the first like of a visitor is sent right after the id has arrived, becaus
   deepEqual(proxy.requests.filter((line) => line.includes("/likes/")).map((line) => line.split(" ")[0]), ["PUT"]);
 });
 
-test("a visitor is replaced once the node has another secret", async (t) => {
-  const { node, proxy, site } = await start(t);
+/** Makes the page's visitor one that release 0.9.0 has created. */
+async function removeSeed(page: Page) {
+  await page.evaluate(() => {
+    const key = Object.keys(localStorage).find((key) => key.startsWith("likewise-visitor")) ?? "";
+    localStorage[key] = JSON.stringify({ ...JSON.parse(localStorage[key]), seed: undefined });
+    dispatchEvent(new StorageEvent("storage", { key }));
+  });
+}
+
+test("a visitor without a seed is replaced once the node has another secret", async (t) => {
+  const { proxy, site } = await start(t);
   const page = await open(t, site);
   await click(page, "like-reactions", "👍");
-  await waitForLikes(node.url, 1);
+  await page.getByRole("status").getByText("👍: 1").waitFor();
+  await removeSeed(page);
   const [before] = await stored(page);
   proxy.target = (await startNode(t, ...FLAGS)).url;
   await click(page, "like-reactions", "🎉");
@@ -163,12 +173,13 @@ test("a visitor is replaced once the node has another secret", async (t) => {
   notEqual((await stored(page))[0].user, before.user);
 });
 
-/** A reader likes a post, and opens the page again after a node with another secret has taken over. */
+/** A reader without a seed likes a post, and opens the page again after a node with another secret has taken over. */
 async function returnToOtherSecret(t: TestContext) {
   const { node, proxy, site } = await start(t);
   const page = await open(t, site);
   await click(page, "like-reactions", "👍");
   await page.getByRole("status").getByText("👍: 1").waitFor();
+  await removeSeed(page);
   const visitors = await stored(page);
   proxy.target = (await startNode(t, ...FLAGS)).url;
   await page.reload();

@@ -24,6 +24,8 @@ for (const id of [".", ".."]) {
     for (const type of ["post", "user"]) {
       const page = await open(t, `${proxy.url}/ui/${type}.html?${type}=${id}`);
       await page.locator(".notice").getByText(refusalOf(id)).waitFor();
+      equal(await page.locator("#remove").isVisible(), false);
+      if (type === "post") continue;
       await page.locator("#remove").dispatchEvent("click");
       await page.locator("#removal-yes").click();
       await page.locator("dialog").getByText(refusalOf(id)).waitFor();

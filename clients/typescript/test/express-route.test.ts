@@ -50,12 +50,16 @@ for (const { runtime, file, firstLine } of SITES) {
     const folder = resolve(mkdtempSync("express-"));
     t.after(() => rmSync(folder, { recursive: true }));
     const keys = writeKeys(folder);
-    const node = await startNode(t, "--jwks-file", keys, "--jwt-issuer", "https://shop.example", "--jwt-audience", "likes");
+    const node = await startNode(t, "--jwks-file", keys, "--jwt-issuer", "https://shop.example", "--jwt-audience", "likes", "--jwt-posts");
     writeFileSync(`${folder}/${file}`, appWith(firstLine, keys));
     const route = await startSite(t, runtime, `${folder}/${file}`);
 
-    const { token } = await (await fetch(route)).json();
-    equal((await new Likewise(node.url, { token }).like("product/42", "1234")).likes, 1);
+    // Express 4 parses one value as a string, and many values as an object.
+    for (const count of [1, 100]) {
+      const query = Array.from({ length: count }, (_, number) => `post=product%2F${number + 1}`).join("&");
+      const { token } = await (await fetch(`${route}?${query}`)).json();
+      equal((await new Likewise(node.url, { token }).like(`product/${count}`, "1234")).likes, 1);
+    }
 
     // In Express 4, a rejected promise of a route would end the whole site.
     rmSync(keys);

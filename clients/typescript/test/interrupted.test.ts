@@ -19,7 +19,7 @@ async function start(t: TestContext, body: string) {
 }
 
 /** A response after which a click fails at once. */
-const UNAVAILABLE = { status: 503, headers: { "Retry-After": "3600", "Access-Control-Allow-Origin": "*", "Access-Control-Expose-Headers": "*" } };
+const UNAVAILABLE = { status: 429, headers: { "Retry-After": "3600", "Access-Control-Allow-Origin": "*", "Access-Control-Expose-Headers": "*" } };
 
 test("the message of a failed click goes away when the click turns out to have arrived", async (t) => {
   const { likes, page } = await start(t, BUTTON);
@@ -53,7 +53,7 @@ test("a click waits while the browser is offline", async (t) => {
   await eventually(() => equal(attempts, 1));
   // Each turn has time for one more attempt, and together they have time for all.
   for (let turn = 0; turn < 10; turn++) await page.clock.fastForward(20_000);
-  deepEqual([attempts, await page.locator("#a").getAttribute("state")], [1, "saving"]);
+  deepEqual([attempts, await page.locator("#a").getAttribute("state")], [1, "waiting"]);
   await page.context().setOffline(false);
   await page.locator("#a[state=idle][liked]").waitFor();
   equal((await likes.count("p")).likes, 1);

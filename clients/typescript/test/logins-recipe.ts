@@ -48,9 +48,10 @@ function statusOf(method: string, path: string, token = ""): number {
   return Number(shell(`curl -ksS -o /dev/null -w '%{http_code}' -X ${method} ${header} '${SITE}/likes${path}'`));
 }
 
-/** Asks the site's route for a JWT, with the cookies of the page. */
+/** Asks the site's route for a JWT for 100 posts, with the cookies of the page. */
 async function askForToken(page: Page): Promise<{ status: number; token: string }> {
-  const response = await page.request.get(`${SITE}/like-token`);
+  const posts = [...Array.from({ length: 98 }, (_, number) => `product/${number}`), "draft/1", "product/a//b %?"];
+  const response = await page.request.get(`${SITE}/like-token?${new URLSearchParams(posts.map((post) => ["post", post]))}`);
   match(response.headers()["cache-control"], /no-store/);
   const { token } = await response.json();
   return { status: response.status(), token };
@@ -59,12 +60,15 @@ async function askForToken(page: Page): Promise<{ status: number; token: string 
 function expectLimits(token: string) {
   const statuses = {
     "the user's own like": statusOf("PUT", `/v1/posts/product%2Fa%2F%2Fb%20%25%3F/likes/${USER}`, token),
+    "a draft": statusOf("PUT", `/v1/posts/draft%2F1/likes/${USER}`, token),
+    "a post that was not asked for": statusOf("PUT", `/v1/posts/product%2F999/likes/${USER}`, token),
     "another user": statusOf("PUT", "/v1/posts/product%2F1/likes/8", token),
     "another kind": statusOf("PUT", `/v1/posts/product%2F1/likes/${USER}?kind=spam`, token),
     "a guest": statusOf("PUT", `/v1/posts/product%2F1/likes/${USER}`),
     metrics: statusOf("GET", "/metrics"),
   };
-  deepEqual(statuses, { "the user's own like": 200, "another user": 403, "another kind": 400, "a guest": 401, metrics: 404 });
+  const forbidden = { "a draft": 403, "a post that was not asked for": 403, "another user": 403 };
+  deepEqual(statuses, { "the user's own like": 200, ...forbidden, "another kind": 400, "a guest": 401, metrics: 404 });
   const { likes } = JSON.parse(shell("curl -sS http://127.0.0.1:8080/v1/posts/product%2Fa%2F%2Fb%20%25%3F"));
   equal(likes, 1, "the proxy leaves the id as it is");
 }
@@ -120,6 +124,7 @@ test(`the recipe for a site with logins works with ${FRAMEWORK} behind ${PROXY}`
   await guest.waitForURL(`${SITE}/login`);
   await guest.close();
   expectLimits((await askForToken(user)).token);
+  equal(statusOf("DELETE", "/v1/users/8", readFileSync("/etc/likewise/web.token", "utf8").trim()), 200);
   expectNoDashboard();
   await openDashboard(t, TUNNEL);
   await giveDashboardAnAddress();
@@ -139,5 +144,6 @@ test(`the recipe for a site with logins works with ${FRAMEWORK} behind ${PROXY}`
   await eventually(() => equal(statusOf("GET", "/readyz"), 200));
   const visitor = JSON.parse(shell(`curl -ksS -X POST ${SITE}/likes/v1/visitors`));
   equal(statusOf("PUT", `/v1/posts/product%2F42/likes/${visitor.user}`, visitor.token), 200);
+  equal(statusOf("PUT", `/v1/posts/draft%2F1/likes/${visitor.user}`, visitor.token), 403);
   expectLimits((await askForToken(user)).token);
 });

@@ -3,6 +3,7 @@
 import { deepEqual, equal, match, rejects, throws } from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { json } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 
 import { type BulkLine, Likewise } from "likewise";
@@ -42,7 +43,7 @@ async function start(t: TestContext, settings = "") {
     const lines = parseLines(shell("likewise export -")).filter(({ liked }) => liked);
     return lines.map(({ user, post, kind = "like", at }) => `${user} ${post} ${kind} ${at}`).sort();
   };
-  return { url, folder, shell, stored, owner: new Likewise(url, { token }) };
+  return { url, folder, shell, stored, token, owner: new Likewise(url, { token }) };
 }
 
 async function likeAndWait(page: Page, count: number) {
@@ -114,26 +115,35 @@ test("the data of a user has the likes and the unlikes of only that user", async
 });
 
 test("a guest's likes move to the account at a login, and the guest can like again", async (t) => {
-  const { url, stored, owner } = await start(t);
-  const recipe = blocksOf("Keep a guest")[0].replace("https://likes.example", url);
-  const html = documentOf(`<script type="module">${recipe} Object.assign(window, { keepGuestLikes, LikeButton });</script>${BUTTON}`);
-  const page = await open(t, await serve(t, (_, response) => response.end(html)));
-  const keepLikes = (jwt: string) => page.evaluate(`keepGuestLikes("ann", "${jwt}")`);
-  await keepLikes(jwtOf("ann"));
+  const { url, stored, token, owner } = await start(t);
+  const [inBrowser, inBackEnd] = blocksOf("Keep a guest").map((code) => code.replace(/https:..likes.example|http:..127.0.0.1:8080/g, url));
+  const code = inBackEnd.replace('"likewise"', `"${import.meta.resolve("likewise")}"`).replace("process.env.LIKES_TOKEN", `"${token}"`);
+  const { keepGuestLikes } = await import(`data:text/javascript,${encodeURIComponent(code)}`);
+  const likablePosts = (_: string, posts: string[]) => posts.filter((post) => post.startsWith("blog/"));
+  const html = documentOf(`<script type="module">${inBrowser} Object.assign(window, { sendGuest, LikeButton });</script>${BUTTON}`);
+  const site = await serve(t, async (request, response) => {
+    if (request.method === "POST") await keepGuestLikes(await json(request), "ann", likablePosts);
+    response.end(html);
+  });
+  const page = await open(t, site);
+  const keepLikes = () => page.evaluate("sendGuest()");
+  await keepLikes();
   await likeAndWait(page, 1);
   const [guest] = stored()[0].split(" ");
   // The list of these likes has three pages.
   await owner.write(postsUpTo(250).map((post) => ({ post, user: guest, kind: "vote:down", at: hoursAgo(5) })));
   const moved = stored().map((like) => like.replace(guest, "ann"));
   await owner.write([{ post: "blog/0", user: "ann", kind: "vote:up" }, { post: "blog/1", user: "ann", kind: "vote:down" }]);
+  await owner.like("draft/1", guest);
+  moved.push(...stored().filter((like) => like.includes("draft/1")));
 
   const before = stored();
-  await rejects(keepLikes(jwtOf("bob")), /can't move the likes/);
+  await rejects(keepGuestLikes({ user: guest, token: jwtOf("bob") }, "bob", likablePosts), { status: 403 });
   deepEqual(stored(), before);
   await page.evaluate(`LikeButton.token = "${jwtOf("ann")}"; document.querySelector("like-button").setAttribute("user", "ann")`);
-  await keepLikes(jwtOf("ann"));
-  await keepLikes(jwtOf("ann"));
-  deepEqual(stored(), moved);
+  await keepLikes();
+  await keepLikes();
+  deepEqual(stored(), moved.sort());
   await shows(page, "like-button", "[Like]");
 
   await page.reload();

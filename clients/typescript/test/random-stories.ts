@@ -16,7 +16,7 @@ export interface RandomStory extends Story {
 type Pick = <Item>(items: Item[]) => Item;
 
 /** The generator Mulberry32. */
-function picker(seed: number): Pick {
+export function picker(seed: number): Pick {
   let state = seed;
   return (items) => {
     state = (state + 0x6d2b79f5) | 0;

@@ -66,15 +66,15 @@ app.get("/login/:number", (request, response) => {
   response.redirect("/");
 });
 app.get(["/", "/login"], (request, response) => {
-  response.send(readFileSync("page.html", "utf8").replaceAll("USER", request.session.userId ?? ""));
+  response.send(readFileSync("page.html", "utf8"));
 });
 app.listen(3000, "127.0.0.1");
 `;
 
-/** Writes the site's page, in which `attribute` names the user. */
+/** Writes the site's page, in which `attribute` may name the user. */
 function writePage(attribute: string) {
   const [tags] = blocksOf("5.");
-  writeFileSync(`${FOLDER}/page.html`, documentOf(`<h1>A product</h1>${tags.replaceAll('user="7"', attribute)}`));
+  writeFileSync(`${FOLDER}/page.html`, documentOf(`<h1>A product</h1>${tags.replaceAll(" post=", ` ${attribute} post=`)}`));
 }
 
 /** Mounts a folder within that of the site, because the site's user may be unable to reach the original. */
@@ -105,7 +105,7 @@ export async function startDjango(t: TestContext, environment: string) {
 
 export async function startExpress(t: TestContext) {
   mount("node_modules", "node_modules");
-  writePage('user="USER"');
+  writePage("");
   writeFileSync(`${FOLDER}/app.mjs`, EXPRESS_APP + blocksOf("In Express")[0]);
   await run(t, "exec node app.mjs");
 }

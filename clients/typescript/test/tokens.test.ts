@@ -31,7 +31,7 @@ async function start(t: TestContext, ...flags: string[]) {
       user ? response.end(JSON.stringify({ token: jwtOf(user) })) : response.writeHead(401).end(),
   };
   const url = await serve(t, ({ url, headers }, response) => {
-    if (url !== "/token") return void response.writeHead(200, { "Content-Type": "text/html" }).end(site.html);
+    if (!url?.startsWith("/token")) return void response.writeHead(200, { "Content-Type": "text/html" }).end(site.html);
     site.tokenRequests++;
     site.respond(response, headers.cookie && decodeURIComponent(headers.cookie.replace("user=", "")));
   });
@@ -52,8 +52,7 @@ function logIn(page: Page, user: string | null) {
   return page.evaluate((user) => {
     document.cookie = user ? `user=${encodeURIComponent(user)}` : "user=; max-age=0";
     for (const element of document.querySelectorAll("like-reactions")) {
-      if (user) element.setAttribute("user", user);
-      else element.removeAttribute("user");
+      element.setAttribute("user", user ?? "");
     }
   }, user);
 }
@@ -68,7 +67,7 @@ async function toggle(page: Page, selector: string) {
 
 test("readers log in, change accounts and log out without a reload, with one token for each login", async (t) => {
   const { site, visit } = await start(t);
-  const page = await visit(TOKEN_URL, "");
+  const page = await visit(TOKEN_URL, 'user=""');
   await shows(page, "#p", "🎉: 1");
   equal(site.tokenRequests, 0);
   await logIn(page, "ann");
@@ -123,7 +122,7 @@ test("a reader whose session has ended is asked to log in, and can like after th
 test("the token of another user is not sent", async (t) => {
   const { site, visit } = await start(t);
   site.respond = (response) => response.end(jwtOf("bob"));
-  const page = await visit(TOKEN_URL, "");
+  const page = await visit(TOKEN_URL, 'user=""');
   const sent: string[] = [];
   page.on("request", (request) => sent.push(request.headers().authorization));
   await logIn(page, "ann");

@@ -8,5 +8,5 @@ LikeButton.base = process.env.NEXT_PUBLIC_LIKES_URL!;
 LikeButton.tokenUrl = "/api/like-token";
 
 export function Reactions({ post, user }: { post: string; user?: string }) {
-  return <like-reactions post={post} user={user} kinds="like 🎉 💡" />;
+  return <like-reactions post={post} user={user ?? ""} kinds="like 🎉 💡" />;
 }

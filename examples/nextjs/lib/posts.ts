@@ -46,3 +46,8 @@ export const posts: Post[] = [
     ],
   },
 ];
+
+/** Returns those of the ids that a user may like. */
+export function likablePosts(ids: string[]): string[] {
+  return ids.filter((id) => posts.some((post) => post.id === id));
+}

@@ -10,6 +10,7 @@ export function nodeFlags(keyFile, tokensFile, origins) {
     ...["--jwks-file", keyFile],
     ...["--jwt-issuer", "my-site"],
     ...["--jwt-audience", "likes"],
+    "--jwt-posts",
     ...["--tokens-file", tokensFile],
     ...["--public", "counts"],
     ...origins.flatMap((origin) => ["--cors-origins", origin]),

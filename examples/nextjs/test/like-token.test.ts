@@ -26,33 +26,40 @@ beforeEach(() => {
   vi.stubEnv("SESSION_SECRET", crypto.randomUUID());
 });
 
+const askFor = (...posts: string[]) => GET(new Request(`http://site/api/like-token?${new URLSearchParams(posts.map((post) => ["post", post]))}`));
+
 async function tokenOf(user: string): Promise<string> {
   await startSession(user);
-  const { token } = await (await GET()).json();
+  const { token } = await (await askFor("post/3", "invented")).json();
   return token;
 }
 
 test("a user's token can like as that user, and as no other user", async () => {
   const browser = new Likewise(node().url, { token: await tokenOf("ann") });
-  await browser.like("sourdough", "ann");
-  await expect(browser.like("sourdough", "bob")).rejects.toMatchObject({ status: 403 });
-  expect((await node().count("sourdough")).likes).toBe(1);
+  await browser.like("post/3", "ann");
+  await expect(browser.like("post/3", "bob")).rejects.toMatchObject({ status: 403 });
+  expect((await node().count("post/3")).likes).toBe(1);
+});
+
+test("a user's token can't like a post that the site does not have", async () => {
+  const browser = new Likewise(node().url, { token: await tokenOf("ann") });
+  await expect(browser.like("invented", "ann")).rejects.toMatchObject({ status: 403 });
 });
 
 test("no cache may store a token", async () => {
   await startSession("ann");
-  expect((await GET()).headers.get("Cache-Control")).toBe("no-store");
+  expect((await askFor()).headers.get("Cache-Control")).toBe("no-store");
 });
 
 test("a reader who has logged out gets no token", async () => {
   await startSession("ann");
   await endSession();
-  expect((await GET()).status).toBe(401);
+  expect((await askFor()).status).toBe(401);
 });
 
 test("a cookie that this site has not signed is no session", async () => {
   for (const value of ["ann", await tokenOf("ann")]) {
     jar.set("session", { value });
-    expect((await GET()).status).toBe(401);
+    expect((await askFor()).status).toBe(401);
   }
 });

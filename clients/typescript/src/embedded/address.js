@@ -13,3 +13,11 @@ export function resolveUrl(url) {
     return null;
   }
 }
+
+/**
+ * A normalized base URL, so that different spellings compare equal. Returns undefined for an invalid URL.
+ * @param {string} url
+ */
+export function folderOf(url) {
+  return resolveUrl(url)?.href.replace(/\/*$/, "/");
+}

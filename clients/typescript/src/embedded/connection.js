@@ -33,6 +33,7 @@ const HAS_CACHE_MODES = globalThis.navigator?.product !== "ReactNative";
  * @property {Record<string, unknown>} [query] an array repeats its parameter; null and undefined are left out
  * @property {unknown} [body] sent as JSON
  * @property {Record<string, string>} [headers]
+ * @property {string[]} [posts] those that the token of an element must be for
  * @property {boolean} [keepalive] completes the request even if the user leaves the page
  * @property {"no-store"} [cache] for a response that has no header against caching
  * @property {number} [node] the place of a node in the list of URLs; by default, the node in use

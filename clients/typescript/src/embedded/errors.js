@@ -1,5 +1,7 @@
 // What a failure means for the reader, and how it reaches the author of the page.
-import { LikewiseError, RETRY_AFTER_MS_MAX } from "./connection.js";
+import { LikewiseError, RETRY_AFTER_MS_MAX, isTemporary } from "./connection.js";
+
+const BUDGET_WAIT_MS_MAX = 300_000;
 
 /** @type {Set<string>} */
 const loggedMistakes = new Set();
@@ -12,6 +14,14 @@ export function isWorthRetrying(error) {
   if (error instanceof LikewiseError) return error.isTemporary && error.retryAfter <= RETRY_AFTER_MS_MAX;
   // An id that no URL can hold.
   return !(error instanceof TypeError);
+}
+
+/**
+ * Whether a failed click stays in the outbox. It outlasts every outage, but not a budget that is used up for long.
+ * @param {unknown} error
+ */
+export function isWorthKeeping(error) {
+  return isTemporary(error) && (error.status !== 429 || error.retryAfter <= BUDGET_WAIT_MS_MAX);
 }
 
 /**

@@ -15,6 +15,7 @@ const RECONNECT_MS_MAX = 20_000;
  * @param {Connection} connection
  * @param {object} options
  * @param {Record<string, unknown>} [options.query]
+ * @param {string[]} [options.posts] those that the token of an element must be for
  * @param {string} [options.after] the id of the last event of an earlier stream
  * @param {AbortSignal} [options.signal]
  * @param {(error: LikewiseError | undefined) => void} options.onBreak called when a connection has ended or failed; ends

@@ -59,3 +59,18 @@ export function endOfRound(version) {
 export function isCleared(version, seen) {
   return version > CLICKS_VERSION_MAX && version > seen + CLICKS_AHEAD_MAX;
 }
+
+/**
+ * Puts the kinds of each exclusive group together.
+ * @param {string[]} kinds
+ */
+export function byGroup(kinds) {
+  /** @type {Map<string, [string, ...string[]]>} */
+  const groups = new Map();
+  for (const kind of kinds) {
+    const name = groupOf(kind) ?? kind;
+    const others = groups.get(name);
+    groups.set(name, others ? [...others, kind] : [kind]);
+  }
+  return [...groups.values()];
+}

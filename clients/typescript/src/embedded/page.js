@@ -16,7 +16,20 @@ let hasWarnedOfRoute = false;
 
 export function pathOfPage() {
   const href = document.querySelector("link[rel~=canonical]")?.getAttribute("href");
-  return (href ? pathOf(href) : null) ?? pathOf(location.href) ?? "";
+  return (href ? pathOfLink(href) : null) ?? pathOf(location.href) ?? "";
+}
+
+/**
+ * Like `pathOf`, but an address such as /?p=12 or /post.php?id=3 keeps its query, which alone names the page. That is only for
+ * links, because the address bar also has the parameters of trackers.
+ * @param {string} href
+ */
+export function pathOfLink(href) {
+  const path = pathOf(href);
+  const hasQuery = /^[^#]*\?[^#]/.test(href);
+  if (path === null || !hasQuery) return path;
+  const { pathname, search } = new URL(href, document.baseURI);
+  return pathname === "/" || pathname.endsWith(".php") ? path + decoded(search) : path;
 }
 
 /**
@@ -24,9 +37,9 @@ export function pathOfPage() {
  * Returns null for an invalid URL.
  * @param {string} href
  */
-export function pathOf(href) {
+function pathOf(href) {
   try {
-    const path = new URL(href, document.baseURI).pathname.replace(/(%[0-9a-f]{2})+/gi, decodeIfValid);
+    const path = decoded(new URL(href, document.baseURI).pathname);
     return path.replace(/\/index\.html$/, "").replace(/^\/+|\/+$/g, "");
   } catch {
     return null;
@@ -57,6 +70,7 @@ export function checkPage() {
 /** Whether the canonical link names another page than the address. A prefix such as /en, or .html, makes no difference. */
 function linksToOtherPage() {
   const [linked, address] = [`/${pathOfPage()}`, `/${pathOf(location.href)}`];
+  if (linked.includes("?")) return false;
   return !address.replace(/\.html$/, "").endsWith(linked.replace(/\.html$/, ""));
 }
 
@@ -91,6 +105,11 @@ export function warnOfRoute(href) {
 function isRoute(fragment) {
   const looksLikeRoute = /^!.|^[^=]*\//.test(fragment);
   return looksLikeRoute && !document.getElementById(decodeIfValid(fragment));
+}
+
+/** @param {string} text */
+function decoded(text) {
+  return text.replace(/(%[0-9a-f]{2})+/gi, decodeIfValid);
 }
 
 /** @param {string} encoded */

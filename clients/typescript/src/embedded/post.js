@@ -1,6 +1,6 @@
 // The id of an element's post: the attribute `post`, or the attribute `page` followed by the path of a page.
 import { logMistake } from "./errors.js";
-import { pathOf, pathOfPage } from "./page.js";
+import { pathOfLink, pathOfPage } from "./page.js";
 
 /** The node's limit for an id. */
 const ID_BYTES_MAX = 512;
@@ -17,7 +17,7 @@ export function postOf(element) {
   if (href === null) return prefix === null ? null : prefix + pathOfPage();
   // A template may leave the link empty until its data has loaded.
   if (href === "") return null;
-  const path = pathOf(href);
+  const path = pathOfLink(href);
   if (prefix === null) logMistake('the attribute href needs a prefix for the id; add one, such as page="blog/"');
   else if (path === null) logMistake(`href=${JSON.stringify(href)} is not a URL; use the link to the post`);
   else return prefix + path;

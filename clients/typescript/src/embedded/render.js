@@ -48,3 +48,12 @@ export function formatCount(element, count, notation) {
     return count?.toLocaleString(undefined, { notation }) ?? "";
   }
 }
+
+/**
+ * Reads a boolean attribute. React 18 writes `disabled={false}` as the text "false".
+ * @param {Element} element
+ * @param {string} name
+ */
+export function isSwitchedOn(element, name) {
+  return (element.getAttribute(name) ?? "false") !== "false";
+}

@@ -8,7 +8,7 @@ import { streamEvents } from "./events.js";
 import { selectorOf } from "./kind.js";
 import { PageConnection } from "./origin.js";
 import { isDenial } from "./session.js";
-import { TokenError } from "./token.js";
+import { TokenError, fitsTokenUrl } from "./token.js";
 import { queryString } from "./urls.js";
 
 /** Limits of one stream on the node: its posts, its pairs of post and kind, and 8 KiB of URL. */
@@ -73,6 +73,9 @@ export class Subscription {
     const query = streamQuery(all, choice.session.user);
     const counts = new Set(all.flatMap(({ post, kinds }) => kinds.map((kind) => `${kind}\n${post}`)));
     const length = choice.session.base.length + queryString(query).length;
+    // One token must be for all posts of a request.
+    const { tokenUrl } = choice.session;
+    if (tokenUrl && !fitsTokenUrl(tokenUrl, query.post)) return false;
     return query.post.length <= POSTS_MAX && counts.size < COUNTS_MAX && length <= URL_LENGTH_MAX;
   }
 
@@ -189,7 +192,7 @@ export class Subscription {
     if (wait > 0) await pause(wait, signal);
     const release = await takeTurn(signal);
     try {
-      for await (const event of streamEvents(this.#connectionOf(session), { query, signal, onBreak })) {
+      for await (const event of streamEvents(this.#connectionOf(session), { query, posts: query.post, signal, onBreak })) {
         if (event.type === "count" && !signal.aborted) this.#onCount(event);
       }
     } finally {
@@ -310,7 +313,7 @@ async function queryChoices(connection, choices, user, signal) {
  */
 function queryRequest(choices, user, signal) {
   const { post: posts, kind } = streamQuery(choices, user);
-  return { method: "POST", path: "v1/query", query: { consistency: "local" }, body: { posts, kind, user: user ?? undefined }, signal };
+  return { method: "POST", path: "v1/query", query: { consistency: "local" }, body: { posts, kind, user: user ?? undefined }, posts, signal };
 }
 
 /**

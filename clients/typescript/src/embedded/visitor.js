@@ -20,20 +20,33 @@ export function visitorOf(base) {
 /**
  * Asks the node for a visitor, with one attempt. Clicks on several elements share the request.
  * @param {string} base
+ * @param {Visitor} [refused] the visitor whose id the node is to sign again
  */
-export function createVisitor(base) {
-  const signUp = signUps.get(base) ?? requestVisitor(base).finally(() => signUps.delete(base));
+export function createVisitor(base, refused) {
+  const signUp = signUps.get(base) ?? requestVisitor(base, refused).finally(() => signUps.delete(base));
   signUps.set(base, signUp);
   return signUp;
 }
 
 /**
- * Drops a visitor whose token the node no longer accepts.
+ * Gets a new token for a visitor whose token the node no longer accepts. Returns the old token if the visitor can't keep its id.
+ * @param {string} base
+ * @param {Visitor} refused
+ */
+export async function renewVisitor(base, refused) {
+  if (refused.seed && visitorOf(base)?.token === refused.token) await createVisitor(base, refused);
+  const present = visitorOf(base);
+  return present?.user === refused.user ? present.token : refused.token;
+}
+
+/**
+ * Drops a visitor whose token the node no longer accepts, unless that visitor has a seed for a new token.
  * @param {string} base
  * @param {string | null} user the id of that visitor
  */
 export function dropVisitor(base, user) {
-  if (visitorOf(base)?.user === user) storeVisitor(base, null);
+  const visitor = visitorOf(base);
+  if (visitor?.user === user && !visitor.seed) storeVisitor(base, null);
 }
 
 /** @param {StorageEvent} event */
@@ -45,12 +58,19 @@ export function onStorage({ key }) {
   visitorEvents.dispatchEvent(new Event("change"));
 }
 
-/** @param {string} base */
-async function requestVisitor(base) {
+/**
+ * @param {string} base
+ * @param {Visitor} [refused]
+ */
+async function requestVisitor(base, refused) {
+  const body = refused && { seed: refused.seed };
   /** @type {Visitor} */
-  const { user, token } = await new PageConnection(base).attempt({ method: "POST", path: "v1/visitors" });
+  const { user, token, seed } = await new PageConnection(base).attempt({ method: "POST", path: "v1/visitors", body });
+  // A node of release 0.9.0 ignores the seed.
+  if (refused && user !== refused.user) return;
   // Another tab may have been faster.
-  storeVisitor(base, loadVisitor(base) ?? { user, token });
+  const stored = loadVisitor(base);
+  storeVisitor(base, stored && stored.token !== refused?.token ? stored : { user, token, seed });
 }
 
 /**
@@ -59,8 +79,8 @@ async function requestVisitor(base) {
  */
 function loadVisitor(base) {
   try {
-    const { user, token } = JSON.parse(localStorage.getItem(STORAGE_PREFIX + base) ?? "{}");
-    return typeof user === "string" && typeof token === "string" ? { user, token } : null;
+    const { user, token, seed } = JSON.parse(localStorage.getItem(STORAGE_PREFIX + base) ?? "{}");
+    return typeof user === "string" && typeof token === "string" ? { user, token, seed } : null;
   } catch {
     // If the browser forbids storage, even reading throws.
     return null;

@@ -1,13 +1,15 @@
-// Gives the browser a JWT, with which the browser can like only as the user who is logged in.
+// Gives the browser a JWT, with which the browser can like only as the user who is logged in, and only the site's posts.
 
 import { SignJWT } from "jose";
+import { likablePosts } from "@/lib/posts";
 import { currentUser } from "@/lib/session";
 
-export async function GET() {
+export async function GET(request: Request) {
   const user = await currentUser();
   if (!user) return new Response(null, { status: 401 });
   const [key] = JSON.parse(process.env.LIKES_JWKS!).keys;
-  const jwt = new SignJWT({ sub: user, iss: "my-site", aud: "likes" });
+  const posts = likablePosts(new URL(request.url).searchParams.getAll("post"));
+  const jwt = new SignJWT({ sub: user, iss: "my-site", aud: "likes", posts });
   const token = await jwt.setProtectedHeader({ alg: "HS256" }).setExpirationTime("10m").sign(key);
   return Response.json({ token }, { headers: { "Cache-Control": "no-store" } });
 }

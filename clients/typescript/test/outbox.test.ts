@@ -1,0 +1,143 @@
+// A click that no node has acknowledged: how it looks, and that it arrives later.
+
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { test } from "node:test";
+
+import type { Page } from "playwright-core";
+
+import { click, logs, open, screenshots, shows } from "./browser.js";
+import { eventually } from "./nodes.js";
+import { startSite } from "./site.js";
+
+const button = (post: string, more = "") => `<like-button post="${post}" ${more}></like-button>`;
+const VOTES = '<like-reactions post="bread" kinds="vote:up vote:down"></like-reactions>';
+const AXE = readFileSync(fileURLToPath(import.meta.resolve("axe-core")), "utf8");
+
+const storedClicks = (page: Page) => page.evaluate(() => Object.entries(localStorage).filter(([key]) => key.startsWith("likewise-click")));
+const hasStored = (page: Page, count: number) => eventually(async () => equal((await storedClicks(page)).length, count));
+const hasCount = (page: Page) => page.getByRole("img", { name: /Likes: \d/ }).first().waitFor();
+
+test("an unsaved click looks and sounds unsaved in both elements, until it is saved", async (t) => {
+  const site = await startSite(t);
+  const page = await open(t, site.pageWith(`<p>${button("bread")}</p><p>${VOTES}</p>`));
+  await shows(page, "main", "Like Upvote: 0 Downvote: 0");
+  site.fail(502);
+  await click(page, "like-button", "Like");
+  await click(page, "like-reactions", "Upvote");
+  await eventually(async () => deepEqual(await page.getByRole("alert").allTextContents(), ["Not saved yet", "Not saved yet"]));
+  await page.locator("like-button[state=waiting]").waitFor();
+  const borders = () => page.locator("[aria-pressed=true]").evaluateAll((all) => all.map((one) => getComputedStyle(one).borderStyle));
+  deepEqual(await borders(), ["dashed", "dashed"]);
+  await page.evaluate(AXE);
+  for (const width of [1280, 375]) {
+    await page.setViewportSize({ width, height: 300 });
+    await screenshots(page, `waiting-${width}`);
+    deepEqual(await page.evaluate("axe.run().then(({ violations }) => violations.map(({ id }) => id))"), []);
+  }
+  ok(!JSON.stringify(await storedClicks(page)).includes("eyJ"), "the storage has a token");
+  site.fail();
+  await eventually(async () => deepEqual(await borders(), ["solid", "solid"]));
+  deepEqual([await site.likers("bread"), await site.likers("bread", "vote:up")], [["ann"], ["ann"]]);
+  await hasStored(page, 0);
+});
+
+test("a click shows after a reload, and arrives from another page", async (t) => {
+  const site = await startSite(t);
+  const page = await open(t, site.pageWith(button("bread")));
+  await hasCount(page);
+  site.fail(502);
+  await click(page, "like-button", "Like");
+  await hasStored(page, 1);
+  await page.reload();
+  await page.locator("like-button[liked][state=waiting]").waitFor();
+  await page.goto("about:blank");
+  site.fail();
+  await page.goto(site.pageWith(button("soup")));
+  await eventually(async () => deepEqual(await site.likers("bread"), ["ann"]));
+  await hasStored(page, 0);
+});
+
+test("a click waits for its own user, and a refused click holds up no other", async (t) => {
+  const site = await startSite(t);
+  const page = await open(t, site.pageWith(button("a") + button("draft") + button("z")));
+  await hasCount(page);
+  site.fail(502);
+  for (const post of ["a", "draft", "z"]) await click(page, `[post=${post}]`, "Like");
+  await hasStored(page, 3);
+  await page.goto("about:blank");
+  site.fail();
+  site.user = "bob";
+  await page.goto(site.pageWith(button("soup")));
+  await click(page, "like-button", "Like");
+  await eventually(async () => deepEqual(await site.likers("soup"), ["bob"]));
+  await hasStored(page, 3);
+  site.user = "ann";
+  await page.reload();
+  await hasStored(page, 0);
+  deepEqual(await Promise.all(["a", "draft", "z"].map((post) => site.likers(post))), [["ann"], [], ["ann"]]);
+});
+
+test("the first click of a guest arrives, although the guest had no id", async (t) => {
+  const site = await startSite(t, "--anonymous");
+  site.user = null;
+  const page = await open(t, site.pageWith(button("bread", "anonymous")));
+  await hasCount(page);
+  site.fail(502);
+  await click(page, "like-button", "Like");
+  await hasStored(page, 1);
+  await page.goto("about:blank");
+  site.fail();
+  await page.goto(site.pageWith(button("soup", "anonymous")));
+  await eventually(async () => equal((await site.likers("bread")).length, 1));
+});
+
+test("a click that can't be stored rolls back, and an old click is dropped", async (t) => {
+  const site = await startSite(t);
+  const page = await open(t, site.pageWith(button("bread") + button("soup")));
+  await hasCount(page);
+  site.fail(502);
+  await click(page, "[post=soup]", "Like");
+  await hasStored(page, 1);
+  await page.evaluate("Storage.prototype.setItem = () => { throw new Error('full') }; 0");
+  await click(page, "[post=bread]", "Like");
+  await logs(page, /a click on "bread" was not saved/);
+  await shows(page, "main", "Like [Like]");
+  await page.goto("about:blank");
+  site.fail();
+  await page.clock.setSystemTime(Date.now() + 8 * 24 * 3_600_000);
+  await page.goto(site.pageWith(button("soup")));
+  await hasStored(page, 0);
+  deepEqual(await site.likers("soup"), []);
+});
+
+test("a click that has waited gives way to a later change, although its page is still open", async (t) => {
+  const site = await startSite(t);
+  const page = await open(t, site.pageWith(button("bread")));
+  await hasCount(page);
+  // A 429 shows that no attempt has arrived.
+  site.fail(429);
+  await click(page, "like-button", "Like");
+  await page.locator("like-button[state=waiting]").waitFor();
+  const attempts = () => site.proxy.requests.filter((line) => line.startsWith("PUT")).length;
+  const before = attempts();
+  await eventually(() => ok(attempts() > before));
+  for (const method of ["PUT", "DELETE"]) await site.asAnn(method, "bread");
+  site.fail();
+  await page.locator("like-button[state=idle]:not([liked])").waitFor();
+  deepEqual(await site.likers("bread"), []);
+});
+
+test("a click outlasts a page of maintenance that asks for a long wait", async (t) => {
+  const site = await startSite(t);
+  const page = await open(t, site.pageWith(button("bread")));
+  await hasCount(page);
+  const headers = { "Retry-After": "3600", "Access-Control-Allow-Origin": "*", "Access-Control-Expose-Headers": "*" };
+  await page.route("**/likes/ann*", (route) => route.fulfill({ status: 503, headers }));
+  await click(page, "like-button", "Like");
+  await page.locator("like-button[state=waiting]").waitFor();
+  await page.unrouteAll();
+  await page.reload();
+  await eventually(async () => deepEqual(await site.likers("bread"), ["ann"]));
+});
