@@ -98,7 +98,13 @@ pub(super) fn clicks(source: &str) -> String {
 fn join(modules: &[(&str, &str)]) -> String {
     // The only texts of several lines are styles, in which indentation means nothing either.
     let code = lines(modules).map(str::trim_start).filter(|line| !line.is_empty());
-    code.flat_map(|line| [line, "\n"]).collect()
+    let end = |line: &str| if line.ends_with([';', ',', '{']) { "" } else { "\n" };
+    code.flat_map(|line| without_types(line).chain([end(line)])).collect()
+}
+
+/// The parts of a line around its comments, such as that in `/** @type {Error} */ (error)`.
+fn without_types(line: &str) -> impl Iterator<Item = &str> {
+    line.split("/** @").map(|part| part.split_once("*/ ").map_or(part, |(_, code)| code))
 }
 
 /// The lines of code of these modules.
@@ -180,6 +186,14 @@ mod tests {
                 let after = line.split_once("*/").map_or("", |(_, after)| after);
                 assert!(after.is_empty(), "{name}: put the comment on its own line: {line}");
             }
+        }
+    }
+
+    /// The script joins lines, so such a comment would take the next line along.
+    #[test]
+    fn no_comment_follows_code() {
+        for line in lines(MODULES) {
+            assert!(!line.contains(" // "), "put the comment on its own line: {line}");
         }
     }
 
