@@ -10,7 +10,7 @@ spaces, and another number of seconds. The character `…` stands for any text.
 
 import re
 import sys
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
@@ -29,7 +29,7 @@ def blocks_under(page: str, heading: str, language: str | None = None) -> list[s
         if found["heading"]:
             is_in_section = heading in found["heading"]
         elif is_in_section and language in (None, found["language"]):
-            blocks.append(CLAIM.sub(f'backup-claim = "{datetime.now(timezone.utc).date()}"', found["text"]))
+            blocks.append(CLAIM.sub(f'backup-claim = "{datetime.now(UTC).date()}"', found["text"]))
     assert blocks, f"{page} has no such block under {heading!r}"
     return blocks
 

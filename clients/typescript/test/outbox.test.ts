@@ -117,6 +117,7 @@ test("a click that has waited gives way to a later change, although its page is 
   const page = await open(t, site.pageWith(button("bread")));
   await hasCount(page);
   // A 429 shows that no attempt has arrived.
+  site.proxy.faulty = /^PUT/;
   site.fail(429);
   await click(page, "like-button", "Like");
   await page.locator("like-button[state=waiting]").waitFor();

@@ -75,6 +75,15 @@ async function elements(t: TestContext, url: string): Promise<Player> {
   const tab = await open(t, await serveSite(t, url, ""));
   // The elements log each failure.
   await tab.evaluate(() => void (console.error = () => {}));
+  // An element gives up only a click that is not in its outbox.
+  await tab.evaluate(() => {
+    const send = fetch;
+    globalThis.fetch = async (...request) => {
+      const response = await send(...request);
+      if (Number(response.headers.get("Retry-After")) > 30) localStorage.clear();
+      return response;
+    };
+  });
   await tab.evaluate(() => void Object.assign(globalThis, { page: {} }));
   const show = (post: string) => {
     if (page.element?.getAttribute("post") === post) return;

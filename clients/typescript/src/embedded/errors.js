@@ -1,7 +1,8 @@
 // What a failure means for the reader, and how it reaches the author of the page.
 import { LikewiseError, RETRY_AFTER_MS_MAX, isTemporary } from "./connection.js";
 
-const BUDGET_WAIT_MS_MAX = 300_000;
+/** The longest `Retry-After` for which a stored click waits. */
+export const BUDGET_WAIT_MS_MAX = 300_000;
 
 /** @type {Set<string>} */
 const loggedMistakes = new Set();

@@ -3,6 +3,7 @@
 /** @import { StoredClick } from "./outbox.js" */
 /** @import { Session } from "./session.js" */
 import { LikewiseError, isTemporary, pause } from "./connection.js";
+import { BUDGET_WAIT_MS_MAX } from "./errors.js";
 import { endOfRound, isCleared } from "./kind.js";
 import { announceClick, isStillStored, liveClicks, loadClick, removeClick, storeClick, storedKeys } from "./outbox.js";
 import { TokenError } from "./token.js";
@@ -34,7 +35,7 @@ export async function replayClicks(session, wait) {
   const waitingKeys = () => storedKeys(session).filter((key) => !liveClicks.has(key));
   replayingSessions.add(session.key);
   for (let failures = 0; waitingKeys().length; failures++) {
-    await pause(wait);
+    await pause(Math.min(wait, BUDGET_WAIT_MS_MAX));
     wait = session.backoff(failures + 1, undefined, REPLAY_MS_MIN, REPLAY_MS_MAX);
     const keys = waitingKeys().sort();
     // Each round begins with another click, so that a click that keeps failing holds up no other.

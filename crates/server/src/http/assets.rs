@@ -163,7 +163,7 @@ fn served_text(name: &str, source: &str) -> String {
     let lines = source.lines().map(|line| if is_comment(name, line) { "" } else { line });
     let needs_indentation = lines.clone().any(|line| has_end_of_long_text(name, line));
     let lines = lines.map(|line| if needs_indentation { line } else { line.trim_start() });
-    lines.flat_map(|line| [line, "\n"]).collect()
+    lines.flat_map(|line| elements::without_types(line).chain(["\n"])).collect()
 }
 
 /// Whether a whole line of a file is a comment.

@@ -22,8 +22,7 @@ fn no_route_adds_a_like_to_another_post() {
             r#"POST /like {"post":"blog/p","user":"ann"}"#,
         ];
         ann.expect(&node, 403, &clicks);
-        let bulk = ann.send(&node, r#"POST /v1/likes {"post":"blog/p","user":"ann"}"#);
-        assert_eq!(bulk.json()["rejected"], 1, "{}", bulk.text());
+        ann.expect(&node, 400, &[r#"POST /v1/likes {"post":"blog/p","user":"ann"}"#]);
         for command in ["SADD blog/p ann", "ZADD blog/p 1 ann"] {
             assert!(ann.redis(&node, command).starts_with("-NOPERM"), "{command}");
         }

@@ -103,8 +103,11 @@ fn join(modules: &[(&str, &str)]) -> String {
 }
 
 /// The parts of a line around its comments, such as that in `/** @type {Error} */ (error)`.
-fn without_types(line: &str) -> impl Iterator<Item = &str> {
-    line.split("/** @").map(|part| part.split_once("*/ ").map_or(part, |(_, code)| code))
+pub(super) fn without_types(line: &str) -> impl Iterator<Item = &str> {
+    let mut parts = line.split("/** @");
+    let first = parts.next();
+    let after_comments = parts.filter_map(|part| Some(part.split_once("*/")?.1.trim_start()));
+    first.into_iter().chain(after_comments)
 }
 
 /// The lines of code of these modules.
@@ -216,7 +219,8 @@ mod tests {
     #[test]
     fn the_script_exports_only_the_elements() {
         let script = script();
-        let exports: Vec<_> = script.lines().filter(|line| line.starts_with("export")).collect();
-        assert_eq!(exports, ["export { LikeButton, LikeReactions };"]);
+        let statements = script.split(['\n', ';']);
+        let exports: Vec<_> = statements.filter(|text| text.starts_with("export")).collect();
+        assert_eq!(exports, ["export { LikeButton, LikeReactions }"]);
     }
 }

@@ -259,6 +259,11 @@ impl<'a> Script<'a> {
 
     fn push(&mut self, template: &str) {
         let mut arguments: Vec<Vec<u8>> = template.split(' ').map(|word| self.fill(word)).collect();
+        // With a JWT, `ZADD` stores the present time too.
+        let has_jwts = self.tokens.iter().any(|token| token.contains('.'));
+        if has_jwts && arguments[0] == b"ZADD" && arguments[1] != DELETED_POST.as_bytes() {
+            arguments[1] = UNTIMED_POSTS[0].into();
+        }
         match self.random.below(4) {
             0 => arguments[0].make_ascii_lowercase(),
             1 => arguments[0].iter_mut().step_by(2).for_each(u8::make_ascii_lowercase),
