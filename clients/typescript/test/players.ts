@@ -80,7 +80,7 @@ async function elements(t: TestContext, url: string): Promise<Player> {
     const send = fetch;
     globalThis.fetch = async (...request) => {
       const response = await send(...request);
-      if (Number(response.headers.get("Retry-After")) > 30) localStorage.clear();
+      if (response.status === 504 && response.url.includes("/likes/")) localStorage.clear();
       return response;
     };
   });

@@ -67,8 +67,7 @@ pub(super) fn check_existing(plan: &Plan) -> Result<(), InitError> {
 
 /// The files with the tokens of a site. A new site with logins gets one for its back end, which may then take the file away.
 fn tokens_of(plan: &Plan) -> impl Iterator<Item = (&'static str, Permission)> {
-    let of_back_end =
-        is_for_jwts(plan).then_some((WEB_TOKEN, Permission::Write));
+    let of_back_end = is_for_jwts(plan).then_some((WEB_TOKEN, Permission::Write));
     [(ADMIN_TOKEN, Permission::Admin)].into_iter().chain(of_back_end)
 }
 
