@@ -146,9 +146,10 @@ fn bulk(world: &mut World) {
 
 fn redis_write(world: &mut World) {
     let like = Like { kind: "like".to_owned(), ..world.like() };
-    let client = world.client_for(&like.user);
     let at = world.past();
     let command = world.pick(&["SADD", "ZADD", "SREM"]);
+    // Only a back end can date a like.
+    let client = if command == "ZADD" { world.client() } else { world.client_for(&like.user) };
     let reply = match command {
         "ZADD" => client.redis(&[command, &like.post, &at.to_string(), &like.user]),
         _ => client.redis(&[command, &like.post, &like.user]),
