@@ -12,22 +12,22 @@ https() {
 
 base64url() { basenc --base64url --wrap 0 | tr -d =; }
 
-# Signs a JWT for the user ann, as the site would.
+# Signs a JWT for the user ann and the given posts, as the site would.
 sign_jwt() {
     local key claims content
     # The key is base64url without padding, which basenc does not accept.
     key=$(inside cat /etc/likewise/jwks.json | jq -r '.keys[0].k | . + "==="[:(4 - length % 4) % 4]' |
         basenc --decode --base64url | basenc --base16 --wrap 0)
-    claims=$(jq -nc '{sub: "ann", iss: "https://shop.example", aud: "likes", exp: (now + 600 | floor)}')
+    claims=$(jq -nc '{sub: "ann", iss: "https://shop.example", aud: "likes", exp: (now + 600 | floor), posts: $ARGS.positional}' --args "$@")
     content=$(printf '{"alg":"HS256"}' | base64url).$(printf %s "$claims" | base64url)
     echo "$content.$(printf %s "$content" | openssl dgst -sha256 -mac HMAC -macopt "hexkey:$key" -binary | base64url)"
 }
 
-# Prints the id and the token of a visitor, for the form $1 of `likewise init`.
+# Prints the id and the token of a visitor, for the form $1 of `likewise init` and the post $2.
 new_visitor() {
     if [ "$1" = blog ]; then
         https -X POST https://likes.example/v1/visitors | jq -r '.user + " " + .token'
     else
-        echo "ann $(sign_jwt)"
+        echo "ann $(sign_jwt "$2")"
     fi
 }

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use likewise_harness::binary;
 use likewise_harness::node::Setup;
+use likewise_harness::site::today;
 
 use super::Scale;
 use super::bucket::{Bucket, Objects};
@@ -88,8 +89,10 @@ impl Contender {
     fn measure(&mut self, folder: &Path, filled: &Setup, likes: f64, scale: Scale) {
         let target = folder.join("target");
         fs::create_dir_all(&target).expect("the folder can be created");
-        let [copy, empty] = ["copy", "empty"]
+        let [copy, mut empty] = ["copy", "empty"]
             .map(|name| self.setup(&folder.join(name)).with(&["--backup", text(&target)]));
+        // A baseline may not know the flag, but it ignores the variable.
+        empty.under = vec!["env".to_owned(), format!("LIKEWISE_BACKUP_CLAIM={}", today())];
         filled.copy_data(&copy.data);
         let mut node = self.costs.measure(FULL_BACKUP, || {
             let node = Node::start(copy, Durability::Always);

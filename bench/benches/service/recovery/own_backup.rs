@@ -65,8 +65,7 @@ pub(crate) fn run(folder: &Path, scale: crate::Scale) {
         restart(&mut costs, RESTART, &plain);
         restart(&mut costs, RESTART_WITH_TARGET, &with_target);
         let mut replace = |step, durability| {
-            let setup =
-                Setup::single(&folder.join("replacement")).with(&["--backup", text(&target)]);
+            let setup = Setup::single(&folder.join("replacement")).with_first_backup(text(&target));
             let mut replacement = costs.measure(step, || start(setup, durability));
             assert_eq!(replacement.metric("likewise_likes", ""), likes);
             replacement.stop();
