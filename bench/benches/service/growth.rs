@@ -23,10 +23,10 @@ const FACTOR: u32 = 10;
 
 type Step = fn(&mut Site) -> Vec<Figure>;
 
-/// The start and the restore need the target that the backup leaves. The clicks add likes, so they come after those steps. The
+/// The start and the restore need the target that the backup leaves. The clicks replace that target, so they come after those steps. The
 /// join comes last, because only the join needs the memory for two nodes.
 const STEPS: [Step; 6] =
-    [Site::back_up, Site::restart, Site::restore, Site::read_back, Site::click, Site::join];
+    [Site::back_up, Site::restart, Site::read_back, Site::restore, Site::click, Site::join];
 
 pub(crate) fn run(folder: &Path, scale: Scale) {
     let sizes = [scale.growth_likes / FACTOR, scale.growth_likes];

@@ -19,11 +19,14 @@ pub(crate) struct Node {
     protocol: Protocol,
 }
 
+/// The lines about the backup are few, and show when a node reads its backup back.
+const LOG: &str = "warn,likewise_keeper=info";
+
 impl Node {
     /// Starts a node for clients of HTTP, and waits until it serves requests.
     pub(crate) fn start(mut setup: Setup, durability: Durability) -> Self {
         setup.start_timeout = START_TIMEOUT;
-        let setup = setup.with(&["--log", "warn", "--redis", ANY_PORT]).with(match durability {
+        let setup = setup.with(&["--log", LOG, "--redis", ANY_PORT]).with(match durability {
             Durability::Always => ["--durability", "always"].as_slice(),
             Durability::Never => &["--durability", "never"],
             Durability::InMemory => &["--in-memory"],

@@ -141,6 +141,7 @@ impl Site {
         let mut node = self.start_until_read_back();
         let during = self.click_during(&node, || wait(&node));
         let alone = self.click_during(&node, || std::thread::sleep(self.time_alone));
+        self.likes = node.metric("likewise_likes", "");
         node.stop();
         vec![
             Seconds.of("reading back: CPU time", cost.cpu),

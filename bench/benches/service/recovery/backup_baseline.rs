@@ -60,7 +60,6 @@ pub(crate) fn run(folder: &Path, scale: crate::Scale) {
             contenders[which].measure(&folder.join("turn"), &filled.child.setup, likes, scale);
         }
     }
-    let from_pieces = measure_small_pieces(&contenders, folder, scale);
 
     let title = format!("A node's own backup with {} likes, next to the baseline", grouped(likes));
     print_head(&title, &["", "baseline", "this binary", "ratio"]);
@@ -68,8 +67,10 @@ pub(crate) fn run(folder: &Path, scale: crate::Scale) {
         let cpu = |of: &Contender| of.costs.median(step).expect("each step was measured").cpu;
         print_seconds(step, contenders.each_ref().map(cpu));
     }
-    let restarts = contenders.map(|contender| median(contender.restarts).as_secs_f64());
+    let restarts = contenders.each_ref().map(|of| median(of.restarts.clone()).as_secs_f64());
     print_seconds("time of a restart, with a week of pieces in the target", restarts);
+    // This takes minutes, so the other figures are printed first.
+    let from_pieces = measure_small_pieces(&contenders, folder, scale);
     let (pieces, delay) = (grouped(scale.pieces_a_day), DELAY.as_millis());
     let name = format!("time until ready, from {pieces} small pieces at a store {delay} ms away");
     print_seconds(&name, from_pieces.map(|times| median(times).as_secs_f64()));
