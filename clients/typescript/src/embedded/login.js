@@ -22,6 +22,8 @@ export class Login extends EventTarget {
   isAwaited = true;
   /** Changes whenever another reader may have logged in. */
   visit = Symbol();
+  /** Whether the elements have yet to hear of an answer. */
+  isNews = false;
   #isAsking = false;
   #listening = new AbortController();
 
@@ -83,8 +85,11 @@ export class Login extends EventTarget {
 
   /** @param {string | null} user */
   #learn(user) {
-    Object.assign(this, { user, isKnown: true, isAwaited: false });
+    Object.assign(this, { user, isKnown: true, isAwaited: false, isNews: true });
     // The elements ask for the token of that user, which its requester has yet to keep.
-    setTimeout(() => this.dispatchEvent(new Event("change")));
+    setTimeout(() => {
+      this.isNews = false;
+      this.dispatchEvent(new Event("change"));
+    });
   }
 }
