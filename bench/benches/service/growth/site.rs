@@ -25,10 +25,7 @@ use crate::service::{Durability, Service};
 use crate::{Scale, restore};
 
 /// A little less than the six ticks from the start of a node's backup until its reading back.
-const READ_BACK_DELAY: Duration = TICK.saturating_mul(6).saturating_sub(Duration::from_millis(100));
-
-/// One reading back is so short that its clicks are too few for a p99.
-const READ_BACKS: u32 = 8;
+const READ_BACK_DELAY: Duration = TICK.saturating_mul(6).saturating_sub(Duration::from_millis(250));
 
 /// The name of the node that has the likes.
 const NAME: &str = "filled";
@@ -135,38 +132,32 @@ impl Site {
     /// The node reads its backup back after a start: once without clicks, and then with them.
     pub(super) fn read_back(&mut self) -> Vec<Figure> {
         let wait = |node: &Node| _ = node.child.expect_log("back, and found no damage");
-        let mut node = self.start_until_read_back();
+        let mut node = self.start_with_long_ticks();
+        std::thread::sleep(READ_BACK_DELAY);
         let stopwatch = Stopwatch::start();
         wait(&node);
         let cost = stopwatch.stop(Duration::ZERO);
         node.stop();
 
-        let (mut during, mut alone) = (Vec::new(), Vec::new());
-        for _ in 0..READ_BACKS {
-            let mut node = self.start_until_read_back();
-            during.extend(self.click_during(&node, || wait(&node)).clicks);
-            let pause = || std::thread::sleep(self.time_alone / READ_BACKS);
-            alone.extend(self.click_during(&node, pause).clicks);
-            self.likes = node.metric("likewise_likes", "");
-            node.stop();
-        }
-        let [during, alone] = [during, alone].map(|mut clicks| {
-            clicks.sort_unstable();
-            quantile(&clicks, 0.99).as_secs_f64()
-        });
+        let mut node = self.start_with_long_ticks();
+        // The first clicks after a start are slow for other reasons, and so they do not count.
+        self.click_during(&node, || std::thread::sleep(READ_BACK_DELAY));
+        let during = self.click_during(&node, || wait(&node));
+        let alone = self.click_during(&node, || std::thread::sleep(self.time_alone));
+        self.likes = node.metric("likewise_likes", "");
+        node.stop();
         vec![
             Seconds.of("reading back: CPU time", cost.cpu),
-            Latency.of("p99 of 1,000 clicks a second, during the reading back", during),
-            Latency.of("p99 of the clicks after the reading back", alone),
+            Latency.of("p99 of 1,000 clicks a second, during the reading back", p99(&during)),
+            Latency.of("p99 of the clicks after the reading back", p99(&alone)),
         ]
     }
 
-    /// Returns just before the node begins to read its backup back.
-    fn start_until_read_back(&self) -> Node {
+    /// The node begins to read its backup back a little more than [`READ_BACK_DELAY`] after this call.
+    fn start_with_long_ticks(&self) -> Node {
         let tick = format!("{}ms", TICK.as_millis());
         let node = nodes::start(self.setup(NAME).with(&[TICK_FLAG, &tick]));
         node.child.expect_log("continuing");
-        std::thread::sleep(READ_BACK_DELAY);
         node
     }
 

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 
 use super::follower::{Failures, Follower};
 use crate::error::ArchiveError;
-use crate::piece::{Piece, is_future};
+use crate::piece::{PIECE_BYTES, Piece, is_future};
 use crate::series::{Series, SeriesName};
 
 /// What the metrics and the log call this work.
@@ -42,7 +42,7 @@ impl ReadBack {
         matches!(self.stage, Stage::Damaged(time) if time <= Timestamp::now())
     }
 
-    /// Reads pieces for at most one interval, so that the thread's other work goes on. Returns whether the series has just passed.
+    /// Reads the next few pieces, so that the thread's other work goes on. Returns whether the series has just passed.
     pub(super) fn advance(&mut self, follower: &Follower) -> Result<bool, ArchiveError> {
         if Instant::now() < self.due || matches!(self.stage, Stage::Sound | Stage::Damaged(_)) {
             return Ok(false);
@@ -68,6 +68,8 @@ impl ReadBack {
         Ok(matches!(self.stage, Stage::Sound))
     }
 
+    /// Reads for at most one interval, and ends after the bytes of one large piece. On a small machine, clicks wait while the
+    /// checksum of such a piece is computed, so the thread's pause between two calls must separate the large pieces.
     fn read_some(&mut self, follower: &Follower) -> Result<(), ArchiveError> {
         let began = Instant::now();
         if matches!(self.stage, Stage::Unlisted) {
@@ -77,11 +79,12 @@ impl ReadBack {
         }
         let Stage::Reading(left) = &mut self.stage else { return Ok(()) };
         let series = Series { target: &follower.target, name: self.series, pieces: Vec::new() };
+        let mut bytes = 0;
         while let Some(piece) = left.last() {
-            if began.elapsed() >= follower.settings.interval {
+            if bytes >= PIECE_BYTES || began.elapsed() >= follower.settings.interval {
                 return Ok(());
             }
-            series.read(piece)?;
+            bytes += series.read(piece)?.len();
             left.pop();
         }
         follower.metrics.note_read_back(self.series);
