@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use likewise_import::pairs::PairsReading;
+use likewise_import::merge::pairs::PairsReading;
 
 use crate::NodeArgs;
 

@@ -2,7 +2,7 @@
 
 use likewise_api::cluster::ClusterAnswer;
 use likewise_import::analysis::Analysis;
-use likewise_import::batch::for_each_batch;
+use likewise_import::analysis::batch::for_each_batch;
 use likewise_import::reading::Reading;
 use likewise_import::source::Source;
 

@@ -3,9 +3,10 @@
 //! `likewise_import` reads the file. Nothing is written before the whole file has been read once.
 
 use likewise_args::import::ImportArgs;
+use likewise_import::Fault;
 use likewise_import::analysis::Analysis;
+use likewise_import::analysis::preview;
 use likewise_import::source::Source;
-use likewise_import::{Fault, preview};
 
 use crate::bulk::file::{analyze, unusable};
 use crate::client::Client;

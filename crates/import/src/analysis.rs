@@ -8,21 +8,30 @@ use std::ops::ControlFlow;
 
 use jiff::Timestamp;
 
+use crate::Fault;
+use crate::analysis::filter::Filter;
+use crate::analysis::history::History;
+use crate::analysis::skipped::Skipped;
+use crate::analysis::summary::{Rejected, Summary};
+use crate::cells::row::Row;
 use crate::doubt::{Doubt, Doubts, Strength, refusal};
-use crate::filter::Filter;
-use crate::history::History;
-use crate::layout::Layout;
 use crate::like::Line;
-use crate::pipeline::for_each_row;
 use crate::plan::Plan;
+use crate::plan::survey::Survey;
 use crate::reading::Reading;
-use crate::row::Row;
 use crate::rows::Rows;
-use crate::skipped::Skipped;
+use crate::rows::layout::Layout;
+use crate::rows::pipeline::for_each_row;
 use crate::source::Source;
-use crate::summary::{Rejected, Summary};
-use crate::survey::Survey;
-use crate::{Fault, repeats, unlisted};
+
+mod filter;
+mod history;
+pub mod summary;
+mod repeats;
+mod unlisted;
+mod skipped;
+pub mod preview;
+pub mod batch;
 
 /// The rows that suggest the first plan.
 const FIRST_ROWS: u64 = 10_000;

@@ -165,6 +165,13 @@ pub(crate) fn quoted(word: &str) -> Cow<'_, str> {
     }
 }
 
+/// What to do with likes that are a list under a key. A key that would need quotes in jq or in the shell is not shown.
+pub(crate) fn jq(key: &str) -> String {
+    let is_plain = key.chars().all(|c| c.is_ascii_alphanumeric() || "_.".contains(c));
+    let key = if is_plain { key } else { "KEY" };
+    format!("if it holds a list of likes, give each a line of its own, as with jq -c '.{key}[]'")
+}
+
 /// A value for a message: in quotes, and shortened.
 pub(crate) fn excerpt(text: &str) -> String {
     format!("\"{}\"", shortened(text))

@@ -12,40 +12,14 @@
 use std::io;
 
 pub mod reading;
-// From bytes to rows.
-pub mod source;
-mod layout;
-mod row;
-mod rows;
-mod pipeline;
-mod table;
-mod json;
-// From cells to values.
-mod words;
-mod id;
-mod date;
-// From rows to a plan.
-pub mod analysis;
-mod survey;
-mod names;
-mod template;
-mod plan;
-mod doubt;
-pub mod summary;
-pub mod preview;
-// From rows to likes.
 pub mod like;
-mod filter;
-mod history;
-mod repeats;
-mod unlisted;
-mod skipped;
-pub mod batch;
-// From rows to the ids of a merge.
-pub mod size;
-pub mod pairs;
-mod address;
-pub mod redirects;
+mod doubt;
+pub mod source;
+mod cells;
+mod rows;
+mod plan;
+pub mod analysis;
+pub mod merge;
 
 /// What is wrong with a whole file, and what to do.
 #[derive(Debug)]

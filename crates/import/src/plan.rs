@@ -2,21 +2,23 @@
 
 use likewise_state::id::Kind;
 
-use crate::doubt::{Doubt, Doubts, quoted};
-use crate::id::Style;
-use crate::json::{jq, key_of_rows};
-use crate::layout::Layout;
-use crate::like::is_removal;
-use crate::names::{AT, Names};
+use crate::cells::id::Style;
+use crate::cells::names::{AT, Names};
+use crate::cells::template::{Column, Template};
+use crate::cells::words::{flag, is_any, is_digits};
+use crate::doubt::{Doubt, Doubts, jq, quoted};
+use crate::plan::apply::is_removal;
+use crate::plan::survey::{Profile, Survey};
 use crate::plan::vocabulary::{DELETED, LIKED, REACTION, TIME};
 use crate::reading::{DateOrder, Ids, Reading};
-use crate::survey::{Profile, Survey};
-use crate::template::{Column, Template};
-use crate::words::{flag, is_any, is_digits};
+use crate::rows::json::key_of_rows;
+use crate::rows::layout::Layout;
 
+pub(crate) mod survey;
 mod vocabulary;
 mod suspects;
 mod header;
+mod apply;
 
 pub(crate) use vocabulary::says_no;
 

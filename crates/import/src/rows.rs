@@ -1,10 +1,15 @@
 //! The rows of a file, whatever its format, one at a time.
 
 use crate::Fault;
-use crate::json::Objects;
-use crate::layout::Layout;
-use crate::row::Row;
+use crate::cells::row::Row;
+use crate::rows::json::Objects;
+use crate::rows::layout::Layout;
 use crate::source::{Source, Text};
+
+pub(crate) mod table;
+pub(crate) mod json;
+pub(crate) mod layout;
+pub(crate) mod pipeline;
 
 /// One pass over the rows of a file. Each pass numbers the columns in the same way.
 pub(crate) struct Rows<'a> {

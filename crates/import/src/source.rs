@@ -9,8 +9,12 @@ use flate2::read::MultiGzDecoder;
 use indicatif::ProgressBar;
 
 use crate::Fault;
-use crate::layout::foreign_file;
-use crate::row::ROW_BYTES_MAX;
+use crate::source::foreign::foreign_file;
+
+pub(crate) mod foreign;
+
+/// The longest row, in bytes, with all columns. It bounds the memory for a file in which a quote is never closed.
+pub(crate) const ROW_BYTES_MAX: usize = 4 << 20;
 
 /// The beginning of a text from which its form is judged, in bytes.
 const HEAD_BYTES: usize = 64 << 10;

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::Fault;
 use crate::analysis::Analysis;
-use crate::batch::for_each_batch;
+use crate::analysis::batch::for_each_batch;
 use crate::reading::Reading;
 use crate::source::Source;
 

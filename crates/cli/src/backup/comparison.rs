@@ -14,7 +14,7 @@ use likewise_archive::reading::for_each_part;
 use likewise_backup::format::{Header, MEDIA_TYPE};
 use likewise_backup::reader::{Content, Reader};
 use likewise_backup::writer::Writer;
-use likewise_import::batch::REQUEST_BYTES_MAX;
+use likewise_import::analysis::batch::REQUEST_BYTES_MAX;
 use likewise_state::delta::Delta;
 use likewise_state::id::Like;
 use serde_json::json;

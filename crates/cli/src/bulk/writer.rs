@@ -1,9 +1,9 @@
 //! Sends lines to `POST /v1/likes`, and adds up the answers.
 
 use likewise_api::writes::BulkAnswer;
-use likewise_import::batch::REQUEST_BYTES_MAX;
+use likewise_import::analysis::batch::REQUEST_BYTES_MAX;
+use likewise_import::analysis::summary::Rejected;
 use likewise_import::like::{LINE_BYTES_MAX, Line};
-use likewise_import::summary::Rejected;
 
 use crate::client::Client;
 use crate::error::ClientError;

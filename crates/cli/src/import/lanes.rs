@@ -1,11 +1,11 @@
-//! Sends the requests of an import while the next ones are prepared. Each [lane](likewise_import::batch) has one thread,
+//! Sends the requests of an import while the next ones are prepared. Each [lane](likewise_import::analysis::batch) has one thread,
 //! so its requests stay in order.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
 use std::thread;
 
-use likewise_import::batch::Batch;
+use likewise_import::analysis::batch::Batch;
 
 /// The batches that wait in a lane. With one, a slow request in one lane does not leave the other lanes without work.
 const WAITING_MAX: usize = 1;

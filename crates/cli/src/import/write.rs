@@ -3,7 +3,7 @@
 use likewise_api::wording::counted;
 use likewise_args::import::ImportArgs;
 use likewise_import::analysis::Analysis;
-use likewise_import::batch::for_each_batch;
+use likewise_import::analysis::batch::for_each_batch;
 use likewise_import::source::Source;
 use serde_json::json;
 

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use likewise_import::pairs::Pair;
+use likewise_import::merge::pairs::Pair;
 
 const SAME_OLD_ID: &str = "of the pairs with the same old id, keep only one";
 const CHAIN: &str =

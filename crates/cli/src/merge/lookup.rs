@@ -3,7 +3,7 @@
 use likewise_api::time::At;
 use likewise_args::merge::Side;
 use likewise_import::like::Line;
-use likewise_import::pairs::Pair;
+use likewise_import::merge::pairs::Pair;
 use likewise_state::id::{Kind, Like};
 use likewise_state::length::CausalLength;
 use likewise_state::value::Value;

@@ -6,7 +6,7 @@
 //! - Every line names a version. So a request can be repeated, and a removal spares a click that came after the read.
 
 use indicatif::ProgressBar;
-use likewise_import::batch::REQUEST_BYTES_MAX;
+use likewise_import::analysis::batch::REQUEST_BYTES_MAX;
 use likewise_import::like::Line;
 use parking_lot::Mutex;
 

@@ -5,9 +5,9 @@ use std::path::Path;
 use likewise_api::wording::counted;
 use likewise_args::merge::{MergeArgs, Side};
 use likewise_import::Fault;
-use likewise_import::pairs::{self, Pair};
-use likewise_import::redirects::{ASK_THE_SITE, Redirects};
-use likewise_import::size::PipeSize;
+use likewise_import::merge::pairs::{self, Pair};
+use likewise_import::merge::redirects::{ASK_THE_SITE, Redirects};
+use likewise_import::merge::size::PipeSize;
 use likewise_state::id::{Like, PostId, UserId};
 
 use crate::bulk::file::{name_of, open};

@@ -3,7 +3,7 @@
 use likewise_api::scopes::TotalAnswer;
 use likewise_api::users::UserAnswer;
 use likewise_args::merge::Side;
-use likewise_import::pairs::Pair;
+use likewise_import::merge::pairs::Pair;
 use likewise_state::floor::Floors;
 
 use crate::bulk::floors::{self, Queried};

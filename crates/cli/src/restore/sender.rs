@@ -17,7 +17,7 @@ use likewise_args::backup::RestoreArgs;
 use likewise_backup::format::{Header, MEDIA_TYPE};
 use likewise_backup::reader::{Content, Reader};
 use likewise_backup::writer::Writer;
-use likewise_import::batch::REQUEST_BYTES_MAX;
+use likewise_import::analysis::batch::REQUEST_BYTES_MAX;
 use likewise_state::entry::Entry;
 use parking_lot::Mutex;
 use serde_json::{Value, json};

@@ -1,13 +1,13 @@
 //! Says so if the header of a table may be a like, or if a like may be a header, a title or a total.
 
+use crate::cells::names;
+use crate::cells::row::Row;
+use crate::cells::words::{has_digit, is_digits};
 use crate::doubt::{Doubt, Strength};
-use crate::names;
 use crate::plan::Planner;
+use crate::plan::survey::{Profile, Survey};
 use crate::reading::Reading;
-use crate::row::Row;
-use crate::survey::{Profile, Survey};
-use crate::table::{SEPARATORS, Table};
-use crate::words::{has_digit, is_digits};
+use crate::rows::table::{SEPARATORS, Table};
 
 /// A table, and what its columns of the post and the user hold.
 struct Suspect<'a> {

@@ -2,14 +2,17 @@
 //!
 //! Each rule recognizes one sort, and proposes flags. The user decides: a wrong guess would be a wrong import with exit
 //! 0. Names matter only where values can't tell. Columns that tell two rows of one like apart are found by
-//! [`crate::repeats`].
+//! [`crate::analysis::repeats`].
 //!
 //! The rules miss dates that look like versions or ordinary numbers, such as `1.3.24` or `45352`. A column such as
 //! `site_id` is noticed only if some user has liked the same post id on two sites.
 
+use crate::cells::names::POST;
+use crate::cells::template::Template;
+use crate::cells::words::{flag, is_any, is_digits, is_negative, words_of};
 use crate::doubt::{Doubt, Flag, Strength};
-use crate::like::is_removal;
-use crate::names::POST;
+use crate::plan::apply::is_removal;
+use crate::plan::survey::Profile;
 use crate::plan::vocabulary::{
     ACTION_PARTS, AGAINST, ANSWER, CLEARLY_AGAINST, COMMENT, DISLIKE, ENDED, FOR, HARMLESS_PARTS,
     HIDDEN, NO_POINTS, POINTS, RATING, REACTION, REMOVAL_PARTS, REMOVAL_TIME_PARTS, STATE,
@@ -17,9 +20,6 @@ use crate::plan::vocabulary::{
 };
 use crate::plan::{Plan, Planner};
 use crate::reading::Reading;
-use crate::survey::Profile;
-use crate::template::Template;
-use crate::words::{flag, is_any, is_digits, is_negative, words_of};
 
 /// A column that the plan has no use for.
 struct Suspect<'a> {

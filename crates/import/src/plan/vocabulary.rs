@@ -1,6 +1,6 @@
-//! The words by which columns are recognized. Names are [simplified](crate::words::simplified).
+//! The words by which columns are recognized. Names are [simplified](crate::cells::words::simplified).
 
-use crate::words::{flag, is_negative};
+use crate::cells::words::{flag, is_negative};
 
 /// Words with spaces between them.
 #[derive(Clone, Copy)]

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use super::*;
-use crate::batch::REQUEST_BYTES_MAX;
+use crate::analysis::batch::REQUEST_BYTES_MAX;
 use crate::like::Line;
 
 #[test]

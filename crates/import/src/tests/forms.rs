@@ -1,7 +1,7 @@
 //! The same likes in different formats, and files that are damaged.
 
 use super::*;
-use crate::batch::REQUEST_BYTES_MAX;
+use crate::analysis::batch::REQUEST_BYTES_MAX;
 
 #[test]
 fn tables_are_read_as_people_save_them() {

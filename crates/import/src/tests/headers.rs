@@ -4,7 +4,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 
 use super::*;
-use crate::summary::Summary;
+use crate::analysis::summary::Summary;
 
 /// A line of a table with the columns `id`, `post_id`, `user_id` and `deleted`.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -5,9 +5,9 @@ use std::io::Write;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-use crate::pairs::{self, PairsReading};
+use crate::merge::pairs::{self, PairsReading};
+use crate::merge::size::{LINES_MAX_DEFAULT, PipeSize, Size};
 use crate::reading::Ids;
-use crate::size::{LINES_MAX_DEFAULT, PipeSize, Size};
 use crate::source::Source;
 
 pub(super) const READING: PairsReading =

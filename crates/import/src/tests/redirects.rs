@@ -3,8 +3,8 @@
 use serde::Deserialize;
 
 use super::pairs::READING;
-use crate::address::Address;
-use crate::redirects::Redirects;
+use crate::merge::address::Address;
+use crate::merge::redirects::Redirects;
 use crate::source::Source;
 
 /// The pairs of a file and then its notes, or why the file is refused.

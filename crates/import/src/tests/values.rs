@@ -1,7 +1,7 @@
 //! Doubts that the values raise, whatever the columns are called.
 
 use super::*;
-use crate::preview;
+use crate::analysis::preview;
 
 /// The flags of an import that names its columns.
 const NAMED: &str = "--post post --user user";

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::tidy::{assert_none, files, root};
 
 /// The crates and modules that declare their parts from the lowest to the highest. The others use the reading order.
-const ORDERED: [&str; 7] =
-    ["state", "replica", "archive", "archive/follow", "keeper", "cli", "cli/bulk"];
+const ORDERED: [&str; 8] =
+    ["state", "replica", "archive", "archive/follow", "keeper", "import", "cli", "cli/bulk"];
 
 /// The modules whose inside is checked too: each of these modules, and each module below it, is treated like a crate.
 const NESTED_MODULES: [&str; 6] = [
@@ -44,9 +44,6 @@ const KNOWN_CYCLES: &[&str] = &[
     "access: provider reload",
     "changes: question scan",
     "demo: front proxy",
-    "import: layout source table",
-    "import: like plan survey",
-    "import: analysis repeats",
     "journal: disk error small_file store",
 ];
 

@@ -1,0 +1,6 @@
+//! From a file to the old and the new ids of `likewise merge`.
+
+pub mod size;
+pub mod pairs;
+pub(crate) mod address;
+pub mod redirects;
