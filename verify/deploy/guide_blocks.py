@@ -10,15 +10,22 @@ spaces, and another number of seconds. The character `…` stands for any text.
 
 import re
 import sys
+import textwrap
 from datetime import UTC, datetime
 from pathlib import Path
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 HEADING_OR_BLOCK = re.compile(
-    r"^#+ (?P<heading>[^\n]*)|^```(?P<language>\w+)\n(?P<text>.*?)^```", re.MULTILINE | re.DOTALL
+    r"^#+ (?P<heading>[^\n]*)|^ *```(?P<language>\w+)\n(?P<text>.*?)^ *```", re.MULTILINE | re.DOTALL
 )
 # The guides tell the reader to fill in today's date here.
 CLAIM = re.compile(r'^backup-claim = "[0-9-]+"', re.MULTILINE)
+
+
+def blocks_in(text: str) -> list[tuple[str, str]]:
+    """The language and the text of each block, including those that are indented within a list."""
+    blocks = [found for found in HEADING_OR_BLOCK.finditer(text) if found["language"]]
+    return [(found["language"], textwrap.dedent(found["text"])) for found in blocks]
 
 
 def blocks_under(page: str, heading: str, language: str | None = None) -> list[str]:
@@ -29,7 +36,7 @@ def blocks_under(page: str, heading: str, language: str | None = None) -> list[s
         if found["heading"]:
             is_in_section = heading in found["heading"]
         elif is_in_section and language in (None, found["language"]):
-            blocks.append(CLAIM.sub(f'backup-claim = "{datetime.now(UTC).date()}"', found["text"]))
+            blocks.append(CLAIM.sub(f'backup-claim = "{datetime.now(UTC).date()}"', textwrap.dedent(found["text"])))
     assert blocks, f"{page} has no such block under {heading!r}"
     return blocks
 

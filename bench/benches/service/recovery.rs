@@ -4,7 +4,6 @@
 //! The nodes have the default settings.
 
 pub(crate) mod backup_baseline;
-mod bucket;
 pub(crate) mod cost;
 mod data;
 pub(crate) mod nodes;

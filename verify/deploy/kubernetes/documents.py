@@ -1,8 +1,8 @@
 """The command blocks of the documents, and which of them have run."""
 
-import re
-import textwrap
 from pathlib import Path
+
+from guide_blocks import blocks_in
 
 ROOT = Path(__file__).resolve().parents[3]
 DOCUMENTS = ["docs/operating/kubernetes.md", "deploy/helm/likewise/README.md"]
@@ -11,9 +11,8 @@ ACCESS_VALUES = "-f access.yaml"
 
 
 def blocks_of(document: str) -> list[str]:
-    """The shell blocks of a document, including those that are indented within a list."""
-    found = re.findall(r"^ *```sh\n(.*?)^ *```", (ROOT / document).read_text(), re.DOTALL | re.MULTILINE)
-    return [textwrap.dedent(commands) for commands in found]
+    """The shell blocks of a document."""
+    return [commands for language, commands in blocks_in((ROOT / document).read_text()) if language == "sh"]
 
 
 BLOCKS: set[str] = {commands for document in DOCUMENTS for commands in blocks_of(document)}

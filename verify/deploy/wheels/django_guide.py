@@ -19,12 +19,13 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import urllib3
+from guide_blocks import blocks_in
 
 ROOT = Path(__file__).resolve().parents[3]
 EXAMPLE = ROOT / "examples/django"
 GUIDE = (ROOT / "docs/building/application.md").read_text()
 MOVE = (EXAMPLE / "README.md").read_text().split("## Moving the likes")[1]
-BLOCKS: list[tuple[str, str]] = re.findall(r"^```(\w+)\n(.*?)^```", GUIDE + MOVE, re.MULTILINE | re.DOTALL)
+BLOCKS = blocks_in(GUIDE + MOVE)
 TIMEOUT = 120
 # The ids that `add_samples` creates. User 1 has written all articles.
 USERS = range(1, 6)

@@ -20,6 +20,8 @@ pub mod demo;
 pub mod postgres;
 pub mod pgbouncer;
 pub mod nginx;
+pub mod bucket;
+pub mod manual;
 pub mod mirror;
 pub mod client;
 pub mod view;

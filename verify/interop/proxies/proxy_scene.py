@@ -14,6 +14,8 @@ from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
+from guide_blocks import blocks_in
+
 Address = tuple[str, int]
 
 DOCS = Path(__file__).resolve().parents[3] / "docs"
@@ -27,8 +29,7 @@ TIMEOUT = 120
 
 def block(page: str, part: str) -> str:
     """The only code block of the page that contains `part`."""
-    blocks: list[str] = re.findall(r"^```\w+\n(.*?)^```", (DOCS / page).read_text(), re.DOTALL | re.MULTILINE)
-    found = [text for text in blocks if part in text]
+    found = [text for _, text in blocks_in((DOCS / page).read_text()) if part in text]
     assert len(found) == 1, f"{len(found)} blocks of {page} contain {part!r}"
     return found[0]
 

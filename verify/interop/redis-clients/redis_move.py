@@ -18,6 +18,7 @@ from typing import Any
 
 # Only verify/interop/redis-clients/run installs redis-py, so mypy may not find the package.
 import redis  # type: ignore[import-not-found, unused-ignore]
+from guide_blocks import blocks_in
 
 ROOT = Path(__file__).resolve().parents[3]
 MANUAL = (ROOT / "docs/building/migration.md").read_text()
@@ -26,8 +27,7 @@ SECONDS_MAX = 300
 
 
 def commands_of_manual(text: str) -> str:
-    blocks: list[str] = re.findall(r"```sh\n(.*?)```", MANUAL, re.DOTALL)
-    (block,) = [block for block in blocks if text in block]
+    (block,) = [block for language, block in blocks_in(MANUAL) if language == "sh" and text in block]
     return block
 
 

@@ -4,14 +4,13 @@ use std::fs;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use likewise_harness::bucket::Bucket;
 use likewise_harness::client::{fetch, get};
 use likewise_harness::command::run;
 use likewise_harness::node::Node;
 use likewise_harness::site::{Site, set_flag, use_s3};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::writes::{monday, tuesday};
-
-use crate::bucket::Bucket;
 
 const SAFE: &str = "safe to restart";
 

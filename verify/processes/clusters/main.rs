@@ -35,7 +35,6 @@ mod voters;
 mod backups;
 mod backup_commands;
 mod relay;
-mod bucket;
 mod continuous_backup;
 #[cfg(target_os = "linux")]
 mod own_backup;

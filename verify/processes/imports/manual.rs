@@ -1,5 +1,6 @@
 //! Runs the commands of docs/building/migration.md that read PostgreSQL or SQLite.
 
+use likewise_harness::manual::blocks;
 use likewise_harness::node::Node;
 
 use crate::site::{Site, likes};
@@ -8,8 +9,7 @@ const MANUAL: &str = include_str!("../../../docs/building/migration.md");
 
 /// The first block of commands that has this text.
 fn commands(with: &str) -> &'static str {
-    let mut blocks = MANUAL.split("```sh\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
-    blocks.find(|block| block.contains(with)).unwrap()
+    blocks(MANUAL, "sh").find(|block| block.contains(with)).unwrap()
 }
 
 /// The likes in short. All are from the first of March.

@@ -1,5 +1,6 @@
 //! Runs all SQL of docs/building/mirror.md.
 
+use likewise_harness::manual::blocks;
 use serde_json::{Value, json};
 
 use crate::site::{Site, run_once};
@@ -8,8 +9,7 @@ const MANUAL: &str = include_str!("../../../docs/building/mirror.md");
 
 /// The blocks of SQL, in the order of the page.
 pub(crate) fn statements() -> [&'static str; 10] {
-    let blocks = MANUAL.split("```sql\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
-    Vec::from_iter(blocks).try_into().unwrap()
+    Vec::from_iter(blocks(MANUAL, "sql")).try_into().unwrap()
 }
 
 #[test]

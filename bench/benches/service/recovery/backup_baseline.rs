@@ -4,14 +4,16 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
 use likewise_harness::binary;
+use likewise_harness::bucket::{Bucket, Objects};
 use likewise_harness::node::Setup;
 use likewise_harness::site::today;
 
 use super::Scale;
-use super::bucket::{Bucket, Objects};
 use super::cost::Costs;
 use super::data::Data;
 use super::own_backup::{
@@ -117,12 +119,25 @@ impl Contender {
 
     /// The time until an empty node is ready, with a bucket of its own.
     fn start_from(&self, pieces: &Objects, data: &Path) -> Duration {
-        let bucket = Bucket::start(pieces.clone(), DELAY);
+        let reads = Arc::new(AtomicUsize::new(0));
+        let counted = Arc::clone(&reads);
+        let bucket = Bucket::start(move |request| {
+            let is_read = request.method == "GET" && request.objects().contains_key(&request.key);
+            counted.fetch_add(is_read.into(), Ordering::Relaxed);
+            std::thread::sleep(DELAY);
+            None
+        });
+        bucket.objects().clone_from(pieces);
+        // The node gets none of the caller's variables, which may name a real store.
+        let endpoint = format!("AWS_ENDPOINT_URL={}", bucket.endpoint);
+        let command =
+            ["env", "-i", &endpoint, "AWS_ACCESS_KEY_ID=dummy", "AWS_SECRET_ACCESS_KEY=dummy"];
+        let setup = self.setup(data).under(&command).with(&["--backup", "s3://b"]);
         let began = Instant::now();
-        let mut node = start(bucket.as_target_of(self.setup(data)), Durability::Always);
+        let mut node = start(setup, Durability::Always);
         let time = began.elapsed();
         assert_eq!(node.metric("likewise_likes", ""), f64::from(PIECE_LIKES));
-        assert!(bucket.reads() as usize >= pieces.len(), "the node has skipped pieces");
+        assert!(reads.load(Ordering::Relaxed) >= pieces.len(), "the node has skipped pieces");
         node.child.wipe();
         time
     }

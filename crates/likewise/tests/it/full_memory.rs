@@ -5,6 +5,7 @@ use std::process::Command;
 use likewise_harness::binary;
 use likewise_harness::client::{agent, get, metric, send};
 use likewise_harness::command::run;
+use likewise_harness::manual::blocks_after;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
@@ -99,9 +100,7 @@ impl Site {
     /// Runs the commands of the manual for erasing spammers.
     fn follow_manual(&self) {
         let manual = include_str!("../../../../docs/operating/memory.md");
-        let (_, section) = manual.split_once("### Erasing spammers").unwrap();
-        let blocks = section.split("```sh").skip(1);
-        let script: String = blocks.map(|block| block.split("```").next().unwrap()).collect();
+        let script: String = blocks_after(manual, "### Erasing spammers", "sh").collect();
         let folder = self.folder.path();
         std::os::unix::fs::symlink(binary::path(), folder.join("likewise")).unwrap();
         let path = format!("{}:{}", folder.display(), std::env::var("PATH").unwrap());

@@ -5,11 +5,10 @@ use std::net::TcpListener;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
+use likewise_harness::bucket::Bucket;
 use likewise_harness::command::output;
 use likewise_harness::follower::Follower;
 use likewise_harness::node::{ANY_PORT, Node};
-
-use crate::bucket::Bucket;
 
 #[test]
 fn a_store_may_allow_only_the_prefix_require_checksums_and_lack_bulk_deletion() {

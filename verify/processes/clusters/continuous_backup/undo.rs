@@ -1,6 +1,7 @@
 //! `likewise undo`: the commands of the manual, and single cases. `seeded` compares many more cases with a model.
 
 use likewise_harness::command::{Ended, output, run, run_with_input};
+use likewise_harness::manual::blocks;
 
 use super::{Site, export, users};
 
@@ -109,7 +110,7 @@ fn a_log_of_clicks_brings_back_the_likes_that_the_wrong_file_has_hidden() {
     let ended = site.undo("import -", [&since, &until], wrong);
     assert!(ended.stderr.contains("a log of the clicks"), "{ended:?}");
 
-    let log = MANUAL.split("```").find_map(|block| block.strip_prefix("csv\n")).unwrap();
+    let log = blocks(MANUAL, "csv").next().unwrap();
     assert_eq!(run_with_input(&site.node.url, &["import", "-", "--again"], log).code, Some(0));
     assert_eq!(users(&site.node, "hello", "like"), ["ann"]);
     assert_eq!(users(&site.node, "poll", "vote:down"), ["cid"]);

@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use likewise_harness::binary;
+use likewise_harness::bucket::Bucket;
 use likewise_harness::command::{output, run};
 use likewise_harness::follower::Follower;
 use likewise_harness::node::Node;
@@ -12,7 +13,6 @@ use likewise_harness::writes::{Write, likes, likes_after, monday, tuesday};
 
 use super::in_bucket::{TARGET, save, site_in};
 use super::{assert_recovers, site_on_monday, time_of, use_new_target};
-use crate::bucket::Bucket;
 
 fn time_of_last_piece(site: &Site) -> String {
     time_of(pieces(&target(site.node())).last().unwrap()).to_owned()

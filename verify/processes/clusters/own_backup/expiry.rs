@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
+use likewise_harness::bucket::{Bucket, Refusal};
 use likewise_harness::site::{
     Site, serves_within, set_flag, wait_for_reason, wait_until_backup_stopped,
 };
@@ -11,7 +12,6 @@ use likewise_harness::writes::{monday, tuesday, wednesday};
 
 use super::WATCH_TIME;
 use super::in_bucket::{WRITER, assert_restores, save, series, site_in, use_bucket};
-use crate::bucket::{Bucket, Refusal};
 
 const FULL: Refusal = Some((403, "QuotaExceeded"));
 

@@ -4,13 +4,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use likewise_backup::reader::{Content, Reader};
+use likewise_harness::bucket::{Bucket, Objects, Refusal, Request};
 use likewise_harness::node::Node;
 use likewise_harness::site::{Site, TICK_FLAG, set_flag, use_s3};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::writes::Write;
 use serde_json::Value;
-
-use crate::bucket::{Bucket, Objects, Refusal, Request};
 
 pub(super) const TARGET: &str = "s3://b/likes";
 

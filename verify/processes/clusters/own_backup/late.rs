@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use likewise_harness::bucket::Bucket;
 use likewise_harness::client::{agent, send};
 use likewise_harness::command::output;
 use likewise_harness::node::Node;
@@ -13,7 +14,6 @@ use likewise_harness::writes::{Write, likes, tuesday, wednesday};
 
 use super::in_bucket::{LATE, TARGET, save, site_in, wait_until_late_files_are_gone};
 use super::{assert_recovers, flip_byte, site_on_monday};
-use crate::bucket::Bucket;
 
 /// Replaces the site's node while that node is frozen, and returns the frozen node.
 fn replace_frozen_node(site: &mut Site) -> Node {

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Instant;
 
+use likewise_harness::bucket::{Bucket, Refusal};
 use likewise_harness::site::{Site, TICK, serves_within, wait_for_reason};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::writes::{monday, tuesday, wednesday};
@@ -13,7 +14,6 @@ use super::WATCH_TIME;
 use super::in_bucket::{
     LONG_TICK, SLOW_DOWN, WRITER, assert_restores, field, save, site_in, use_long_tick, with_field,
 };
-use crate::bucket::{Bucket, Refusal};
 
 const DENIED: Refusal = Some((403, "AccessDenied"));
 

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use likewise_harness::bucket::Bucket;
 use likewise_harness::command::run;
 use likewise_harness::node::Node;
 use likewise_harness::site::{Site, pieces, set_flag, target, wait_until_backup_stopped};
@@ -13,7 +14,6 @@ use likewise_harness::writes::{monday, tuesday};
 
 use super::in_bucket::{assert_restores, save, series, site_in};
 use super::{assert_recovers, flip_byte, site_on_monday};
-use crate::bucket::Bucket;
 
 fn series_of(site: &Site) -> BTreeSet<PathBuf> {
     pieces(&target(site.node())).iter().map(|piece| piece.parent().unwrap().to_owned()).collect()

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use likewise_harness::bucket::Bucket;
 use likewise_harness::client::{agent, fetch, get, send};
 use likewise_harness::site::{Site, Unmounted, pieces, target, wait_until_backup_stopped};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
@@ -11,7 +12,6 @@ use likewise_harness::writes::{Write, likes, monday, tuesday};
 
 use super::in_bucket::{SLOW_DOWN, assert_restores, save, site_in, use_long_tick};
 use super::{assert_recovers, flip_byte, site_on_monday};
-use crate::bucket::Bucket;
 
 const MERGED: &str = "merged the changes of the backup";
 

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use likewise_harness::binary;
+use likewise_harness::bucket::Bucket;
 use likewise_harness::cluster::{form_with_shards, wait_until_formed};
 use likewise_harness::command::{output, run};
 use likewise_harness::follower::Follower;
@@ -11,8 +12,6 @@ use likewise_harness::proxy;
 use likewise_harness::site::{Site, likes_of, pieces, restored, set_flag, target};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::writes::{Write, likes, monday, tuesday};
-
-use crate::bucket::Bucket;
 
 /// Makes a full backup due at once.
 const HASTY: &str = "--full-every=200ms";

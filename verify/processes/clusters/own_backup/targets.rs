@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Instant;
 
+use likewise_harness::bucket::Bucket;
 use likewise_harness::command::output;
 use likewise_harness::node::ANY_PORT;
 use likewise_harness::site::{
@@ -16,7 +17,6 @@ use likewise_harness::writes::{monday, tuesday};
 
 use super::in_bucket::{LONG_TICK, assert_restores, site_in, use_bucket, use_long_tick};
 use super::{WATCH_TIME, assert_recovers, flip_byte, site_on_monday, time_of, use_new_target};
-use crate::bucket::Bucket;
 
 #[test]
 fn an_outage_of_the_target_is_reported_and_ends_without_a_restart() {

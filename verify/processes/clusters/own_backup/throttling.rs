@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
+use likewise_harness::bucket::{Bucket, Refusal, Request};
 use likewise_harness::follower::Follower;
 use likewise_harness::site::{Site, TICK, set_flag};
 use likewise_harness::wait::{TIMEOUT, check, wait_until, wait_until_elapsed};
 use likewise_harness::writes::{likes, monday};
 
 use super::in_bucket::{SLOW_DOWN, TARGET, assert_restores, save, site_in};
-use crate::bucket::{Bucket, Refusal, Request};
 
 const PIECES: u32 = 200;
 

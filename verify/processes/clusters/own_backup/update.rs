@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 
 use likewise_harness::binary;
+use likewise_harness::bucket::Bucket;
 use likewise_harness::site::{CLAIM_FLAG, Site, set_flag};
 use likewise_harness::writes::{Write, likes, monday, tuesday, wednesday};
 
 use super::in_bucket::{assert_restores, save, series, site_in};
-use crate::bucket::Bucket;
 
 /// Each release takes over twice. `leave` sends the last writes of a node, and ends the node.
 fn take_turns(leave: fn(&mut Site, &Bucket, Vec<Write>)) {

@@ -5,7 +5,8 @@ use std::time::Instant;
 
 use serde_json::Value;
 
-use crate::bucket::{Refusal, Request};
+use likewise_harness::bucket::{Refusal, Request};
+
 use crate::own_backup::in_bucket::{LONG_TICK, SLOW_DOWN, WRITER, field};
 
 #[derive(Clone, Copy)]

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use likewise_harness::bucket::Bucket;
 use likewise_harness::client::fetch;
 use likewise_harness::site::Site;
 use likewise_harness::wait::{TIMEOUT, wait_until};
 use likewise_harness::writes::Write;
 
 use super::faults::Hiccup;
-use crate::bucket::Bucket;
 use crate::own_backup::in_bucket::{
     assert_restores, save, site_in, use_long_tick, wait_until_late_files_are_gone,
     wait_until_serving,

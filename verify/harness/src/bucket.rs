@@ -1,40 +1,46 @@
 //! A bucket of S3 in memory, which can refuse requests by a rule of the test.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::process::{Command, Output};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 
-use likewise_harness::binary;
-use likewise_harness::node::ANY_PORT;
+use crate::binary;
+use crate::node::ANY_PORT;
 
 /// The names in one page of a list, as at Amazon.
 const NAMES_PER_PAGE: usize = 1_000;
 
 /// The status and the code of an error, or `None` to serve the request.
-pub(crate) type Refusal = Option<(u16, &'static str)>;
+pub type Refusal = Option<(u16, &'static str)>;
 
 /// The content of each key.
-pub(crate) type Objects = BTreeMap<String, Vec<u8>>;
+pub type Objects = BTreeMap<String, Vec<u8>>;
 
-pub(crate) struct Request {
-    pub(crate) method: String,
+/// A request to the bucket.
+pub struct Request {
+    /// Such as `GET`.
+    pub method: String,
     /// The key of the object, or the prefix to list.
-    pub(crate) key: String,
-    pub(crate) is_list: bool,
-    pub(crate) headers: String,
-    pub(crate) body: Vec<u8>,
+    pub key: String,
+    /// Whether the request lists a prefix.
+    pub is_list: bool,
+    /// The lines of all headers.
+    pub headers: String,
+    /// The content to store.
+    pub body: Vec<u8>,
     /// How many names the earlier pages of a list have had.
     listed: usize,
     stream: TcpStream,
     objects: Arc<Mutex<Objects>>,
 }
 
-/// The bucket `b`. Each connection has one request and a thread of its own, so a rule may wait.
-pub(crate) struct Bucket {
-    pub(crate) endpoint: String,
+/// A bucket of any name. Each connection has one request and a thread of its own, so a rule may wait.
+pub struct Bucket {
+    /// The URL for `AWS_ENDPOINT_URL`.
+    pub endpoint: String,
     address: SocketAddr,
     objects: Arc<Mutex<Objects>>,
     /// The server ends at its first connection after the bucket has dropped this.
@@ -43,12 +49,12 @@ pub(crate) struct Bucket {
 
 impl Request {
     /// The objects of the bucket.
-    pub(crate) fn objects(&self) -> MutexGuard<'_, Objects> {
+    pub fn objects(&self) -> MutexGuard<'_, Objects> {
         self.objects.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Waits until the client gives up. No client gets the refusal, which only keeps the request from being served.
-    pub(crate) fn hang(&self) -> (u16, &'static str) {
+    pub fn hang(&self) -> (u16, &'static str) {
         // A reset of the connection ends the wait too.
         let _ = io::copy(&mut &self.stream, &mut io::sink());
         (500, "Unanswered")
@@ -56,12 +62,13 @@ impl Request {
 }
 
 impl Bucket {
-    pub(crate) fn start(rule: impl Fn(&Request) -> Refusal + Send + Sync + 'static) -> Self {
+    /// A bucket that asks the rule before it serves a request.
+    pub fn start(rule: impl Fn(&Request) -> Refusal + Send + Sync + 'static) -> Self {
         Self::with_pages_of(NAMES_PER_PAGE, rule)
     }
 
     /// A bucket whose lists have this many names in a page.
-    pub(crate) fn with_pages_of(
+    pub fn with_pages_of(
         names: usize,
         rule: impl Fn(&Request) -> Refusal + Send + Sync + 'static,
     ) -> Self {
@@ -83,19 +90,20 @@ impl Bucket {
     }
 
     /// The objects of the bucket.
-    pub(crate) fn objects(&self) -> MutexGuard<'_, Objects> {
+    pub fn objects(&self) -> MutexGuard<'_, Objects> {
         self.objects.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The key has the line break that `echo KEY | base64` leaves in a Secret.
-    pub(crate) fn command(&self) -> Command {
+    /// The binary with the variables for this bucket. The key has the line break that `echo KEY | base64` leaves in a Secret.
+    pub fn command(&self) -> Command {
         let mut command = binary::command();
         command.env_clear().env("AWS_ENDPOINT_URL", &self.endpoint);
         command.env("AWS_ACCESS_KEY_ID", "dummy\n").env("AWS_SECRET_ACCESS_KEY", "dummy");
         command
     }
 
-    pub(crate) fn assert_prints(&self, arguments: &[&str], code: i32, text: &str) {
+    /// Checks the exit code and the output of a command that uses this bucket.
+    pub fn assert_prints(&self, arguments: &[&str], code: i32, text: &str) {
         let Output { status, stdout, stderr } = self.command().args(arguments).output().unwrap();
         let printed = String::from_utf8([stdout, stderr].concat()).unwrap();
         assert!(status.code() == Some(code) && printed.contains(text), "{arguments:?}: {printed}");
@@ -115,8 +123,9 @@ fn read(stream: TcpStream, objects: Arc<Mutex<Objects>>) -> Option<Request> {
     while !head.ends_with("\r\n\r\n") {
         reader.read_line(&mut head).ok().filter(|&bytes| bytes > 0)?;
     }
-    let (method, rest) = head.split_once(" /b")?;
+    let (method, rest) = head.split_once(" /")?;
     let (path, headers) = rest.split_once(' ')?;
+    let path = path.trim_start_matches(char::is_alphanumeric);
     let length = headers.lines().find_map(|line| line.strip_prefix("content-length: "));
     let mut body = vec![0; length.map_or(0, |length| length.parse().unwrap())];
     reader.read_exact(&mut body).ok()?;
@@ -158,19 +167,21 @@ fn answer(request: &Request, refusal: Refusal, names_per_page: usize) {
 fn list(request: &Request, names_per_page: usize) -> String {
     let (key, objects) = (&request.key, request.objects());
     let below = objects.keys().filter_map(|name| name.strip_prefix(key));
-    let entries = BTreeSet::from_iter(below.map(|name| match name.split_once('/') {
-        Some((folder, _)) => format!("<CommonPrefixes><Prefix>{key}{folder}/</Prefix></CommonPrefixes>"),
-        None => format!(
-            "<Contents><Key>{key}{name}</Key><Size>1</Size><LastModified>2026-01-01T00:00:00Z</LastModified></Contents>"
+    let mut names = Vec::from_iter(below.filter_map(|name| name.split_inclusive('/').next()));
+    names.dedup();
+    let entry = |name: &&str| match objects.get(&format!("{key}{name}")).map(Vec::len) {
+        None => format!("<CommonPrefixes><Prefix>{key}{name}</Prefix></CommonPrefixes>"),
+        Some(size) => format!(
+            "<Contents><Key>{key}{name}</Key><Size>{size}</Size><LastModified>2026-01-01T00:00:00Z</LastModified></Contents>"
         ),
-    }));
+    };
     let end = request.listed + names_per_page;
-    let token = if end < entries.len() {
+    let token = if end < names.len() {
         format!("<NextContinuationToken>{end}</NextContinuationToken>")
     } else {
         String::new()
     };
-    let page = String::from_iter(entries.into_iter().take(end).skip(request.listed));
+    let page = String::from_iter(names.iter().take(end).skip(request.listed).map(entry));
     format!("<ListBucketResult>{page}{token}</ListBucketResult>")
 }
 
