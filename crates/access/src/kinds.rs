@@ -115,6 +115,15 @@ impl KindList {
         Err(UnlistedKind { kind: kind.as_str().to_owned(), listed: self.shown.clone() })
     }
 
+    /// Whether a read of this kind or group can find likes that clients may write. A read that names no kind is one of the
+    /// kind `like`, so that kind always passes.
+    #[inline]
+    #[must_use]
+    pub fn expects_read(&self, name: Kind<'_>) -> bool {
+        let is_choice = |listed: &String| name.is_group() && listed.starts_with(name.as_str());
+        name.is_like() || self.check(name).is_ok() || self.entries().any(is_choice)
+    }
+
     #[inline]
     fn find(&self, name: Kind<'_>) -> Option<&str> {
         if self.spellings.is_empty() {

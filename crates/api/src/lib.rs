@@ -5,6 +5,7 @@
 //! The comments on types and fields become the descriptions in `docs/openapi.json`.
 
 pub mod time;
+pub mod length;
 pub mod problem;
 pub mod headers;
 pub mod export;

@@ -58,7 +58,7 @@ pub struct RestoreArgs {
     /// The file, the folder of a continuous backup, or the s3:// address of either; with --check, `-` reads standard input
     pub file: PathBuf,
     /// Restore the state at this time, such as 2026-03-01T08:15:00Z or 10m (ago). This needs a continuous backup. Restore into an empty cluster, unless you undo a deletion with --anew
-    #[arg(long, value_name = "TIME", value_parser = moment)]
+    #[arg(long, value_name = "TIME", value_parser = crate::moment::instant)]
     pub until: Option<Timestamp>,
     /// With --until: also bring back the users who were erased after that time. By default, they stay erased
     #[arg(long, requires = "until")]
@@ -119,14 +119,5 @@ pub(crate) fn cluster_id(text: &str) -> Result<u64, String> {
     let id = u64::from_str_radix(text, 16);
     id.map_err(|_| {
         "use an id that `likewise restore --check` has listed, such as 9f2c41e07be05d90".to_owned()
-    })
-}
-
-/// Parses a time with an offset, or how long ago it was.
-pub(crate) fn moment(text: &str) -> Result<Timestamp, String> {
-    let ago = || Timestamp::now().checked_sub(humantime::parse_duration(text).ok()?).ok();
-    text.parse().ok().or_else(ago).ok_or_else(|| {
-        "use a time with an offset, such as 2026-03-01T08:15:00Z, or how long ago, such as 10m"
-            .to_owned()
     })
 }

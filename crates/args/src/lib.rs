@@ -13,6 +13,7 @@ pub mod backup;
 pub mod consumers;
 pub mod import;
 pub mod merge;
+pub mod moment;
 pub mod port_variable;
 pub mod reads;
 pub mod shards;
@@ -79,7 +80,7 @@ pub enum Command {
     /// Undo a wrong import, deletions or unlikes with a continuous backup, and keep later changes
     #[command(subcommand)]
     Undo(UndoCommand),
-    /// Measure the throughput and latency of a node, by liking posts named `bench-…`
+    /// Measure the throughput and latency of a node without real likes, by liking posts named `bench-…`
     Bench(BenchArgs),
     /// Check whether a node or a cluster is set up safely, and say what to fix
     ///

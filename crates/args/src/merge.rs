@@ -13,10 +13,10 @@ pub struct MergeArgs {
     #[arg(value_name = "post|user", hide_possible_values = true)]
     pub side: Side,
     /// Id that gives up its likes, or its address with --page
-    #[arg(required_unless_present = "file")]
+    #[arg(required_unless_present_any = ["file", "site"])]
     pub old: Option<String>,
     /// Id that gets the likes, or its address with --page
-    #[arg(required_unless_present = "file")]
+    #[arg(required_unless_present_any = ["file", "site"])]
     pub new: Option<String>,
     /// CSV file with an old and a new id in each row, or `-` for standard input. With the header `old,new`, the file can
     /// have further columns
@@ -24,11 +24,13 @@ pub struct MergeArgs {
     pub file: Option<PathBuf>,
     /// Take addresses of pages in place of ids, and give them the ids that `<like-button page="PREFIX">` uses
     ///
-    /// An address is a path that begins with a slash, or a whole URL. The file can then also be a list of redirects: the
-    /// `_redirects` of Netlify, a `map` of nginx, the `Redirect` lines of Apache, or a CSV export. The command skips and
-    /// names the redirects that don't move one page for good, such as those with a wildcard or the status 302.
+    /// An address is a path that begins with a slash, or a whole URL. The file then has only these two columns.
     #[arg(long, value_name = "PREFIX", conflicts_with = "ids")]
     pub page: Option<String>,
+    /// With --page: ask this site, such as https://example.com, where each liked page has moved. This works with the
+    /// redirects of any server, and needs the permission `read`
+    #[arg(long, value_name = "URL", requires = "page", conflicts_with_all = ["old", "new", "file"])]
+    pub site: Option<String>,
     /// Check the ids, list how many likes each old id has, and write nothing
     #[arg(long)]
     pub dry_run: bool,

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use jiff::civil::Date;
+use jiff::tz::TimeZone;
 
+use crate::moment::{Moment, zone};
 use crate::{ConsistencyArgs, NodeArgs};
 
 /// The times and the order of a list.
@@ -12,13 +13,24 @@ pub struct TimeArgs {
     /// Begin with the oldest like
     #[arg(long)]
     pub oldest: bool,
-    /// List only the likes since this time. Give a duration before now, such as 24h, a time such as
-    /// 2026-03-01T08:15:00Z, or a date such as 2026-03-01, which means 00:00 UTC
-    #[arg(long, value_name = "TIME", value_parser = time)]
-    pub since: Option<String>,
-    /// List only the likes before this time, which has the same format as --since
-    #[arg(long, value_name = "TIME", value_parser = time)]
-    pub until: Option<String>,
+    /// The period.
+    #[command(flatten)]
+    pub period: PeriodArgs,
+}
+
+/// The period of a list or a ranking.
+#[derive(Debug, clap::Args)]
+pub struct PeriodArgs {
+    /// Only the likes since this time. Give a duration before now, such as 24h, a time such as 2026-03-01T08:15:00Z, or
+    /// a date such as 2026-03-01, which means 00:00 of that day
+    #[arg(long, value_name = "TIME", value_parser = Moment::parse)]
+    pub since: Option<Moment>,
+    /// Only the likes before this time, which has the same format as --since. A date leaves its day out
+    #[arg(long, value_name = "TIME", value_parser = Moment::parse)]
+    pub until: Option<Moment>,
+    /// Time zone of the given dates and the printed times, such as Europe/Berlin. JSON stays in UTC [default: UTC]
+    #[arg(long, value_name = "ZONE", value_parser = zone)]
+    pub tz: Option<TimeZone>,
 }
 
 /// `likewise count`
@@ -135,19 +147,18 @@ pub struct TotalArgs {
 
 /// `likewise history`
 #[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Without --since, the history covers 30 days. With --tz, days begin at local midnight, and weeks begin on Monday."
+)]
 pub struct HistoryArgs {
     /// Id of the post
     pub post: String,
-    /// When the history begins. Give a duration before now, such as 24h, a time such as 2026-03-01T08:15:00Z, or a
-    /// date such as 2026-03-01, which means 00:00 UTC [default: 30d]
-    #[arg(long, value_name = "TIME", value_parser = time)]
-    pub since: Option<String>,
-    /// Period that each line of the history covers, such as 1h or 1w [default: 1d]
+    /// The period.
+    #[command(flatten)]
+    pub period: PeriodArgs,
+    /// Period that each line of the history covers, such as 1h, 1w or 1month [default: 1d]
     #[arg(long, value_name = "TIME")]
     pub step: Option<String>,
-    /// Time zone, such as Europe/Berlin. With a time zone, days begin at local midnight, and weeks begin on Monday
-    #[arg(long, value_name = "ZONE")]
-    pub tz: Option<String>,
     /// Kind of the likes, such as `bookmark`. You can also give a group of kinds such as `vote:`, or `'*'` for all
     /// kinds
     #[arg(long, default_value = "like")]
@@ -166,13 +177,9 @@ pub struct TopArgs {
     /// Number of posts to show [default: 100 in the live view, 10 in a printed list]
     #[arg(long, value_name = "COUNT")]
     pub limit: Option<u32>,
-    /// Count only the likes since this time, and print the list once. Give a duration before now, such as 24h, a
-    /// time such as 2026-03-01T08:15:00Z, or a date such as 2026-03-01, which means 00:00 UTC
-    #[arg(long, value_name = "TIME", value_parser = time)]
-    pub since: Option<String>,
-    /// Count only the likes before this time, and print the list once. The time has the same format as --since
-    #[arg(long, value_name = "TIME", value_parser = time)]
-    pub until: Option<String>,
+    /// The period.
+    #[command(flatten)]
+    pub period: PeriodArgs,
     /// Rank by score, and print the list once. The score is the count of --kind minus the count of this kind, such as
     /// `vote:down`
     #[arg(long, value_name = "KIND")]
@@ -184,7 +191,7 @@ pub struct TopArgs {
     /// kinds
     #[arg(long, default_value = "like")]
     pub kind: String,
-    /// Print the most liked posts once, instead of showing the live view
+    /// Print the most liked posts once, instead of showing the live view. --since and --until do that too
     #[arg(long)]
     pub once: bool,
     /// Print the list once, as one JSON object per line
@@ -217,19 +224,6 @@ pub struct WatchArgs {
     /// The node.
     #[command(flatten)]
     pub node: NodeArgs,
-}
-
-/// Converts a date to its first second in UTC. Any other text is left to the node, which knows durations and times.
-fn time(text: &str) -> Result<String, String> {
-    let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
-    let looks_like_date = text.split('-').count() == 3 && text.split('-').all(is_number);
-    if !looks_like_date {
-        return Ok(text.to_owned());
-    }
-    match text.parse::<Date>() {
-        Ok(date) => Ok(format!("{date}T00:00:00Z")),
-        Err(_) => Err("this is not a date; write year, month and day like 2026-03-01".to_owned()),
-    }
 }
 
 fn interval(text: &str) -> Result<Duration, String> {

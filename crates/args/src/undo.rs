@@ -6,7 +6,8 @@ use jiff::Timestamp;
 use likewise_import::reading::Reading;
 
 use crate::NodeArgs;
-use crate::backup::{cluster_id, moment};
+use crate::backup::cluster_id;
+use crate::moment::instant;
 
 /// `likewise undo`
 #[derive(Debug, clap::Subcommand)]
@@ -45,10 +46,10 @@ pub struct UndoArgs {
     #[arg(long, value_name = "TARGET")]
     pub backup: PathBuf,
     /// A time just before the mistake, such as 2026-03-01T12:00:00Z or 6h (ago)
-    #[arg(long, value_name = "TIME", value_parser = moment)]
+    #[arg(long, value_name = "TIME", value_parser = instant)]
     pub since: Timestamp,
     /// A time just after the mistake. Likes that have changed since then stay as they are
-    #[arg(long, value_name = "TIME", value_parser = moment)]
+    #[arg(long, value_name = "TIME", value_parser = instant)]
     pub until: Timestamp,
     /// List the changes, and write nothing
     #[arg(long)]

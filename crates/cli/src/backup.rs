@@ -14,8 +14,8 @@ use crate::backup::spool::Spool;
 use crate::bulk::checker::{Checker, Summary, check, remind};
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::output::{note, print, wants_remarks};
-use crate::transfer::{TABLE_ENDINGS, copy, has_ending, is_dash};
+use crate::output::{note, print};
+use crate::transfer::{check_ending, copy, is_dash};
 
 mod spool;
 mod comparison;
@@ -33,6 +33,8 @@ pub(crate) fn run(args: &BackupArgs) -> Result<(), ClientError> {
     if args.follow {
         return follow::run(args);
     }
+    let remedy = "a backup has a binary format of its own, so name it like likes.backup; for JSON, use `likewise export`";
+    check_ending(&args.file, &["json", "jsonl", "ndjson"], remedy)?;
     let client = Client::of(&args.node)?;
     if is_dash(&args.file) {
         to_standard_output(&client)?;
@@ -44,14 +46,6 @@ pub(crate) fn run(args: &BackupArgs) -> Result<(), ClientError> {
         None => to_file(&client, args)?,
     };
     confirm(&client);
-    let is_named_as_text = has_ending(&args.file, &TABLE_ENDINGS)
-        || has_ending(&args.file, &["json", "jsonl", "ndjson"]);
-    if wants_remarks(args.json) && is_named_as_text {
-        let file = args.file.display();
-        note(&format!(
-            "warning: despite its name, {file} is a binary backup; for JSON, use `likewise export`"
-        ));
-    }
     let report = if args.json {
         format!("{}\n", summary.json())
     } else {

@@ -25,7 +25,7 @@ pub mod answer;
 pub mod downloads;
 pub mod failover;
 mod marks;
-pub mod metrics_text;
+pub mod metrics;
 mod redirects;
 pub(crate) mod retries;
 mod retry_after;

@@ -107,6 +107,9 @@ pub enum ClientError {
         /// How many.
         lines: u64,
     },
+    /// The command doubts that the user wants its effect, and has written nothing. The text says what to do.
+    #[error("{0}")]
+    Refusal(String),
     /// A merge was refused before any change.
     #[error("nothing was merged: {0}")]
     NotMerged(String),

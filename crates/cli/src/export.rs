@@ -11,18 +11,20 @@ use likewise_args::ExportArgs;
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::output::{note, print, wants_remarks};
-use crate::transfer::{TABLE_ENDINGS, copy, has_ending, is_dash};
+use crate::output::print;
+use crate::transfer::{check_ending, copy, is_dash};
 
-/// A command that converts an export to CSV.
-const TO_CSV: &str =
-    r#"jq -r 'select(.liked) | [.post, .user, .kind // "like", .at] | @csv' FILE > NEW_FILE"#;
+/// The remedy for the name of another format.
+const OTHER_FORMAT: &str = r#"an export has one JSON object per line, so name it like likes.jsonl, or convert it:
+  likewise export - | gzip > likes.jsonl.gz
+  likewise export - | jq -r 'select(.liked) | [.post, .user, .kind // "like", .at] | @csv' > likes.csv"#;
 
 /// Runs `likewise export`. The file appears only when it is complete.
 ///
 /// # Errors
-/// If the node can't be reached, the connection is lost, or the file can't be written.
+/// If the name promises another format, the node can't be reached, the connection is lost, or the file can't be written.
 pub(crate) fn run(args: &ExportArgs) -> Result<(), ClientError> {
+    check_ending(&args.file, &["backup"], OTHER_FORMAT)?;
     let client = Client::of(&args.node)?;
     let input = client.export()?;
     if is_dash(&args.file) && io::stdout().is_terminal() {
@@ -35,12 +37,5 @@ pub(crate) fn run(args: &ExportArgs) -> Result<(), ClientError> {
     if is_dash(&args.file) {
         return copy(&client, input, |block| print(block));
     }
-    file::replace(&args.file, |pending| copy(&client, input, |block| Ok(pending.write(block)?)))?;
-    if wants_remarks(false) && has_ending(&args.file, &TABLE_ENDINGS) {
-        let file = args.file.display();
-        note(&format!(
-            "warning: despite its name, {file} has one JSON object per line. To convert it to CSV, run:\n  {TO_CSV}"
-        ));
-    }
-    Ok(())
+    file::replace(&args.file, |pending| copy(&client, input, |block| Ok(pending.write(block)?)))
 }

@@ -1,5 +1,6 @@
 //! Entry points for the command line: files to import, and responses of servers.
 
+use likewise_access::kinds::KindList;
 use likewise_api::cluster::ClusterAnswer;
 use likewise_import::analysis::Analysis;
 use likewise_import::analysis::batch::for_each_batch;
@@ -19,9 +20,10 @@ use crate::error::ClientError;
 pub fn import_requests(file: &[u8]) -> Result<Vec<(usize, Vec<u8>)>, ClientError> {
     let source = Source::of_bytes(file, None);
     let refused = |fault| unusable(&source, fault);
-    let mut analysis = Analysis::of(&source, &Reading::default(), &[]).map_err(refused)?;
+    let analysis =
+        Analysis::of(&source, &Reading::default(), &KindList::default()).map_err(refused)?;
     let mut requests = Vec::new();
-    let read = for_each_batch(&source, &mut analysis, false, 1, &mut |batch| {
+    let read = for_each_batch(&source, &analysis, false, 1, &mut |batch| {
         requests.push((batch.numbers.len(), batch.lines));
         true
     });

@@ -2,11 +2,15 @@
 //!
 //! `likewise_import` reads the file. Nothing is written before the whole file has been read once.
 
+use std::time::Duration;
+
+use likewise_access::kinds::KindList;
 use likewise_args::import::ImportArgs;
 use likewise_import::Fault;
 use likewise_import::analysis::Analysis;
 use likewise_import::analysis::preview;
 use likewise_import::source::Source;
+use serde::Deserialize;
 
 use crate::bulk::file::{analyze, unusable};
 use crate::client::Client;
@@ -19,6 +23,9 @@ mod clears;
 mod fixes;
 mod verify;
 
+/// How long a node may take to name its kinds. A dry run must not wait long for a node that is down.
+const SETTINGS_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// Runs `likewise import`.
 ///
 /// # Errors
@@ -26,7 +33,9 @@ mod verify;
 /// were rejected.
 pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
-    let (source, mut analysis) = analyze(&args.file, &args.reading)?;
+    let kinds = listed_kinds(&client);
+    let (source, mut analysis) =
+        analyze(&args.file, &args.reading, &kinds.clone().unwrap_or_default())?;
     let refused = |fault| unusable(&source, fault);
     let plan = match args.dry_run && args.json {
         true => preview::json(&analysis, &source).map(|json| format!("{json}\n")),
@@ -35,18 +44,33 @@ pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
     let plan = plan.map_err(refused)?;
     if args.dry_run {
         source.bar.finish_and_clear();
+        if kinds.is_none() {
+            note(&format!(
+                "{} has not named the kinds that it takes, so they were not checked",
+                client.url()
+            ));
+        }
         return end_dry_run(&plan, &analysis, &source);
     }
-    source.bar.suspend(|| note(&(plan + &analysis.warnings())));
+    source.bar.suspend(|| note(&plan));
     match args.verify {
-        true => verify::run(args, &client, &source, &mut analysis),
+        true => verify::run(args, &client, &source, &analysis),
         false => write::run(args, &client, &source, &mut analysis),
     }
 }
 
+/// The node's `--kinds`. `None` if the node does not answer. A real import then leaves the check to its writes.
+fn listed_kinds(client: &Client) -> Option<KindList> {
+    #[derive(Deserialize)]
+    struct Settings {
+        kinds: Vec<String>,
+    }
+    let answer = client.within(SETTINGS_TIMEOUT, "/v1/settings").ok()?;
+    KindList::new(&serde_json::from_str::<Settings>(&answer).ok()?.kinds).ok()
+}
+
 fn end_dry_run(plan: &str, analysis: &Analysis, source: &Source) -> Result<(), ClientError> {
     print_and_go_on(plan)?;
-    note(&analysis.warnings());
     let rejected = analysis.rejected();
     note(&rejected.text(analysis.unit()));
     match rejected.count {

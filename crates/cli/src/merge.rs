@@ -22,6 +22,7 @@ use crate::merge::plan::Plan;
 use crate::output::{joined_lines, note, print_and_go_on, wants_remarks};
 
 mod conflicts;
+mod site;
 mod plan;
 mod survey;
 mod rule;
@@ -84,7 +85,9 @@ fn summary(verb: &str, likes: u64, plan: &Plan, counts: &[u64]) -> String {
         let names = listed(empty.iter().map(|(pair, _)| format!("{:?}", pair.old)));
         lines.push(format!("skipped {} without likes: {names}", ids(empty.len())));
     }
-    lines.extend(plan.notes.iter().cloned());
+    if plan.equal > 0 {
+        lines.push(format!("skipped {} of equal ids", counted(plan.equal, "pair")));
+    }
     joined_lines(lines)
 }
 

@@ -39,8 +39,9 @@ const REPORTS_MAX: usize = 4;
 
 /// Whether the command shows the live view. Otherwise it prints the list of posts once.
 pub(crate) fn is_live(args: &TopArgs) -> bool {
-    let only_for_lists = [&args.since, &args.until, &args.minus, &args.prefix];
-    let wants_list = args.once || args.json || only_for_lists.into_iter().any(Option::is_some);
+    let has_period = args.period.since.is_some() || args.period.until.is_some();
+    let has_filter = has_period || args.minus.is_some() || args.prefix.is_some();
+    let wants_list = args.once || args.json || has_filter;
     !wants_list && io::stdout().is_terminal() && theme::can_draw()
 }
 

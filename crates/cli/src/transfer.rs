@@ -33,13 +33,22 @@ pub(crate) fn is_dash(path: &Path) -> bool {
     path.as_os_str() == "-"
 }
 
-/// The endings of files that a spreadsheet opens.
-pub(crate) const TABLE_ENDINGS: [&str; 5] = ["csv", "tsv", "xls", "xlsx", "ods"];
+/// The endings of tables, databases and packed files. No command writes such a file.
+const FOREIGN_ENDINGS: [&str; 17] = [
+    "csv", "tsv", "xls", "xlsx", "ods", "xml", "sql", "db", "sqlite", "parquet", "gz", "tgz",
+    "tar", "zip", "zst", "bz2", "xz",
+];
 
-/// Whether the name of a file has one of these endings, also before another ending, as in `likes.csv.gz`.
-pub(crate) fn has_ending(path: &Path, endings: &[&str]) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
-    name.split('.').skip(1).any(|ending| endings.contains(&ending))
+/// Refuses a name whose ending promises another format than the file would have. `others` has further such endings.
+pub(crate) fn check_ending(path: &Path, others: &[&str], remedy: &str) -> Result<(), ClientError> {
+    let ending = path.extension().unwrap_or_default().to_string_lossy().to_lowercase();
+    if FOREIGN_ENDINGS.iter().chain(others).all(|foreign| *foreign != ending) {
+        return Ok(());
+    }
+    let file = path.display();
+    Err(ClientError::Refusal(format!(
+        "{file} would be no .{ending} file, so nothing was written; {remedy}"
+    )))
 }
 
 /// A progress bar on standard error, which is invisible if that is not a terminal. Dropping the bar clears it.

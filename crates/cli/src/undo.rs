@@ -11,6 +11,7 @@
 
 use std::path::Path;
 
+use likewise_access::kinds::KindList;
 use likewise_archive::s3::RETRY_TIMEOUT;
 use likewise_archive::target::Target;
 use likewise_args::undo::UndoCommand;
@@ -95,7 +96,8 @@ struct Evidence {
 
 impl Evidence {
     fn add_rows(&mut self, file: &Path, reading: &Reading) -> Result<(), ClientError> {
-        let (source, mut analysis) = analyze(file, reading)?;
+        // The list of kinds may have changed since the import.
+        let (source, analysis) = analyze(file, reading, &KindList::default())?;
         let added = analysis.for_each_line(
             &source,
             |fault| unusable(&source, fault),

@@ -7,7 +7,7 @@ use likewise_api::cluster::{ClusterAnswer, MemberAnswer};
 use likewise_api::posts::{LikersAnswer, PostAnswer};
 use likewise_cli::client::answer::Answer;
 use likewise_cli::client::encoded;
-use likewise_cli::client::metrics_text::parse;
+use likewise_cli::client::metrics::samples;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
@@ -194,11 +194,11 @@ async fn ask(node: Arc<Node>, path: &str) -> Option<String> {
 
 fn read_cost(metrics: &str) -> Cost {
     let mut cost = Cost::default();
-    for line in parse(metrics) {
-        match line.name {
-            "likewise_start_time_seconds" => cost.start = line.value,
-            "likewise_repair_bytes_total" => cost.bytes += line.value as u64,
-            "likewise_repair_entries_total" => cost.entries += line.value as u64,
+    for (sample, value) in samples(metrics) {
+        match sample.metric.as_str() {
+            "likewise_start_time_seconds" => cost.start = value,
+            "likewise_repair_bytes_total" => cost.bytes += value as u64,
+            "likewise_repair_entries_total" => cost.entries += value as u64,
             _ => {}
         }
     }

@@ -5,7 +5,7 @@ use std::io;
 use std::time::Duration;
 
 use likewise_api::wording::counted;
-use likewise_cli::client::metrics_text::parse;
+use likewise_cli::client::metrics::samples;
 use likewise_cli::error::ClientError;
 use likewise_cli::output::print;
 
@@ -73,8 +73,8 @@ pub(crate) fn show(cluster: &Cluster) -> Result<(), ClientError> {
 /// The number of likes that a node holds itself.
 fn likes_on(node: &Node) -> Result<u64, ClientError> {
     let metrics = node.client.within(ANSWER_TIMEOUT, "/metrics")?;
-    let likes = parse(&metrics).find(|line| line.name == "likewise_likes");
-    Ok(likes.map_or(0, |line| line.value as u64))
+    let likes = samples(&metrics).find(|(sample, _)| sample.metric == "likewise_likes");
+    Ok(likes.map_or(0, |(_, likes)| likes as u64))
 }
 
 #[cfg(test)]

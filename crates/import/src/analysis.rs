@@ -7,14 +7,14 @@ use std::ops::Bound::{Included, Unbounded};
 use std::ops::ControlFlow;
 
 use jiff::Timestamp;
+use likewise_access::kinds::KindList;
 
 use crate::Fault;
 use crate::analysis::filter::Filter;
 use crate::analysis::history::History;
-use crate::analysis::skipped::Skipped;
 use crate::analysis::summary::{Rejected, Summary};
 use crate::cells::row::Row;
-use crate::doubt::{Doubt, Doubts, Strength, refusal};
+use crate::doubt::refusal;
 use crate::like::Line;
 use crate::plan::Plan;
 use crate::plan::survey::Survey;
@@ -22,14 +22,14 @@ use crate::reading::Reading;
 use crate::rows::Rows;
 use crate::rows::layout::Layout;
 use crate::rows::pipeline::for_each_row;
+use crate::rows::table::quoting::Marks;
 use crate::source::Source;
 
 mod filter;
 mod history;
 pub mod summary;
+mod unclear;
 mod repeats;
-mod unlisted;
-mod skipped;
 pub mod preview;
 pub mod batch;
 
@@ -41,7 +41,6 @@ pub struct Analysis {
     pub(crate) layout: Layout,
     pub(crate) plan: Plan,
     pub(crate) pass: Pass,
-    pub(crate) doubts: Doubts,
     /// All passes judge times by the same clock.
     pub(crate) now: Timestamp,
 }
@@ -52,26 +51,28 @@ pub(crate) struct Pass {
     pub(crate) survey: Survey,
     pub(crate) summary: Summary,
     pub(crate) history: History,
-    skipped: Skipped,
+    marks: Marks,
 }
 
 impl Analysis {
-    /// Looks at a file. A refusal repeats the user's `command` with the flags that are missing.
+    /// Looks at a file. A like is rejected unless the node takes its kind.
     ///
     /// # Errors
-    /// If the file can't be read, has no likes, or leaves a doubt that is more than a warning.
-    pub fn of(source: &Source, reading: &Reading, command: &[String]) -> Result<Self, Fault> {
+    /// If the file can't be read, has no likes, or leaves a doubt.
+    pub fn of(source: &Source, reading: &Reading, kinds: &KindList) -> Result<Self, Fault> {
         let layout = Layout::of(source, reading)?;
         let now = Timestamp::now();
-        let plan_for = |pass: &Pass| Plan::of(&layout, &pass.names, &pass.survey, reading);
+        let plan_for = |pass: &Pass| {
+            let plan = Plan::of(&layout, &pass.names, &pass.survey, &pass.marks, reading);
+            plan.map(|plan| Plan { kinds: kinds.clone(), ..plan })
+        };
         let first = Pass::over(source, &layout, None, FIRST_ROWS)?;
         let tried = (first.survey.rows > 0).then(|| plan_for(&first).ok()).flatten();
-        let tried = tried.map(|(plan, _)| plan);
         let mut pass = Pass::over(source, &layout, tried.as_ref().zip(Some(now)), u64::MAX)?;
         if pass.survey.rows == 0 {
             return Err(pass.summary.without_likes(layout.unit()));
         }
-        let (plan, doubts) = plan_for(&pass).map_err(|doubts| refusal(&doubts, command))?;
+        let plan = plan_for(&pass).map_err(|doubts| refusal(&doubts))?;
         if tried.as_ref() != Some(&plan) {
             // The memory of the first attempt is freed before the next pass needs as much again.
             drop(pass);
@@ -80,49 +81,9 @@ impl Analysis {
         if pass.summary.likes == 0 && !(plan.removes_likes && pass.summary.unlikes > 0) {
             return Err(pass.summary.without_likes(layout.unit()));
         }
-        let mut analysis = Self { layout, plan, pass, doubts, now };
-        repeats::compare(&mut analysis, source)?;
-        if analysis.pass.summary.may_displace() {
-            let rows = Rows::new(source, &analysis.layout)?;
-            let doubt = unlisted::doubt(rows, &analysis.plan, &analysis.pass.history, now)?;
-            analysis.doubts.extend(doubt);
-        }
-        analysis.check_skipped_rows(source)?;
-        analysis.doubts.extend(analysis.lack_of_times());
-        if !analysis.doubts.errors.is_empty() {
-            return Err(refusal(&analysis.doubts.errors, command));
-        }
+        let mut analysis = Self { layout, plan, pass, now };
+        repeats::compare(&mut analysis, source, reading)?;
         Ok(analysis)
-    }
-
-    /// Adds the warning about skipped rows that would have removed a like, and frees their memory.
-    fn check_skipped_rows(&mut self, source: &Source) -> Result<(), Fault> {
-        let Pass { survey, history, skipped, .. } = &mut self.pass;
-        let rows = Rows::new(source, &self.layout)?;
-        let found = std::mem::take(skipped).doubt(rows, &self.plan, survey, history, self.now)?;
-        self.doubts.extend(found.map(|(number, doubt)| doubt.about(self.layout.unit(), number)));
-        Ok(())
-    }
-
-    /// The warning about a file in which no like has a time. An export says by itself that its times are unknown.
-    fn lack_of_times(&self) -> Option<Doubt> {
-        let Summary { likes, undated, .. } = self.pass.summary;
-        let problem = "no row has a time, so all likes will count as given today, and will lead today's top posts";
-        let doubt = Doubt::new(problem.to_owned()).with_strength(Strength::Weak);
-        let doubt =
-            doubt.remedy("to give them a day in the past", [("--at", "=2020-01-01".to_owned())]);
-        (likes > 0 && undated == likes && self.plan.seen.is_none()).then_some(doubt)
-    }
-
-    /// The doubts that don't stop the import, as lines of text. Each warning names the flags that settle it.
-    #[must_use]
-    pub fn warnings(&self) -> String {
-        let mut text = String::new();
-        for doubt in &self.doubts.warnings {
-            text.push_str("warning: ");
-            text.push_str(&doubt.text());
-        }
-        text
     }
 
     /// The rows that the first pass has rejected.
@@ -158,18 +119,11 @@ impl Analysis {
             && (has_group || summary.has_more_kinds || plan.is_export)
     }
 
-    /// Makes the second pass leave out the votes that a later row replaces by another choice. This may read the file again.
+    /// Makes the second pass leave out the votes that a later row replaces by another choice.
     ///
     /// A write with `anew` never replaces another choice, because the node takes that choice for a click since the clear.
-    ///
-    /// # Errors
-    /// If the file can't be read to its end.
-    pub fn keep_last_choices(&mut self, source: &Source) -> Result<(), Fault> {
-        if self.pass.summary.may_displace() {
-            self.for_each_line(source, |fault| fault, |_, _| Ok(()))?;
-            self.pass.history.keep_last_choices();
-        }
-        Ok(())
+    pub const fn keep_last_choices(&mut self) {
+        self.pass.history.keeps_last_choices = true;
     }
 
     /// The second pass: calls `take` with the number of each row that is to be written, and its line.
@@ -177,7 +131,7 @@ impl Analysis {
     /// # Errors
     /// If the file can't be read to its end, or `take` fails.
     pub fn for_each_line<E>(
-        &mut self,
+        &self,
         source: &Source,
         fault: impl Fn(Fault) -> E,
         mut take: impl FnMut(u64, Line<'_>) -> Result<(), E>,
@@ -187,7 +141,7 @@ impl Analysis {
         while rows.read(&mut row).map_err(&fault)? {
             // The first pass has reported the rows that can't be read.
             if let Ok(Some(line)) = self.plan.read(&row, self.now)
-                && let Some(line) = self.pass.history.place(line, &self.plan)
+                && let Some(line) = self.pass.history.place(row.number, line, &self.plan)
             {
                 take(row.number, line)?;
             }
@@ -206,7 +160,6 @@ impl Pass {
     ) -> Result<Self, Fault> {
         let mut survey = Survey::default();
         let mut summary = Summary::default();
-        let mut skipped = Skipped::default();
         let mut rows = Rows::new(source, layout)?;
         let mut history = History::new(Filter::new(source.bytes, rows.estimate(source.bytes)));
         let inspect = |row: &Row| {
@@ -222,26 +175,24 @@ impl Pass {
                 match plan.read(row, now) {
                     Ok(Some(line)) => {
                         summary.add(&line);
-                        if let Err(fault) = history.note(&line, plan) {
-                            return ControlFlow::Break(fault);
-                        }
+                        history.note(&line, plan);
                     }
                     Ok(None) => {
                         summary.left_out += 1;
-                        skipped.note(row, plan, &history, now);
+                        if let Some((_, line)) = plan.read_as_unlike(row, now) {
+                            history.note(&line, plan);
+                        }
                     }
                     Err(problem) => summary.rejected.add(row.number, problem),
                 }
             }
-            ControlFlow::Continue(())
+            ControlFlow::<()>::Continue(())
         };
-        if let Some(fault) = for_each_row(&mut rows, inspect, check)? {
-            return Err(fault);
-        }
-        history.finish()?;
-        summary.other_lines = rows.skipped_lines();
-        let names = rows.names().to_vec();
+        for_each_row(&mut rows, inspect, check)?;
+        history.finish_noting();
+        let (names, marks);
+        (names, summary.other_lines, marks) = rows.finish();
         survey.columns.resize_with(names.len(), Default::default);
-        Ok(Self { names, survey, summary, history, skipped })
+        Ok(Self { names, survey, summary, history, marks })
     }
 }

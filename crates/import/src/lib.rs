@@ -1,9 +1,9 @@
 //! Reads likes from files, as databases and people export them. This crate knows nothing of nodes or HTTP.
 //!
 //! ```text
-//!                                 ┌─ analysis: survey of the columns ──> plan, or doubts ──> repeats ──> preview
-//! file ──> source ──> rows ───────┤                                        │
-//!          UTF-8      table, json └─ then:     like ──> history ──> batch
+//! file ──> source ──> rows ──> plan ──> analysis ──> batches of likes, or doubts
+//!          UTF-8      cells
+//!                       └─────────────> merge ─────> pairs of ids
 //! ```
 //!
 //! The first pass reads the whole file before the second pass gives any like. Each pass streams, so memory does not grow

@@ -60,6 +60,16 @@ impl<'a> Line<'a> {
         seen.saturating_add(u64::from((seen % 2 == 1) != self.liked))
     }
 
+    /// The same line with the `seen` that raises its like to a version.
+    ///
+    /// A node gives the present time to a like that a line changes. So a like without a time names its own version, as in
+    /// an export, and its time stays unknown.
+    #[must_use]
+    pub fn raising_to(self, version: u64) -> Self {
+        let is_undated = self.liked && self.at.is_none();
+        Self { seen: Some(version - u64::from(!is_undated)), ..self }
+    }
+
     /// Of the lines for one post, group and user, a node keeps the one with the highest rank.
     #[must_use]
     pub fn rank(&self) -> exclusive::Rank<'_> {

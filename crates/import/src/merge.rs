@@ -2,5 +2,5 @@
 
 pub mod size;
 pub mod pairs;
-pub(crate) mod address;
+pub mod address;
 pub mod redirects;

@@ -1,18 +1,20 @@
 //! The plan of an import: what each column means. Flags decide first, then the usual names, then names with values.
 
+use likewise_access::kinds::KindList;
 use likewise_state::id::Kind;
 
 use crate::cells::id::Style;
 use crate::cells::names::{AT, Names};
 use crate::cells::template::{Column, Template};
 use crate::cells::words::{flag, is_any, is_digits};
-use crate::doubt::{Doubt, Doubts, jq, quoted};
+use crate::doubt::{Doubt, jq, typed};
 use crate::plan::apply::is_removal;
 use crate::plan::survey::{Profile, Survey};
 use crate::plan::vocabulary::{DELETED, LIKED, REACTION, TIME};
 use crate::reading::{DateOrder, Ids, Reading};
 use crate::rows::json::key_of_rows;
 use crate::rows::layout::Layout;
+use crate::rows::table::quoting::Marks;
 
 pub(crate) mod survey;
 mod vocabulary;
@@ -50,7 +52,11 @@ pub(crate) struct Plan {
     pub(crate) seen: Option<usize>,
     /// Whether the file comes from `likewise export`, so that every value is what it says.
     pub(crate) is_export: bool,
+    /// The columns without a use, and those about which the user wants no doubt.
     pub(crate) ignored: Vec<usize>,
+    pub(crate) settled: Vec<usize>,
+    /// The kinds that the node takes.
+    pub(crate) kinds: KindList,
 }
 
 /// A question to a column: whether it is true, or whether it has one of some values.
@@ -65,17 +71,18 @@ struct Planner<'a> {
     plan: Plan,
     names: Names<'a>,
     survey: &'a Survey,
-    doubts: Doubts,
+    doubts: Vec<Doubt>,
 }
 
 impl Plan {
-    /// The plan for the rows in a survey with its warnings, or why there is no plan.
+    /// The plan for the rows in a survey, or why there is no plan.
     pub(crate) fn of(
         layout: &Layout,
         names: &[String],
         survey: &Survey,
+        marks: &Marks,
         reading: &Reading,
-    ) -> Result<(Self, Doubts), Vec<Doubt>> {
+    ) -> Result<Self, Vec<Doubt>> {
         let mut planner = Planner::new(names, survey, reading).map_err(|problem| {
             let lists = names.iter().zip(&survey.columns).find(|(_, column)| column.has_list);
             let key = lists
@@ -84,22 +91,22 @@ impl Plan {
             let hint = key.map(|key| format!("; {}", jq(key)));
             vec![Doubt::new(problem + &hint.unwrap_or_default())]
         })?;
-        if let Layout::Table(table) = layout {
-            planner.check_header(table, reading);
-        }
         // With a wrong header, all further doubts would mislead.
-        if !planner.doubts.errors.is_empty() {
-            return Err(planner.doubts.errors);
+        if let Layout::Table(table) = layout
+            && let Some(doubt) = planner.doubt_about_header(table)
+        {
+            return Err(vec![doubt]);
         }
         planner.find_state();
         planner.find_kind();
         planner.find_time().map_err(|problem| vec![Doubt::new(problem)])?;
         planner.plan.without_time = planner.remedy_for_no_time(reading);
         planner.find_suspects(reading);
-        planner.read_values(layout, reading);
+        planner.read_values(layout, marks, reading);
         let Planner { mut plan, names, doubts, .. } = planner;
         plan.ignored = names.free();
-        if doubts.errors.is_empty() { Ok((plan, doubts)) } else { Err(doubts.errors) }
+        plan.settled = names.settled;
+        if doubts.is_empty() { Ok(plan) } else { Err(doubts) }
     }
 
     /// The group of all kinds in `--map`, if they have one.
@@ -133,7 +140,7 @@ impl<'a> Planner<'a> {
             is_export,
             ..Plan::default()
         };
-        Ok(Self { plan, names, survey, doubts: Doubts::new(reading) })
+        Ok(Self { plan, names, survey, doubts: Vec::new() })
     }
 
     /// The first free column whose simplified name and values pass a test. It is taken.
@@ -206,7 +213,7 @@ impl<'a> Planner<'a> {
             self.plan.map.is_empty() && !self.plan.is_export && columns.any(has_capitals);
         if self.plan.kind.is_none() && !self.plan.map.is_empty() {
             self.doubts
-                .add(Doubt::new("--map needs a column; name it with --kind COLUMN".to_owned()));
+                .push(Doubt::new("--map needs a column; name it with --kind COLUMN".to_owned()));
         }
     }
 
@@ -252,36 +259,31 @@ impl<'a> Planner<'a> {
             Vec::from_iter(columns.iter().map(|&column| self.names.typed(column))).join(",");
         let place = if reading.at.is_some() { " in place of --at" } else { "" };
         format!(
-            "; if column {names} is not the time of the like, use --ignore {}{place}",
-            quoted(&names)
+            "; if column {names} is not the time of the like, use {}{place}",
+            typed(&("--ignore", names.clone()))
         )
     }
 
     /// Decides how ids and dates are written.
-    fn read_values(&mut self, layout: &Layout, reading: &Reading) {
+    fn read_values(&mut self, layout: &Layout, marks: &Marks, reading: &Reading) {
         let Self { plan, names, survey, doubts } = self;
         let table = if let Layout::Table(table) = layout { Some(table) } else { None };
-        let texts = || [&plan.post, &plan.user].into_iter().chain(&plan.kind);
-        let is_used = |column: usize| texts().flat_map(Template::indexes).any(|at| at == column);
-        let unclear = table.iter().flat_map(|table| &table.doubts).filter(|(at, _)| is_used(*at));
-        doubts.extend(unclear.map(|(_, doubt)| doubt.clone()));
+        let texts = [&plan.post, &plan.user].into_iter().chain(&plan.kind);
+        doubts.extend(texts.flat_map(Template::indexes).find_map(|at| marks.doubt(table?, at)));
         let is_padded = table.is_some_and(|table| table.is_padded);
         let given = if plan.is_export { Some(Ids::Exact) } else { reading.ids };
         for column in plan.post.indexes().chain(plan.user.indexes()) {
             let (ids, name) = (&survey.columns[column].ids, names.typed(column));
             match ids.style(&name, is_padded, given) {
                 Ok(style) => plan.styles[column] = style,
-                Err(doubt) => doubts.add(doubt),
-            }
-            if given.is_none() {
-                doubts.extend(ids.printed_objects(&name));
+                Err(doubt) => doubts.push(doubt),
             }
         }
         let first = plan.at.iter().flat_map(Template::indexes).next();
         let order = first.map(|column| survey.columns[column].dates.order(layout.unit()));
         match reading.dates.map(Ok).or(order) {
             Some(Ok(order)) => plan.order = order,
-            Some(Err(doubt)) => doubts.add(doubt),
+            Some(Err(doubt)) => doubts.push(doubt),
             None => {}
         }
     }

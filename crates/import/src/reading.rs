@@ -27,13 +27,13 @@ pub struct Reading {
     /// Skip the rows in which this column is true or has a time. You can also list the values to skip, as in `status=spam`. Can be repeated
     #[arg(long, value_name = "COLUMN[=VALUE,...]")]
     pub deleted: Vec<String>,
-    /// A column that does not matter, whatever its name and values; can be repeated
+    /// A column that does not matter, apart from what other flags say about it. Can be repeated
     #[arg(long, value_name = "COLUMN")]
     pub ignore: Vec<String>,
-    /// How to read ids: `exact` takes them literally. `tidy` trims spaces, reads `7.0` as `7`, and treats `NA` as a missing id
+    /// How to read ids: `exact` takes them literally, and takes no row for a title or a total. `tidy` trims spaces, reads `7.0` as `7`, and treats `NA` as a missing id
     #[arg(long, value_name = "HOW")]
     pub ids: Option<Ids>,
-    /// How the file escapes special characters, if the command can't detect that
+    /// How a table protects special characters, if its quotes or backslashes leave a doubt
     #[arg(long, value_name = "HOW")]
     pub quoting: Option<Quoting>,
     /// Order of day and month in dates such as 03/04/2024, if the file does not show it

@@ -46,8 +46,6 @@ pub(crate) struct Text {
     pub(crate) input: BufReader<Box<dyn Read>>,
     /// The number of the last line that was read.
     pub(crate) number: u64,
-    /// The lines so far that belong to no row of data, such as headers and blank lines.
-    pub(crate) skipped: u64,
     line: Vec<u8>,
 }
 
@@ -108,11 +106,12 @@ impl Source {
         decoder.encoding(Some(encoding).filter(|&encoding| encoding != UTF_8));
         decoder.bom_override(true).strip_bom(true).utf8_passthru(true);
         let (mut head, mut text) = peek(Box::new(decoder.build(file)))?;
-        if has_old_mac_lines(&head) {
+        // Old Macs end their lines with only a carriage return.
+        if !head.contains(&b'\n') && head.contains(&b'\r') {
             (head, text) = peek(Box::new(LineFeeds(text)))?;
         }
         let input = BufReader::with_capacity(BUFFER_BYTES, text);
-        Ok(Text { head, encoding, is_compressed, input, number: 0, skipped: 0, line: Vec::new() })
+        Ok(Text { head, encoding, is_compressed, input, number: 0, line: Vec::new() })
     }
 }
 
@@ -141,23 +140,6 @@ impl Text {
             return Ok(Some(Line::TooLong));
         }
         self.checked(&self.line, "line", self.number).map(|line| Some(Line::Whole(line)))
-    }
-
-    /// Whether only white space is left.
-    pub(crate) fn has_ended(&mut self) -> Result<bool, Fault> {
-        Ok(self.input.fill_buf()?.trim_ascii().is_empty())
-    }
-
-    /// Whether the rest of the text can be read, and does not have this byte.
-    pub(crate) fn lacks(mut self, byte: u8) -> bool {
-        loop {
-            let bytes = match self.input.fill_buf() {
-                Ok([]) => return true,
-                Ok(buffer) if !buffer.contains(&byte) => buffer.len(),
-                _ => return false,
-            };
-            self.input.consume(bytes);
-        }
     }
 
     /// A part of the text as a string. One part in another encoding casts doubt on all others.
@@ -200,50 +182,6 @@ fn utf_16_without_mark(head: &[u8]) -> Option<&'static Encoding> {
         [0, first, 0, second, ..] if *first != 0 && *second != 0 => Some(UTF_16BE),
         _ => None,
     }
-}
-
-/// Whether the first line and at least half of all lines end with only a carriage return, or the first rows of a table do.
-/// An editor or a later export may have added line feeds to such a text. Line breaks within quotes are values, and say
-/// nothing about the line ends.
-fn has_old_mac_lines(head: &[u8]) -> bool {
-    if !head.contains(&b'\n') {
-        return head.contains(&b'\r');
-    }
-    if has_rows_before_first_feed(head) {
-        return true;
-    }
-    let mut returns = 0;
-    let mut feeds = 0;
-    for unquoted in head.split(|&byte| byte == b'"').step_by(2) {
-        for (at, byte) in unquoted.iter().enumerate() {
-            // A tool that adds or moves the columns of a Windows file leaves a carriage return before a separator.
-            let ends_no_line =
-                unquoted.get(at + 1).is_some_and(|next| b"\r\n,;|\t ".contains(next));
-            match byte {
-                b'\r' if !ends_no_line => returns += 1,
-                b'\n' if returns == 0 => return false,
-                b'\n' => feeds += 1,
-                _ => {}
-            }
-        }
-    }
-    returns > 0 && returns >= feeds
-}
-
-/// Whether carriage returns divide the text before the first line feed into at least two rows like the next one.
-fn has_rows_before_first_feed(head: &[u8]) -> bool {
-    let unquoted = Vec::from_iter(head.split(|&byte| byte == b'"').step_by(2)).concat();
-    let lines = unquoted.split(|&byte| byte == b'\n');
-    let mut lines = lines.filter(|line| !line.trim_ascii().is_empty());
-    let (Some(first), Some(next)) = (lines.next(), lines.next()) else { return false };
-    for separator in b",;|\t" {
-        let count = |row: &[u8]| row.iter().filter(|byte| *byte == separator).count();
-        let rows = first.split(|&byte| byte == b'\r').filter(|row| count(row) == count(next));
-        if count(next) > 0 && rows.count() >= 2 {
-            return true;
-        }
-    }
-    false
 }
 
 /// Replaces carriage returns, the line ends of old Macs.

@@ -85,7 +85,7 @@ impl Settings {
 
 /// The date in UTC, so that all machines agree on it.
 pub(crate) fn today() -> Date {
-    Timestamp::now().to_zoned(TimeZone::UTC).date()
+    Timestamp::now().to_zoned_datetime(TimeZone::UTC).date()
 }
 
 /// A number that no other process or history has.

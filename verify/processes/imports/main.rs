@@ -1,5 +1,5 @@
-//! Tests of `likewise import` and `likewise merge` with real programs. PostgreSQL, sqlite3, pandas, DuckDB, nginx, curl and
-//! jq must be installed.
+//! Tests of `likewise import` and `likewise merge` with real programs. PostgreSQL, sqlite3, pandas, DuckDB, nginx and jq
+//! must be installed.
 
 #![expect(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 

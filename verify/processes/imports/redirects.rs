@@ -8,13 +8,13 @@ use std::path::Path;
 use std::process::Command;
 
 use likewise_harness::command::output;
+use likewise_harness::manual::blocks_after;
 use likewise_harness::node::Node;
 use likewise_harness::process::free_address;
 use likewise_harness::{binary, nginx};
 use serde_json::Value;
 
 const MANUAL: &str = include_str!("../../../docs/building/recipes.md");
-const SCRIPT: &str = include_str!("../../../examples/ask-site.sh");
 
 /// The redirects of the site. `OTHER` stands for the address of another host.
 const RULES: &str = r#"
@@ -61,7 +61,7 @@ const MOVES: [(&str, &str); 8] = [
     ("anchor", "recipes/soup"),
 ];
 
-/// The pages that the pattern moves from 2019/ to recipes/. Most names mean something to a shell, to curl or to a CSV file.
+/// The pages that the pattern moves from 2019/ to recipes/. Most names mean something to a shell or in a URL.
 const NAMES: [&str; 14] = [
     "bread",
     "soup",
@@ -79,7 +79,7 @@ const NAMES: [&str; 14] = [
     "@ann",
 ];
 
-/// The pages whose likes must stay, and which the script must name.
+/// The pages whose likes must stay, and which the command must name.
 const SKIPPED: [&str; 22] = [
     "gone",
     "sale",
@@ -117,10 +117,9 @@ const STAYING: [&str; 8] = [
     "shop/bread",
 ];
 
-/// The commands up to the dry run, and the command that moves the likes.
+/// The dry run, and the command that moves the likes.
 fn blocks() -> [&'static str; 2] {
-    let (_, section) = MANUAL.split_once("### Ask the site for its redirects\n").unwrap();
-    let mut blocks = section.split("```sh\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
+    let mut blocks = blocks_after(MANUAL, "### Ask the site for its redirects", "sh");
     [(); 2].map(|()| blocks.next().unwrap())
 }
 
@@ -199,10 +198,9 @@ fn check(missing: &str) {
     let expected = fill(&node, &other);
     let before = likes(&node);
 
-    let [dry_run, merge] = blocks();
-    fs::write(folder.join("ask-site.sh"), SCRIPT).unwrap();
+    let [dry_run, merge] =
+        blocks().map(|block| block.replace("https://example.com", &format!("http://{address}")));
     std::os::unix::fs::symlink(binary::path(), folder.join("likewise")).unwrap();
-    let dry_run = dry_run.replace("https://example.com", &format!("http://{address}"));
     let (plan, named) = run(folder, &node, &dry_run);
     let moved = MOVES.len() + NAMES.len();
     assert!(
@@ -216,10 +214,8 @@ fn check(missing: &str) {
     for path in ["recipes", "unliked", "deleted"] {
         assert!(!named.contains(&format!("skipped /{path}")), "{named}");
     }
-    let file = fs::read_to_string(folder.join("moved.csv")).unwrap();
-    assert!(file.lines().all(|line| line.split(',').count() == 2), "{file}");
 
-    run(folder, &node, merge);
+    run(folder, &node, &merge);
     assert_eq!(likes(&node), expected);
     assert!(!folder.join("ran").exists(), "an id has run as a command");
     assert_eq!(other_host.accept().unwrap_err().kind(), ErrorKind::WouldBlock);

@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::Path;
 
+use likewise_access::kinds::KindList;
 use likewise_archive::reading::read_to_end;
 use likewise_import::Fault;
 use likewise_import::analysis::Analysis;
@@ -13,14 +14,16 @@ use likewise_import::source::Source;
 use crate::error::ClientError;
 use crate::transfer::{is_dash, progress};
 
-/// Opens a file, and makes the first pass over it.
-pub(crate) fn analyze(path: &Path, reading: &Reading) -> Result<(Source, Analysis), ClientError> {
+/// Opens a file, and makes the first pass over it. That pass rejects the likes whose kind is not in the list.
+pub(crate) fn analyze(
+    path: &Path,
+    reading: &Reading,
+    kinds: &KindList,
+) -> Result<(Source, Analysis), ClientError> {
     // An import streams its file, so it needs no limit of the size.
     let source = open(path, reading, |_| Ok(()))?;
-    let command: Vec<String> =
-        std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
     let analysis =
-        Analysis::of(&source, reading, &command).map_err(|fault| unusable(&source, fault))?;
+        Analysis::of(&source, reading, kinds).map_err(|fault| unusable(&source, fault))?;
     Ok((source, analysis))
 }
 

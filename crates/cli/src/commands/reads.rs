@@ -2,14 +2,17 @@
 
 use std::time::{Duration, Instant};
 
+use jiff::Timestamp;
 use likewise_api::posts::{HistoryAnswer, LikersAnswer};
 use likewise_api::query::{QueriedPost, QueryAnswer};
 use likewise_api::scopes::{ReceivedAnswer, TopAnswer, TopPost, TotalAnswer};
 use likewise_api::time::At;
 use likewise_api::users::LikedPostsAnswer;
 use likewise_api::wording::{counted, sanitized};
+use likewise_args::moment::Moment;
 use likewise_args::reads::{
-    CountArgs, HistoryArgs, LikesArgs, ReceivedArgs, TimeArgs, TopArgs, TotalArgs, UsersArgs,
+    CountArgs, HistoryArgs, LikesArgs, PeriodArgs, ReceivedArgs, TimeArgs, TopArgs, TotalArgs,
+    UsersArgs,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -92,13 +95,16 @@ pub(super) fn users(args: &UsersArgs) -> Result<(), ClientError> {
     let post = encoded(&args.post);
     let kind = encoded(&args.kind);
     let level = consistency(&args.consistency);
-    let times = times(&args.times);
+    let times = times(&args.times)?;
     let order = if args.newest { "&order=newest" } else { "" };
     let path = format!("/v1/posts/{post}/likes?kind={kind}&limit={PAGE_MAX}{level}{order}{times}");
     print_pages(&client, &path, |LikersAnswer { users, likes, next }| match likes {
-        Some(likes) => {
-            (lines(&likes, args.json, |like| timed(like.at, &like.user, like.kind.as_ref())), next)
-        }
+        Some(likes) => (
+            lines(&likes, args.json, |like| {
+                timed(&args.times, like.at, &like.user, like.kind.as_ref())
+            }),
+            next,
+        ),
         None => (lines(&users, args.json, String::clone), next),
     })
 }
@@ -108,21 +114,31 @@ pub(super) fn likes(args: &LikesArgs) -> Result<(), ClientError> {
     let user = encoded(&args.user);
     let kind = encoded(&args.kind);
     let prefix = parameters([("prefix", &args.prefix)]);
-    let times = times(&args.times);
+    let times = times(&args.times)?;
     let path = format!("/v1/users/{user}/likes?kind={kind}&limit={PAGE_MAX}{prefix}{times}");
     print_pages(&client, &path, |LikedPostsAnswer { likes, next }| {
-        (lines(&likes, args.json, |like| timed(like.at, &like.post, like.kind.as_ref())), next)
+        (
+            lines(&likes, args.json, |like| {
+                timed(&args.times, like.at, &like.post, like.kind.as_ref())
+            }),
+            next,
+        )
     })
 }
 
 pub(super) fn received(args: &ReceivedArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let prefix = parameters([("prefix", &args.prefix)]);
-    let times = times(&args.times);
+    let times = times(&args.times)?;
     let path = format!("/v1/likes?kind={}&limit={PAGE_MAX}{prefix}{times}", encoded(&args.kind));
     print_pages(&client, &path, |ReceivedAnswer { likes, next }| {
         let text = lines(&likes, args.json, |like| {
-            timed(like.at, &format!("{} likes {}", like.user, like.post), like.kind.as_ref())
+            timed(
+                &args.times,
+                like.at,
+                &format!("{} likes {}", like.user, like.post),
+                like.kind.as_ref(),
+            )
         });
         (text, next)
     })
@@ -141,31 +157,30 @@ pub(super) fn total(args: &TotalArgs) -> Result<(), ClientError> {
 }
 
 pub(super) fn history(args: &HistoryArgs) -> Result<(), ClientError> {
-    let steps = parameters([("since", &args.since), ("step", &args.step), ("tz", &args.tz)]);
+    let zone = args.period.tz.as_ref().and_then(|zone| zone.iana_name()).map(str::to_owned);
+    let steps = period(&args.period)? + &parameters([("step", &args.step), ("tz", &zone)]);
     let post = encoded(&args.post);
     let kind = encoded(&args.kind);
     let answer =
         Client::of(&args.node)?.get(&format!("/v1/posts/{post}/history?kind={kind}{steps}"))?;
     let HistoryAnswer { steps, .. } = answer.read()?;
-    print(lines(&steps, args.json, |step| format!("{}  {:>10}", step.at, step.likes)))
+    print(lines(&steps, args.json, |step| {
+        format!("{}  {:>10}", shown(&args.period, step.at), step.likes)
+    }))
 }
 
 /// Prints the most liked posts once.
 pub(super) fn top(args: &TopArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
+    let period = period(&args.period)?;
     let mut left = args.limit.unwrap_or(TOP_POSTS);
     let mut cursor = None;
     loop {
         let kind = encoded(&args.kind);
         let limit = left.min(PAGE_MAX);
-        let more = parameters([
-            ("since", &args.since),
-            ("until", &args.until),
-            ("minus", &args.minus),
-            ("prefix", &args.prefix),
-            ("cursor", &cursor),
-        ]);
-        let answer = client.get(&format!("/v1/top?kind={kind}&limit={limit}{more}"))?;
+        let more =
+            parameters([("minus", &args.minus), ("prefix", &args.prefix), ("cursor", &cursor)]);
+        let answer = client.get(&format!("/v1/top?kind={kind}&limit={limit}{period}{more}"))?;
         let TopAnswer { posts, next, .. } = answer.read()?;
         print(lines(&posts, args.json, |TopPost { post, likes, score }| match score {
             Some(score) => format!("{score:>10}  {post}  ({})", counted(*likes, "like")),
@@ -179,9 +194,53 @@ pub(super) fn top(args: &TopArgs) -> Result<(), ClientError> {
 }
 
 /// The query parameters for the times and the order of a list.
-fn times(args: &TimeArgs) -> String {
-    let order = args.oldest.then(|| "oldest".to_owned());
-    parameters([("order", &order), ("since", &args.since), ("until", &args.until)])
+fn times(args: &TimeArgs) -> Result<String, ClientError> {
+    let order = if args.oldest { "&order=oldest" } else { "" };
+    Ok(period(&args.period)? + order)
+}
+
+/// The query parameters for a period, unless that period is empty.
+fn period(args: &PeriodArgs) -> Result<String, ClientError> {
+    let now = Timestamp::now();
+    let at = |moment: &Moment| moment.at(now, args.tz.as_ref()).map_err(ClientError::Usage);
+    if let Some((since, until)) = args.since.as_ref().zip(args.until.as_ref()) {
+        let (start, end) = (at(since)?, at(until)?);
+        if start >= end {
+            let remedy = if start == end {
+                "for one day, give the next date to --until"
+            } else {
+                "swap them"
+            };
+            return Err(ClientError::Usage(format!(
+                "the period is empty: --until {} means before {}, and --since {} means from {} on; {remedy}",
+                until.text,
+                in_zone(args, end),
+                since.text,
+                in_zone(args, start)
+            )));
+        }
+    }
+    // The node's clock has dated the likes, so the node works out how long ago they were given.
+    let sent = |moment: &Moment| match moment.is_relative() {
+        true => Ok(moment.text.clone()),
+        false => at(moment).map(|instant| instant.to_string()),
+    };
+    let [since, until] =
+        [&args.since, &args.until].map(|moment| moment.as_ref().map(sent).transpose());
+    Ok(parameters([("since", &since?), ("until", &until?)]))
+}
+
+/// The time of a like or a step, in the user's zone.
+fn shown(period: &PeriodArgs, At(time): At) -> String {
+    let instant = Timestamp::from_second(time.seconds().into());
+    in_zone(period, instant.expect("32 bits of seconds fit"))
+}
+
+fn in_zone(period: &PeriodArgs, instant: Timestamp) -> String {
+    match &period.tz {
+        Some(zone) => format!("{:.0}", instant.display_with_offset(zone.to_offset(instant))),
+        None => format!("{instant:.0}"),
+    }
 }
 
 /// One line for each item: its JSON, or its `text`.
@@ -191,8 +250,8 @@ fn lines<T: Serialize>(items: &[T], as_json: bool, text: impl Fn(&T) -> String) 
 }
 
 /// The time of a like, its ids, and its kind in a list of several.
-fn timed(at: Option<At>, ids: &str, kind: Option<&String>) -> String {
-    let at = at.map_or_else(|| "-".to_owned(), |at| at.to_string());
+fn timed(times: &TimeArgs, at: Option<At>, ids: &str, kind: Option<&String>) -> String {
+    let at = at.map_or_else(|| "-".to_owned(), |at| shown(&times.period, at));
     let kind = kind.map(|kind| format!("  ({})", sanitized(kind))).unwrap_or_default();
     format!("{at:<20}  {ids}{kind}")
 }

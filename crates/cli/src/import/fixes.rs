@@ -50,7 +50,7 @@ impl<'a> Fixes<'a> {
             lines.push(Line { liked: false, seen: Some(version), at: None, ..owned(removed) });
         }
         if let Some(wanted) = wanted {
-            lines.push(Line { seen: Some(version.next_multiple_of(2)), ..owned(wanted) });
+            lines.push(owned(wanted).raising_to(version.next_multiple_of(2) + 1));
         }
         if !lines.is_empty() {
             self.waiting.push(lines);

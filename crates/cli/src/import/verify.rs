@@ -1,5 +1,6 @@
 //! `likewise import --verify`: compares the likes of a file with those of the cluster.
 
+use std::cmp::Reverse;
 use std::io::{BufRead, BufReader, Read};
 
 use likewise_api::time::At;
@@ -56,7 +57,7 @@ pub(super) fn run(
     args: &ImportArgs,
     client: &Client,
     source: &Source,
-    analysis: &mut Analysis,
+    analysis: &Analysis,
 ) -> Result<(), ClientError> {
     let mut parts = ByLike::new()?;
     analysis.for_each_line(
@@ -123,7 +124,9 @@ impl Tally {
     fn compare<'a>(&mut self, lines: &'a [(Side, Line<'a>)]) -> Option<Difference<'a>> {
         let [file, cluster] = [Side::File, Side::Cluster].map(|wanted| {
             let of_side = lines.iter().filter(|(side, _)| *side == wanted);
-            of_side.map(|(_, line)| line).max_by_key(|&line| line.rank())
+            // As at a node, the earlier of two times wins.
+            let rank = |line: &&'a Line<'a>| (line.rank(), line.at.map(|at| Reverse(at.0)));
+            of_side.map(|(_, line)| line).max_by_key(rank)
         });
         let [wanted, found] = [file, cluster].map(|line| line.filter(|line| line.liked));
         if wanted.is_none() && found.is_none() {

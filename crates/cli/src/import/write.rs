@@ -28,7 +28,7 @@ pub(super) fn run(
     analysis: &mut Analysis,
 ) -> Result<(), ClientError> {
     if args.anew {
-        analysis.keep_last_choices(source).map_err(|fault| unusable(source, fault))?;
+        analysis.keep_last_choices();
     }
     let path = if args.anew { "/v1/likes?anew=all" } else { "/v1/likes" };
     let mut imported = Tally { rejected: analysis.rejected().clone(), ..Tally::default() };

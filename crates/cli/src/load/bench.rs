@@ -6,16 +6,20 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use likewise_api::scopes::TopAnswer;
 use likewise_args::BenchArgs;
 use rustls::pki_types::ServerName;
 use tokio_rustls::TlsConnector;
 
 use super::http::{Http, request_with};
 use super::{Measured, connect, run as run_load, run_over};
-use crate::client::Client;
 use crate::client::trust::{Trust, host};
+use crate::client::{Client, encoded};
 use crate::error::ClientError;
 use crate::output::print;
+
+/// The beginning of the made-up posts.
+const PREFIX: &str = "bench-";
 
 /// The number of posts that one run writes to.
 const POSTS: u64 = 1_000;
@@ -41,13 +45,14 @@ enum Work {
 /// Runs `likewise bench`.
 ///
 /// # Errors
-/// If the node can't be reached or refuses a request.
+/// If the node has real likes, can't be reached or refuses a request.
 pub fn run(args: &BenchArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
+    refuse_real_likes(&client)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(ClientError::file("start the load generator"))?;
     let milliseconds = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
-    let post = format!("bench-{milliseconds}");
+    let post = format!("{PREFIX}{milliseconds}");
     // Write once through the client, because its error messages are better than those of the load generator.
     client.put(&format!("/v1/posts/{post}-0/likes/user-0"))?;
     // That write has also chosen the node.
@@ -76,6 +81,31 @@ pub fn run(args: &BenchArgs) -> Result<(), ClientError> {
         print(row(name, &measured, each))?;
     }
     Ok(())
+}
+
+/// The made-up likes stay for good. Among real likes, they would lead the rankings, and fill the memory and the backup.
+fn refuse_real_likes(client: &Client) -> Result<(), ClientError> {
+    let mut cursor = String::new();
+    loop {
+        let answer = client.get(&format!("/v1/top?kind=*&limit={POSTS}{cursor}"))?;
+        let TopAnswer { posts, next, .. } = answer.read()?;
+        let is_made_up = |post: &str| {
+            let run = post.strip_prefix(PREFIX).and_then(|rest| rest.split('-').next());
+            run.is_some_and(|milliseconds| {
+                milliseconds.len() == 13 && milliseconds.parse::<u64>().is_ok()
+            })
+        };
+        if let Some(real) = posts.iter().find(|top| !is_made_up(&top.post)) {
+            return Err(ClientError::Refusal(format!(
+                "{} has real likes, such as those of the post {:?}, and the made-up likes would stay among them; measure a \
+                 node that you start for this purpose",
+                client.url(),
+                real.post
+            )));
+        }
+        let Some(next) = next else { return Ok(()) };
+        cursor = format!("&cursor={}", encoded(&next));
+    }
 }
 
 fn row(name: &str, measured: &Measured, each: u64) -> String {

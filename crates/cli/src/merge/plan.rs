@@ -1,27 +1,27 @@
-//! The pairs of a merge, checked without asking a node.
+//! The pairs of a merge, and the checks of their ids.
 
 use std::path::Path;
 
-use likewise_api::wording::counted;
 use likewise_args::merge::{MergeArgs, Side};
 use likewise_import::Fault;
 use likewise_import::merge::pairs::{self, Pair};
-use likewise_import::merge::redirects::{ASK_THE_SITE, Redirects};
+use likewise_import::merge::redirects::{self, ASK_THE_SITE};
 use likewise_import::merge::size::PipeSize;
 use likewise_state::id::{Like, PostId, UserId};
 
 use crate::bulk::file::{name_of, open};
+use crate::client::Client;
 use crate::error::ClientError;
 use crate::merge::conflicts::{self, described};
-use crate::output::note;
+use crate::merge::site;
 
 /// Pairs of valid ids, in which each old id occurs once, and no new id is also an old id. So a second run moves no like
 /// further than the first run has.
 pub(super) struct Plan {
     pub(super) side: Side,
     pub(super) pairs: Vec<Pair>,
-    /// A line of text for each reason for which pairs were left out.
-    pub(super) notes: Vec<String>,
+    /// The pairs that were left out because both ids are equal.
+    pub(super) equal: u64,
 }
 
 impl Plan {
@@ -30,24 +30,22 @@ impl Plan {
             let problem = "--page turns addresses into the ids of posts; remove it to merge users";
             return Err(ClientError::NotMerged(problem.to_owned()));
         }
-        let given = match &args.file {
-            Some(file) => of_file(file, args),
-            None => of_arguments(args).map_err(ClientError::NotMerged),
-        };
-        let plan = given.and_then(|(pairs, notes)| {
-            Self::checked(args.side, pairs, notes).map_err(ClientError::NotMerged)
-        });
-        match plan {
-            Err(ClientError::NotMerged(problem)) if args.page.is_some() && args.file.is_some() => {
-                Err(ClientError::NotMerged(format!(
-                    "{problem}\nto get a list that this command can read, {ASK_THE_SITE}"
-                )))
+        let pairs = match (&args.file, args.site.as_ref().zip(args.page.as_ref())) {
+            (Some(file), _) => of_file(file, args)?,
+            (_, Some((site, prefix))) => {
+                site::moves(site, prefix, &Client::of_current_nodes(&args.node)?)?
             }
-            plan => plan,
-        }
+            _ => vec![of_arguments(args).map_err(ClientError::NotMerged)?],
+        };
+        Self::checked(args.side, pairs).map_err(|problem| {
+            match args.page.as_ref().and(args.file.as_ref()) {
+                Some(_) => ClientError::NotMerged(format!("{problem}\n{ASK_THE_SITE}")),
+                None => ClientError::NotMerged(problem),
+            }
+        })
     }
 
-    fn checked(side: Side, given: Vec<Pair>, mut notes: Vec<String>) -> Result<Self, String> {
+    fn checked(side: Side, given: Vec<Pair>) -> Result<Self, String> {
         for pair in &given {
             for id in [&pair.old, &pair.new] {
                 let invalid = match side {
@@ -64,45 +62,29 @@ impl Plan {
             given.into_iter().partition(|pair| pair.old == pair.new);
         pairs.sort_by(|first, second| first.old.cmp(&second.old));
         pairs.dedup_by(|first, second| first.old == second.old);
-        if !equal.is_empty() {
-            notes.push(format!("skipped {} of equal ids", counted(equal.len() as u64, "pair")));
-        }
-        Ok(Self { side, pairs, notes })
+        Ok(Self { side, pairs, equal: equal.len() as u64 })
     }
 }
 
-/// The pairs that the user has given, and a line of text about each sort that was left out.
-type Given = (Vec<Pair>, Vec<String>);
-
-fn of_file(file: &Path, args: &MergeArgs) -> Result<Given, ClientError> {
+fn of_file(file: &Path, args: &MergeArgs) -> Result<Vec<Pair>, ClientError> {
     let refused = |Fault(problem)| ClientError::NotMerged(format!("{}: {problem}", name_of(file)));
     let mut size = PipeSize::new(args.reading.lines_max);
     let check_pipe = |block: &[u8]| size.add(block).map_err(refused);
     let source = open(file, &(&args.reading).into(), check_pipe)?;
-    if let Some(prefix) = &args.page {
-        return Redirects::of_file(&source, &args.reading, prefix)
-            .map(of_redirects)
-            .map_err(refused);
-    }
-    let pairs = pairs::read(&source, &args.reading).map_err(refused)?;
-    if let Some(warning) = pairs::warning(&pairs, &args.reading) {
-        source.bar.suspend(|| note(&warning));
-    }
-    Ok((pairs, Vec::new()))
+    let pairs = match &args.page {
+        Some(prefix) => redirects::of_file(&source, &args.reading, prefix),
+        None => pairs::read(&source, &args.reading),
+    };
+    pairs.map_err(refused)
 }
 
-fn of_arguments(args: &MergeArgs) -> Result<Given, String> {
+fn of_arguments(args: &MergeArgs) -> Result<Pair, String> {
     let ids = args.old.clone().zip(args.new.clone());
-    let (old, new) = ids.expect("clap requires both ids unless there is a file");
+    let (old, new) = ids.expect("clap requires both ids unless there is a file or a site");
     match &args.page {
-        Some(prefix) => Redirects::of_addresses(&old, &new, prefix).map(of_redirects),
-        None => Ok((vec![Pair { old, new, line: None }], Vec::new())),
+        Some(prefix) => redirects::of_addresses(&old, &new, prefix),
+        None => Ok(Pair { old, new, line: None }),
     }
-}
-
-fn of_redirects(redirects: Redirects) -> Given {
-    let notes = redirects.notes().collect();
-    (redirects.pairs, notes)
 }
 
 /// The id of a like that the merge replaces, and the id that stays.

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use crate::client::metrics_text::{Line, parse};
+use prometheus_parse::Sample;
+
+use crate::client::metrics::samples;
 
 /// The maximum number of latency buckets. A node has 17; further ones are ignored.
 const BUCKETS_MAX: usize = 100;
@@ -41,24 +43,26 @@ impl Metrics {
     /// Parses the text of `/metrics`.
     pub(super) fn parse(text: &str) -> Self {
         let mut metrics = Self::default();
-        parse(text).for_each(|line| metrics.add(&line));
+        samples(text).for_each(|(sample, value)| metrics.add(&sample, value));
         metrics.buckets.sort_by(|a, b| a.0.total_cmp(&b.0));
         metrics
     }
 
-    fn add(&mut self, line: &Line<'_>) {
-        match line.name {
-            "likewise_start_time_seconds" => self.start = line.value,
-            "likewise_likes" => self.likes = line.value,
-            "likewise_operations_total" => self.operations += line.value,
-            "likewise_cluster_merged_entries_total" => self.merged = line.value,
-            "likewise_repair_bytes_total" => self.repair_bytes = line.value,
-            "likewise_http_request_duration_seconds_bucket" if is_about_likes(line) => {
-                let Ok(up_to) = line.label("le").parse::<f64>() else { return };
+    fn add(&mut self, sample: &Sample, value: f64) {
+        match sample.metric.as_str() {
+            "likewise_start_time_seconds" => self.start = value,
+            "likewise_likes" => self.likes = value,
+            "likewise_operations_total" => self.operations += value,
+            "likewise_cluster_merged_entries_total" => self.merged = value,
+            "likewise_repair_bytes_total" => self.repair_bytes = value,
+            "likewise_http_request_duration_seconds_bucket" if is_about_likes(sample) => {
+                let Some(Ok(up_to)) = sample.labels.get("le").map(str::parse::<f64>) else {
+                    return;
+                };
                 let has_room = self.buckets.len() < BUCKETS_MAX;
                 match self.buckets.iter_mut().find(|(bound, _)| *bound == up_to) {
-                    Some((_, count)) => *count += line.value,
-                    None if has_room => self.buckets.push((up_to, line.value)),
+                    Some((_, count)) => *count += value,
+                    None if has_room => self.buckets.push((up_to, value)),
                     None => {}
                 }
             }
@@ -68,8 +72,8 @@ impl Metrics {
 }
 
 /// Whether a request was for likes. Monitoring requests, such as those of this program, don't count.
-fn is_about_likes(line: &Line<'_>) -> bool {
-    let route = line.label("route");
+fn is_about_likes(sample: &Sample) -> bool {
+    let route = sample.labels.get("route").unwrap_or_default();
     route.starts_with("/v1/posts/")
         || ["/v1/likes", "/v1/query", "/like", "/likes"].contains(&route)
 }

@@ -93,7 +93,7 @@ fn labelled<'a>(
 fn could_write(row: &Line<'_>, state: &Line<'_>, period: &Period<'_>) -> bool {
     let has_its_time = match row.at {
         Some(at) => state.at == Some(at),
-        // The node has given such a row the time of the import.
+        // The time of such a like is unknown, unless the import had `--again`. Then it is the time of the import.
         None => state.at.is_none_or(|at| period.contains(at)),
     };
     row.kind() == state.kind() && row.liked == state.liked && (has_its_time || !row.liked)

@@ -31,7 +31,7 @@ pub struct Batch {
 /// If the file can't be read to its end.
 pub fn for_each_batch(
     source: &Source,
-    analysis: &mut Analysis,
+    analysis: &Analysis,
     again: bool,
     lanes: usize,
     send: &mut dyn FnMut(Batch) -> bool,

@@ -13,7 +13,7 @@ const WIDE_ROW_BYTES_MIN: u64 = 4;
 /// Where a hash has its bits: in how many words, and how many in each word.
 type Shape = (usize, usize);
 
-/// Usually makes no mistake in 10 million rows. A single mistake costs a [pass](crate::analysis::repeats) over the whole file.
+/// Usually makes no mistake in 10 million rows. A single mistake costs a [pass](super::repeats) over the whole file.
 const WIDE: Shape = (8, 2);
 
 /// Makes fewer mistakes in a crowded filter.

@@ -152,7 +152,9 @@ fn effect_of_unlikes(analysis: &Analysis) -> Option<String> {
 }
 
 fn example(like: &Value) -> String {
-    let at = like["at"].as_str().map_or_else(|| "today".to_owned(), |at| format!("at {at}"));
+    let at = like["at"]
+        .as_str()
+        .map_or_else(|| "at an unknown time".to_owned(), |at| format!("at {at}"));
     let kind = like["kind"].as_str().unwrap_or_default();
     format!("{kind} of post {} by user {} {at}", like["post"], like["user"])
 }
@@ -170,7 +172,7 @@ fn rows(summary: &Summary) -> String {
     let unlikes =
         if unlikes > 0 { format!(", {}", counted(unlikes, "unlike")) } else { String::new() };
     format!(
-        "{} ({undated} with today's time){unlikes}, {left_out} left out, {} rejected",
+        "{} ({undated} without a time){unlikes}, {left_out} left out, {} rejected",
         counted(likes, "like"),
         summary.rejected.count
     )

@@ -84,11 +84,6 @@ impl Summary {
         }
     }
 
-    /// Whether any row may say something else than an earlier row of the same like.
-    pub(crate) const fn may_displace(&self) -> bool {
-        self.displaced > 0 || self.has_more_repeats
-    }
-
     /// Why there is nothing to write.
     pub(crate) fn without_likes(&self, unit: &str) -> Fault {
         match (self.rejected.shown.first(), self.left_out + self.unlikes) {

@@ -280,9 +280,7 @@ impl Evidence {
     pub(crate) fn order(&self, unit: &str) -> Result<DateOrder, Doubt> {
         let doubt = |problem: String| {
             let order = |name: &str| [("--dates", name.to_owned())];
-            let doubt = Doubt::new(problem)
-                .without_favorite()
-                .remedy("if the day is first", order("day-first"));
+            let doubt = Doubt::new(problem).remedy("if the day is first", order("day-first"));
             Err(doubt.remedy("if the month is", order("month-first")))
         };
         match (&self.day_first, &self.month_first, &self.either, &self.short) {

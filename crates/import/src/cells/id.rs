@@ -6,7 +6,7 @@ use std::borrow::Cow;
 
 use crate::cells::row::{Cell, Form};
 use crate::cells::words::{is_digits, is_integer, is_null};
-use crate::doubt::{Doubt, Strength, excerpt, jq};
+use crate::doubt::{Doubt, excerpt, jq};
 use crate::reading::Ids;
 
 /// From here on, a float does not hold every integer.
@@ -125,18 +125,24 @@ impl Evidence {
             Some(Ids::Tidy) => return Ok(tidy),
             None => {}
         }
-        let ids = |how: &str| [("--ids", how.to_owned())];
         let either = |problem: String| {
-            let doubt = Doubt::new(problem).remedy("if a tool has changed the ids", ids("tidy"));
-            Err(doubt.remedy("if the database has them like that", ids("exact")))
+            let tidy = [("--ids", "tidy".to_owned())];
+            let doubt = Doubt::new(problem).remedy("if a tool has changed the ids", tidy);
+            Err(doubt.or_exact("if the database has them like that"))
         };
+        if self.values > 0 && self.objects == self.values {
+            let problem = format!(
+                "all values in column {name} look like objects that a program has printed; export only their ids"
+            );
+            return Err(Doubt::new(problem).or_exact("if they are the ids"));
+        }
         let are_numbers = self.integers + self.floats + self.powers == self.values;
         if !self.has_exact && self.rounded.len() == ROUNDED_MIN {
             let problem = format!(
                 "all long ids in column {name}, such as {}, look rounded to a float; export them as text",
                 self.rounded[0]
             );
-            return Err(Doubt::new(problem).remedy("if they are right", ids("exact")));
+            return Err(Doubt::new(problem).or_exact("if they are right"));
         }
         if let Some(example) = &self.float_example
             && are_numbers
@@ -156,18 +162,6 @@ impl Evidence {
             _ => Nulls::OfDatabases,
         };
         Ok(Style { trims, has_floats: are_numbers, nulls, ..tidy })
-    }
-
-    /// The doubt about the column `name` if all its values look like `<User: 7>`.
-    pub(crate) fn printed_objects(&self, name: &str) -> Option<Doubt> {
-        if self.values == 0 || self.objects < self.values {
-            return None;
-        }
-        let problem = format!(
-            "all values in column {name} look like objects that a program has printed; export only their ids"
-        );
-        let doubt = Doubt::new(problem).with_strength(Strength::Medium);
-        Some(doubt.remedy("if they are the ids", [("--ids", "exact".to_owned())]))
     }
 
     /// What a user should know about reading the column in this style.
@@ -273,7 +267,7 @@ pub(crate) fn rounded(what: &str, text: &str) -> String {
 
 pub(crate) fn broken(what: &str, text: &str) -> String {
     format!(
-        "its {what} {} has a stray quote or backslash; put it in quotes, and double those within",
+        "its {what} {} has a stray quote or backslash; put it in quotes and double those within, or add --quoting",
         excerpt(text)
     )
 }

@@ -33,12 +33,14 @@ pub(crate) struct Names<'a> {
     /// The names in `all`, [simplified].
     pub(crate) plain: Vec<String>,
     is_taken: Vec<bool>,
+    /// The columns in `--ignore`.
+    pub(crate) settled: Vec<usize>,
 }
 
 impl<'a> Names<'a> {
     pub(crate) fn new(all: &'a [String]) -> Self {
         let plain = all.iter().map(|name| simplified(name)).collect();
-        Self { all, plain, is_taken: vec![false; all.len()] }
+        Self { all, plain, is_taken: vec![false; all.len()], settled: Vec::new() }
     }
 
     /// The columns that have no use yet.
@@ -63,6 +65,7 @@ impl<'a> Names<'a> {
                 text.split(',').try_for_each(|name| self.given(name).map(drop))?;
             }
         }
+        self.settled = (0..self.all.len()).filter(|&column| self.is_taken[column]).collect();
         let given = [&reading.post, &reading.user];
         let [post, user] = given.map(|text| text.as_ref().map(|text| self.template(text)));
         let mut or_known = |given: Option<Result<_, _>>, what, known| match given {
@@ -180,9 +183,11 @@ pub(crate) fn is_name_of_id(text: &str) -> bool {
     may_be_name && is_known(text)
 }
 
-/// Whether the user gives the post and the user by numbers, so that the file needs no header.
+/// Whether the user gives the post and the user by their positions, so that the file needs no header. Positions begin at
+/// 1, so 0 is a name, as in the header that pandas makes up.
 pub(crate) fn are_numbers(reading: &Reading) -> bool {
-    let is_numbers = |text: &str| Template::parse(text).columns().all(|name| is_digits(name));
+    let is_position = |name: &&str| is_digits(name) && *name != "0";
+    let is_numbers = |text: &str| Template::parse(text).columns().all(is_position);
     [&reading.post, &reading.user].iter().all(|text| text.as_deref().is_some_and(is_numbers))
 }
 

@@ -1,10 +1,8 @@
 //! The words that databases and programs use in values and in the names of columns.
 
-/// What reports write in the first field of a row that adds up the others.
-pub(crate) const TOTALS: &[&str] = &["total", "totals", "subtotal", "grand total", "sum", "count"];
-
-/// Whether a text has such a word, in any of the languages that we know. Some of these words are names of people too.
+/// Whether a text has a word with which reports begin a row that adds up the others. Some of these words are names too.
 pub(crate) fn may_be_total(text: &str) -> bool {
+    const ENGLISH: &[&str] = &["total", "totals", "subtotal", "sum", "count"];
     const EUROPEAN: &[&str] = &[
         "summe",
         "ergebnis",
@@ -20,7 +18,7 @@ pub(crate) fn may_be_total(text: &str) -> bool {
         "Итого",
     ];
     const ASIAN: &[&str] = &["合计", "合計", "集計", "総計"];
-    let is_total = |word| [TOTALS, EUROPEAN, ASIAN].iter().any(|words| is_any(word, words));
+    let is_total = |word| [ENGLISH, EUROPEAN, ASIAN].iter().any(|words| is_any(word, words));
     text.trim_end_matches(':').split(' ').any(is_total)
 }
 
@@ -54,11 +52,6 @@ pub(crate) fn has_digit(text: &str) -> bool {
 
 pub(crate) fn is_integer(text: &str) -> bool {
     is_digits(text.strip_prefix('-').unwrap_or(text))
-}
-
-/// Whether a text is the number zero, with or without decimals.
-pub(crate) fn is_zero(text: &str) -> bool {
-    text.starts_with('0') && is_same_value(text, "0")
 }
 
 /// Whether two texts are equal, or are one number with other decimals, such as `4.5` and `4,50`.

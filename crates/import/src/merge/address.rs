@@ -16,11 +16,11 @@ const OWN_SITE: &str = "https://own.invalid";
 
 /// The parts of an address that matter to a merge.
 #[derive(Debug)]
-pub(crate) struct Address {
+pub struct Address {
     /// `None` if the address is only a path.
-    pub(crate) host: Option<String>,
+    host: Option<String>,
     /// The end of the id.
-    pub(crate) path: String,
+    pub path: String,
     /// Whether text follows a `?`. The id ignores that text.
     has_query: bool,
     /// The text after a `#`, which the id ignores too.
@@ -29,7 +29,10 @@ pub(crate) struct Address {
 
 impl Address {
     /// Parses an address as a browser does. A relative address is an error, because its id depends on the page that has it.
-    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+    ///
+    /// # Errors
+    /// If the text is no address.
+    pub fn parse(text: &str) -> Result<Self, String> {
         if !begins_address(text.trim_ascii_start()) {
             return Err(format!("{} begins neither with / nor with https://", excerpt(text)));
         }
@@ -45,6 +48,12 @@ impl Address {
         })
     }
 
+    /// The id of the page, for the buttons that have this prefix as their attribute `page`.
+    #[must_use]
+    pub fn id(&self, prefix: &str) -> String {
+        format!("{prefix}{}", self.path)
+    }
+
     /// The host without `www.`, which most sites have in both forms.
     pub(crate) fn site(&self) -> Option<&str> {
         self.host.as_deref().map(|host| host.strip_prefix("www.").unwrap_or(host))
@@ -57,24 +66,19 @@ impl Address {
 
     /// Whether the text after the path may select one of several pages, as in `/?p=7` and `/app#/bread`. An anchor such as
     /// `/about#now` does not. But on the home page, a route can look like an anchor.
-    pub(crate) fn may_select_page(&self) -> bool {
+    #[must_use]
+    pub fn may_select_page(&self) -> bool {
         let may_be_route = self.path.is_empty() || self.fragment.contains(['/', '!', '?', '=']);
         self.has_query || (may_be_route && !self.fragment.is_empty())
     }
 }
 
 /// Whether a text begins like a path from the root of a site, or like the URL of a web page.
-pub(crate) fn begins_address(text: &str) -> bool {
+fn begins_address(text: &str) -> bool {
     let begins_with = |start: &&str| {
         text.get(..start.len()).is_some_and(|found| found.eq_ignore_ascii_case(start))
     };
     ["/", "http://", "https://"].iter().any(begins_with)
-}
-
-/// The part of a URL before its path, as it is written.
-pub(crate) fn before_path(url: &str) -> &str {
-    let host = url.find("//").map_or(0, |at| at + "//".len());
-    url[host..].find(['/', '?', '#']).map_or(url, |length| &url[..host + length])
 }
 
 /// Decodes each run of escapes as a whole. A run that is not UTF-8 stays, in capital letters.

@@ -12,22 +12,25 @@ use crate::cells::id::Evidence;
 use crate::cells::names::Names;
 use crate::cells::row::Row;
 use crate::cells::words::words_of;
-use crate::doubt::{Doubt, excerpt};
-use crate::merge::pairs::slips::Slips;
+use crate::doubt::Doubt;
 use crate::merge::size::{LINES_MAX_DEFAULT, Size};
 use crate::reading::{Ids, Quoting, Reading, encoding};
 use crate::rows::table::Table;
+use crate::rows::table::quoting::Marks;
 use crate::source::Source;
 
-mod slips;
-
 /// The names of the two columns. Case and punctuation don't matter.
-pub(crate) const HEADERS: &[[&str; 2]] = &[
+const HEADERS: &[[&str; 2]] = &[
     ["old", "new"],
     ["old_id", "new_id"],
     ["old_url", "new_url"],
     ["from", "to"],
     ["source", "target"],
+    ["source", "destination"],
+    ["source_url", "target_url"],
+    ["origin", "target"],
+    ["redirect_from", "redirect_to"],
+    ["old_path", "new_path"],
 ];
 
 const ADD_HEADER: &str = "add a header that names two columns `old` and `new`";
@@ -39,7 +42,7 @@ pub struct PairsReading {
     /// How to read the ids of the file, if the command can't detect that
     #[arg(long, value_name = "HOW")]
     pub ids: Option<Ids>,
-    /// How the file escapes special characters, if the command can't detect that
+    /// How the file protects special characters, if its quotes or backslashes leave a doubt
     #[arg(long, value_name = "HOW")]
     pub quoting: Option<Quoting>,
     /// Encoding of the file, such as windows-1252, if it is neither UTF-8 nor UTF-16
@@ -67,47 +70,49 @@ pub struct Pair {
     pub line: Option<u64>,
 }
 
+/// Whether a file may have more columns than those of the two ids.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Further {
+    BelowHeader,
+    Never,
+}
+
 /// Reads all pairs of a file.
 ///
 /// # Errors
 /// If the file is too large or has no pairs, a row is no pair, or an id can be read in two ways.
 pub fn read(source: &Source, reading: &PairsReading) -> Result<Vec<Pair>, Fault> {
     check_text(source, reading)?;
-    let header = find_header(source, reading)?;
-    let header_lines = header.as_ref().map_or(0, |(table, _)| table.header_lines);
-    let table = header.map_or_else(|| without_header(source, reading), Ok);
-    match table.and_then(|(table, columns)| read_rows(source, reading, &table, columns)) {
-        Ok(pairs) => Ok(pairs),
-        Err(fault) => Err(Slips::of(source, header_lines)?.cause().unwrap_or(fault)),
+    let pairs = of_table(source, reading, Further::BelowHeader)?;
+    match reading.ids {
+        None => check_ends(&pairs).map(|()| pairs),
+        Some(_) => Ok(pairs),
     }
 }
 
-/// The warning about ids that may end with a comment, or with the semicolon of their line. They are valid ids, so they are
-/// used as they are.
-#[must_use]
-pub fn warning(pairs: &[Pair], reading: &PairsReading) -> Option<String> {
+pub(crate) fn of_table(
+    source: &Source,
+    reading: &PairsReading,
+    further: Further,
+) -> Result<Vec<Pair>, Fault> {
+    let (table, columns) =
+        find_header(source, reading)?.map_or_else(|| without_header(source, reading), Ok)?;
+    read_rows(source, reading, &table, columns, further)
+}
+
+/// Refuses ids that may end with a comment, or with the semicolon of their line.
+fn check_ends(pairs: &[Pair]) -> Result<(), Fault> {
     let has_comment = |pair: &&Pair| pair.new.contains(" # ") && !pair.old.contains('#');
     let has_semicolon = |pair: &Pair| pair.old.ends_with(';') != pair.new.ends_with(';');
-    let (pair, problem) = if let Some(pair) = pairs.iter().find(has_comment) {
-        let id = excerpt(&pair.new);
-        (
-            pair,
-            format!(
-                "the new id is all of {id}, because a file of ids has no comments; remove the comment"
-            ),
-        )
-    } else {
-        let pair = pairs.first().filter(|_| pairs.iter().all(has_semicolon))?;
-        let id = excerpt(if pair.new.ends_with(';') { &pair.new } else { &pair.old });
-        (
-            pair,
-            format!(
-                "the lines end with a semicolon, which becomes part of the id {id}; remove the semicolons"
-            ),
-        )
+    let (pair, what) = match (pairs.iter().find(has_comment), pairs.first()) {
+        (Some(pair), _) => (pair, "a comment"),
+        (_, Some(pair)) if pairs.iter().all(has_semicolon) => (pair, "a semicolon"),
+        _ => return Ok(()),
     };
-    let line = pair.line.filter(|_| reading.ids.is_none())?;
-    Some(format!("warning: line {line}: {problem}, or add --ids exact if the id is right"))
+    Err(Fault(format!(
+        "line {} ends with {what}, which would become part of an id; remove it, or add --ids exact if the id is right",
+        pair.line.unwrap_or_default()
+    )))
 }
 
 fn read_rows(
@@ -115,13 +120,17 @@ fn read_rows(
     reading: &PairsReading,
     table: &Table,
     columns: [usize; 2],
+    further: Further,
 ) -> Result<Vec<Pair>, Fault> {
     let style_of = |column: usize| {
         let mut evidence = Evidence::default();
-        for_each_row(source, table, |row| {
+        let marks = for_each_row(source, table, |row| {
             evidence.add(row.cell(column));
             Ok(())
         })?;
+        if let Some(doubt) = marks.doubt(table, column) {
+            return Err(undecided(&doubt));
+        }
         let style = evidence.style(&table.names[column], table.is_padded, reading.ids);
         style.map_err(|doubt| undecided(&doubt))
     };
@@ -130,7 +139,11 @@ fn read_rows(
     let new_style = style_of(new_column)?;
     let mut pairs = Vec::new();
     for_each_row(source, table, |row| {
-        if table.header_lines == 0 && (2..row.len()).any(|column| is_filled(row, column)) {
+        let has_further = (0..row.len()).any(|at| !columns.contains(&at) && is_filled(row, at));
+        if has_further && further == Further::Never {
+            return Err("it has more than two fields".to_owned());
+        }
+        if has_further && table.header_lines == 0 {
             return Err(format!("it has more than two fields; {ADD_HEADER}"));
         }
         if table.header_lines == 0 && !is_filled(row, new_column) {
@@ -170,7 +183,7 @@ fn check_size(source: &Source, lines_max: u64) -> Result<(), Fault> {
 pub(crate) fn check_text(source: &Source, reading: &PairsReading) -> Result<(), Fault> {
     check_size(source, reading.lines_max)?;
     let mut text = source.text()?;
-    if text.has_ended()? {
+    if text.head.trim_ascii().is_empty() {
         return Err("it is empty".into());
     }
     while text.line()?.is_some() {}
@@ -184,6 +197,10 @@ fn find_header(
 ) -> Result<Option<(Table, [usize; 2])>, Fault> {
     for &[old, new] in HEADERS {
         let Ok(table) = with_columns(source, reading, [old, new]) else { continue };
+        // Names are compared without their punctuation, so the addresses `/old,/new` would pass for a header.
+        if table.names.iter().any(|name| name.starts_with('/')) {
+            continue;
+        }
         let mut names = Names::new(&table.names);
         let columns = [names.given(old).map_err(Fault)?, names.given(new).map_err(Fault)?];
         let is_pair = |row: &&Row| columns.iter().all(|&column| is_filled(row, column));
@@ -193,7 +210,7 @@ fn find_header(
                 row.number, table.header_lines
             )));
         }
-        return without_doubts(table, columns).map(Some);
+        return Ok(Some((table, columns)));
     }
     Ok(None)
 }
@@ -205,7 +222,7 @@ fn without_header(source: &Source, reading: &PairsReading) -> Result<(Table, [us
     table.header_lines = 0;
     table.is_padded = false;
     table.names = (1..=table.names.len()).map(|number| number.to_string()).collect();
-    without_doubts(table, [0, 1])
+    Ok((table, [0, 1]))
 }
 
 fn with_columns(source: &Source, reading: &PairsReading, names: [&str; 2]) -> Result<Table, Fault> {
@@ -213,37 +230,26 @@ fn with_columns(source: &Source, reading: &PairsReading, names: [&str; 2]) -> Re
     Table::of(source, &Reading { post, user, ..reading.into() })
 }
 
-/// The table with its two columns, unless one of those columns can be read in two ways.
-pub(crate) fn without_doubts(
-    table: Table,
-    columns: [usize; 2],
-) -> Result<(Table, [usize; 2]), Fault> {
-    match table.doubts.iter().find(|(column, _)| columns.contains(column)) {
-        Some((_, doubt)) => Err(undecided(doubt)),
-        None => Ok((table, columns)),
-    }
-}
-
 /// Passes each row of data to `visit`, and adds the number of the line to a problem.
 fn for_each_row(
     source: &Source,
     table: &Table,
     mut visit: impl FnMut(&Row) -> Result<(), String>,
-) -> Result<(), Fault> {
-    let mut text = source.text()?;
+) -> Result<Marks, Fault> {
+    let mut rows = table.rows(source)?;
     let mut row = Row::default();
-    while table.read(&mut text, &mut row)? {
+    while rows.read(&mut row)? {
         if let Some(problem) = row.problem.take().or_else(|| visit(&row).err()) {
             return Err(Fault(format!("line {}: {problem}", row.number)));
         }
     }
-    Ok(())
+    Ok(rows.marks)
 }
 
 /// Below a header such as `new_slug,old_slug`, the usual order of the columns would merge each pair backwards.
 fn may_be_reversed_header(first: &str, second: &str) -> bool {
     let has_word = |name: &str, wanted: &str| words_of(name).iter().any(|word| word == wanted);
-    has_word(first, "new") && has_word(second, "old")
+    !first.starts_with('/') && has_word(first, "new") && has_word(second, "old")
 }
 
 fn is_filled(row: &Row, column: usize) -> bool {

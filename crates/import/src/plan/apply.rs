@@ -61,7 +61,11 @@ impl Plan {
             self.seen.and_then(|column| row.cell(column).value()).map(str::parse).transpose();
         let seen = seen.map_err(|_| "its `seen` is not a version, an integer from 0")?;
         let line = Line { post, user, kind, liked, seen, at: time()? };
-        Like::new(&line.post, line.kind(), &line.user).map_err(|error| error.to_string())?;
+        let like =
+            Like::new(&line.post, line.kind(), &line.user).map_err(|error| error.to_string())?;
+        if liked {
+            self.kinds.check(self.kinds.spelling(like.kind)).map_err(|error| error.to_string())?;
+        }
         Ok(Some(line))
     }
 
@@ -93,11 +97,15 @@ impl Plan {
         Some((column, Line { post, user, kind, liked: false, seen: None, at }))
     }
 
-    /// Whether the plan leaves out the rows that have this cell in this column.
+    /// Whether the plan leaves out the rows that have this cell in this column, or takes them for unlikes.
     pub(crate) fn skips(&self, column: usize, cell: Cell<'_>) -> bool {
         let is_kind = self.kind.iter().flat_map(Template::indexes).any(|index| index == column);
         let value = cell.value().unwrap_or_default();
         self.deleted.iter().any(|test| test.column == column && test.marks_removal(cell))
+            || self
+                .liked
+                .iter()
+                .any(|test| test.column == column && test.says_liked(cell) != Ok(true))
             || (is_kind && self.map.iter().any(|(known, kind)| known == value && kind.is_empty()))
     }
 

@@ -14,8 +14,11 @@ use crate::plan::apply::is_removal;
 const VALUES_MAX: usize = 32;
 const VALUE_BYTES_MAX: usize = 100;
 
-/// A column with more different values than this is no enumeration of votes or actions.
-const CODES_MAX: usize = 8;
+/// A column with more different values than this is no enumeration of votes, states or types.
+const CODES_MAX: usize = 10;
+
+/// The rows in which a column of many values is searched for a repeat.
+const REPEATS_ROWS_MAX: u64 = 10_000;
 
 /// The values of a column that show whether it holds times.
 const TIMES_TRIED: u32 = 100;
@@ -31,8 +34,8 @@ const NUMBER_ENDS: [&str; 3] = ["id", "phone", "number"];
 pub(crate) struct Survey {
     pub(crate) rows: u64,
     pub(crate) columns: Vec<Profile>,
-    /// The first row that begins with a word for a total.
-    pub(crate) row_with_total: Option<u64>,
+    /// The first row that has at most two values, and begins with a text.
+    pub(crate) short_row_with_text: Option<u64>,
 }
 
 /// What one column holds.
@@ -51,11 +54,8 @@ pub(crate) struct Profile {
     /// Whether one of those values is in several rows.
     pub(crate) has_repeats: bool,
     pub(crate) has_negative: bool,
-    /// Whether some value is the number zero, such as `0` or `0.00`.
-    pub(crate) has_zero: bool,
-    /// How many values are not made of digits, and the first row with one.
+    /// How many values are not made of digits.
     pub(crate) texts: u64,
-    pub(crate) row_with_text: Option<u64>,
     pub(crate) has_list: bool,
     /// How many rows have a usual name of the post or the user as their value, and the first of those rows.
     pub(crate) names: u64,
@@ -73,9 +73,11 @@ pub(crate) struct Profile {
 impl Survey {
     pub(crate) fn add(&mut self, row: &Row) {
         self.rows += 1;
-        let first = row.cells().map(|cell| cell.text).find(|text| !text.is_empty());
-        if first.is_some_and(words::may_be_total) {
-            self.row_with_total.get_or_insert(row.number);
+        if self.short_row_with_text.is_none()
+            && !words::is_digits(row.cell(0).text.trim_ascii())
+            && row.cells().filter(|cell| !cell.text.is_empty()).count() <= 2
+        {
+            self.short_row_with_text = Some(row.number);
         }
         if self.columns.len() < row.len() {
             self.columns.resize_with(row.len(), Profile::default);
@@ -100,18 +102,12 @@ impl Profile {
         self.ids.add(cell);
         let Some(value) = cell.value() else { return };
         self.filled += 1;
-        self.has_negative |= words::is_negative(value);
-        self.has_zero |= words::is_zero(value);
-        if !words::is_digits(value) {
-            self.texts += 1;
-            self.row_with_text.get_or_insert(row);
+        let is_number = words::is_digits(value);
+        if !is_number {
+            self.add_text(row, value);
         }
-        self.dates.add(row, value);
-        if names::is_name_of_id(value) {
-            self.names += 1;
-            self.row_with_name.get_or_insert(row);
-        }
-        let is_known = !(self.has_more && self.has_repeats) && self.has(|known| known == value);
+        let is_searched = !self.has_more || (!self.has_repeats && self.present < REPEATS_ROWS_MAX);
+        let is_known = is_searched && self.has(|known| known == value);
         self.has_repeats |= is_known;
         if !is_known && !self.has_more {
             self.has_more = self.values.len() == VALUES_MAX || value.len() > VALUE_BYTES_MAX;
@@ -120,8 +116,21 @@ impl Profile {
         if !is_known && self.tried < TIMES_TRIED && !self.has_list {
             self.try_time(value);
         }
-        let is_unset = date::is_placeholder(value) || self.never.as_deref() == Some(value);
+        let is_unset = match is_number {
+            true => value == "0",
+            false => date::is_placeholder(value) || self.never.as_deref() == Some(value),
+        };
         self.set += u64::from(!is_unset);
+    }
+
+    fn add_text(&mut self, row: u64, value: &str) {
+        self.texts += 1;
+        self.has_negative |= words::is_negative(value);
+        self.dates.add(row, value);
+        if names::is_name_of_id(value) {
+            self.names += 1;
+            self.row_with_name.get_or_insert(row);
+        }
     }
 
     fn try_time(&mut self, value: &str) {
@@ -200,25 +209,5 @@ impl Profile {
     /// Whether any of the known values passes a test.
     pub(crate) fn has(&self, test: impl Fn(&str) -> bool) -> bool {
         self.values.iter().any(|value| test(value))
-    }
-
-    /// The words for yes with commas between them, if the column has both yes and no, and nothing else.
-    pub(crate) fn words_for_yes(&self) -> Option<String> {
-        let is_yes = |value: &&str| words::flag(value) == Some(true);
-        let yes = Vec::from_iter(self.values.iter().map(String::as_str).filter(is_yes));
-        let has_both = !yes.is_empty() && yes.len() < self.values.len();
-        (has_both && self.has_only(|value| words::flag(value).is_some())).then(|| yes.join(","))
-    }
-
-    /// The condition under which a column of yes and no with this name is right for `--liked`.
-    pub(crate) fn condition_for_liked(&self, name: &str) -> String {
-        let no = self.values.iter().find(|value| words::flag(value) == Some(false));
-        let no = excerpt(no.map_or("no", String::as_str));
-        format!("only if {no} in column {name} means that the user does not like the post")
-    }
-
-    /// Whether the column has different values.
-    pub(crate) const fn varies(&self) -> bool {
-        self.values.len() > 1 || self.has_more
     }
 }

@@ -5,9 +5,9 @@
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 use std::fmt;
-use std::io::BufRead;
+use std::io::{self, BufRead};
 
-use serde::de::{Deserializer, Error, MapAccess, Visitor};
+use serde::de::{Deserializer, Error, IgnoredAny, MapAccess, Visitor};
 use serde_json::Result as Parsed;
 use serde_json::value::RawValue;
 
@@ -19,11 +19,15 @@ use crate::source::{Line, ROW_BYTES_MAX, Text};
 /// The longest path of a column, in bytes. Longer ones are ignored, which also bounds the nesting.
 const PATH_BYTES_MAX: usize = 255;
 
+/// Most objects have fewer bytes.
+const OBJECT_BYTES_USUAL: usize = 512;
+
 /// Reads objects.
 #[derive(Default)]
 pub(crate) struct Objects {
     /// The paths, in the order in which they first appear.
     pub(crate) names: Vec<String>,
+    pub(crate) blank_lines: u64,
     columns: HashMap<String, usize>,
     /// The column that the next value probably has, because most objects have the same keys.
     expected: usize,
@@ -44,7 +48,7 @@ impl Objects {
                 Some(Line::TooLong) => break Err(too_long()),
                 // Joined files have several marks. Some programs end each line but the last with a comma.
                 Some(Line::Whole(line)) => match line.trim_start_matches('\u{feff}').trim_ascii() {
-                    "" => text.skipped += 1,
+                    "" => self.blank_lines += 1,
                     line => break self.fill(line.strip_suffix(',').unwrap_or(line), row),
                 },
             }
@@ -74,8 +78,11 @@ impl Objects {
             text.input.consume(1);
         }
         let mut object = std::mem::take(&mut self.object);
-        if !take_object(&mut text.input, &mut object)? {
-            return Err(invalid(too_long()));
+        match take_object(&mut text.input, &mut object)? {
+            Ok(()) => {}
+            Err(error) if !error.is_eof() => return Err(invalid(error.to_string())),
+            Err(_) if object.len() > ROW_BYTES_MAX => return Err(invalid(too_long())),
+            Err(_) => return Err(INCOMPLETE.into()),
         }
         self.items += 1;
         match self.fill(text.checked(&object, "item", row.number)?, row) {
@@ -182,36 +189,29 @@ fn string(json: &str) -> Parsed<Cow<'_, str>> {
     }
 }
 
-/// Moves the object at the front of the input to `object`. Returns `false` if it is too long.
+/// Moves the object at the front of the input to `object`.
 ///
-/// serde_json parses a slice several times as fast as a reader.
-fn take_object(input: &mut impl BufRead, object: &mut Vec<u8>) -> Result<bool, Fault> {
+/// serde_json parses a slice several times as fast as a reader, so the slice grows until it holds the object.
+fn take_object(input: &mut impl BufRead, object: &mut Vec<u8>) -> io::Result<Parsed<()>> {
     object.clear();
-    let (mut depth, mut is_in_string, mut is_escaped) = (0_usize, false, false);
-    while object.len() <= ROW_BYTES_MAX {
-        let bytes = input.fill_buf()?;
-        if bytes.is_empty() {
-            return Err(INCOMPLETE.into());
-        }
-        let end = bytes.iter().position(|&byte| {
-            match byte {
-                _ if is_escaped => is_escaped = false,
-                b'\\' => is_escaped = true,
-                b'"' => is_in_string = !is_in_string,
-                b'{' if !is_in_string => depth += 1,
-                b'}' if !is_in_string => depth -= 1,
-                _ => {}
+    loop {
+        let (before, bytes) = (object.len(), input.fill_buf()?);
+        object.extend_from_slice(&bytes[..bytes.len().min(before + OBJECT_BYTES_USUAL)]);
+        let mut values = serde_json::Deserializer::from_slice(object).into_iter::<IgnoredAny>();
+        match values.next() {
+            Some(Err(error)) if bytes.is_empty() || object.len() > ROW_BYTES_MAX => {
+                return Ok(Err(error));
             }
-            depth == 0
-        });
-        let taken = end.map_or(bytes.len(), |end| end + 1);
-        object.extend_from_slice(&bytes[..taken]);
-        input.consume(taken);
-        if end.is_some() {
-            return Ok(true);
+            // A number that is cut off gives another error than the end of the slice, so any error needs more bytes.
+            Some(Err(_)) => input.consume(object.len() - before),
+            _ => {
+                let end = values.byte_offset();
+                object.truncate(end);
+                input.consume(end - before);
+                return Ok(Ok(()));
+            }
         }
     }
-    Ok(false)
 }
 
 /// Adds the members of an object to a row.

@@ -2,18 +2,19 @@
 
 use crate::Fault;
 use crate::cells::row::{Cell, Form, Row};
-use crate::cells::words::{TOTALS, is_any, is_digits};
-use crate::doubt::Doubt;
-use crate::reading::{Ids, Reading};
-use crate::rows::table::fields::{Dialect, End};
+use crate::cells::words::{has_digit, is_any, is_digits, may_be_total};
+use crate::reading::{Ids, Quoting, Reading};
+use crate::rows::table::header::{RETURNS, has_return};
+use crate::rows::table::quoting::Marks;
+use crate::rows::table::records::{Dialect, OPEN_QUOTE, Records};
 use crate::source::{Source, Text};
 
-mod fields;
+mod records;
 mod header;
-mod title;
-mod quoting;
+pub(crate) mod quoting;
 
-pub(crate) use header::SEPARATORS;
+/// The separators of fields.
+pub(crate) const SEPARATORS: [char; 4] = ['\t', ';', ',', '|'];
 
 /// What some exports write in a row below the header.
 const TYPES: &[&str] =
@@ -29,35 +30,39 @@ pub(crate) struct Table {
     pub(crate) header_lines: u64,
     /// The rows above the header, such as titles.
     pub(crate) above: Vec<Row>,
-    /// Whether the table is taken to have no header, although its first row may have names of columns.
-    pub(crate) may_start_with_names: bool,
+    /// The first row of data.
+    pub(crate) first_row: Option<Row>,
     /// Whether the header has spaces around its names, so that those around values mean nothing either.
     pub(crate) is_padded: bool,
     has_quoted_header: bool,
-    /// Whether the user says that no row is a comment or a total.
+    /// Whether the user says that no row is a header, a comment or a total.
     pub(crate) has_only_data: bool,
-    /// The columns that can be read in two ways. That only matters for those that are used.
-    pub(crate) doubts: Vec<(usize, Doubt)>,
+    is_quoting_given: bool,
+}
+
+/// One pass over the rows of data.
+pub(crate) struct TableRows<'a> {
+    pub(super) table: &'a Table,
+    records: Records,
+    pub(crate) marks: Marks,
+    /// The lines of the rows so far.
+    lines: u64,
+    /// The fields of the previous row.
+    previous_fields: usize,
 }
 
 impl Table {
-    /// Judges a whole text.
+    /// Judges a text by its beginning.
     pub(crate) fn of(source: &Source, reading: &Reading) -> Result<Self, Fault> {
         let mut table = header::find(source, reading)?;
         table.has_only_data = reading.ids == Some(Ids::Exact);
-        quoting::decide(&mut table, source, reading.quoting)?;
+        table.is_quoting_given = reading.quoting.is_some();
+        table.dialect.has_escapes = reading.quoting == Some(Quoting::Backslashes);
+        if reading.quoting == Some(Quoting::None) || (table.dialect.has_escapes && !table.is_csv())
+        {
+            table.dialect.quote = None;
+        }
         Ok(table)
-    }
-
-    /// Like [`Self::of`], but `choose` gives the index of the header among the first rows. `None` if it finds no header.
-    pub(crate) fn with_chosen_header(
-        source: &Source,
-        reading: &Reading,
-        choose: impl Fn(&[&Row]) -> Option<usize>,
-    ) -> Result<Option<Self>, Fault> {
-        let Some(mut table) = header::chosen(source, reading, choose)? else { return Ok(None) };
-        quoting::decide(&mut table, source, reading.quoting)?;
-        Ok(Some(table))
     }
 
     fn without_header(dialect: Dialect, columns: usize) -> Self {
@@ -66,11 +71,11 @@ impl Table {
             names: (1..=columns).map(|number| number.to_string()).collect(),
             header_lines: 0,
             above: Vec::new(),
-            may_start_with_names: false,
+            first_row: None,
             is_padded: false,
             has_quoted_header: false,
             has_only_data: false,
-            doubts: Vec::new(),
+            is_quoting_given: false,
         }
     }
 
@@ -85,23 +90,17 @@ impl Table {
         }
     }
 
-    /// Reads the next row of data. Returns `false` at the end of the text.
-    pub(crate) fn read(&self, text: &mut Text, row: &mut Row) -> Result<bool, Fault> {
-        while let Some(end) = self.read_fields(text, row)? {
-            if self.is_plainly_data(row) {
-                return Ok(true);
-            }
-            if is_filler(row) || self.repeats_header(row) {
-                text.skipped += 1 + text.number - row.number;
-                continue;
-            }
-            row.problem = self.problem(row, end, text)?;
-            for column in row.len()..self.names.len() {
-                row.finish(column, Form::Null);
-            }
-            return Ok(true);
-        }
-        Ok(false)
+    /// Whether only a writer of CSV makes such a table. Other programs separate fields by tabs or vertical bars.
+    const fn is_csv(&self) -> bool {
+        matches!(self.dialect.separator, ',' | ';') || self.has_quoted_header
+    }
+
+    /// Begins a pass.
+    pub(crate) fn rows(&self, source: &Source) -> Result<TableRows<'_>, Fault> {
+        let mut text = source.text()?;
+        while text.number < self.header_lines && text.line()?.is_some() {}
+        let (records, marks) = (Records::new(self.dialect, text), Marks::default());
+        Ok(TableRows { table: self, records, marks, lines: 0, previous_fields: self.names.len() })
     }
 
     /// Joined exports repeat their header. A spreadsheet may have added empty fields to one of them.
@@ -122,27 +121,9 @@ impl Table {
             && self.names.iter().all(|name| name != first)
     }
 
-    /// Reads the next row after the header, whatever it holds.
-    fn read_fields(&self, text: &mut Text, row: &mut Row) -> Result<Option<End>, Fault> {
-        while text.number < self.header_lines && text.line()?.is_some() {
-            text.skipped += 1;
-        }
-        let end = self.dialect.read(text, row)?;
-        if text.number > row.number && self.has_swallowed_rows(row) {
-            return Err(Fault(format!(
-                "a quote in line {} is not closed before line {}, and takes the rows in between; close or remove it",
-                row.number, text.number
-            )));
-        }
-        Ok(end)
-    }
-
     /// Whether a row of several lines is really several rows, of which the first one has a stray quote.
     fn has_swallowed_rows(&self, row: &Row) -> bool {
         let columns = self.names.len();
-        let shape = |text: &str| {
-            (is_digits(text), text.contains(' '), text.contains(|c: char| c.is_ascii_digit()))
-        };
         let looks_like_rows = |(column, cell): (usize, Cell<'_>)| {
             let Some((first, rest)) = cell.text.split_once('\n') else { return false };
             let (second, is_last) =
@@ -160,19 +141,23 @@ impl Table {
     }
 
     /// Why a row is no like.
-    fn problem(&self, row: &Row, end: End, text: &mut Text) -> Result<Option<String>, Fault> {
+    fn problem(&self, row: &Row, has_line_end: bool) -> Result<Option<String>, Fault> {
         let fields = row.len();
         let columns = self.names.len();
         let other = if self.header_lines > 0 { "header" } else { "first line" };
         // Spreadsheets add empty fields, but never with vertical bars.
-        let is_extra = |cell: Cell<'_>| self.dialect.separator == "|" || !name(cell).is_empty();
+        let is_extra = |cell: Cell<'_>| self.dialect.separator == '|' || !name(cell).is_empty();
         if row.cells().skip(columns).any(is_extra) {
-            return Ok(Some(format!(
-                "it has {fields} fields, and the {other} {columns}; put fields with a separator inside into quotes"
-            )));
+            return Ok(Some(match has_return(row) {
+                true => format!("it {RETURNS}"),
+                false => format!(
+                    "it has {fields} fields, and the {other} {columns}; put fields with a separator inside into quotes, \
+                     with no space before the first quote"
+                ),
+            }));
         }
         let is_named = |name: &String| !name.is_empty();
-        if end == End::File && self.names.iter().skip(fields).any(is_named) {
+        if !has_line_end && self.names.iter().skip(fields).any(is_named) {
             return Ok(Some(format!(
                 "it has {fields} of {columns} fields and no line end, so the file is cut off; export it again"
             )));
@@ -184,29 +169,86 @@ impl Table {
                 row.number
             )));
         }
-        let remark = if self.has_only_data {
-            None
-        } else if self.above.iter().any(|title| repeats_title(title, row)) {
-            Some("begins like a title above the header")
-        } else {
-            remark(row, text)?
-        };
+        let remark = self.remark(row).filter(|_| !self.has_only_data);
         Ok(remark.map(|what| format!("it {what}; if it is a like, add --ids exact")))
+    }
+
+    /// What a row is that reports add to their data.
+    fn remark(&self, row: &Row) -> Option<&'static str> {
+        let first = texts(row).next()?;
+        // A longer number may be the time of a like.
+        let is_sum = |text: &str| text.len() < 9 && text.replace(',', ".").parse::<f64>().is_ok();
+        if self.above.iter().any(|title| repeats_title(title, row)) {
+            Some("begins like a title above the header")
+        } else if has_only(row, |text| is_any(text, TYPES)) {
+            Some("has the types of the columns")
+        } else if first.starts_with("# ") && row.cell(0).form == Form::Bare {
+            Some("is a comment")
+        } else {
+            (may_be_total(first) && texts(row).skip(1).all(is_sum)).then_some("is a total")
+        }
     }
 }
 
-/// What a row is that reports add to their data.
-fn remark(row: &Row, text: &mut Text) -> Result<Option<&'static str>, Fault> {
-    let first = texts(row).next().unwrap_or_default();
-    Ok(if has_only(row, |text| is_any(text, TYPES)) {
-        Some("has the types of the columns")
-    } else if first.starts_with("# ") && row.cell(0).form == Form::Bare {
-        Some("is a comment")
-    } else if is_any(first.trim_end_matches(':'), TOTALS) && text.has_ended()? {
-        Some("is a total")
-    } else {
-        None
-    })
+impl TableRows<'_> {
+    /// Reads the next row of data. Returns `false` at the end of the text.
+    pub(crate) fn read(&mut self, row: &mut Row) -> Result<bool, Fault> {
+        let table = self.table;
+        while self.records.read(row)? {
+            let last_line = self.text().number;
+            if last_line > row.number && table.has_swallowed_rows(row) {
+                return Err(Fault(format!(
+                    "a quote in line {} is not closed before line {last_line}, and takes the rows in between; {OPEN_QUOTE}",
+                    row.number
+                )));
+            }
+            let is_plain = table.is_plainly_data(row);
+            if !is_plain && (is_filler(row) || table.repeats_header(row)) {
+                continue;
+            }
+            self.marks.add(table, row, self.records.written());
+            if !is_plain {
+                row.problem = table.problem(row, self.records.written().ends_with('\n'))?;
+                self.check_line_breaks(row)?;
+            }
+            self.previous_fields = row.len();
+            self.lines += 1 + last_line - row.number;
+            for _ in row.len()..table.names.len() {
+                row.push(Form::Null, "");
+            }
+            return Ok(true);
+        }
+        Ok(false)
+    }
+
+    pub(super) fn text(&self) -> &Text {
+        self.records.text()
+    }
+
+    /// The lines so far that belong to no row of data, such as headers and blank lines.
+    pub(super) fn skipped_lines(&self) -> u64 {
+        self.text().number - self.lines
+    }
+
+    /// Programs that don't write CSV leave a line break in a value as it is. Both parts of the row could pass for likes.
+    fn check_line_breaks(&self, row: &Row) -> Result<(), Fault> {
+        let columns = self.table.names.len();
+        let is_rest = self.previous_fields + row.len() - 1 == columns;
+        let may_be_part = row.len() < columns && (is_rest || row.len() == 1);
+        if may_be_part && !self.table.is_csv() && !self.table.is_quoting_given {
+            return Err(Fault(format!(
+                "line {} may be part of a row, if a value has a line break; export the table as CSV, \
+                 or add --quoting none to read each line as a row",
+                row.number
+            )));
+        }
+        Ok(())
+    }
+}
+
+/// What the values of one column usually have in common.
+fn shape(text: &str) -> [bool; 3] {
+    [is_digits(text), text.contains(' '), has_digit(text)]
 }
 
 /// Whether a row repeats a title, or its label such as `Exported by:`. Each of several joined reports has its titles.

@@ -23,9 +23,9 @@ fn the_rows_of_a_post_are_in_one_lane_and_in_the_order_of_the_file() {
     let user = |line: u64| format!("{}{line}", "u".repeat(480));
     let rows = String::from_iter((2..20_002).map(|line| format!("{},{}\n", line % 50, user(line))));
     let source = Source::of_bytes(format!("post,user\n{rows}").as_bytes(), None);
-    let mut analysis = Analysis::of(&source, &Reading::default(), &[]).unwrap();
+    let analysis = Analysis::of(&source, &Reading::default(), &KindList::default()).unwrap();
     let (mut lanes, mut numbers, mut requests) = (HashMap::new(), [vec![], vec![]], 0);
-    let read = for_each_batch(&source, &mut analysis, false, 2, &mut |batch| {
+    let read = for_each_batch(&source, &analysis, false, 2, &mut |batch| {
         assert!(batch.lines.len() <= REQUEST_BYTES_MAX);
         for (json, &number) in str::from_utf8(&batch.lines).unwrap().lines().zip(&batch.numbers) {
             let line = serde_json::from_str::<Line<'_>>(json).unwrap();

@@ -63,7 +63,7 @@ proptest! {
     #[test]
     fn every_line_is_imported_or_counted_or_reported(
         titles in 0..3_usize,
-        likes_above in 0..3_usize,
+        likes_above in prop::sample::select(vec![0, 0, 0, 0, 1, 2]),
         header in Line::header(),
         below in vec(Line::any(), 0..40),
         separator in prop::sample::select(vec![",", ";"]),
@@ -80,6 +80,10 @@ proptest! {
             (likes_above..all.len()).filter(|&index| all[index] == kind).collect::<Vec<_>>()
         };
 
+        if likes_above > 0 {
+            refused(&file, flags, &format!("line {} may be a like, but is above the header", titles + 1));
+            return Ok(());
+        }
         let found = likes(&file, flags);
         let imported = of_kind(Line::Like).into_iter().map(|index| format!("p{0}<u{0}", id(index)));
         let reported = of_kind(Line::WithoutUser).into_iter().map(|index| format!("line {}", titles + index + 1));
@@ -90,7 +94,6 @@ proptest! {
         let Summary { likes, left_out, other_lines, ref rejected, .. } = analysis.pass.summary;
         prop_assert_eq!(left_out, of_kind(Line::Deleted).len() as u64);
         prop_assert_eq!(likes + left_out + rejected.count + other_lines, (titles + all.len()) as u64);
-        prop_assert_eq!(analysis.warnings().contains("above the header"), likes_above > 0);
     }
 
     #[test]
@@ -98,7 +101,7 @@ proptest! {
         below in vec(prop::sample::select(vec![
             r#"{"post":1,"user":7}"#,
             "\u{feff}{\"post\":1,\"user\":7}",
-            r#"{"post":1,"user":7,"deleted":true}"#,
+            r#"{"post":1,"user":8,"deleted":true}"#,
             r#"{"post":1,"user":7}{"post":2,"user":7}"#,
             r#"{"post":1"#,
             "]",
@@ -116,21 +119,22 @@ proptest! {
 #[test]
 fn the_header_is_the_first_row_with_a_post_and_a_user() {
     for (file, flags) in [
-        ("Report,of,March\npost,user,ipv4\np,7,\n", ""),
-        ("SELECT id, post, user, at FROM likes\npost\tuser\np\t7\n", ""),
+        ("Report of March,,\npost,user,ipv4\np,7,\n", ""),
+        ("Exported by:,Ann\npost,user\np,7\n", ""),
+        ("Exported,2024-03-01,\npost,user,ip\np,7,a\n", ""),
+        ("sqlite> SELECT * FROM likes;\npost\tuser\np\t7\n", ""),
         ("# post,user\npost;user;points, if any\np;7;0,5\n", ""),
-        ("Report,2024,3\npost,user,2024\np,7,\n", ""),
         ("post,user,note\np,7,\npost,user,note,,\n", ""),
-        ("post,user\nitem,member\np,7\n", "--post item --user member"),
+        ("post,user\np,7\n", "--post 1 --user 2"),
     ] {
         assert_eq!(likes(file, flags), ["p<7"], "{file}");
     }
-    assert_eq!(likes("post,user,note\npost,user,hello\n", ""), ["post<user"]);
+    assert_eq!(likes("post,user,note\npost,user,hello\n", "--ids exact"), ["post<user"]);
     assert_eq!(likes("Summer Sale,\npost,user\nSummer Sale,7\n", ""), ["Summer Sale<7"]);
 }
 
 #[test]
-fn a_query_above_a_table_changes_no_like() {
+fn a_query_above_a_table_changes_no_like_or_is_named() {
     let table =
         "id,post_id,user_id,created_at\n1,p,7,2024-01-01T00:00:00Z\n2,q,8,2024-01-02T00:00:00Z\n";
     let expected = likes(table, "");
@@ -145,22 +149,11 @@ fn a_query_above_a_table_changes_no_like() {
     ] {
         for separator in [",", ";", "\t"] {
             let file = format!("{title}\n{}", table.replace(',', separator));
-            assert_eq!(likes(&file, ""), expected, "{file}");
+            match lines(file.as_bytes(), "") {
+                Ok(_) => assert_eq!(likes(&file, ""), expected, "{file}"),
+                Err(cause) => assert!(cause.starts_with("line "), "{file}\n{cause}"),
+            }
         }
-    }
-}
-
-#[test]
-fn a_header_with_likes_below_it_is_no_title() {
-    for (file, first_like) in [
-        ("post,user,my note\np,7,\npost,user,note\nq,8,\n", "p<7"),
-        ("post,user,user name\npost-1,user-1,Ann\npost,user,name\n", "post-1<user-1"),
-        ("SELECT * FROM a\npost;user;note\np;7;\npost;user;note\nq;8;\n", "p<7"),
-        ("SELECT * FROM a\npost,user\np,7\nSELECT * FROM b;\npost,user\nq,8\n", "p<7"),
-        ("post,user,note on post\npost,user,hello\n", "post<user"),
-        ("Post ID,User ID\nuser,post\np,7\n", "user<post"),
-    ] {
-        assert_eq!(likes(file, "")[0], first_like, "{file}");
     }
 }
 
@@ -179,63 +172,44 @@ fn a_row_with_the_types_of_post_and_user_is_no_header() {
         refused(file, flags, "is taken for the header, but may be a like");
     }
     let expected = ["Post/2<11", "Comment/3<12"];
-    assert_eq!(likes(rows, "--post {2}/{3} --user 5"), expected);
-    assert_eq!(likes(with_header, "--post {2}/{3} --user 5"), expected);
+    assert_eq!(likes(rows, "--post {2}/{3} --user 5 --ids exact --ignore 1"), expected);
     assert_eq!(
-        likes("Post,a,User,ann\nPost,b,User,bob\n", "--post 2 --user 4"),
+        likes(with_header, "--post {likeable_type}/{likeable_id} --user liker_id"),
+        expected
+    );
+    assert_eq!(
+        likes("Post,a,User,ann\nPost,b,User,bob\n", "--post 2 --user 4 --ids exact"),
         ["a<ann", "b<bob"]
     );
 }
 
 #[test]
-fn a_line_that_may_be_a_like_or_a_header_gets_a_warning() {
-    for (file, flags, cause) in [
-        (
-            "p,7\npost,user\nq,8\n",
-            "",
-            "line 1 is left out, because it is above the header in line 2",
-        ),
-        ("post_id,user_id\np,7\npost,user\nq,8\n", "", "line 3 is imported as a like"),
-        (
-            "Beitrag,Benutzer\nhallo,ann\n",
-            "--post 1 --user 2",
-            "the first row is imported as a like",
-        ),
-        ("0,1,2\n5,7,8\n", "--post 1 --user 2", "1 in a flag means column 2 from the left"),
-        ("post,2024\np,7\n", "--post 1 --user 2", "line 1 is imported as a like"),
-        ("Exported,2024-03-01\npost,user\np,ann\np,user\n", "", "line 1 is left out"),
-        ("post,user\np,user\nq,user\n", "", "line 1 is taken for the header, but may be a like"),
-        ("a;ann\nb;bob\npost,user\np,7\n", "", "line 1 is left out"),
-        ("Post,a,User,ann\nComment,b,User,bob\n", "", "line 1 is taken for the header, but may"),
-        ("Column1,Column2\np,7\n", "--post 1 --user 2", "the first row is imported as a like"),
-        (",0,1\n0,5,7\n", "--post 2 --user 3", "the first row is imported as a like"),
-        ("post,user\np,7\nSumme,1\n", "", "line 3 is imported as a like, but begins like a total"),
-        ("post,user\np,7\np Total,1\nq,8\n", "", "line 3 is imported as a like, but begins like"),
-        (
-            "post,user\n1,a\nExported,today\n2,b\n",
-            "",
-            "line 3 is imported as a like, but has a text",
-        ),
-        ("hello,ann\nworld,8\n", "--post 1 --user 2", "line 1 is taken for the header"),
-    ] {
-        let text = warnings(file, flags);
-        assert!(text.contains(cause), "{file}\n{text}");
+fn a_line_that_may_be_a_like_or_a_header_stops_the_import() {
+    for file in ["p,7\npost,user\nq,8\n", "a;ann\nb;bob\npost,user\np,7\n"] {
+        refused(file, "", "line 1 may be a like, but is above the header");
     }
-    for (file, flags) in [
-        ("Likes of March,\npost,user\np,7\n", ""),
-        ("post,user,2024\np,user,\npost,7,\n", ""),
-        ("post,user\np,7\n", "--post 1 --user 2"),
-        ("1,2\n3,4\n", "--post 1 --user 2"),
-        ("post,user\ntotal,7\n", "--ids exact"),
+    let by_number = "--post 1 --user 2";
+    for (file, flags, cause, rows) in [
+        ("post_id,user_id\np,7\npost,user\nq,8\n", "", "line 3 may be a header", 3),
+        ("Beitrag,Benutzer\nhallo,ann\n", by_number, "line 1 may be a header", 2),
+        ("0,1\n5,7\n", by_number, "line 1 may be a header", 2),
+        ("post,2024\np,7\n", by_number, "line 1 may be a header", 2),
+        ("Column1,Column2\np,7\n", by_number, "line 1 may be a header", 2),
+        (",0,1\n,5,7\n", "--post 2 --user 3", "line 1 may be a header", 2),
+        ("post,user\np,user\nq,user\n", "", "line 1 is taken for the header, but may be a like", 2),
+        ("post,user\n1,a\nExported,today\n2,b\n", "", "line 3 begins with a text", 3),
     ] {
-        assert_eq!(warnings(file, flags), "", "{file}");
+        assert_eq!(as_chosen(file, flags, cause, "--ids exact").len(), rows, "{file}");
     }
+    assert_eq!(likes("1,2\n3,4\n", by_number), ["1<2", "3<4"]);
 }
 
 #[test]
 fn what_joined_reports_add_to_their_rows_is_no_like() {
     for (file, cause) in [
         ("post,user\np,7\npost;user\n", "line 3: "),
+        ("post,user\np,7\nSumme,1\n", "line 3: it is a total"),
+        ("post,user\np,7\np Total,1\n", "line 3: it is a total"),
         (
             "Exported by:,Ann\npost,user\np,7\nExported by:,Bob\npost,user\n",
             "line 4: it begins like a title",
@@ -247,6 +221,6 @@ fn what_joined_reports_add_to_their_rows_is_no_like() {
     for end in ["\u{1a}", "\r\n\u{1a}\u{1a}", "\r\n\u{1a}post,user\r\n"] {
         assert_eq!(likes(format!("post,user\r\np,7{end}"), ""), ["p<7"]);
     }
-    refused("0,1\n5,7\n", "--user 1 --post 2", "use the numbers of that line in all flags");
+    assert_eq!(likes("post,user\ntotal,7\n", "--ids exact"), ["total<7"]);
     refused("Likes\npost,user\np,7\n", "--post 1 --user 2", "if it is a title, remove it");
 }

@@ -1,5 +1,9 @@
 //! Ids that a tool has changed, and ids that only look like that.
 
+use csv::{QuoteStyle, Terminator, WriterBuilder};
+use proptest::collection::vec;
+use proptest::prelude::*;
+
 use super::*;
 
 /// A table with one post and these users.
@@ -69,35 +73,64 @@ fn spaces_belong_to_an_id_unless_the_table_shows_otherwise() {
 }
 
 #[test]
-fn the_whole_table_decides_whether_backslashes_are_escapes() {
-    assert_users("\t", &[r"App\\Models", "ann"], "", &[r"App\Models", "ann"]);
-    assert_users("\t", &[r"a\tb", r"\N"], "", &["a\tb", "line 3: it has no user"]);
-    assert_users("\t", &[r"CORP\tester", r"CORP\ann"], "", &[r"CORP\tester", r"CORP\ann"]);
-    assert_users("\t", &[r"CORP\bob"], "", &[r"CORP\bob"]);
-    assert_eq!(
-        as_advised(&table("\t", &[r"\\host\backup"]), "", "depends on"),
-        [r"p<\\host\backup"]
+fn a_backslash_in_an_id_needs_a_flag_unless_the_table_is_csv() {
+    for (separator, written, as_text, unescaped) in [
+        ("\t", r"App\\Models", r"App\\Models", r"App\Models"),
+        ("\t", r"CORP\tester", r"CORP\tester", "CORP\tester"),
+        ("|", r"\\host\\a", r"\\host\\a", r"\host\a"),
+    ] {
+        let file = table(separator, &[written]);
+        let with = |flag| as_chosen(&file, "", "in line 2 depends on which program", flag);
+        assert_eq!(with("--quoting none"), [format!("p<{as_text}")]);
+        assert_eq!(with("--quoting backslashes"), [format!("p<{unescaped}")]);
+    }
+    assert_users("\t", &["ann", r"\N"], "", &["ann", "line 3: it has no user"]);
+    assert_users(
+        "\t",
+        &["ann", r"CORP\ann"],
+        "--quoting backslashes",
+        &["ann", "line 3: its user"],
     );
-    assert_eq!(likes("post\tuser\tdeleted\nApp\\\\Post\t7\t\\0\n", ""), [r"App\Post<7"]);
-    assert_users("|", &[r"CORP\tester"], "", &[r"CORP\tester"]);
-    assert_users("|", &[r"a\|b", r"c\\d"], "", &["a|b", r"c\d"]);
-    assert_users(",", &[r"a\\b", r#""a\""b""#], "", &[r"a\\b", r#"a\"b"#]);
-    assert_users(",", &[r#""a \"b\"""#, r#""c\\d""#], "", &["a \"b\"", r"c\d"]);
-    let of_mysql = table(",", &[r"a\\b", r"\N"]);
-    assert_eq!(as_advised(&of_mysql, "", "depends on which program")[0], r"p<a\b");
-    let unclear = table("\t", &[r"CORP\tester"]);
-    assert_eq!(as_advised(&unclear, "", "in line 2 depends on which program"), [r"p<CORP\tester"]);
-    assert_eq!(likes(unclear, "--quoting backslashes"), ["p<CORP\tester"]);
     assert_eq!(likes("post\tuser\tnote\np\t7\ttwo\\nlines\n", ""), ["p<7"]);
+    assert_users(",", &[r"a\\b", r#""a\""b""#], "", &[r"a\\b", r#"a\"b"#]);
+    for (written, expected) in
+        [([r#""a \"b\"""#, r#""c\\d""#], "p<a \"b\""), ([r"a\\b", r"\N"], r"p<a\b")]
+    {
+        let of_mysql = table(",", &written);
+        assert_eq!(as_chosen(&of_mysql, "", "depends on", "--quoting backslashes")[0], expected);
+    }
 }
 
 #[test]
-fn the_whole_table_decides_whether_quotes_are_text() {
+fn quotes_need_a_flag_unless_a_writer_of_csv_would_have_left_them() {
     assert_users("\t", &["\"ann\"", "\"bob\""], "", &["ann", "bob"]);
-    assert_users("\t", &["\"sea\"", "bob"], "", &["\"sea\"", "bob"]);
-    assert_users("\t", &["\"sea\" side", "\"open"], "", &["\"sea\" side", "\"open"]);
-    refused(table("\t", &["\"a, b\"", "5\" disk"]), "", "depends on which program");
+    for written in [["\"sea\"", "bob"], ["\"sea\" side", "bob"], ["\"a, b\"", "5\" disk"]] {
+        let found = as_advised(&table("\t", &written), "", "depends on which program");
+        assert_eq!(found, written.map(|user| format!("p<{user}")));
+    }
+    refused(table("\t", &["\"open"]), "", "--quoting none");
+    assert_users("\t", &["\"open"], "--quoting none", &["\"open"]);
     let mut late = vec!["ann"; 20_000];
     late.push("\"say \"\"hi\"\"\"");
     assert_eq!(likes(table("\t", &late), "")[20_000], "p<say \"hi\"");
+}
+
+proptest! {
+    #[test]
+    fn each_id_that_the_crate_csv_writes_is_read_back(
+        ids in vec(("[a-c,;\"' \t\r\n\\\\é]{1,6}", "[a-c,;\"' \t\r\n\\\\é]{1,6}"), 1..4),
+        separator in prop::sample::select(b",;\t|".to_vec()),
+        terminator in prop::sample::select(vec![Terminator::CRLF, Terminator::Any(b'\n')]),
+        style in prop::sample::select(vec![QuoteStyle::Always, QuoteStyle::Necessary]),
+    ) {
+        let mut builder = WriterBuilder::new();
+        let mut writer = builder.delimiter(separator).terminator(terminator).quote_style(style).from_writer(Vec::new());
+        writer.write_record(["at", "post", "user"]).unwrap();
+        let mut expected = Vec::new();
+        for (post, user) in ids {
+            writer.write_record(["2024-03-01", &format!("p{post}"), &format!("u{user}")]).unwrap();
+            expected.push(format!("p{post}<u{user} 2024-03-01"));
+        }
+        prop_assert_eq!(likes(writer.into_inner().unwrap(), "--ids exact --quoting quotes"), expected);
+    }
 }

@@ -28,107 +28,109 @@ fn a_column_that_leaves_no_doubt_is_used() {
         ("kind", "PartyParrot", &["p<1 PartyParrot"]),
         ("liked_date", "2019-05-01 0", &["p<1 2019-05-01", "p<2"]),
         ("inserted_at", "1556668800", &["p<1 2019-05-01"]),
-        ("liked,seen", "t,4", &["p<1 seen 4"]),
+        ("liked,seen,at", "t,4,2019-05-01", &["p<1 seen 4 2019-05-01"]),
     ] {
         assert_eq!(likes(table(column, values), ""), expected, "{column}");
     }
 }
 
+/// A hundred values with spaces between them, and then a last one.
+fn many(value: impl Fn(u32) -> String, last: &str) -> String {
+    (1..=100).map(|number| value(number) + " ").collect::<String>() + last
+}
+
 #[test]
-fn a_column_that_changes_nothing_is_ignored() {
+fn a_column_that_sorts_no_rows_is_ignored() {
+    let (numbers, paths) =
+        (many(|n| n.to_string(), "7"), many(|n| format!("blog/2024/03/{n}"), "x"));
     for (column, values) in [
-        ("rating", "1 5"),
-        ("rating", "0 4.5"),
         ("score", "1 1"),
-        ("vote", "1 1"),
-        ("id", "1709280900 1709280901"),
-        ("reaction_id", "1 2"),
-        ("parent_id", "-1 17"),
+        ("id", "0 1"),
         ("seen", "t f"),
-        ("notified", "t f"),
+        ("isRead", "t f"),
         ("status", "active active"),
-        ("post_type", "photo video"),
-        ("user_type", "admin member"),
-        ("source", "web ios"),
         ("hidden", "f f"),
-        ("like_id", "1 2"),
-        ("vote", "1 2 3 4 5"),
-        ("notification_hidden", "1 0"),
         ("comment_id", " "),
-        ("like_count", "0 1 2"),
-        ("dislike_count", "0 1 2"),
         ("ip", "3221225985 1709280900 192.0.2.1"),
-        ("path", "blog/2024/03/hello blog/2024/04/world"),
+        ("like_id", &numbers),
+        ("path", &paths),
     ] {
         let all = Vec::from_iter((1..=values.split(' ').count()).map(|user| format!("p<{user}")));
         assert_eq!(likes(table(column, values), ""), all, "{column}");
     }
-    assert_eq!(likes("post,user,reaction\np,1,Great post!\np,2,So so\n", ""), ["p<1", "p<2"]);
-    let both = "post,user,created_at,updated_at,deleted_at,deleted_by\np,1,2024-03-01,2024-04-01,,\np,2,,,2024-04-01,9\n";
-    assert_eq!(likes(both, ""), ["p<1 2024-03-01"]);
-}
-
-#[test]
-fn a_doubt_prints_the_command_that_settles_it() {
-    let votes = ["p<1 vote:up", "p<2 vote:down"];
-    for (column, values, expected) in [
-        ("score", "1 -1 0", &votes[..]),
-        ("x", "1 -1", &votes),
-        ("vote_flag", "t f", &votes),
-        ("vote", "U D", &votes),
-        ("vote", "for against NULL", &votes),
-        ("likes", "True False", &votes),
-        ("status", "like dislike unlike undislike", &votes),
-        ("VoteTypeId", "2 3", &["p<1 2", "p<2 3"]),
-        ("post_action_type_id", "2 4", &["p<1 2", "p<2 4"]),
-        ("starred", "1 0", &["p<1"]),
-        ("state", "on off", &["p<1"]),
-        ("valid_to", "2099-01-01 2024-03-01", &["p<1"]),
-        ("is_comment", "0 1", &["p<1"]),
-        ("table_name", "posts comments", &["posts/p<1", "comments/p<2"]),
-        ("dislike_count", "0 1", &votes),
-        ("zeit", "1556668800000", &["p<1 2019-05-01"]),
-        ("dateline", "1556668800", &["p<1 2019-05-01"]),
-        ("type", "up down", &votes),
-        ("is_dislike", "0 1", &votes),
-        ("liked", "1 -1", &votes),
-        ("status", "active deleted", &["p<1"]),
-        ("is_active", "1 0", &["p<1"]),
-        ("event", "like view unlike", &["p<1"]),
-        ("hidden", "f t", &["p<1"]),
-        ("post_deleted_at", " 2024-03-01", &["p<1"]),
-        ("type", "like haha", &["p<1 like", "p<2 haha"]),
-        ("content", "👍 🎉", &["p<1 👍", "p<2 🎉"]),
-        ("reaction_type", "1 2", &["p<1 1", "p<2 2"]),
-        ("target_type", "Post Comment", &["Post/p<1", "Comment/p<2"]),
-        ("comment_id", "5 6", &["comment/5<1", "comment/6<2"]),
-        ("comment_id", " 6", &["p<1"]),
-        ("updated_at", "2019-05-01", &["p<1 2019-05-01"]),
-    ] {
-        let (table, cause) = (table(column, values), format!("column {column} has"));
-        // Harmless tables have such columns too, so the user has to choose.
-        let is_open =
-            matches!((column, values), ("dislike_count" | "zeit", _) | ("comment_id", "5 6"));
-        let found =
-            if is_open { as_chosen(&table, &cause) } else { as_advised(&table, "", &cause) };
-        assert_eq!(found, expected, "{column}");
-        assert_eq!(likes(&table, &format!("--ignore {column}")).len(), values.split(' ').count());
+    let comments = String::from_iter((0..50).map(|n| format!("p,{n},Great post {n}\nq,{n},\n")));
+    assert_eq!(likes(format!("post,user,comment\n{comments}"), "").len(), 100);
+    let remark =
+        |rest: &str| format!("{{\"post\":1,\"user\":7}}\n{{\"post\":1,\"user\":8,{rest}}}\n");
+    assert_eq!(likes(remark(r#""remark":"checked""#), ""), ["1<7", "1<8"]);
+    for mark in [r#""x":true"#, r#""x":"removed""#, r#""x":5"#] {
+        refused(remark(mark), "", "column x has");
     }
 }
 
 #[test]
-fn several_doubts_have_one_command() {
+fn a_column_that_sorts_rows_needs_a_flag_whatever_its_name() {
+    let (below_zero, zero) = (many(|n| n.to_string(), "-3"), many(|n| n.to_string(), "0"));
+    let (with_gap, dates) =
+        (many(|n| n.to_string(), ""), many(|n| format!("{}-03-01", 1990 + n / 3), ""));
+    for column in ["x", "Bewertung", "種類"] {
+        for values in ["1 -1 0", "-1 -1", "t f", "U D", "active deleted", "👍 🎉", " 6", "0 4.5"]
+            .into_iter()
+            .chain([&*below_zero, &zero, &with_gap, &dates])
+        {
+            for flags in ["", "--post post_id --user user_id"] {
+                let found = as_chosen(
+                    &table(column, values),
+                    flags,
+                    &format!("column {column} has"),
+                    "--ignore",
+                );
+                assert_eq!(found.len(), values.split(' ').count(), "{values}");
+            }
+        }
+    }
+}
+
+#[test]
+fn each_use_of_a_column_has_its_flag() {
+    for (values, flag, expected) in [
+        ("yes no", "--liked", &["p<1"][..]),
+        ("like haha", "--kind", &["p<1 like", "p<2 haha"]),
+        ("Post Comment", "--post", &["Post/p<1", "Comment/p<2"]),
+        ("User Admin", "--user", &["p<User/1", "p<Admin/2"]),
+        ("2019-05-01", "--at", &["p<1 2019-05-01"]),
+        ("1556668800000", "--at", &["p<1 2019-05-01"]),
+        (" 2024-03-01", "--deleted", &["p<1"]),
+    ] {
+        assert_eq!(as_chosen(&table("x", values), "", "column x has", flag), expected);
+    }
+    let all = "post,user,viewed_at,liked_at\np,1,2024-03-01,2024-03-02\np,2,2024-03-01,\n";
+    assert_eq!(as_advised(all, "", "column liked_at is empty"), ["p<1 2024-03-02"]);
+}
+
+#[test]
+fn one_refusal_names_all_columns() {
     let table = "votable_type,votable_id,voter_type,voter_id,vote_weight,when_cast\n\
         Post,1,User,7,1,2024-03-01\nComment,1,Admin,7,-1,2024-03-02\n";
-    let found = as_advised(table, "--post votable_id --user=voter_id", "column voter_type has");
-    assert_eq!(
-        found,
-        ["Post/1<User/7 vote:up 2024-03-01", "Comment/1<Admin/7 vote:down 2024-03-02"]
-    );
-    let all = "post,user,viewed_at,liked_at\np,1,2024-03-01,2024-03-02\np,2,2024-03-01,\n";
-    assert_eq!(as_chosen(all, "column liked_at is empty"), ["p<1 2024-03-02"]);
-    let django = "content_type_id,object_id,user_id\n7,1,1\n8,1,1\n";
-    assert_eq!(as_advised(django, "--post object_id", "content_type_id"), ["7/1<1", "8/1<1"]);
+    for column in ["votable_type", "voter_type", "vote_weight", "when_cast"] {
+        refused(table, "--post votable_id --user=voter_id", &format!("column {column} has"));
+    }
+}
+
+#[test]
+fn a_like_without_a_time_names_its_own_version_and_so_gets_no_time() {
+    let sent = lines(b"post,user,at\np,7,\np,8,2024-03-01\n", "").unwrap();
+    assert_eq!(sent[0], r#"{"post":"p","user":"7","liked":true,"seen":1}"#);
+    assert!(sent[1].contains(r#""seen":0,"at""#), "{sent:?}");
+}
+
+#[test]
+fn a_like_of_a_kind_that_the_node_does_not_list_is_rejected() {
+    let source = Source::of_bytes(table("kind", "like hug vote:up").as_bytes(), None);
+    let kinds = KindList::new(&["like".to_owned(), "vote:".to_owned()]).unwrap();
+    let analysis = Analysis::of(&source, &Reading::default(), &kinds).unwrap();
+    assert_eq!((analysis.lines(), analysis.rejected().count), (2, 1));
+    assert!(analysis.rejected().text("line").starts_with("line 3: kind \"hug\" is not listed"));
 }
 
 #[test]
@@ -151,28 +153,10 @@ fn flags_choose_rows_by_their_values() {
     assert_eq!(likes(&ratings, "--deleted rating=2 --deleted rating="), ["p<1", "p<2"]);
     let found = likes(&ratings, "--kind rating --map 5=love,2=,=like");
     assert_eq!(found, ["p<1 love", "p<4 like", "line 3: --map has no kind for \"4\""]);
+    let decimals = "post;user;rating\np;1;4,50\np;2;5.00\np;3;5.000\np;4;50\n";
+    assert_eq!(likes(decimals, "--deleted rating=4.5,5"), ["p<3", "p<4"]);
     let found = likes(table("liked", "t NULL maybe"), "");
     assert_eq!(found[..2], ["p<1", "line 3: it does not say whether the user likes the post"]);
-}
-
-#[test]
-fn a_column_of_points_with_a_zero_gets_a_warning() {
-    for column in ["Points Assigned", "stars_given", "userRating", "claps"] {
-        let found = as_warned(&table(&column.replace(' ', "-"), "1 0 3 5"), "", "rows with 0");
-        assert_eq!(found, ["p<1", "p<3", "p<4"], "{column}");
-    }
-    assert_eq!(as_warned(&table("points", "1.50 0.00 0"), "", "rows with 0"), ["p<1"]);
-    assert_eq!(as_warned("post;user;points\np;1;1,5\np;2;0,0\n", "", "rows with 0"), ["p<1"]);
-    let ratings = "post;user;rating\np;1;4,50\np;2;5.00\np;3;5.000\np;4;50\n";
-    assert_eq!(likes(ratings, "--deleted rating=4.5,5"), ["p<3", "p<4"]);
-    let many = String::from_iter((1..100).map(|points| format!("{points} ")));
-    assert!(warnings(&table("points", &(many + "0")), "").contains("rows with 0"));
-    assert_eq!(as_chosen(&table("points", "1 0"), "--liked points=1").len(), 2);
-    for (column, values) in
-        [("points", "1 2 5"), ("star_count", "0 2 7"), ("endpoint", "0 1"), ("start", "0 5")]
-    {
-        assert_eq!(warnings(&table(column, values), ""), "", "{column}");
-    }
 }
 
 #[test]

@@ -1,13 +1,17 @@
 //! Several rows for one like.
 
+use proptest::collection::vec;
+use proptest::prelude::*;
+
 use super::*;
+use crate::like::Line;
 
 #[test]
 fn rows_without_versions_count_from_zero() {
     let rows = ["t", "t", "f", "f", "t", "t", "f"].map(|liked| format!("p,ann,{liked}\n"));
     let found = likes(format!("post,user,liked\n{}p,bob,t\n", rows.concat()), "");
     let ann =
-        ["", "", " unliked seen 1", " unliked seen 2", " seen 2", " seen 2", " unliked seen 3"];
+        ["", "", " unliked seen 1", " unliked seen 1", " seen 2", " seen 2", " unliked seen 3"];
     assert_eq!(found[..7], ann.map(|rest| format!("p<ann{rest}")));
     assert_eq!(found[7..], ["p<bob"]);
 }
@@ -34,7 +38,7 @@ fn a_value_without_a_kind_takes_back_an_earlier_vote() {
     let found = likes(table, "--kind score --map 1=vote:up,-1=vote:down,0=");
     assert_eq!(
         found,
-        ["", " unliked seen 1", " unliked seen 2"].map(|end| format!("p<ann vote:down{end}"))
+        ["", " unliked seen 1", " unliked seen 1"].map(|end| format!("p<ann vote:down{end}"))
     );
 }
 
@@ -42,34 +46,68 @@ fn a_value_without_a_kind_takes_back_an_earlier_vote() {
 fn the_newest_row_wins_in_a_file_that_has_it_first() {
     let log = "post,user,action,at\np,ann,unlike,2024-03-02\np,ann,like,2024-03-01\n\
         p,bob,like,2024-03-03\np,bob,unlike,2024-03-02\n";
-    assert_eq!(likes(log, ""), ["p<bob 2024-03-03"]);
+    assert_eq!(likes(log, ""), ["p<ann unliked seen 1 2024-03-02", "p<bob 2024-03-03"]);
+}
+
+/// What a node makes of the lines of a file with one like: its version, and its kind and time if it is liked.
+fn stored(file: &str, flags: &str) -> (u64, Option<(String, String)>) {
+    let sent = lines(file.as_bytes(), flags).unwrap();
+    let lines = sent.iter().map(|json| serde_json::from_str::<Line<'_>>(json).unwrap());
+    let lines = lines.filter(|line| line.user == "ann");
+    let Some(last) =
+        lines.min_by_key(|line| (std::cmp::Reverse(line.version()), line.at.map(|at| at.0)))
+    else {
+        return (0, None);
+    };
+    (last.version(), last.liked.then(|| (last.kind().to_owned(), last.at.unwrap().to_string())))
+}
+
+proptest! {
+    #[test]
+    fn the_order_of_rows_does_not_matter(
+        (clicks, order) in vec(-1..=1, 1..8).prop_flat_map(|clicks| {
+            let order = Just(Vec::from_iter(0..clicks.len())).prop_shuffle();
+            (Just(clicks), order)
+        }),
+        has_votes: bool,
+    ) {
+        let flags = if has_votes { "--kind x --map 1=vote:up,-1=vote:down,0=" } else { "--liked x=1" };
+        let time = |index: usize| format!("2024-03-0{}T00:00:00Z", index + 1);
+        let file = |order: &[usize]| {
+            let rows = order.iter().map(|&index| format!("p,ann,{},{}\n", clicks[index], time(index)));
+            format!("post,user,x,at\np,bob,1,2024-03-01\n{}", String::from_iter(rows))
+        };
+        // The last click decides, and the like has the time of the first click that has said the same since.
+        let last = clicks[clicks.len() - 1];
+        let since = clicks.iter().rposition(|&click| click != last).map_or(0, |index| index + 1);
+        let kind = match (has_votes, last) {
+            (true, 1) => Some("vote:up"),
+            (true, -1) => Some("vote:down"),
+            (false, 1) => Some("like"),
+            _ => None,
+        };
+        let found = stored(&file(&order), flags);
+        prop_assert_eq!(&found.1, &kind.map(|kind| (kind.to_owned(), time(since))));
+        prop_assert_eq!(found, stored(&file(&Vec::from_iter(0..clicks.len())), flags));
+    }
 }
 
 #[test]
-fn a_value_that_is_not_listed_gets_a_warning_if_it_removes_a_like() {
-    let mut rows = ["ann,like,2024-03-01", "bob,view,2024-03-01", "ann,comment,2024-03-02"];
+fn a_value_that_is_not_listed_needs_a_flag_if_it_removes_a_like() {
+    let mut rows = ["ann,like,2024-03-01", "bob,like,2024-03-01", "ann,comment,2024-03-02"];
     for _ in 0..2 {
         let table = format!("post,user,action,at\np,{}\n", rows.join("\np,"));
-        let cause = "remove 1 like, because a value of action that --liked does not list counts as an unlike: \"comment\"\n";
-        assert_eq!(as_warned(&table, "--liked action=like", cause), ["p<ann 2024-03-01"]);
+        let with = |flag| as_chosen(&table, "--liked action=like", "it would remove a like", flag);
+        assert!(
+            with("--deleted").contains(&"p<ann 2024-03-01".to_owned())
+                && with("--deleted").len() == 2
+        );
+        assert!(with("--ignore").contains(&"p<ann unliked seen 1 2024-03-02".to_owned()));
         rows.reverse();
     }
     for harmless in ["comment like", "like comment like", "like unlike comment"] {
         let table = format!("post,user,action\np,ann,{}\n", harmless.replace(' ', "\np,ann,"));
-        assert_eq!(warnings(&table, "--liked action=like"), "", "{harmless}");
-    }
-}
-
-#[test]
-fn the_warning_names_no_word_for_false_and_no_value_before_the_last_like() {
-    assert_eq!(warnings("post,user,active\np,ann,1\np,ann,0\n", "--liked active=1"), "");
-    let mut rows = ["01,like", "02,remove", "03,like", "04,comment"];
-    for _ in 0..2 {
-        let lines = rows.map(|row| format!("p,ann,2024-03-{row}\n"));
-        let table = format!("post,user,at,action\n{}", lines.concat());
-        let text = warnings(&table, "--liked action=like");
-        assert!(text.contains("as an unlike: \"comment\"\n"), "{text}");
-        rows.reverse();
+        assert!(lines(table.as_bytes(), "--liked action=like").is_ok(), "{harmless}");
     }
 }
 
@@ -85,90 +123,54 @@ const APPLIED_LOG: [&str; 5] =
 
 #[test]
 fn the_offer_to_import_only_the_likes_applies_a_later_no() {
-    for (column, yes, no) in [
-        ("direction", "true", "false"),
-        ("score", "1", "-1"),
-        ("vote", "up", "down"),
-        ("dislike", "0", "1"),
-    ] {
-        let log = log_of(column, yes, no);
-        let offer = format!("--liked {column}={yes}");
-        let message = refused(&log, "", &format!("only the votes for posts: {offer}\n"));
-        assert!(!message.contains("--deleted"), "{message}");
-        assert_eq!(likes(&log, &offer), APPLIED_LOG);
-        assert_eq!(warnings(&log, &offer), "");
+    for (yes, no) in [("true", "false"), ("1", "-1"), ("Y", "N")] {
+        assert_eq!(as_advised(&log_of("antwort", yes, no), "", "column antwort has"), APPLIED_LOG);
     }
 }
 
 #[test]
-fn a_skipped_row_that_would_remove_a_like_gets_a_warning() {
+fn a_skipped_row_that_would_remove_a_like_needs_a_flag() {
     for (column, yes, no, flags) in [
         ("direction", "true", "false", "--deleted direction=false"),
         ("direction", "true", "false", "--deleted direction=false --liked direction"),
         ("score", "1", "-1", "--deleted score=-1"),
-        ("stars", "5", "1", "--deleted stars=1"),
         ("is_deleted", "false", "true", ""),
         ("deleted_at", "", "2024-03-02", ""),
         ("answer", "yes", "no", "--kind answer --map yes=like,no="),
     ] {
-        let log = log_of(column, yes, no);
-        let text = warnings(&log, flags);
+        let (log, cause) = (log_of(column, yes, no), "line 5: it is skipped");
         let remedy = format!("--liked {column}={yes}");
-        assert!(text.starts_with("warning: line 5: ") && text.contains("keeps 2 likes"), "{text}");
-        assert!(text.ends_with(&format!(": {remedy}\n")), "{text}");
-        assert_eq!(likes(&log, flags).len(), 3, "{flags}");
+        assert!(refused(&log, flags, cause).replace('\'', "").contains(&format!(": {remedy}\n")));
         assert_eq!(likes(&log, &remedy), APPLIED_LOG);
-        assert!(!warnings(&log, &remedy).contains("is skipped"), "{remedy}");
+        let flag = if flags.is_empty() { "--deleted" } else { "--ignore" };
+        assert_eq!(as_chosen(&log, flags, cause, flag).len(), 3, "{flags}");
     }
 }
 
 #[test]
-fn a_skipped_row_gets_the_warning_only_if_it_is_about_the_vote_that_stays() {
-    let is_warned = |rows: &[&str]| {
-        let log = format!("post,user,kind,answer,at\np,ann,vote:{}\n", rows.join("\np,ann,vote:"));
-        warnings(&log, "--deleted answer=no").contains("keeps 1 like")
-    };
-    assert!(!is_warned(&["up,yes,2024-01-02", "down,yes,2024-01-01", "down,no,2024-01-03"]));
-    assert!(is_warned(&["up,yes,2024-01-01", "up,no,2024-01-02", "down,no,2024-01-03"]));
-}
-
-#[test]
-fn an_unused_column_of_yes_and_no_gets_the_offer_of_liked() {
-    for (column, yes, no) in [
-        ("answer", "yes", "no"),
-        ("response", "Y", "N"),
-        ("flag", "true", "false"),
-        ("is_fav", "1", "0"),
-    ] {
-        let single = format!("post,user,{column}\np,ann,{yes}\np,bob,{no}\n");
-        assert_eq!(likes(&single, ""), ["p<ann", "p<bob"]);
-        assert_eq!(as_warned(&single, "", "rows that say no"), ["p<ann"]);
-        assert_eq!(as_warned(&log_of(column, yes, no), "", "rows that say no"), APPLIED_LOG);
-    }
-    // Under any other name, only a like with both values raises a doubt.
-    assert_eq!(warnings("post,user,notified\np,ann,yes\np,bob,no\n", ""), "");
-    let text = warnings(&log_of("antwort", "yes", "no"), "");
-    let offer = "only if \"no\" in column antwort means that the user does not like the post: --liked antwort=yes\n";
-    assert!(text.contains(offer), "{text}");
-    assert_eq!(warnings("post,user,liked,flag\np,ann,1,yes\np,bob,1,no\n", ""), "");
-}
-
-#[test]
-fn only_a_skipped_row_after_the_last_like_gets_the_warning() {
-    let is_warned = |rows: &[&str], flags: &str| {
-        let log = format!("post,user,at,action\np,bob,,like\np,ann,{}\n", rows.join("\np,ann,"));
-        warnings(&log, flags).contains("is skipped")
+fn only_a_skipped_row_after_the_last_like_and_about_its_kind_is_a_doubt() {
+    let is_refused = |header: &str, rows: &[&str], flags: &str| {
+        let log = format!("post,user,{header}\np,ann,{}\n", rows.join("\np,ann,"));
+        lines(log.as_bytes(), flags)
+            .map_err(|cause| assert!(cause.contains("is skipped"), "{cause}"))
+            .is_err()
     };
     let skip = "--deleted action=undo";
-    assert!(is_warned(&["2024-03-02,undo", "2024-03-01,like"], skip));
-    assert!(is_warned(&["2024-03-01,like", "2024-03-01,undo"], skip));
-    assert!(!is_warned(&["2024-03-02,like", "2024-03-01,undo"], skip));
-    assert!(!is_warned(&[",like", ",undo", ",like"], skip));
-    assert!(!is_warned(&[",like", ",view"], "--liked action=like --deleted action=view"));
-    assert!(!is_warned(
-        &[",like", ",unlike", ",undo"],
-        "--liked action=like --deleted action=undo"
-    ));
-    let other_kind = "post,user,kind,deleted\np,ann,star,0\np,ann,heart,1\n";
-    assert_eq!(warnings(other_kind, ""), "");
+    for (rows, flags, expected) in [
+        (&["2024-03-02,undo", "2024-03-01,like"][..], skip, true),
+        (&["2024-03-01,like", "2024-03-01,undo"], skip, true),
+        (&["2024-03-02,like", "2024-03-01,undo"], skip, false),
+        (&[",like", ",undo", ",like"], skip, false),
+        (&[",like", ",view"], "--liked action=like --deleted action=view", false),
+        (&[",like", ",unlike", ",undo"], "--liked action=like --deleted action=undo", false),
+    ] {
+        assert_eq!(is_refused("at,action", rows, flags), expected, "{rows:?}");
+    }
+    for (rows, expected) in [
+        (["vote:up,0,2024-01-02", "vote:down,0,2024-01-01", "vote:down,1,2024-01-03"], false),
+        (["vote:up,0,2024-01-01", "vote:up,1,2024-01-02", "vote:down,1,2024-01-03"], true),
+        (["star,0,", "heart,1,", "heart,1,"], false),
+    ] {
+        assert_eq!(is_refused("kind,deleted,at", &rows, ""), expected, "{rows:?}");
+    }
 }

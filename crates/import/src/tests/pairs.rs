@@ -62,31 +62,11 @@ fn a_refusal_names_its_cause() {
 }
 
 #[test]
-fn a_list_of_redirects_is_refused_for_its_spaces_comments_and_semicolons() {
-    let (spaces, semicolon) = ("spaces separate the fields", "the lines end with a semicolon");
-    for (file, cause) in [
-        ("/a /b\n/c   /d 301\n", spaces),
-        ("Redirect 301 /a /b\n", spaces),
-        ("# moved in May\n/a,/b\n", "line 1 is a comment"),
-        ("/a\t/b\n#moved\n/c\t/d\n", "line 2 is a comment"),
-        ("old,new\n/a,/b\n# moved, in May\n", "line 3 is a comment"),
-        ("/a,/b;\n/c,/d;\n", semicolon),
-        ("map $uri $new {\n /a /b;\n /c /d;\n /e /f;\n}\n", &format!("{spaces}, and {semicolon}")),
-    ] {
-        let problem = read(file.as_bytes()).unwrap_err();
-        assert!(problem.starts_with(cause) && problem.contains("--page"), "{file:?}: {problem}");
-    }
-}
-
-#[test]
 fn ids_keep_their_spaces_number_signs_and_semicolons() {
     for (file, pairs) in [
         ("my post,your post\n", &["my post>your post"][..]),
-        ("#tag,#topic\na,b # 5\n", &["#tag>#topic", "a>b # 5"]),
+        ("#tag,#topic\na # 5,b # 5\n", &["#tag>#topic", "a # 5>b # 5"]),
         ("a;b;\nc;d;\n", &["a>b", "c>d"]),
-        ("old,new\na,caf&eacute;\n", &["a>caf&eacute;"]),
-        ("a\tb;\n", &["a>b;"]),
-        ("old,new;\na,b;\n", &["a>b;"]),
         ("a;\tb;\n", &["a;>b;"]),
         ("a\tb;\nc\td\n", &["a>b;", "c>d"]),
         ("/a/,/b/index.html\n", &["/a/>/b/index.html"]),
@@ -96,24 +76,17 @@ fn ids_keep_their_spaces_number_signs_and_semicolons() {
 }
 
 #[test]
-fn an_id_that_may_end_with_a_comment_or_a_semicolon_gets_a_warning() {
-    let warning = |file: &[u8]| {
-        pairs::warning(&pairs::read(&Source::of_bytes(file, None), &READING).unwrap(), &READING)
-    };
-    assert!(
-        warning(b"a,b\nc,d # moved\n")
-            .unwrap()
-            .contains("line 2: the new id is all of \"d # moved\"")
-    );
-    assert_eq!(warning(b"a,b#top\nsong # 5,piece # 5\n"), None);
-    for file in ["a\tb;\nc\td;\n", "old,new\na,b;\n", "new,old;\na,b;\n"] {
-        let text = warning(file.as_bytes()).unwrap();
-        assert!(text.contains("a semicolon, which becomes part of the id \"b;\""), "{text}");
-    }
-    assert_eq!(warning(b"a\tb;\nc\td\n"), None);
+fn an_id_that_may_end_with_a_comment_or_a_semicolon_needs_a_flag() {
     let exact = PairsReading { ids: Some(Ids::Exact), ..READING };
-    let pairs = pairs::read(&Source::of_bytes(b"a\tb;\n", None), &exact).unwrap();
-    assert_eq!(pairs::warning(&pairs, &exact), None);
+    for (file, cause, id) in [
+        ("a,b\nc,d # moved\n", "line 2 ends with a comment", "d # moved"),
+        ("a\tb;\nc\td;\n", "line 1 ends with a semicolon", "d;"),
+        ("old,new\na,caf&eacute;\n", "line 2 ends with a semicolon", "caf&eacute;"),
+    ] {
+        assert!(read(file.as_bytes()).unwrap_err().contains(cause), "{file}");
+        let pairs = pairs::read(&Source::of_bytes(file.as_bytes(), None), &exact).unwrap();
+        assert_eq!(pairs.last().unwrap().new, id);
+    }
 }
 
 #[test]

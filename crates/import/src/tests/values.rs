@@ -3,103 +3,48 @@
 use super::*;
 use crate::analysis::preview;
 
-/// The flags of an import that names its columns.
-const NAMED: &str = "--post post --user user";
-
-#[track_caller]
-fn likes_without_warning(file: &str, flags: &str) -> Vec<String> {
-    assert_eq!(warnings(file, flags), "");
-    likes(file, flags)
-}
-
-fn plan(file: &str) -> (String, Value) {
-    let source = Source::of_bytes(file.as_bytes(), None);
-    let analysis = Analysis::of(&source, &Reading::default(), &[]).unwrap();
+fn plan(file: &str, flags: &str) -> (String, Value) {
+    let (source, analysis) = analyze(file.as_bytes(), flags).unwrap();
     (preview::text(&analysis, &source).unwrap(), preview::json(&analysis, &source).unwrap())
 }
 
+/// A table with so many values in its first column that the column sorts no rows, and then these rows.
+fn with_many(column: &str, rows: &str) -> String {
+    let others = String::from_iter((0..20).map(|number| format!("v{number},other,u{number}\n")));
+    format!("{column},post,user\n{others}{rows}")
+}
+
 #[test]
-fn rows_of_one_like_that_differ_in_an_ignored_column_get_a_warning() {
-    for column in ["site_id", "antwort_id", "Bereich", "種類"] {
-        let table = format!("{column},post,user\n5,p,7\n5,q,7\n6,p,7\n");
+fn rows_of_one_like_that_differ_in_an_unused_column_need_a_flag() {
+    for column in ["site_id", "Bereich", "種類"] {
+        let table = with_many(column, "5,p,7\n5,q,7\n6,p,7\n");
         let cause = format!(
-            "line 4: it would repeat the like of post \"p\" by user \"7\", although it differs in {column}"
+            "line 24: it would repeat the like of post \"p\" by user \"7\", although it differs in {column}"
         );
-        assert_eq!(as_warned(&table, "", &cause), ["p<7", "q<7", "p<7"]);
-        let apart = format!("{{{column}}}/{{post}}");
-        assert!(warnings(&table, "").contains(&format!("different posts: --post '{apart}'")));
-        assert_eq!(likes(&table, &format!("--post {apart}")), ["5/p<7", "5/q<7", "6/p<7"]);
-        assert_eq!(likes(&table, NAMED), ["p<7", "q<7", "p<7"]);
-        assert_eq!(warnings(&table, &format!("--ignore {column}")), "");
+        assert_eq!(as_advised(&table, "", &cause)[20..], ["p<7", "q<7", "p<7"]);
+        assert_eq!(as_chosen(&table, "", &cause, "--post")[20..], ["5/p<7", "5/q<7", "6/p<7"]);
     }
     let guests = "id,post,user\n1,p,7\n2,p,0\n3,p,0\n";
-    assert_eq!(as_chosen(guests, "by user \"0\", although it differs in id"), ["p<7"]);
-}
-
-#[test]
-fn many_repeats_give_one_warning_are_all_counted_and_hide_no_error() {
-    let rows = String::from_iter((0..100).map(|row| format!("p,7,{}\n", ["web", "ios"][row % 2])));
-    let table = format!("post,user,device\n{rows}");
-    assert_eq!(warnings(&table, "").matches("warning: ").count(), 1);
-    assert_eq!(plan(&table).1["repeated"], 99);
-    refused(table + "p,0,web\np,0,ios\n", "", "to leave out guests");
-}
-
-#[test]
-fn an_import_that_names_its_columns_gets_a_warning_where_another_one_stops() {
-    for (column, rows, cause, remedy) in [
-        ("ip", "p,0,a\np,0,b", "differs in ip", "--deleted user=0"),
-        ("dislike_count", "p,7,0\nq,7,1", "column dislike_count", "--ignore dislike_count"),
-        ("downvotes", "p,7,0\nq,7,1", "column downvotes", "--ignore downvotes"),
-        ("checksum", "p,7,1556668800\nq,7,1256668811", "column checksum", "--ignore checksum"),
-        ("room", "p,7,Hall 3 2024\nq,7,Hall 4 2024", "column room", "--ignore room"),
-        ("css_class", "p,7,comment-box\nq,7,box", "column css_class", "--ignore css_class"),
-        ("star_class", "p,7,gold\nq,7,silver", "column star_class", "--ignore star_class"),
-        ("kind", "p,7,a:111111111111111111\np,7,a:111111111111111112", "displace", "--kind"),
-        ("x", "p,<User: 7>,1\np,<User: 8>,1", "column user", "--ids exact"),
-    ] {
-        let table = format!("post,user,{column}\n{rows}\n");
-        refused(&table, "", cause);
-        let text = warnings(&table, NAMED);
-        assert!(text.contains(cause) && text.contains(remedy), "{text}");
-        assert_eq!(likes(&table, NAMED).len(), 2, "{column}");
-    }
-}
-
-#[test]
-fn strong_evidence_also_stops_an_import_that_names_its_columns() {
-    for (columns, rows, cause) in [
-        ("score", "p,7,1\nq,7,-1", "column score"),
-        ("is_dislike", "p,7,0\nq,7,1", "column is_dislike"),
-        ("post_deleted_at", "p,7,\nq,7,2024-03-01", "column post_deleted_at"),
-        ("target_class", "p,7,Post\nq,7,Comment", "column target_class"),
-        ("dateline", "p,7,1556668800", "column dateline"),
-        // The warning about the first column does not hide the error about the second one.
-        ("checksum,seit", "p,7,1556668800,2024-03-01", "column seit"),
-    ] {
-        refused(format!("post,user,{columns}\n{rows}\n"), NAMED, cause);
-    }
+    assert_eq!(as_advised(guests, "", "by user \"0\", although it differs in id"), ["p<7"]);
 }
 
 #[test]
 fn a_second_column_of_unique_ids_is_no_key_and_lists_are_compared() {
     let rows = String::from_iter((0..50).map(|row| format!("{row},p,7,{}\n", 900 + row)));
-    let table = format!("id,post,user,comentario_id\n{rows}");
-    assert!(warnings(&table, "").contains("differs in comentario_id"));
+    refused(format!("id,post,user,comentario_id\n{rows}"), "", "differs in comentario_id");
     let json = |list: &str| format!("{{\"post\":1,\"user\":7,\"tags\":{list}}}\n");
-    let lists = json("[1, 2, 3, 4]") + &json("[1, 2, 3, 5]");
-    assert!(warnings(&lists, "").contains("differs in tags"));
-    assert_eq!(likes_without_warning(&json("[1]").repeat(2), "").len(), 2);
+    refused(json("[1, 2, 3, 4]") + &json("[1, 2, 3, 5]"), "", "differs in tags");
+    assert_eq!(likes(json("[1]").repeat(2), "").len(), 2);
 }
 
 #[test]
 fn a_double_click_may_differ_in_a_part_of_its_time() {
     let split = "post,user,date,time\np,7,2024-03-01,08:15:00\np,7,2024-03-01,8:16 AM\n";
-    assert_eq!(likes_without_warning(split, "--at date").len(), 2);
+    assert_eq!(likes(split, "--at date").len(), 2);
     let json = |part| {
         format!(r#"{{"post":1,"user":7,"at":{{"_seconds":1709280900,"_nanoseconds":{part}}}}}"#)
     };
-    assert_eq!(likes_without_warning(&format!("{}\n{}\n", json(1), json(2)), "").len(), 2);
+    assert_eq!(likes(&format!("{}\n{}\n", json(1), json(2)), "").len(), 2);
 }
 
 #[test]
@@ -113,20 +58,15 @@ fn versions_titles_and_long_numbers_are_no_dates() {
     ] {
         assert_eq!(likes(format!("post,user,{name}\np,7,{value}\n"), ""), ["p<7"]);
     }
-    let nested = r#"{"post":1,"user":{"id":7,"until":"2024-03-02"},"at":"2024-03-01"}
-        {"post":1,"user":{"id":8},"at":"2024-03-01"}"#;
-    assert_eq!(likes_without_warning(nested, "").len(), 2);
 }
 
 #[test]
-fn double_clicks_and_logs_raise_no_doubt() {
+fn double_clicks_raise_no_doubt() {
     let clicks =
         "post,user,id,at,changed\np,7,1,2024-03-01,2024-03-01\np,7,2,2024-03-02,2024-03-02\n";
-    assert_eq!(likes_without_warning(clicks, "").len(), 2);
+    assert_eq!(likes(clicks, "").len(), 2);
     let numbered = String::from_iter((0..50).map(|row| format!("{row},p,{}\n", 1 + row / 2)));
-    assert_eq!(likes_without_warning(&format!("Nummer,post,user\n{numbered}"), "").len(), 50);
-    let log = "post,user,action,device\np,7,like,web\np,7,unlike,ios\np,7,like,tv\n";
-    assert_eq!(likes_without_warning(log, "").len(), 3);
+    assert_eq!(likes(&format!("Nummer,post,user\n{numbered}"), "").len(), 50);
 }
 
 #[test]
@@ -134,20 +74,24 @@ fn a_custom_emoji_does_not_displace_another() {
     for group in ["mxc://chat.example/", "party:11111111111111111"] {
         let table = format!("post,user,emoji\np,7,{group}1\np,7,{group}2\n");
         let expected = [1, 2].map(|last| format!("p<7 emoji/{group}{last}"));
-        assert_eq!(as_chosen(&table, "line 3: it would displace a reaction"), expected);
+        let cause = "line 3: it would displace a reaction";
+        assert_eq!(as_advised(&table, "--post post --user user", cause), expected);
+        assert!(as_chosen(&table, "", cause, "--ids")[1].ends_with("seen 2"));
     }
 }
 
 #[test]
 fn the_plan_counts_repeats_and_shows_few_values() {
-    let (text, json) =
-        plan("post,user,kind,via\np,7,v:a,web\np,7,v:a,web\np,7,v:b,web\np,7,v:a,web\np,8,,ios\n");
-    assert!(text.contains("\n  ignored: via has \"web\", \"ios\"\n"), "{text}");
+    let (text, json) = plan(
+        "post,user,kind,ip\np,7,v:a,web\np,7,v:a,web\np,7,v:b,web\np,7,v:a,web\np,8,,ios\n",
+        "",
+    );
+    assert!(text.contains("\n  ignored: ip has \"web\", \"ios\"\n"), "{text}");
     assert!(text.ends_with("repeat an earlier row: 1\n  rows that displace an earlier row: 2\n"));
     assert_eq!((&json["repeated"], &json["displaced"]), (&1.into(), &2.into()));
-    assert_eq!(json["ignored_values"], serde_json::json!({ "via": ["web", "ios"] }));
-    let many = String::from_iter((0..9).map(|row| format!("p,{row},{row}\n")));
-    assert!(!plan(&format!("post,user,via\n{many}")).0.contains("ignored: "));
+    assert_eq!(json["ignored_values"], serde_json::json!({ "ip": ["web", "ios"] }));
+    let many = String::from_iter((1..12).map(|row| format!("p,{row},{row}\n")));
+    assert!(!plan(&format!("post,user,ip\n{many}"), "").0.contains("ignored: "));
 }
 
 #[test]
@@ -165,7 +109,7 @@ fn dates_are_noticed_in_any_language() {
         "45352.34",
     ] {
         let table = format!("post,user,x\np,7,{date}\n");
-        refused(&table, "", "all likes would be from today");
+        refused(&table, "", "if it is the time of the like");
         assert_eq!(likes(&table, "--ignore x"), ["p<7"]);
     }
 }
@@ -179,37 +123,14 @@ fn a_second_time_that_is_mostly_empty_may_mark_removal() {
         let found = as_advised(&table("retiré", none, time), "", "column retiré has");
         assert_eq!(found, ["p<1 2024-03-01"]);
         for harmless in ["updated_at", "read_at", "notified_at"] {
-            assert_eq!(likes_without_warning(&table(harmless, none, time), "").len(), 2);
-        }
-    }
-    for flags in ["", "--post post --user user --at at"] {
-        let emailed = table("emailed_at", "", "2024-03-02");
-        assert_eq!(likes(&emailed, flags).len(), 2);
-        assert_eq!(as_warned(&emailed, flags, "column emailed_at has"), ["p<1 2024-03-01"]);
-        for name in ["Gelöscht am", "supprimé_le", "Удалено", "削除日時", "withdrawn_at"]
-        {
-            refused(table(name, "", "2024-03-02"), flags, &format!("column {name} has"));
+            assert_eq!(likes(&table(harmless, none, time), "").len(), 2);
         }
     }
     for never in ["1970-01-01 00:00:00", "1970-01-01 01:00:00", "1900-01-01", "01.01.1753"] {
-        let found = as_warned(&table("weg", never, "2024-03-02"), "", "column weg has");
+        let found = as_advised(&table("weg", never, "2024-03-02"), "", "column weg has");
         assert_eq!(found, ["p<1 2024-03-01"]);
     }
-    assert_eq!(likes_without_warning(&table("geändert", "2024-03-02", "2024-03-03"), "").len(), 2);
-    let unnamed = "post,user,weg,seit\np,1,,2024-03-01\np,2,2024-03-02,2024-03-01\n";
-    assert_eq!(as_advised(unnamed, "", "column weg has"), ["p<1 2024-03-01"]);
-}
-
-#[test]
-fn a_column_that_is_called_deleted_stops_the_import_however_many_rows_it_marks() {
-    for name in ["Gelöscht am", "geloescht"] {
-        for (none, mark) in [("", "2024-03-02"), ("0", "1")] {
-            let table = format!(
-                "post,user,at,{name}\np,1,2024-03-01,{none}\np,2,2024-03-01,{mark}\np,3,2024-03-01,{mark}\n"
-            );
-            refused(table, "--post post --user user --at at", &format!("column {name} has"));
-        }
-    }
+    assert_eq!(likes(table("geändert", "2024-03-02", "2024-03-03"), "").len(), 2);
 }
 
 #[test]

@@ -12,7 +12,7 @@ pub(super) fn is_visible(text: &str) -> bool {
 
 /// One word of a shell command.
 pub(super) fn for_shell(text: &str) -> String {
-    if is_plain(text) { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
+    shlex::try_quote(text).expect("an argument has no zero byte").into_owned()
 }
 
 /// One value of a TOML file.

@@ -133,7 +133,7 @@ fn a_date_means_midnight_in_utc() {
         .output()
         .unwrap();
     let error = String::from_utf8_lossy(&refused.stderr);
-    assert!(error.contains("2026-02-30") && error.contains("is not a date"), "{error}");
+    assert!(error.contains("2026-02-30") && error.contains("a date such as"), "{error}");
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::process::Stdio;
 
 use likewise_harness::binary;
 use likewise_harness::command::{output, run, run_with_input};
+use likewise_harness::manual::blocks;
 use likewise_harness::node::Node;
 use serde_json::{Value, json};
 
@@ -18,7 +19,7 @@ fn likes(url: &str) -> Vec<(String, String, u64, String)> {
         .lines()
         .map(|line| {
             let like: Value = serde_json::from_str(line).unwrap();
-            let text = |field: &str| like[field].as_str().unwrap().to_owned();
+            let text = |field: &str| like[field].as_str().unwrap_or_default().to_owned();
             (text("post"), text("user"), like["seen"].as_u64().unwrap(), text("at"))
         })
         .collect();
@@ -62,8 +63,8 @@ fn every_sample_gives_the_same_likes_also_when_imported_twice() {
         let found = likes(&node.url);
         for ((post, user, version, at), expected) in found.iter().zip(expected) {
             let time = match name {
-                // Without times, it is that of the import.
-                "lines-bom.ndjson" => at.clone(),
+                // Without times.
+                "lines-bom.ndjson" => String::new(),
                 // To the minute.
                 "excel-semicolon-bom.csv" => expected.2.replace(":09Z", ":00Z"),
                 _ => expected.2.to_owned(),
@@ -141,7 +142,7 @@ fn a_file_of_only_rejected_likes_names_each_of_them() {
 #[test]
 fn a_dry_run_prints_the_plan_of_the_manual_and_needs_no_node() {
     let manual = include_str!("../../../../docs/building/import.md");
-    let (plan, _) = manual.split_once("```text\n").unwrap().1.split_once("```").unwrap();
+    let plan = blocks(manual, "text").next().unwrap();
     let table = include_str!("../../../import/tests/imports/harder/votes-score.csv");
     let flags = ["import", "-", "--dry-run", "--user", "person_id", "--kind", "score", "--map"];
     let dry_run =

@@ -23,6 +23,8 @@ mod check;
 mod missing_files;
 mod cli;
 mod behind_proxy;
+mod periods;
+mod refusals;
 mod remarks;
 mod tokens_file;
 mod revocation;

@@ -1,12 +1,13 @@
-//! `likewise merge` with the lists of redirects that the owner of a site has.
+//! `likewise merge` with the old and the new addresses of pages.
 
 use likewise_harness::command::{output, run, run_with_input};
 use likewise_harness::node::Node;
+use likewise_harness::process::free_address;
 
 use crate::remarks::remark;
 
-const LIST: &str = "# The new theme\n/bread.html /posts/bread/ 301\n/bread.html/ /posts/bread\n\
-    /coffee /caf%C3%A9#top\n/coffee /coffee/\n/news/* /posts/:splat\n";
+const LIST: &str =
+    "/bread.html,/posts/bread/\n/bread.html/,/posts/bread\n/coffee,/caf%C3%A9#top\n/tea,/tea/\n";
 
 fn node_with_likes(posts: &[&str]) -> Node {
     let node = Node::in_memory();
@@ -21,7 +22,7 @@ fn a_list_of_redirects_moves_the_likes_to_the_ids_of_the_new_pages() {
     let node = node_with_likes(&["blog/bread.html", "blog/coffee", "blog/"]);
     let ended =
         run_with_input(&node.url, &["merge", "post", "--page", "blog/", "--file", "-"], LIST);
-    let summary = "moved 2 likes of 2 posts\nskipped 1 redirect in line 6: a pattern";
+    let summary = "moved 2 likes of 2 posts\nskipped 1 pair of equal ids";
     assert!(ended.code == Some(0) && ended.stdout.starts_with(summary), "{ended:?}");
     output(
         &node.url,
@@ -74,22 +75,28 @@ fn one_run_names_all_chains_with_their_ends_and_all_other_conflicts() {
 }
 
 #[test]
-fn a_list_that_is_refused_or_has_skipped_directives_leads_to_the_recipe() {
+fn any_other_list_is_refused_with_the_flag_that_asks_the_site() {
     let node = node_with_likes(&["blog/a"]);
-    for (list, code, cause) in [
-        ("location = /a { return 301 /b; }\n", 1, "nginx's `location`"),
-        ("location = /a {\n    return 301 /b;\n}\n", 1, "nginx's `return`"),
-        ("Options -Indexes\nRedirect 301 /a /b\n", 1, "in a copy of the file"),
-        ("RewriteEngine On\n", 1, "no redirects"),
-        ("/a /b\n/b /c\n", 1, "are a chain"),
-        ("rewrite ^/a/?$ /b permanent;\n", 0, "`rewrite`"),
-        ("RewriteRule ^a$ /b [R=301,L]\n", 0, "`RewriteRule`"),
-        ("/:slug /b/:slug\n", 0, "a pattern"),
-    ] {
+    for list in
+        ["/a /b 301\n", "Redirect 301 /a /b\n", "/a,/b\n/b,/c\n", "/a,/b\n/:slug,/b/:slug\n"]
+    {
         let ended =
             run_with_input(&node.url, &["merge", "post", "--page", "blog/", "--file", "-"], list);
-        assert_eq!(ended.code, Some(code), "{ended:?}");
-        let said = if code == 0 { ended.stdout } else { ended.stderr };
-        assert!(said.contains(cause) && said.contains("recipes.md#ask-the-site"), "{said}");
+        assert!(ended.code == Some(1) && ended.stderr.contains("--site"), "{ended:?}");
+    }
+    assert!(output(&node.url, &["count", "blog/a"]).contains("1  blog/a"));
+}
+
+#[test]
+fn a_site_needs_an_address_without_a_path_at_which_it_answers() {
+    let node = node_with_likes(&["blog/a"]);
+    let closed = format!("http://{}", free_address());
+    for (site, code, cause) in [
+        ("127.0.0.1", 2, "without a path"),
+        (&format!("{closed}/blog"), 2, "without a path"),
+        (&closed, 1, "can't reach"),
+    ] {
+        let ended = run(&node.url, &["merge", "post", "--page", "blog/", "--site", site]);
+        assert!(ended.code == Some(code) && ended.stderr.contains(cause), "{ended:?}");
     }
 }

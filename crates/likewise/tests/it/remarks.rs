@@ -141,33 +141,6 @@ fn only_a_terminal_gets_remarks_and_only_without_json() {
 }
 
 #[test]
-fn a_file_whose_name_promises_another_format_gets_a_remark_at_a_terminal() {
-    let node = in_memory();
-    output(&node.url, &["like", "p", "ann"]);
-    let folder = tempfile::tempdir().unwrap();
-    let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
-    let exported = output(&node.url, &["export", "-"]);
-    for name in ["likes.csv", "LIKES.CSV", "likes.xlsx", "likes.tsv.gz"] {
-        let shown = remark(&node, &format!("export {}", path(name)));
-        assert!(shown.contains(name) && shown.contains("JSON") && shown.contains("jq"), "{shown}");
-        assert_eq!(std::fs::read_to_string(path(name)).unwrap().trim_end(), exported.trim_end());
-    }
-    for name in ["likes.ndjson", "likes.json", "csv"] {
-        // The terminal also shows the progress.
-        let shown = remark(&node, &format!("export {}", path(name)));
-        assert!(!shown.contains("warning"), "{shown}");
-    }
-    for (name, is_misleading) in [("copy.csv", true), ("copy.json", true), ("copy.backup", false)] {
-        let shown = remark(&node, &format!("backup {}", path(name)));
-        assert_eq!(shown.contains("`likewise export`"), is_misleading, "{shown}");
-    }
-    for (command, name) in [("export", "quiet.csv"), ("backup", "quiet.json")] {
-        let ended = run(&node.url, &[command, &path(name)]);
-        assert_eq!((ended.code, ended.stderr.as_str()), (Some(0), ""), "{command}");
-    }
-}
-
-#[test]
 fn a_command_says_why_it_waits() {
     let folder = tempfile::tempdir().unwrap();
     let node = copies::setup("a1", folder.path()).start();
@@ -196,7 +169,7 @@ fn a_node_of_a_cluster_says_that_it_waits_for_no_copy() {
 }
 
 #[test]
-fn an_import_says_what_it_does_to_existing_likes_and_to_rows_without_a_time() {
+fn an_import_says_what_it_does_to_existing_likes() {
     let node = in_memory();
     let table = "post,user,liked\np,ann,false\np,bob,true\n";
     let import = |flags: &[&str]| {
@@ -207,25 +180,10 @@ fn an_import_says_what_it_does_to_existing_likes_and_to_rows_without_a_time() {
     };
     let (said, users) = import(&[]);
     assert!(said.contains("they can REMOVE likes") && said.contains("add --liked liked"), "{said}");
-    assert!(said.contains("no row has a time") && said.contains("--at '=2020-01-01'"), "{said}");
     assert_eq!(users, "bob\n");
-    let (said, users) = import(&["--liked", "liked", "--at", "=2020-01-01"]);
-    assert!(said.contains("remove no other like") && !said.contains("warning"), "{said}");
+    let (said, users) = import(&["--liked", "liked"]);
+    assert!(said.contains("remove no other like"), "{said}");
     assert_eq!(users, "ann\nbob\n");
-}
-
-#[test]
-fn an_import_proposes_a_command_only_if_one_meaning_is_very_likely() {
-    let node = in_memory();
-    for (table, proposes) in [
-        ("post,user,score\n1,7,1\n1,8,-1\n", true),
-        ("post,user,created_at\n1,7,03/04/2024\n", false),
-        ("post,user,ip\n1,0,192.0.2.1\n1,0,192.0.2.2\n", false),
-    ] {
-        let ended = run_with_input(&node.url, &["import", "-"], table);
-        assert!(ended.code == Some(1) && ended.stderr.contains("nothing was written"), "{ended:?}");
-        assert_eq!(ended.stderr.contains("likewise import -"), proposes, "{ended:?}");
-    }
 }
 
 #[test]

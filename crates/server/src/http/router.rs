@@ -259,6 +259,9 @@ impl Router {
             Some(span) => answer.with_context(span.context()).await,
             None => answer.await,
         };
+        if answer.is_ok() && route.only_reads(&head.method) {
+            requester.check_unlisted(exchange.visitor.as_ref()).await?;
+        }
         match grant {
             Some(grant) => self.while_granted(answer, grant, route, &head.method),
             None => answer,

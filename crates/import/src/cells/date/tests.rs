@@ -111,7 +111,7 @@ fn the_whole_column_decides_the_order_of_its_dates() {
     let order = |dates: &[&str]| {
         let mut evidence = Evidence::default();
         (2..).zip(dates).for_each(|(row, date)| evidence.add(row, date));
-        evidence.order("line").map_err(|doubt| doubt.flags().len())
+        evidence.order("line").map_err(|doubt| usize::from(doubt.text().contains("--dates")))
     };
     assert_eq!(order(&["03/04/2024", "13/04/2024"]), Ok(DateOrder::DayFirst));
     assert_eq!(order(&["03/04/2024", "4/13/2024 8:15"]), Ok(DateOrder::MonthFirst));

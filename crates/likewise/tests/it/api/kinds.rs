@@ -290,7 +290,9 @@ fn the_commands_know_kinds_and_prefixes() {
     let weeks =
         run(&format!("history ann/1 --kind * --step 1w --tz Asia/Tokyo --since {}", day(1)));
     assert!(
-        weeks.starts_with("2024-02-25T15:00:00Z           4\n2024-03-03T15:00:00Z           0\n"),
+        weeks.starts_with(
+            "2024-02-26T00:00:00+09:00           4\n2024-03-04T00:00:00+09:00           0\n"
+        ),
         "{weeks}"
     );
 }

@@ -62,7 +62,9 @@ fn check(folder: &str, count: usize) -> Vec<String> {
 
 #[test]
 fn every_file_is_imported_rightly_or_refused() {
-    assert_eq!(check("harder", 28), ["likes-in-array.ndjson", "wrapped.json"]);
+    let only_refused =
+        ["backslash-in-id.txt", "double-colon.dat", "likes-in-array.ndjson", "wrapped.json"];
+    assert_eq!(check("harder", 28), only_refused);
 }
 
 #[test]
@@ -72,12 +74,12 @@ fn files_are_judged_by_their_values() {
 }
 
 #[test]
-fn rare_emoji_get_a_warning_and_rows_under_their_ids_get_a_remedy() {
-    assert_eq!(check("shapes", 2), ["emoji-in-key.csv", "keyed-by-id.json"]);
+fn rare_emoji_and_rows_under_their_ids_get_a_remedy() {
+    assert_eq!(check("shapes", 2), ["keyed-by-id.json"]);
 }
 
 #[test]
-fn a_suspicion_is_a_warning_on_standard_error() {
+fn a_doubt_stops_each_mode_until_a_flag_settles_it() {
     let folder = tempfile::tempdir().unwrap();
     let node = Node::start(folder.path(), &["--in-memory"]);
     let table = "post_id,user_id,created_at,device,emailed_at\n\
@@ -85,10 +87,13 @@ fn a_suspicion_is_a_warning_on_standard_error() {
     let import = ["import", "-", "--post", "post_id", "--user", "user_id", "--at", "created_at"];
     for mode in [&["--dry-run"][..], &[], &["--verify"]] {
         let ended = run_with_input(&node.url, &[&import, mode].concat(), table);
-        assert_eq!(ended.code, Some(0), "{ended:?}");
-        for text in ["warning: column emailed_at", "--deleted emailed_at", "--ignore device"] {
+        assert_eq!(ended.code, Some(1), "{ended:?}");
+        for text in ["column emailed_at", "--deleted emailed_at", "--ignore device"] {
             assert!(ended.stderr.contains(text), "{text}: {ended:?}");
         }
     }
+    assert_eq!(output(&node.url, &["export", "-"]), "");
+    let settled = [&import[..], &["--ignore", "device,emailed_at"]].concat();
+    assert_eq!(run_with_input(&node.url, &settled, table).code, Some(0));
     assert_eq!(output(&node.url, &["export", "-"]).lines().count(), 2);
 }

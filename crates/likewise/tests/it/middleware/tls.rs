@@ -60,6 +60,7 @@ fn client_commands_work_over_tls() {
     assert!(std::fs::read_to_string(export).unwrap().contains("\"p\""));
     assert!(output(&url, ca, &["import", export]).contains("1 "));
     assert!(output(&url, ca, &["health"]).contains("true"));
+    output(&url, ca, &["unlike", "p", "u"]);
     let table = output(&url, ca, &["bench", "--connections", "2", "--seconds", "1"]);
     assert!(table.contains("| single likes |") && table.contains("| bulk likes"), "{table}");
 }

@@ -80,3 +80,19 @@ fn a_page_is_full_while_its_users_are_erased() {
         }
     }
 }
+
+#[test]
+fn an_error_says_if_the_command_has_stored_its_other_members() {
+    let node = node(&[]);
+    assert_eq!(HttpClient::connect(address(&node)).delete("/v1/users/eve").status, 200);
+    let mut redis = Client::of(&node);
+    let mut error = |command: &[&str]| match redis.ask(command) {
+        Reply::Error(text) => text,
+        reply => panic!("{reply:?}"),
+    };
+    assert!(
+        error(&["SADD", "p", "ann", "eve", "bob"]).ends_with("has still stored 2 other writes")
+    );
+    assert!(!error(&["SADD", "p", "eve"]).contains("stored"));
+    assert_eq!(redis.ask(&["SCARD", "p"]), Reply::Integer(2));
+}

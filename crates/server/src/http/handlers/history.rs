@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 
 use axum::response::Response;
 use jiff::Timestamp;
+use jiff::civil::date;
 use jiff::tz::{AmbiguousOffset, TimeZone};
 use likewise_access::visitors::Disclosure;
+use likewise_api::length::Length;
 use likewise_api::posts::{HistoryAnswer, HistoryStep};
 use likewise_api::scopes::ScopeHistoryAnswer;
 use likewise_api::time::At;
@@ -32,7 +34,7 @@ const START: Parameter = query(
 const STEP: Parameter = query(
     "step",
     Form::Example("1d"),
-    "The length of a step, 1d by default. There can be 1,000 steps",
+    "The length of a step, 1d by default. Steps such as 1month or 1y follow the calendar. There can be 1,000 steps",
 );
 
 const ZONE: Parameter = query(
@@ -46,12 +48,20 @@ const DAY: u32 = 86_400;
 /// The most by which a zone sets its clocks back, in seconds.
 const CLOCK_CHANGE_MAX: i64 = 2 * 3_600;
 
+/// The length of each step.
+#[derive(Clone, Copy)]
+enum Step {
+    Seconds(u32),
+    Months(u32),
+}
+
 parameters!(ToRead: POST, START, STEP, KINDS, ZONE, UNTIL);
 parameters!(ToReadScope: SCOPE, START, STEP, KINDS, ZONE, UNTIL);
 
 /// Returns the likes of a post by when they were given, as known to this node.
 ///
 /// Each step is as long as `step`, and begins at a multiple of it in UTC or in `tz`, so that steps of a day are whole days.
+/// Steps of months and years begin on the first day of a month.
 /// Likes that were removed and likes whose time is unknown or in the future don't count. Several kinds are added up.
 #[utoipa::path(
     get, path = "/v1/posts/{post}/history", operation_id = "getHistory", tag = "posts",
@@ -91,7 +101,7 @@ pub(crate) async fn of_scope(call: Call<'_>) -> Result<Response, ApiError> {
 
 /// When the steps of a request begin, and the last second of the last step.
 fn period<const N: usize>(parameters: &Parameters<'_, N>) -> Result<(Vec<Time>, Time), ApiError> {
-    let step = seconds_of_step(parameters.text(&STEP).unwrap_or("1d"))?;
+    let step = step(parameters.text(&STEP).unwrap_or("1d"))?;
     let zone = parameters.text(&ZONE).map(zone).transpose()?;
     let (since, until) = parameters.since_and_until()?;
     let last = until.map_or(u32::MAX, |until| until.saturating_sub(1)).min(now());
@@ -105,7 +115,48 @@ fn with_times(starts: &[Time], counts: Vec<u64>) -> Vec<HistoryStep> {
 }
 
 /// When the steps begin, from the one that contains `since` to the one that contains `now`. There is at least one.
-fn starts(since: u32, now: u32, step: u32, zone: Option<&TimeZone>) -> Result<Vec<Time>, ApiError> {
+fn starts(
+    since: u32,
+    now: u32,
+    step: Step,
+    zone: Option<&TimeZone>,
+) -> Result<Vec<Time>, ApiError> {
+    match step {
+        Step::Seconds(seconds) => starts_by_clock(since, now, seconds, zone),
+        Step::Months(months) => {
+            starts_by_calendar(since, now, months.into(), zone.unwrap_or(&TimeZone::UTC))
+        }
+    }
+}
+
+/// Months count from January 1970, so that steps of three months are quarters, and steps of a year begin in January.
+fn starts_by_calendar(
+    since: u32,
+    now: u32,
+    months: i64,
+    zone: &TimeZone,
+) -> Result<Vec<Time>, ApiError> {
+    let [first, last] = [since, now.max(since)].map(|time| {
+        let local = zone.to_datetime(instant(time.into()));
+        // West of Greenwich, the first hours of 1970 are still in December.
+        (i64::from(local.year() - 1970) * 12 + i64::from(local.month() - 1)).max(0) / months
+    });
+    check_count(last - first + 1, since)?;
+    let start = |number: i64| {
+        let month = number * months;
+        let day = date(1970 + (month / 12) as i16, 1 + (month % 12) as i8, 1);
+        let seconds = zone.to_timestamp(day.into()).ok()?.as_second();
+        Time::new(seconds.clamp(1, u32::MAX.into()) as u32)
+    };
+    Ok((first..=last).filter_map(start).collect())
+}
+
+fn starts_by_clock(
+    since: u32,
+    now: u32,
+    step: u32,
+    zone: Option<&TimeZone>,
+) -> Result<Vec<Time>, ApiError> {
     if zone.is_some() && !step.is_multiple_of(DAY) && !DAY.is_multiple_of(step) {
         return Err(STEP.error(
             "does not fit local days; use whole days or weeks, or a part of a day such as 1h",
@@ -170,10 +221,20 @@ fn zone(name: &str) -> Result<TimeZone, ApiError> {
         .map_err(|_| ZONE.invalid(name, "the name of a time zone, such as Europe/Berlin or UTC"))
 }
 
-fn seconds_of_step(text: &str) -> Result<u32, ApiError> {
-    let step = humantime::parse_duration(text).ok().filter(|step| step.subsec_nanos() == 0);
-    let step = step.and_then(|step| u32::try_from(step.as_secs()).ok()).filter(|&step| step > 0);
-    step.ok_or_else(|| STEP.invalid(text, "a whole number of seconds or more, such as 1h or 1d"))
+fn step(text: &str) -> Result<Step, ApiError> {
+    let step =
+        Length::parse(text).and_then(|Length { months, rest }| match (months, rest.as_secs()) {
+            _ if rest.subsec_nanos() > 0 => None,
+            (1.., 0) => Some(Step::Months(months)),
+            (0, seconds @ 1..) => u32::try_from(seconds).ok().map(Step::Seconds),
+            _ => None,
+        });
+    step.ok_or_else(|| {
+        STEP.invalid(
+            text,
+            "a whole number of seconds, such as 1h or 1d, or whole months, such as 1month or 1y",
+        )
+    })
 }
 
 #[cfg(test)]
@@ -183,7 +244,7 @@ mod tests {
     fn steps(since: &str, now: &str, step: &str, name: Option<&str>) -> Vec<String> {
         let [since, now] = [since, now].map(|time| At::parse(time).unwrap().0.seconds());
         let zone = name.map(|name| zone(name).unwrap());
-        let starts = starts(since, now, seconds_of_step(step).unwrap(), zone.as_ref()).unwrap();
+        let starts = starts(since, now, super::step(step).unwrap(), zone.as_ref()).unwrap();
         starts.into_iter().map(|start| At(start).to_string()).collect()
     }
 
@@ -204,6 +265,27 @@ mod tests {
             steps("2027-10-31T01:30:00Z", "2027-10-31T05:00:00Z", "6h", berlin),
             ["2027-10-30T22:00:00Z", "2027-10-31T05:00:00Z"]
         );
+    }
+
+    #[test]
+    fn months_quarters_and_years_follow_the_calendar() {
+        let (since, now) = ("2025-12-31T23:30:00Z", "2026-04-01T00:00:00Z");
+        let days = |step| {
+            Vec::from_iter(
+                steps(since, now, step, None).iter().map(|at| at.replace("T00:00:00Z", "")),
+            )
+        };
+        assert_eq!(
+            days("1month"),
+            ["2025-12-01", "2026-01-01", "2026-02-01", "2026-03-01", "2026-04-01"]
+        );
+        assert_eq!(days("3M"), ["2025-10-01", "2026-01-01", "2026-04-01"]);
+        assert_eq!(days("1y"), ["2025-01-01", "2026-01-01"]);
+        assert_eq!(
+            steps(since, now, "3months", Some("Europe/Berlin")),
+            ["2025-12-31T23:00:00Z", "2026-03-31T22:00:00Z"]
+        );
+        assert!(step("1month 1d").is_err() && step("1.5M").is_err());
     }
 
     #[test]

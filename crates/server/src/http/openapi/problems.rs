@@ -10,6 +10,7 @@ use utoipa::openapi::RefOr;
 use utoipa::openapi::path::{Operation, ParameterIn};
 
 use crate::http::request::parameter::CONSISTENCY;
+use crate::http::request::parameter::KIND;
 use crate::http::response::problem::{self, Problem};
 use crate::http::route::{Property, Route, RouteMethod, Shedding};
 
@@ -157,6 +158,10 @@ pub(super) fn of(route: &Route, entry: &RouteMethod, operation: &Operation) -> V
     ];
     let groups: Vec<_> =
         conditions.iter().filter(|(_, applies)| *applies).map(|(group, _)| group.name).collect();
-    let own = own(operation.operation_id.as_deref().unwrap_or_default());
+    let mut own = own(operation.operation_id.as_deref().unwrap_or_default());
+    if route.only_reads(&entry.method) && parameters().any(|parameter| parameter.name == KIND.name)
+    {
+        own.push(&problem::UNLISTED_KIND);
+    }
     json!({ "common": groups, "types": slugs(&own) })
 }

@@ -30,9 +30,14 @@ pub(crate) enum ListOf {
 }
 
 impl<const N: usize> Parameters<'_, N> {
-    /// The values of `since` and `until`, in seconds since 1970.
+    /// The values of `since` and `until`, in seconds since 1970. The times of likes are whole seconds, so a period keeps each
+    /// second of which it has a part.
     pub(crate) fn since_and_until(&self) -> Result<(Option<u32>, Option<u32>), ApiError> {
-        let (since, until) = (self.time(&SINCE)?, self.time(&UNTIL)?);
+        let whole = |seconds: i64| seconds.clamp(0, u32::MAX.into()) as u32;
+        let since = self.time(&SINCE)?.map(|since| whole(since.as_second()));
+        let until = self.time(&UNTIL)?;
+        let until =
+            until.map(|until| whole(until.as_second() + i64::from(until.subsec_nanosecond() > 0)));
         if since.zip(until).is_some_and(|(since, until)| until < since) {
             return Err(UNTIL.error("is before `since`; swap them"));
         }

@@ -7,7 +7,10 @@ use std::borrow::Cow;
 use std::fmt::Display;
 
 use axum::http::Uri;
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
 use likewise_access::visitors::Disclosure;
+use likewise_api::length::Length;
 use likewise_api::time::At;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::CausalLength;
@@ -179,21 +182,20 @@ impl<'a, const N: usize> Parameters<'a, N> {
         Ok(Some(seen))
     }
 
-    /// A time in seconds since 1970, which the client gives as such or as how long ago.
-    pub(crate) fn time(&self, parameter: &Parameter) -> Result<Option<u32>, ApiError> {
+    /// A time, which the client gives as such or as how long ago.
+    pub(crate) fn time(&self, parameter: &Parameter) -> Result<Option<Timestamp>, ApiError> {
         let Some(text) = self.text(parameter) else { return Ok(None) };
-        let ago =
-            humantime::parse_duration(text).ok().and_then(|ago| u32::try_from(ago.as_secs()).ok());
-        if let Some(ago) = ago {
-            return Ok(Some(now().saturating_sub(ago)));
+        let now = Timestamp::from_second(now().into()).expect("32 bits of seconds fit");
+        if let Some(time) = Length::parse(text).and_then(|ago| ago.before(now, &TimeZone::UTC)) {
+            return Ok(Some(time));
         }
         let valid = "how long ago, such as 24h or 30d, or a time after 1970-01-01T00:00:00Z and before 2106, such as 2026-03-01T08:15:00Z";
         // A query turns a plus sign into a space.
         let hint =
             if text.contains(' ') { ", with %2B for the plus sign of an offset" } else { "" };
         let invalid = |_| parameter.invalid(text, format_args!("{valid}{hint}"));
-        let At(time) = At::parse(text).map_err(invalid)?;
-        Ok(Some(time.seconds()))
+        At::parse(text).map_err(invalid)?;
+        Ok(text.parse().ok())
     }
 
     /// The page size.

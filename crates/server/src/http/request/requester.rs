@@ -3,13 +3,17 @@
 //! A handler gets the kind of a request only together with its [`Disclosure`], from [`Requester::read`], or for a write
 //! from [`Requester::permit`]. So no route can skip `--public`, `--private-kinds`, `--jwt-posts` or `--kinds`.
 
+use std::sync::OnceLock;
+
 use likewise_access::denial::Denial;
 use likewise_access::permission::{Caller, RequiredPermission};
 use likewise_access::visitors::Disclosure;
-use likewise_state::id::{Kinds, Like, PostId, UserId};
+use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
+use likewise_state::scope::Scope;
 
 use crate::api::Api;
+use crate::budgets::visitor::{Visitor, in_turn};
 use crate::http::middleware::access::require;
 use crate::http::response::error::ApiError;
 use crate::permit::Refused;
@@ -22,12 +26,14 @@ pub(crate) struct Requester {
     /// `None` without access control.
     caller: Option<Caller>,
     pub(crate) presence: Presence,
+    /// The kinds that the request has read although `--kinds` does not list them. A ranking with `minus` names two.
+    unlisted: [OnceLock<String>; 2],
 }
 
 impl Requester {
     /// `caller` is what [`authorize`](crate::http::middleware::access::authorize) has returned.
     pub(crate) fn new(api: &Api, caller: Option<Caller>, presence: Presence) -> Self {
-        Self { api: api.clone(), caller, presence }
+        Self { api: api.clone(), caller, presence, unlisted: Default::default() }
     }
 
     /// Returns the kinds to read, in their listed spelling, if the caller may learn this much about them. `post` is `None`
@@ -51,10 +57,38 @@ impl Requester {
     ) -> Result<Kinds<'a>, ApiError> {
         let kinds = kinds.one().map_or(kinds, |kind| self.api.kinds.spelling(kind).into());
         self.check_read(kinds, disclosure).map_err(|denial| self.api.denied(denial))?;
+        if let Some(name) = kinds.named().filter(|&name| !self.api.kinds.expects_read(name)) {
+            // The name takes the first free place, unless an earlier place has it.
+            let name = name.as_str();
+            self.unlisted.iter().find(|place| place.get_or_init(|| name.to_owned()) == name);
+        }
         if self.caller.as_ref().is_some_and(|caller| caller.lacks_claim_for(None)) {
             posts.retain(|&post| self.sees_post(post, disclosure));
         }
         Ok(kinds)
+    }
+
+    /// Fails if the request has read a kind that is neither listed nor stored, because such a kind is a typo.
+    ///
+    /// Only all shards together know whether a kind has likes. If one of them does not answer, the read stands.
+    pub(crate) async fn check_unlisted(&self, visitor: Option<&Visitor>) -> Result<(), ApiError> {
+        if self.unlisted[0].get().is_none() {
+            return Ok(());
+        }
+        // A node keeps this one total up to date, however many kinds its clients make up.
+        let all = Scope::everywhere(Kinds::ALL);
+        let read = async { Ok::<_, ApiError>(self.api.node.read_all(&all).await) };
+        let Ok(total) = Box::pin(in_turn(visitor, read)).await? else { return Ok(()) };
+        for name in self.unlisted.iter().filter_map(OnceLock::get) {
+            let name = Kind::new_or_group(name)?;
+            let is_stored = |stored: &String| {
+                Kind::new(stored).is_ok_and(|stored| Kinds::from(name).contains(stored))
+            };
+            if !total.kinds.keys().any(is_stored) {
+                return self.api.kinds.check(name).map_err(ApiError::UnlistedKind);
+            }
+        }
+        Ok(())
     }
 
     /// Whether the caller's JWT allows to learn this much about a post.

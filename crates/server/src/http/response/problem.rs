@@ -38,7 +38,7 @@ problems! {
     INVALID_ID = "invalid-id", BAD_REQUEST, "Invalid id or kind", None,
         "Post and user ids are 1 to 512 bytes of UTF-8. In a path they are percent-encoded. A kind is 1 to 255 bytes of UTF-8 without control characters. These kinds are invalid: `*`, `@`, group names such as `vote:`, and `like` with any capital letter.";
     UNLISTED_KIND = "unlisted-kind", BAD_REQUEST, "The kind is not listed", None,
-        "The node runs with --kinds, and takes new likes only of the kinds and groups in that list. The detail shows them. Likes of other kinds can still be read and removed.";
+        "The node runs with --kinds, and takes new likes only of the kinds and groups in that list. The detail shows them. Stored likes of other kinds can still be read and removed. A read of a kind that is neither listed nor stored gets this error too.";
     INVALID_PARAMETER = "invalid-parameter", BAD_REQUEST, "Invalid query parameter", None,
         "A query parameter is missing, repeated or has an invalid value. The detail names it.";
     UNKNOWN_PARAMETER = "unknown-parameter", BAD_REQUEST, "Unknown query parameter", None,

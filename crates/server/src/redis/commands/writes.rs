@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use likewise_api::wording::counted;
 use likewise_node::node::RequestError;
 use likewise_replica::limits::WRITES_MAX;
 use likewise_replica::request::condition::Condition;
@@ -42,6 +43,8 @@ struct PendingCommand {
     waiting: usize,
     /// How many writes in earlier batches count.
     count: u64,
+    /// How many of its writes the node has done. An error of another write does not undo them.
+    done: u64,
     error: Option<CommandError>,
 }
 
@@ -182,6 +185,7 @@ impl Session {
             for outcome in own {
                 match outcome {
                     Ok(written) => {
+                        command.done += 1;
                         command.count += u64::from(match command.counted {
                             Counted::Changed => written.changed,
                             Counted::New => written.is_new,
@@ -205,7 +209,14 @@ impl Session {
                 Some(text) => {
                     self.copies.fail();
                     self.api.metrics.redis.errors.inc();
-                    self.replies.error(&text);
+                    self.replies.error(&match command.done {
+                        0 => text,
+                        done => format!(
+                            "{text}; the command has still stored {}",
+                            counted(done, "other write")
+                        )
+                        .into(),
+                    });
                 }
             }
         }
@@ -219,7 +230,8 @@ impl Pending {
     }
 
     fn begin(&mut self, action: Action, counted: Counted) {
-        let command = PendingCommand { action, counted, waiting: 0, count: 0, error: None };
+        let command =
+            PendingCommand { action, counted, waiting: 0, count: 0, done: 0, error: None };
         self.commands.push_back(command);
     }
 
