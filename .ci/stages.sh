@@ -21,8 +21,7 @@ build_ahead() {
         smoke | wheels | npm | nextjs | long-clusters | mirror | imports | long-drills | s3 | firefox) use_optimized_binary ;;
         browser) use_optimized_binary && .ci/lab ;;
         proxies | generated-clients | redis-clients | http2-clients | bench | image | cluster-guide) use_release_binary ;;
-        update) use_release_binary && .ci/previous-release && .ci/previous-release 0.2.0 ;;
-        compatibility | package | kubernetes) use_release_binary && .ci/previous-release ;;
+        update | compatibility | package | kubernetes) use_release_binary && .ci/previous-release ;;
     esac
 }
 
@@ -153,8 +152,7 @@ stage_update() {
     install_for_nodes
     use_release_binary
     LIKEWISE_PREVIOUS_BINARY=$(.ci/previous-release)
-    LIKEWISE_0_2_BINARY=$(.ci/previous-release 0.2.0)
-    export LIKEWISE_PREVIOUS_BINARY LIKEWISE_0_2_BINARY
+    export LIKEWISE_PREVIOUS_BINARY
     test_workspace --features likewise-processes/update --test clusters -- mixed::update own_backup::update:: --test-threads 3
 }
 

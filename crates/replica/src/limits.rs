@@ -299,16 +299,6 @@ pub const FIRST_SEARCH_STEP: usize = 1_024;
 /// A deleted post keeps the names of its kinds for one to two times this long, so that event streams can report their counts.
 pub const EMPTY_KINDS_TIME: Duration = Duration::from_secs(5);
 
-/// How long all members must be in sync before a node repeats the deletions of release 0.2.0, and how long it waits
-/// after the last such deletion before it starts to count.
-pub const REPEAT_DELETIONS_AFTER: Duration = Duration::from_secs(2);
-
-/// Old deletions that are repeated in one step, at most 2 MiB of entries. Further ones wait for the next step.
-pub const REPEAT_DELETIONS_MAX: usize = 4_096;
-
-/// The time between two such steps.
-pub const REPEAT_DELETIONS_INTERVAL: Duration = Duration::from_millis(100);
-
 /// How long writes to a post are paused when a reader asks for it. No write waits longer.
 pub const WRITE_PAUSE: Duration = Duration::from_millis(5);
 

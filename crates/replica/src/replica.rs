@@ -225,7 +225,6 @@ impl Replica {
             Input::JournalFailed => self.replication.journal_stopped(JournalState::Failed),
         }
         // Work in the background goes last, because the input may have made some of it possible.
-        self.replication.repeat_old_deletions();
         self.with_quorum(Quorum::tick);
         self.advance_moving();
     }

@@ -24,7 +24,7 @@
 //! | `redo` | a click runs again if a peer knows a newer click of its user |
 //! | `repair` | anti-entropy |
 //! | [`pace`] | how long jobs give way to clicks |
-//! | `sweeping`, `old_deletions` | the work that deletions leave |
+//! | `sweeping` | the work that deletions leave |
 //! | `write_pause`, `recent` | what the quorum needs: short pauses of writes, and the order of recent changes |
 //!
 //! When the disk is too slow, this node first slows its peers down: it acknowledges frames late, and a peer sends only
@@ -46,7 +46,6 @@ use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{Bounds, ERASED_ID_TIME, FIRST_SEARCH_STEP, PAUSE_BETWEEN_INPUTS, REDO_TIME};
 use crate::output::{BatchId, Output};
 use crate::replication::group_commit::{GroupCommit, JournalState, Waiter};
-use crate::replication::old_deletions::OldDeletions;
 use crate::replication::outbox::Source;
 use crate::replication::peers::Peers;
 use crate::replication::pending_copies::PendingCopies;
@@ -77,7 +76,6 @@ mod redo;
 pub(crate) mod repair;
 pub mod pace;
 mod sweeping;
-mod old_deletions;
 pub(crate) mod write_pause;
 pub(crate) mod recent;
 
@@ -105,7 +103,6 @@ pub(crate) struct Replication {
     pub(crate) recent: Option<RecentChanges>,
     /// The answers that the replica has not handed out yet.
     pub(crate) answers: VecDeque<(Origin, Answer)>,
-    old_deletions: OldDeletions,
     pub(crate) sweeping: Sweeping,
     /// When the ids of users who were erased here are forgotten.
     forget_ids_at: Option<Duration>,
@@ -135,7 +132,6 @@ impl Replication {
             pauses: WritePauses::default(),
             recent: None,
             answers: VecDeque::new(),
-            old_deletions: OldDeletions::default(),
             sweeping: Sweeping::default(),
             forget_ids_at: None,
         }
@@ -193,23 +189,6 @@ impl Replication {
     /// The membership has reported the other members.
     pub(crate) fn set_members(&mut self, members: BTreeSet<NodeId>) {
         self.peers.set_members(members);
-        self.old_deletions.members_changed(&self.peers, &self.runtime);
-    }
-
-    /// Repeats deletions of release 0.2.0, if they are due and the next batch has room.
-    #[inline]
-    pub(crate) fn repeat_old_deletions(&mut self) {
-        let has_room = || self.commit.bytes() < self.runtime.bounds.batch_bytes_from_peers;
-        let Some(entries) = self.old_deletions.poll(&self.peers, has_room, &self.runtime) else {
-            return;
-        };
-        let state = self.state.clone();
-        for (entry, value) in entries.entries() {
-            state.merge_entry(entry, value, |entry, value, at| {
-                self.changed(entry, value, at, Source::Other)
-            });
-        }
-        state.begin_erased_user_search(FIRST_SEARCH_STEP);
     }
 
     /// Adds the change of a client to the next batch, and to the outboxes of the peers. `at` refers to the entry in the
@@ -294,9 +273,7 @@ impl Replication {
         });
         let peers = self.peers.next_deadline();
         let disk = self.commit.next_deadline();
-        let deletions = self.old_deletions.next_deadline();
-        let timers =
-            [peers, disk, repair, pause, frame, sweep, copies, deletions, self.forget_ids_at];
+        let timers = [peers, disk, repair, pause, frame, sweep, copies, self.forget_ids_at];
         timers.into_iter().flatten().min()
     }
 

@@ -33,7 +33,7 @@ use crate::encoding::digest::{Digest, DigestKey, Digests};
 use crate::mistake;
 use crate::state::entry_ref::EntryRef;
 use crate::state::erasure::USER_FLOORS_SLOT;
-use crate::state::older::SeenFloors;
+use crate::state::seen_floors::SeenFloors;
 use crate::state::sweep::SweepTasks;
 use crate::storage::likers::Likers;
 use crate::storage::posts::{Found, Posts};
@@ -55,7 +55,7 @@ pub mod entries;
 pub mod entry_ref;
 mod lacking;
 mod caches;
-mod older;
+mod seen_floors;
 
 /// The random numbers of a state.
 #[derive(Clone, Copy)]

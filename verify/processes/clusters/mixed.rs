@@ -22,8 +22,6 @@ mod deletions;
 #[cfg(feature = "update")]
 mod update;
 #[cfg(feature = "update")]
-mod update_from_0_2;
-#[cfg(feature = "update")]
 mod update_with_two_copies;
 
 use likewise_harness::binary;

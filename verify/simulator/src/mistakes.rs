@@ -176,7 +176,7 @@ const CHECKED: &[Mistake] = &[
         run: (Default, 12),
         found_by: &["an acknowledged write"],
     },
-    // Deletions of posts and users. The first mistake is the rule of release 0.2.0.
+    // Deletions of posts and users.
     Mistake {
         name: "a deletion is a floor at the clock",
         run: (Default, 177),

@@ -316,15 +316,6 @@ impl Options {
         matches!(self.seed % 20, 0 | 13) || self.has_feed()
     }
 
-    /// Whether deletions of release 0.2.0 arrive, as from an old backup, in some runs with deletions.
-    #[must_use]
-    pub fn has_old_deletions(&self) -> bool {
-        let keeps_data = self.durability.iter().all(|disk| *disk == Some(Durability::Always));
-        let may_have =
-            self.has_deletions() && !self.has_feed() && !self.is_gentle && self.moves == 0;
-        may_have && self.health.is_none() && self.seed % 3 == 1 && keeps_data
-    }
-
     /// How many nodes a new node expects in its shard, itself included. `None` in the runs without that setting.
     #[must_use]
     pub fn expect_nodes(&self) -> Option<usize> {

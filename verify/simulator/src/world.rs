@@ -41,7 +41,6 @@ mod deletions;
 mod choices;
 mod feed;
 mod following;
-mod old_deletions;
 mod shards;
 mod moves;
 mod handovers;

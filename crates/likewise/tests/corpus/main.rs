@@ -14,6 +14,7 @@ mod newer;
 mod tap;
 mod recording;
 mod release;
+mod deletions;
 mod members;
 mod own_backup;
 mod release_recording;

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use likewise_node::cluster::secret::Secret;
 use sha2::{Digest as _, Sha256};
 
+use super::deletions;
 use super::description::hex;
 use super::release::releases;
 
@@ -91,7 +92,7 @@ impl Version {
 
 /// A SHA-256 over the names and contents of all files of each version, in the order of their names. Add a line for
 /// each new version, and never change one.
-const SUMS: [(&str, &str); 11] = [
+const SUMS: [(&str, &str); 12] = [
     ("v1", "34ac9542da7dfbcedd4aa706016f20a1d87ba6d1c5045d18ae2d83d0f3ca96cf"),
     ("v2", "2d5ea8c7c08a304571f0e7e18b4f1e23ce6ff6909eab2794693d9675c731d3c8"),
     ("v3", "d0ba1b1ff909912e0650bc7873d028488477415a2b92c4ea94cea8ad2c4d21a9"),
@@ -103,6 +104,7 @@ const SUMS: [(&str, &str); 11] = [
     ("releases/0.7.0", "2ed45d3efa0f9f2f4c39bf4e0fae2862403221ff3b0556fcb9fa1aa3509de096"),
     ("releases/0.8.0", "c481ccb1c89f7b557dd7d228ef9c93829cb23f753277dd179bd50576d5a60e36"),
     ("releases/0.9.0", "a423f1fc888e980571e1927787c83d4e9cdbc65524bc5e4fa03767591cdb10ed"),
+    ("deletions-0.2.0", ""),
 ];
 
 /// All files under `folder`, with their relative paths.
@@ -122,7 +124,7 @@ pub(crate) fn files(folder: &Path, within: &str) -> Vec<(String, Vec<u8>)> {
 
 #[test]
 fn recordings_are_unchanged() {
-    let versions = [Version::all(), releases()].concat();
+    let versions = [Version::all(), releases(), vec![deletions::recording()]].concat();
     assert_eq!(versions.len(), SUMS.len(), "add a line to SUMS for each version");
     for (version, (name, known)) in versions.iter().zip(SUMS) {
         assert_eq!(version.name, name);

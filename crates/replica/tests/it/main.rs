@@ -7,7 +7,6 @@ mod clicks;
 mod cluster;
 mod copies;
 mod deletions;
-mod old_deletions;
 mod durability;
 mod health;
 mod in_sync;

@@ -182,7 +182,6 @@ impl<'a> PostMerge<'a> {
             let before = held.map(|(_, value)| value);
             self.likes = writer.set(record, EntryChange { user, id, before, after: Some(after) });
         }
-        state.note_closed(user.number, user_floor);
         let entry = EntryRef::new(record.at, user.number);
         on_change(like.into(), after, entry);
         Raised { before, after, likes: self.likes, entry: Some(entry), deleted: None }

@@ -167,11 +167,7 @@ impl State {
         is_settled: bool,
     ) -> Option<u32> {
         let mut floors = self.user_floors.write();
-        let ends_suspicion = to.is_past_first_generation() && floors.is_suspected(pseudonym);
         let number = floors.raise(pseudonym, to, &self.keys.digest)?;
-        if ends_suspicion {
-            self.seen_floors.see_old_deletions_again();
-        }
         if !is_settled {
             self.sweep_tasks.search_for(number);
         }
@@ -216,15 +212,6 @@ impl State {
             (slot.position_max >= least).then(|| slot.posts.likers(post.number).length(user))?
         });
         lengths.map(|length| length.parts().position).max().unwrap_or_default()
-    }
-
-    /// A user with this floor has got an entry. If the floor is closed, the entry has beaten a deletion by
-    /// [`Rule::Clock`](crate::algebra::floor::Rule::Clock). The user is noted, so that the deletion can be repeated by id.
-    #[inline]
-    pub(crate) fn note_closed(&self, user: u32, floor: CausalLength) {
-        if is_closed(floor) {
-            self.user_floors.write().note(user, Some(floor));
-        }
     }
 
     /// A snapshot with this number begins.

@@ -169,9 +169,6 @@ impl State {
         let id = like.user.as_str().as_bytes();
         let likes =
             writer.set(&record, EntryChange { user, id, before: entry, after: Some(after) });
-        // This does nothing unless the user is erased. A like can beat an erasure only under `Rule::Clock`, and the
-        // user is then noted, so that the erasure can be repeated.
-        self.note_closed(user.number, user_floor);
         if let Some(rival) = rival {
             self.displace(&mut writer, rival, (like, user.number, after), floors, &mut on_change);
         }

@@ -310,7 +310,6 @@ impl State {
 
     /// Begins to drop the likes of a user under a floor. Returns how many that were so far.
     pub(super) fn erase(&self, user: u32, floor: CausalLength, entry: EntryRef) -> u64 {
-        self.user_floors.write().note(user, Some(floor));
         let posts = Mutex::new(self.store.ids.users.links(user));
         let erasure = Erasure { user, floor, entry, posts, likes: AtomicU64::new(0) };
         // Most users have few likes, which go at once. Only a larger erasure leaves a task.
@@ -442,7 +441,6 @@ impl State {
         }
         self.store.liked_posts.remove(user.into());
         if is_closed(floor) {
-            self.user_floors.write().note(user, None);
             self.forgot(&id);
         }
     }

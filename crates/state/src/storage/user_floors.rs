@@ -37,8 +37,6 @@ pub(crate) struct UserFloors {
     keys: Vec<PseudonymKey>,
     floors: Vec<UserFloor>,
     index: Index,
-    /// The closed floors of users who still have a number on this node, by that number.
-    closed: BTreeMap<u32, CausalLength>,
     /// The numbers of the latest ones.
     recent: VecDeque<u32>,
     /// The digests of all floors.
@@ -131,14 +129,6 @@ impl UserFloors {
         pseudonyms.filter_map(|pseudonym| self.find(pseudonym))
     }
 
-    /// Notes the floor of a user with this number, or that the user is gone.
-    pub(crate) fn note(&mut self, user: u32, floor: Option<CausalLength>) {
-        match floor.filter(|&floor| is_closed(floor)) {
-            Some(floor) => self.closed.insert(user, floor),
-            None => self.closed.remove(&user),
-        };
-    }
-
     /// Raises a floor. Returns its number if it has changed.
     pub(crate) fn raise(
         &mut self,
@@ -205,39 +195,8 @@ impl UserFloors {
         (0..self.floors.len() as u32).map(|number| self.get(number))
     }
 
-    /// The floors that no reopening in the first generation can have followed under another key. Without the id, nothing
-    /// tells whether two pseudonyms stand for the same user, so any higher open floor is suspected.
-    pub(crate) fn never_reopened(&self) -> impl Iterator<Item = (Pseudonym, CausalLength)> {
-        let mut highest_open = BTreeMap::new();
-        let open = self.iter().filter(|&(_, floor)| is_open_in_first_generation(floor));
-        for (pseudonym, floor) in open {
-            let highest = highest_open.entry(pseudonym.key).or_insert(floor);
-            *highest = floor.max(*highest);
-        }
-        self.iter().filter(move |&(pseudonym, floor)| {
-            highest_open.iter().all(|(&key, &open)| key == pseudonym.key || open < floor)
-        })
-    }
-
-    /// Whether this floor can keep others out of [`Self::never_reopened`].
-    pub(crate) fn is_suspected(&self, pseudonym: Pseudonym) -> bool {
-        self.keys.len() > 1
-            && self
-                .find(pseudonym)
-                .is_some_and(|number| is_open_in_first_generation(self.get(number).1))
-    }
-
-    /// The closed floors of users who still have a number on this node.
-    pub(crate) fn closed(&self) -> impl Iterator<Item = (u32, CausalLength)> {
-        self.closed.iter().map(|(&user, &floor)| (user, floor))
-    }
-
     /// The numbers of the latest floors.
     pub(crate) fn recent(&self) -> impl Iterator<Item = u32> {
         self.recent.iter().copied()
     }
-}
-
-const fn is_open_in_first_generation(floor: CausalLength) -> bool {
-    !is_closed(floor) && !floor.is_past_first_generation()
 }

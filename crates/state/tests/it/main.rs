@@ -10,7 +10,6 @@ mod dropping;
 mod erasure;
 mod exclusive;
 mod generations;
-mod older;
 mod floors;
 mod golden;
 mod huge_posts;

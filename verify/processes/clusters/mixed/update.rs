@@ -29,16 +29,10 @@ const STEPS: usize = 40;
 /// How often the nodes of one release are asked for each operation, at most.
 const REPEATS_MAX: usize = 3;
 
-/// The binary that an environment variable names.
-pub(super) fn binary_in(variable: &str) -> PathBuf {
-    let Some(path) = std::env::var_os(variable) else {
-        panic!("set {variable}, or use `.ci/run update`");
-    };
-    path.into()
-}
-
+/// The binary of the previous release.
 pub(super) fn previous() -> PathBuf {
-    binary_in("LIKEWISE_PREVIOUS_BINARY")
+    let path = std::env::var_os("LIKEWISE_PREVIOUS_BINARY");
+    path.expect("set LIKEWISE_PREVIOUS_BINARY, or use `.ci/run update`").into()
 }
 
 pub(super) fn stop(node: &mut Node) {

@@ -17,7 +17,6 @@ use likewise_state::slot::Slots;
 use likewise_state::state::State;
 
 use super::copies::names;
-use super::old_deletions::old_change;
 use super::{Event, World};
 use crate::clock::wall_clock;
 use crate::model::DELETED_POSTS;
@@ -30,9 +29,6 @@ const KINDS: [&str; 2] = ["like", "heart"];
 
 /// The posts and users that no client reopens.
 const FOR_GOOD: [&str; 3] = [DELETED_POSTS[0], USERS[0], USERS[1]];
-
-/// The share of clears, deletions and reopenings that follow the rule of release 0.2.0, in a run that has such.
-const OLD_RULE_SHARE: f64 = 0.8;
 
 /// The versions of some likes.
 pub(crate) type Versions = BTreeMap<Like<'static>, CausalLength>;
@@ -53,8 +49,6 @@ pub(crate) enum Request {
         /// The likes that it covers, as its node showed them.
         shown: Versions,
     },
-    /// A change by the rule of release 0.2.0, which promises nothing until it is repeated.
-    OldChange,
 }
 
 /// What these clients were told.
@@ -135,7 +129,7 @@ impl Deletions {
 }
 
 impl World {
-    /// Sends a request to a node. In a run with old deletions, also a node that is not ready gets requests.
+    /// Sends a request to a node.
     pub(super) fn delete_or_like(&mut self) {
         let (Some(deletions), false) = (&mut self.deletions, self.is_recovering) else { return };
         let rng = &mut deletions.rng;
@@ -143,29 +137,12 @@ impl World {
         let wait = rng.duration(Duration::from_millis(1)..Duration::from_millis(250));
         let by_majority = self.options.quorum.is_some() && rng.chance(0.4);
         let level = *rng.choose(&[Level::Quorum, Level::Linearizable]);
-        let host = &self.machines[machine];
-        if host.is_ready() || host.is_open() && self.options.has_old_deletions() {
+        if self.machines[machine].is_ready() {
             let node = self.machines[machine].node.as_mut().expect("the node is open");
             let (mut writes, asked) =
                 deletions.next_request(&node.state, node.replica.directory().here(), by_majority);
             let time = wall_clock(self.options.seed, machine, self.now);
             let micros = time.map_or(0, |time| u64::from(time.seconds()) * 1_000_000);
-            if self.options.has_old_deletions()
-                && let Request::Change { floor, change, .. } = asked
-                && deletions.rng.chance(OLD_RULE_SHARE)
-            {
-                let (state, request) = (node.state.clone(), node.next_request());
-                let old = old_change(&state, &self.empty_state(), floor, change, micros);
-                if !old.is_empty() {
-                    let node = self.machines[machine].node.as_mut().expect("the node is open");
-                    node.deletions.insert(request.0, Request::OldChange);
-                    self.record(machine, "request", request.0, || {
-                        format!("old {change:?} {floor:?}")
-                    });
-                    self.write(machine, request, old);
-                }
-                return self.after(wait, Event::Deletion);
-            }
             if by_majority {
                 writes =
                     writes.with_consistency(Consistency::Majority(level, Duration::from_secs(1)));
@@ -174,7 +151,6 @@ impl World {
             let text = match &asked {
                 Request::Like { like, .. } => format!("{like:?}"),
                 Request::Change { floor, change, .. } => format!("{change:?} {floor:?}"),
-                Request::OldChange => unreachable!("it was sent above"),
             };
             node.deletions.insert(request.0, asked);
             self.record(machine, "request", request.0, || text);
@@ -191,15 +167,12 @@ impl World {
         written: &Written,
     ) {
         let is_durable = self.is_durable(machine);
-        // A deletion by the rule of release 0.2.0 promises less.
-        let has_generations = !self.options.has_old_deletions();
         let is_intact = !self.model.has_lost_disk;
         let version = written.value.length();
         // No like that a floor covers has a lower version than the floor.
         let clicked = match request {
             Request::Like { like, .. } => vec![like],
             Request::Change { floor, .. } => covered_by(floor).collect(),
-            Request::OldChange => Vec::new(),
         };
         clicked.into_iter().for_each(|like| self.click_acknowledged(machine, names(like), version));
         let told = self.deletions.as_mut().expect("the run has deletions");
@@ -225,13 +198,13 @@ impl World {
                     self.fail("likes after a deletion are refused", format!("{like:?}"));
                 }
             }
-            Request::Change { change: FloorChange::Open, .. } | Request::OldChange => {}
+            Request::Change { change: FloorChange::Open, .. } => {}
             Request::Change { floor, change, by_majority, shown } => {
-                if !is_durable || !has_generations && !written.changed {
+                if !is_durable {
                     return;
                 }
                 shown.into_iter().for_each(|(like, length)| raise(&mut told.removed, like, length));
-                if change == FloorChange::Close && has_generations {
+                if change == FloorChange::Close {
                     told.deleted.insert(floor);
                     if by_majority && is_for_good(floor) {
                         told.deleted_by_majority.insert(floor);
@@ -262,9 +235,7 @@ impl World {
         {
             self.fail("versions only grow", format!("n{machine}: {like:?} was at {version}"));
         }
-        if !self.options.has_old_deletions() {
-            self.check_deleted_are_empty(machine, state);
-        }
+        self.check_deleted_are_empty(machine, state);
         for Like { post, kind, .. } in covered_by(Floor::User(user(USERS[0]))) {
             let liked = covered_by(Floor::Kind(post, kind)).filter(|like| versions[like].liked());
             let users: Vec<&str> = liked.map(|like| like.user.as_str()).collect();
@@ -277,7 +248,7 @@ impl World {
         }
     }
 
-    pub(super) fn check_deleted_are_empty(&mut self, machine: usize, state: &State) {
+    fn check_deleted_are_empty(&mut self, machine: usize, state: &State) {
         for like in covered_by(Floor::User(user(USERS[0]))) {
             if is_deleted(state, Floor::Post(like.post)) && state.count(like.post, like.kind) > 0 {
                 self.fail("a deleted post has no likes", format!("n{machine}: {:?}", like.post));

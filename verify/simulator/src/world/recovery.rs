@@ -177,7 +177,6 @@ impl World {
         if different > shards.len() {
             return Err(format!("there are {different} states in {} shards", shards.len()));
         }
-        self.running().try_for_each(|machine| self.check_old_deletions_repeated(machine))?;
         self.check_consumer()?;
         self.check_voters()
     }
@@ -210,9 +209,6 @@ impl World {
             self.check_deletions_stand(machine, &state);
             self.check_choices_stand(machine, &state);
             self.check_stories(machine, &state);
-            if self.must_repeat_old_deletions(machine) {
-                self.check_deleted_are_empty(machine, &state);
-            }
             let returned = self.check_returned(machine, &state);
             self.check("no like after a deletion is lost", machine, returned);
             let lost = self

@@ -92,7 +92,7 @@ impl Returning {
         let is_durable = options.durability.iter().all(|disk| *disk == Some(Durability::Always));
         // The stories of plain clicks use the same posts.
         let has_owners = has_owners && !options.has_stories;
-        (has_owners && is_durable && !options.has_old_deletions()).then(|| Self {
+        (has_owners && is_durable).then(|| Self {
             rng,
             side,
             owner: 0,
