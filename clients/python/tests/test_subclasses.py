@@ -7,7 +7,7 @@ from typing import Any, cast
 from unittest.mock import patch
 
 from blocking import BlockingClient, loop_in_thread
-from likewise import AsyncLikewise, Likewise, Refused
+from likewise import AsyncLikewise, Likewise
 from likewise.ids import Id
 from nodes import Case
 
@@ -67,24 +67,11 @@ class Subclasses(Case):
         self.assertEqual(likes.query(["p"])[0]["likes"], 1)
         self.assertEqual(seen, [])
 
-    def test_a_request_that_is_something_else_is_left_alone(self) -> None:
-        likes = self.watched(lambda *_: None)
-        for request in (object(), lambda url: url):
-            with patch.object(likes, "request", request):
-                self.assertEqual(likes.count("p")["likes"], 0)
-
     def test_an_override_changes_each_page(self) -> None:
         likes = self.watched(lambda _, options: options.update(kind="star"))
         likes.like("p", "ann", kind="star")
         likes.like("p", "bob", kind="star")
         self.assertCountEqual([like["user"] for like in likes.likers("p", page_size=1)], ["ann", "bob"])
-
-    def test_a_refusal_does_not_hide_the_next_call(self) -> None:
-        seen: list[object] = []
-        likes = self.watched(lambda *call: seen.append(call))
-        for _ in range(2):
-            self.assertRaises(Refused, likes.count, "p", consistency="no such level")
-        self.assertEqual(len(seen), 2)
 
 
 class SubclassesAsync(Subclasses):
@@ -104,15 +91,6 @@ class Overrides(Case):
         likes = self.client(self.node().url)
         with patch.object(likes, "request", return_value={"removed": 7}):
             self.assertEqual(likes.clear_post("p"), 7)
-
-    def test_an_override_may_call_another_method(self) -> None:
-        class WithTotal(Likewise):
-            def request(self, /, method: str, *path: Id, **options: Any) -> Any:
-                return {**super().request(method, *path, **options), "total": self.total()["likes"]}
-
-        likes = self.enterContext(WithTotal(self.node().url))
-        likes.like("q", "ann")
-        self.assertEqual(likes.request("GET", "posts", "p"), {"post": "p", "likes": 0, "total": 1})
 
     def test_a_client_lives_as_long_as_its_lists_and_no_longer(self) -> None:
         gc.disable()

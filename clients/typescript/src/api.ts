@@ -1,16 +1,7 @@
 // The JSON of the HTTP API. A response leaves out `kind` if it is `like`, and `at` if the time is unknown.
 
-/** The id of a post or a user, as methods take it. 42 and "42" are the same id. A number must be a safe integer. */
-export type IdValue = string | number | bigint;
-
-/**
- * An id in a variable or a field of your program. Methods check their ids with the stricter type `IdValue`.
- *
- * `Id` had no `bigint` in release 0.3.0, and had it in 0.4.0. So some programs write `Record<Id, number>`, and others
- * write `const id: Id = 1n`. Only `any` lets both compile.
- */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- See above.
-export type Id = any;
+/** The id of a post or a user. 42 and "42" are the same id. A number must be a safe integer. */
+export type Id = string | number | bigint;
 
 /** A time, or a duration before now, such as "24h". */
 export type Time = Date | string;

@@ -1,7 +1,7 @@
 // The client: a method for each route of likes, posts and users.
 
 import type * as api from "./api.js";
-import type { IdValue } from "./api.js";
+import type { Id } from "./api.js";
 import { writeLines } from "./bulk.js";
 import { Call } from "./call.js";
 import { readChanges } from "./changes.js";
@@ -12,7 +12,7 @@ import { streamEvents } from "./embedded/events.js";
 import { endOfRound, groupOf } from "./embedded/kind.js";
 import { dotIdIn, segment } from "./embedded/urls.js";
 import { readExport } from "./export.js";
-import { type WithIdValues, idText } from "./ids.js";
+import { idText } from "./ids.js";
 import type * as options from "./options.js";
 import { Pages } from "./pages.js";
 
@@ -42,12 +42,12 @@ export class Likewise {
   }
 
   /** Likes a post. A kind such as `vote:up` replaces the user's other choice in its group. */
-  like(post: IdValue, user: IdValue, options: options.WriteOptions = {}): Promise<api.Written> {
+  like(post: Id, user: Id, options: options.WriteOptions = {}): Promise<api.Written> {
     return this.#write(post, user, true, options);
   }
 
   /** Removes a like. With a group such as `vote:` as `kind`, it removes whichever choice the user has. */
-  unlike(post: IdValue, user: IdValue, options: options.WriteOptions = {}): Promise<api.Written> {
+  unlike(post: Id, user: Id, options: options.WriteOptions = {}): Promise<api.Written> {
     return this.#write(post, user, false, options);
   }
 
@@ -55,7 +55,7 @@ export class Likewise {
    * Likes or unlikes while you move your likes to Likewise, so that an import of older rows can't undo the click.
    * Call it after each change of your old table, from before you export the table until the import has ended.
    */
-  async dualWrite(post: IdValue, user: IdValue, options: options.DualWriteOptions): Promise<api.Written> {
+  async dualWrite(post: Id, user: Id, options: options.DualWriteOptions): Promise<api.Written> {
     const { liked, kind = "like", signal } = options;
     const group = groupOf(kind);
     if (typeof liked !== "boolean") throw new TypeError(`invalid \`liked\` ${liked}; use true or false`);
@@ -103,13 +103,13 @@ export class Likewise {
    * Writes many likes in one request. Invalid lines are reported and skipped, and the call throws if no line is valid.
    * Lines need their own `seen` to be safe against late duplicates.
    */
-  write(lines: readonly WithIdValues<api.BulkLine>[], options: options.Abortable = {}): Promise<api.BulkWritten> {
+  write(lines: readonly api.BulkLine[], options: options.Abortable = {}): Promise<api.BulkWritten> {
     const { signal, ...query } = options;
     return writeLines(lines, (body) => this.#beginCall({ staysWithNode: true }).request({ method: "POST", path: "v1/likes", query, body, signal }));
   }
 
   /** Whether a user likes a post. With a group as `kind`, `choice` says which kind. */
-  async state(post: IdValue, user: IdValue, options: options.ReadOptions = {}): Promise<api.Like> {
+  async state(post: Id, user: Id, options: options.ReadOptions = {}): Promise<api.Like> {
     const like = await this.#request<api.Like>("GET", likePath(post, user), options);
     const kind = like.choice ?? options.kind ?? "like";
     // The version of a group is the even number after the version of its choice.
@@ -118,12 +118,12 @@ export class Likewise {
     return like;
   }
 
-  async count(post: IdValue, options: options.ReadOptions = {}): Promise<api.Count> {
+  async count(post: Id, options: options.ReadOptions = {}): Promise<api.Count> {
     return this.#request("GET", postPath(post), localIfAll(options));
   }
 
   /** The counts of up to 1,000 posts, in the order of `posts`. */
-  async query(posts: readonly IdValue[], options: WithIdValues<options.QueryOptions> = {}): Promise<api.FeedPost[]> {
+  async query(posts: readonly Id[], options: options.QueryOptions = {}): Promise<api.FeedPost[]> {
     const { user, kind, newest, among, ...rest } = localIfAll(options);
     // Voters don't answer `among` and `newest`.
     if (among || newest) rest.consistency ??= "local";
@@ -134,12 +134,12 @@ export class Likewise {
   }
 
   /** The users who like a post, the newest like first. */
-  likers(post: IdValue, options: options.ListOptions = {}): Pages<api.Liker> {
+  likers(post: Id, options: options.ListOptions = {}): Pages<api.Liker> {
     return this.#list(`${postPath(post)}/likes`, "likes", { ...localIfAll(options), order: options.order ?? "newest" });
   }
 
   /** The posts that a user likes, the newest like first. */
-  liked(user: IdValue, options: options.ListOptions & options.ScopeOptions = {}): Pages<api.LikedPost> {
+  liked(user: Id, options: options.ListOptions & options.ScopeOptions = {}): Pages<api.LikedPost> {
     return this.#list(`${userPath(user)}/likes`, "likes", options);
   }
 
@@ -158,12 +158,12 @@ export class Likewise {
     return this.#request("GET", "v1/total", options);
   }
 
-  async history(post: IdValue, options: options.HistoryOptions = {}): Promise<api.HistoryStep[]> {
+  async history(post: Id, options: options.HistoryOptions = {}): Promise<api.HistoryStep[]> {
     return (await this.#request<{ steps: api.HistoryStep[] }>("GET", `${postPath(post)}/history`, options)).steps;
   }
 
   /** How many likes a user has given. */
-  async user(user: IdValue, options: options.KindOptions = {}): Promise<api.User> {
+  async user(user: Id, options: options.KindOptions = {}): Promise<api.User> {
     return this.#request("GET", userPath(user), options);
   }
 
@@ -171,7 +171,7 @@ export class Likewise {
    * Streams changes and counts, until the loop is left or `signal` aborts. Once connected, the stream reconnects and
    * resumes without limit. It throws if a node refuses it, or if it can't connect at all.
    */
-  async *events(options: WithIdValues<options.StreamOptions> = {}): AsyncGenerator<api.StreamEvent, void, undefined> {
+  async *events(options: options.StreamOptions = {}): AsyncGenerator<api.StreamEvent, void, undefined> {
     const { posts, user, after, signal, onError, ...parameters } = options;
     if (posts?.length === 0) throw new TypeError("`posts` is empty; name a post, or leave it out to stream all posts");
     const onBreak = (error: LikewiseError | undefined) => {
@@ -212,34 +212,34 @@ export class Likewise {
   }
 
   /** Removes a post's likes of one kind or group. */
-  async clearPost(post: IdValue, options: options.ReadOptions = {}): Promise<api.Removed> {
+  async clearPost(post: Id, options: options.ReadOptions = {}): Promise<api.Removed> {
     return this.#request("DELETE", `${postPath(post)}/likes`, options);
   }
 
   /** Removes all likes of a post, and refuses new ones. */
-  async deletePost(post: IdValue, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
+  async deletePost(post: Id, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
     return this.#request("DELETE", postPath(post), options);
   }
 
-  async reopenPost(post: IdValue, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
+  async reopenPost(post: Id, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
     return this.#request("PUT", postPath(post), options);
   }
 
   /** Removes all likes of a user. */
-  async clearUser(user: IdValue, options: options.ConsistencyOptions = {}): Promise<api.Removed> {
+  async clearUser(user: Id, options: options.ConsistencyOptions = {}): Promise<api.Removed> {
     return this.#request("DELETE", `${userPath(user)}/likes`, options);
   }
 
   /** Removes the likes and the id of a user, and refuses new likes. */
-  async eraseUser(user: IdValue, options: options.ConsistencyOptions = {}): Promise<api.Changed & api.Removed> {
+  async eraseUser(user: Id, options: options.ConsistencyOptions = {}): Promise<api.Changed & api.Removed> {
     return this.#request("DELETE", userPath(user), options);
   }
 
-  async reopenUser(user: IdValue, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
+  async reopenUser(user: Id, options: options.ConsistencyOptions = {}): Promise<api.Changed> {
     return this.#request("PUT", userPath(user), options);
   }
 
-  async #write(post: IdValue, user: IdValue, liked: boolean, options: options.WriteOptions, call = this.#beginCall()) {
+  async #write(post: Id, user: Id, liked: boolean, options: options.WriteOptions, call = this.#beginCall()) {
     const { seen: given, replay, signal, ...query } = options;
     if (replay && given === undefined) throw new TypeError("`replay` needs `seen`; store the version with the write");
     const path = likePath(post, user);
@@ -289,10 +289,10 @@ export class Likewise {
   }
 }
 
-const optionalId = (id?: IdValue | null) => (id === undefined || id === null ? undefined : idText(id));
-const postPath = (post: IdValue) => `v1/posts/${segment(idText(post))}`;
-const userPath = (user: IdValue) => `v1/users/${segment(idText(user))}`;
-const likePath = (post: IdValue, user: IdValue) => `${postPath(post)}/likes/${segment(idText(user))}`;
+const optionalId = (id?: Id | null) => (id === undefined || id === null ? undefined : idText(id));
+const postPath = (post: Id) => `v1/posts/${segment(idText(post))}`;
+const userPath = (user: Id) => `v1/users/${segment(idText(user))}`;
+const likePath = (post: Id, user: Id) => `${postPath(post)}/likes/${segment(idText(user))}`;
 
 /** Sends the requests of a click to the route of its like. */
 function sender(call: Call, path: string, parameters: Query, signal: AbortSignal | undefined): Sender {

@@ -22,8 +22,7 @@ export async function* readExport(connection: Connection, signal?: AbortSignal):
     const { response, failed } = await connection.retry(open, signal, { needsBudget: false });
     // React Native has no streams, and delivers the whole body at once. Only complete lines count.
     const lines = response.body ? readRecords(response.body, /\n/, deadline, failed) : (await response.text()).split("\n").slice(0, -1);
-    // Nodes before release 0.5.0 send no mark.
-    let awaitsMark = response.headers.get("Content-Type")?.startsWith(WITH_END_MARK);
+    let awaitsMark = true;
     for await (const line of lines) {
       if (line === END_MARK) awaitsMark = false;
       else yield JSON.parse(line) as ExportedLine;

@@ -1,11 +1,6 @@
 // The ids of posts and users. Every method turns its ids into text here, so an id means the same in each.
 
-import type { IdValue } from "./api.js";
-
-/** The same fields, with the stricter type `IdValue` in place of `Id`. */
-export type WithIdValues<Fields> = {
-  [Name in keyof Fields]: Name extends "post" | "user" ? IdValue : Name extends "posts" | "among" ? IdValue[] : Fields[Name];
-};
+import type { Id } from "./api.js";
 
 /** The classes that have caused a warning. */
 const reportedClasses = new Set<string>();

@@ -83,12 +83,12 @@ export interface ScopeOptions extends KindOptions {
 export interface TopOptions extends ScopeOptions {
   /**
    * Ranks by `score`, which is the count of `kind` minus the count of this kind or group, such as "vote:down".
-   * The list has only posts with a like of `kind`. A node older than 0.8.0 refuses this option.
+   * The list has only posts with a like of `kind`.
    */
   minus?: string;
   /** Only likes from this time on count. */
   since?: Time;
-  /** Only likes before this time count. A node older than 0.9.0 refuses this option. */
+  /** Only likes before this time count. */
   until?: Time;
   /** Posts on a page. */
   limit?: number;

@@ -21,7 +21,7 @@ class ObjectId {
   }
 }
 
-const INVALID_IDS: Id[] = [2 ** 53, 1.5, NaN, true, {}, Object.create(null), ["ann"], new Date(NaN), { toJSON: () => 2 ** 53 }];
+const INVALID_IDS = [2 ** 53, 1.5, NaN, true, {}, Object.create(null), ["ann"], new Date(NaN), { toJSON: () => 2 ** 53 }] as Id[];
 
 /** Skips to the next event of a type. */
 async function next<Type extends StreamEvent["type"]>(events: AsyncIterator<StreamEvent>, type: Type) {

@@ -4,13 +4,10 @@ import type { BulkLine, Id, Likewise, QueryOptions } from "likewise";
 import type { LikeAttributes } from "likewise/elements";
 import "likewise/react";
 
-// An `Id` is a string or a number.
-export const attributes = (post: Id, user: Id): LikeAttributes => ({ post, user });
-export const button = (post: Id) => <like-button key={post} post={post} />;
-export const counts: Record<Id, number> = {};
-export const pathOf = (line: BulkLine, { post = "" }: LikeAttributes) => encodeURIComponent(line.user) + encodeURIComponent(post);
-
-// An `Id` can also be a bigint.
+export const attributes = (post: Id, user: Id): LikeAttributes => ({ post: String(post), user: String(user) });
+export const button = (post: string | number) => <like-button key={post} post={post} />;
+// @ts-expect-error -- A row is not an id.
+export const row: Id = { id: 1 };
 export const large: Id = 1n;
 export const line: BulkLine = { post: 1n, user: 2n };
 export const options: QueryOptions = { user: 1n, among: [2n] };

@@ -22,20 +22,16 @@ pub struct ClusterAnswer<'a> {
     /// `in-sync` (all members have the same likes, except for those of the last moments), `waiting` (some have not
     /// reported yet), `catching-up` or `unreachable`. The worst state of a member counts. With shards, `in-sync` is about
     /// the members of the same shard, and says that those of other shards can be reached.
-    #[serde(default)]
-    #[schema(required, example = "in-sync")]
+    #[schema(example = "in-sync")]
     pub sync: &'a str,
     /// The same in a sentence or two, with names and numbers.
-    #[serde(default)]
-    #[schema(required, example = "All 3 nodes are in sync.")]
+    #[schema(example = "All 3 nodes are in sync.")]
     pub verdict: String,
     /// Present while new likes that are sent to this node fail, for all posts or for those of a shard.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub outage: Option<OutageAnswer>,
     /// Whether the token of this request permits to write, and to delete posts and users.
-    #[serde(default)]
-    #[schema(required)]
     pub may_write: bool,
     /// All members that this node knows, itself first. With shards, they are grouped by shard, beginning with the shard of
     /// this node.
@@ -45,8 +41,6 @@ pub struct ClusterAnswer<'a> {
     #[schema(required = false)]
     pub shards: Vec<ShardAnswer>,
     /// How many zones must store a write, and how many can.
-    #[serde(default)]
-    #[schema(required)]
     pub copies: CopiesAnswer,
     /// The settings for visitors in which other members differ from this node, in sentences. Left out if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -103,8 +97,6 @@ pub struct ShardAnswer {
     /// Whether this node can reach a node of it. If not, its posts can't be read or liked here.
     pub reachable: bool,
     /// How many of the 1,024 slots it owns.
-    #[serde(default)]
-    #[schema(required)]
     pub slots: usize,
 }
 
@@ -152,7 +144,7 @@ pub struct MemberAnswer<'a> {
     /// Its `min-copies`. Null until this node has had a link to it.
     pub min_copies: Option<usize>,
     /// The version of Likewise that it runs. Null if unknown.
-    #[schema(example = "0.3.0")]
+    #[schema(example = "0.10.0")]
     pub version: Option<String>,
     /// Its uptime in seconds. Null if it is not alive, or if unknown.
     pub uptime_s: Option<u64>,

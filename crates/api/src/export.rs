@@ -6,8 +6,8 @@
 /// The media type of an export.
 pub const PLAIN: &str = "application/x-ndjson";
 
-/// The media type of an export that ends with [`END_MARK`]. A client asks for it with `Accept`, which older nodes ignore,
-/// and which needs no CORS preflight.
+/// The media type of an export that ends with [`END_MARK`]. A client asks for it with `Accept`, which
+/// needs no CORS preflight.
 pub const WITH_END_MARK: &str = "application/x-ndjson;end-mark=true";
 
 /// The last line of such an export.

@@ -18,5 +18,5 @@ pub const ALONE: &str = "likewise-alone";
 /// The header of an answer that may be old, because the node is not current or has asked a node that may not be.
 pub const STALE: &str = "likewise-stale";
 
-/// The request header that is `true` if the client will not keep a backup. Older nodes ignore this header.
+/// The request header that is `true` if the client will not keep a backup.
 pub const TEMPORARY: &str = "likewise-temporary";

@@ -1,7 +1,8 @@
 //! The responses of the HTTP API: the server writes them, and the commands read them.
 //!
 //! This crate is a part of the `likewise` binary, and its Rust names can change with every release. The JSON is a
-//! promise: never change or remove a field. Give a new field `#[serde(default)]`, because older nodes lack it.
+//! promise: never change or remove a field. A field that the previous release lacks gets `#[serde(default)]`,
+//! and a comment that names that release. So `tidy` tells when the default can go.
 //! The comments on types and fields become the descriptions in `docs/openapi.json`.
 
 pub mod time;

@@ -18,7 +18,6 @@ pub struct TopAnswer<'a> {
     /// The posts, most liked first, or with `minus`, highest score first. Posts that are equal in this are sorted by id.
     pub posts: Vec<TopPost>,
     /// The `cursor` for the next page. Any node accepts it. Null on the last page.
-    #[serde(default)]
     pub next: Option<String>,
 }
 

@@ -198,7 +198,7 @@ impl<'a> Catalog<'a> {
 }
 
 impl<'a> Cluster<'a> {
-    /// Whether release 0.3.0 has written these series, which don't say which cluster they are from.
+    /// Whether these series have the first format, which doesn't say which cluster they are from.
     pub(crate) fn is_of_older_release(&self) -> bool {
         self.nodes.is_empty()
     }

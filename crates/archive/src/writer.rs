@@ -37,7 +37,7 @@ pub struct Record {
     /// The time of the latest piece that an owner has announced, in milliseconds since 1970. A crash or a fast clock can put
     /// this time after all pieces.
     pub announced: i64,
-    /// The time of the last stored restore point that has changes, in milliseconds since 1970. Release 0.8.0 drops this field.
+    /// The time of the last stored restore point that has changes, in milliseconds since 1970. Older files lack this field.
     pub stored: Option<i64>,
     /// The proof for the announced pieces.
     pub proof: Option<Proof>,

@@ -170,7 +170,7 @@ pub struct DeleteArgs {
     pub kind: Option<String>,
     /// Accept new likes for a deleted post again. Its earlier likes stay removed, unless you bring them back from a
     /// backup with `likewise restore --anew`
-    #[arg(long, alias = "undo", conflicts_with = "likes")]
+    #[arg(long, conflicts_with = "likes")]
     pub reopen: bool,
     /// Print the node's answer as JSON
     #[arg(long)]
@@ -192,7 +192,7 @@ pub struct EraseArgs {
     #[arg(long)]
     pub likes: bool,
     /// Let an erased user like posts again. The earlier likes stay removed
-    #[arg(long, alias = "undo", conflicts_with = "likes")]
+    #[arg(long, conflicts_with = "likes")]
     pub reopen: bool,
     /// Wait until no node has the user's id on its disk. That takes up to a day, or the time that `serve
     /// --erase-within` sets. If the user is reopened meanwhile, the command erases the user again

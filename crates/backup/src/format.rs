@@ -14,8 +14,8 @@
 //!
 //! Header: varint length and text of the cluster's name, and of the node's name; varints: milliseconds since 1970,
 //! posts, likes, users. Footer: varints: blocks, entries, likes, milliseconds since 1970; 32 bytes of SHA-256; in a
-//! piece of a continuous backup, varint length and text of a cursor, and its [origin](crate::origin). From release 0.8.0 on,
-//! a varint follows: 1 if the node has marked the piece's last page as possibly old, and else 0. Later releases may append
+//! piece of a continuous backup, varint length and text of a cursor, and its [origin](crate::origin). A varint follows,
+//! except in older pieces: 1 if the node has marked the piece's last page as possibly old, and else 0. Later releases may append
 //! fields to both, which this release ignores.
 //!
 //! A varint is LEB128: seven bits in each byte, the lowest first, with the high bit set in all bytes but the last. The

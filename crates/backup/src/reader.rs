@@ -231,9 +231,10 @@ impl Reader {
                 let unpacked = decompress(payload, plain as usize)
                     .ok_or_else(|| self.error(Cause::Unpacked { plain }))?;
                 let mut likes = 0;
-                let delta =
-                    Delta::decode_with(unpacked, |length| likes += u64::from(length.liked()))
-                        .map_err(invalid)?;
+                let delta = Delta::decode_stored_with(unpacked, |length| {
+                    likes += u64::from(length.liked())
+                })
+                .map_err(invalid)?;
                 if delta.len() > BLOCK_ENTRIES_MAX {
                     return Err(self.error(Cause::TooManyEntries(delta.len())));
                 }

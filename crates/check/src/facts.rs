@@ -44,7 +44,7 @@ pub struct Setup {
     /// Whether the node has no access control.
     pub is_open: bool,
     /// How strangers can reach the node: its addresses for clients outside loopback, and phrases such as "through the
-    /// proxy in --trusted-proxies". Release 0.7.0 prints the phrases as it prints the addresses.
+    /// proxy in --trusted-proxies".
     #[serde(rename = "exposed_addresses")]
     pub ways_in: Vec<String>,
     /// Whether the node listens for peers, or advertises its cluster port, on an address outside loopback.

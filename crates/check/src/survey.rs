@@ -46,7 +46,7 @@ pub struct Member {
     pub uptime: Option<Duration>,
     /// Its zone, its `min-copies` and its storage.
     pub copies: Option<CopySettings>,
-    /// The digest of its `private-kinds`. A node tells this digest when its link opens, and not among its facts.
+    /// The digest of its `private-kinds`. Release 0.9.0 tells this digest only when its link opens, and not among its facts.
     pub private_kinds: Option<u64>,
     /// The member's facts. `None` while the member is unreachable, and until the facts arrive on the link.
     pub facts: Option<Facts>,

@@ -57,9 +57,7 @@ pub enum ClientError {
     #[error("{}; follow each remedy, or live with a finding by --accept NAME", counted(*.0, "finding"))]
     Findings(u64),
     /// The node does not know the route of the check.
-    #[error(
-        "{url} has no route /v1/cluster/check; set --url to the --http address of a node with release 0.7.0 or later"
-    )]
+    #[error("{url} has no route /v1/cluster/check; set --url to the --http address of a node")]
     NoCheck {
         /// The URL of the node.
         url: String,

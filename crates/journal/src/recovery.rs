@@ -460,7 +460,7 @@ fn merge(
     state: &State,
 ) -> Result<u64, JournalError> {
     let decoded = deltas.iter().map(|&(offset, delta)| {
-        Delta::decode(delta.to_vec())
+        Delta::decode_stored(delta.to_vec())
             .map_err(|error| contents.corrupt(offset, Corruption::Content(error)))
     });
     let deltas = decoded.collect::<Result<Vec<Delta>, _>>()?;

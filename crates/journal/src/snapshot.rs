@@ -8,12 +8,10 @@
 //!
 //! The footer comes last, so a truncated file is always detected.
 //!
-//! The chunks are the parts of an [image](likewise_state::image). Up to version 2 they were a [stream of
-//! likes](likewise_state::chunk), which takes much longer to load.
+//! The chunks are the parts of an [image](likewise_state::image). [`older`] reads the versions without one.
 
 use std::num::NonZeroUsize;
 
-use likewise_state::chunk::ChunkLoader;
 use likewise_state::codec::{DecodeError, Format};
 use likewise_state::image::{self, ImageLoader, ImageWriter};
 use likewise_state::mistake;
@@ -24,9 +22,11 @@ use crate::blocks::{self, Rest};
 use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, JournalError};
 use crate::header::{Begun, FileKind, HEADER_BYTES, Header, number_in, u32_at, u64_at};
-use crate::limits::{BLOCK_BYTES, CHUNK_BYTES_MAX, MERGED_BYTES, READ_AHEAD_BYTES};
+use crate::limits::{BLOCK_BYTES, CHUNK_BYTES_MAX, READ_AHEAD_BYTES};
 use crate::parallel;
 use crate::store::{self, StoreId};
+
+mod older;
 
 const SNAPSHOT: FileKind = FileKind {
     magic: *b"LIKESNAP",
@@ -319,7 +319,7 @@ pub(crate) fn load<D: Disk>(
 ) -> Result<(Snapshot, u64), JournalError> {
     let mut input = Input::open(disk, number, store)?;
     let entries = if input.version < IMAGE_VERSION {
-        load_stream(&mut input, threads, state)?
+        older::load_stream(&mut input, threads, state)?
     } else {
         load_image(&mut input, threads, state)?
     };
@@ -374,31 +374,6 @@ const fn invalid(offset: u64, error: DecodeError) -> (u64, Corruption) {
 
 fn corrupt(file: &str, (offset, found): (u64, Corruption)) -> JournalError {
     JournalError::corrupt(file, offset, found, SNAPSHOT.remedy)
-}
-
-fn load_stream<F: DiskFile>(
-    input: &mut Input<F>,
-    threads: NonZeroUsize,
-    state: &State,
-) -> Result<u64, JournalError> {
-    let mut loader = ChunkLoader::default();
-    let mut entries = 0;
-    while !input.is_at_end {
-        let chunks = input.some_chunks(threads)?;
-        // Users must be added in the order of the chunks. After that, the chunks can be merged in any order.
-        let resolved = chunks.iter().map(|(offset, chunk)| {
-            let chunk = loader.resolve(state, chunk).map_err(|error| invalid(*offset, error))?;
-            Ok((*offset, chunk))
-        });
-        let merged = resolved.collect::<Result<Vec<_>, _>>().and_then(|resolved| {
-            parallel::sum(threads, resolved.iter(), |(offset, chunk)| {
-                let merged = loader.merge(state, chunk);
-                merged.map(|entries| entries as u64).map_err(|error| invalid(*offset, error))
-            })
-        });
-        entries += merged.map_err(|found| input.corrupt(found))?;
-    }
-    Ok(entries)
 }
 
 /// Reads a snapshot sequentially.
@@ -466,18 +441,6 @@ impl<F: DiskFile> Input<F> {
             }
             self.chunk().inspect_err(|_| has_failed = true).transpose()
         })
-    }
-
-    /// The next chunks with their offsets. A single thread gets one, which is then still in the cache.
-    fn some_chunks(&mut self, threads: NonZeroUsize) -> Result<Vec<(u64, Vec<u8>)>, JournalError> {
-        let mut some = Vec::new();
-        let mut bytes = 0;
-        while bytes < MERGED_BYTES && (some.is_empty() || threads.get() > 1) {
-            let Some((offset, chunk)) = self.chunk()? else { break };
-            bytes += chunk.len();
-            some.push((offset, chunk));
-        }
-        Ok(some)
     }
 
     /// The next chunk with its offset.

@@ -12,7 +12,7 @@ use crate::small_file::SmallFile;
 /// The name of the file.
 pub const STORE_NAME: &str = "store";
 
-/// Version 2 has the same fields as version 1. It tells that release 0.3.0 or a later one has created the folder.
+/// Version 2 has the same fields as version 1. It tells that the folder was created with journal version 3 or later.
 const FILE: SmallFile =
     SmallFile { name: STORE_NAME, format: 2, bytes_max: STORE_BYTES_MAX, remedy: START_EMPTY };
 

@@ -244,9 +244,8 @@ impl Excerpt {
         let mut before = 0;
         for part in record.parts() {
             let (entries, removals) = match part? {
-                RecordPart::Entries(bytes) => {
-                    Delta::decode(bytes.to_vec()).map(|entries| (entries, Removals::default()))
-                }
+                RecordPart::Entries(bytes) => Delta::decode_stored(bytes.to_vec())
+                    .map(|entries| (entries, Removals::default())),
                 RecordPart::Removals(bytes) => {
                     Removals::decode(bytes.to_vec()).map(|removals| (Delta::default(), removals))
                 }

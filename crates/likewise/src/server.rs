@@ -403,7 +403,7 @@ fn warn_of_far_future(state: &State) {
     if state.has_far_future_floors() {
         tracing::warn!(
             "posts or users were cleared or deleted while a clock showed the year 2103 or later; their likes are kept, \
-             but versions from before release 0.3.0 may have been renumbered, so clients must read them again"
+             but their versions may have been renumbered in an update, so clients must read them again"
         );
     }
 }
@@ -425,7 +425,6 @@ fn me(
         http: http.to_string(),
         incarnation: recovery.map_or(1, |recovery| recovery.incarnation),
         takes_contexts: config.traces.is_some(),
-        takes_clicks: true,
         shard: config.own_shard.shard.clone(),
         can_move: config.voters.is_none(),
         round_trip: Duration::ZERO,
@@ -483,14 +482,7 @@ fn visitor_settings(settings: &AccessSettings, access: &Access) -> VisitorSettin
     let has_jwts = settings.jwks_file.is_some() || settings.jwks_url.is_some();
     // A node that takes only the tokens of back ends has no visitors.
     let has_visitors = settings.is_open() || has_jwts || access.needs_addresses();
-    // The node reloads a secret file when the file changes, but tells these settings to its peers only as they were at the
-    // start. So the secrets of a file are left out: peers would compare an outdated digest.
-    let fixed_secrets =
-        access.anonymous_secrets().filter(|_| settings.anonymous_secret_file.is_none());
-    VisitorSettings {
-        private_kinds: has_visitors.then(|| settings.visitors.private.digest()),
-        anonymous_secrets: fixed_secrets.map(|secrets| secrets.digest()),
-    }
+    VisitorSettings { private_kinds: has_visitors.then(|| settings.visitors.private.digest()) }
 }
 
 fn random() -> Result<[u8; 16], StartError> {

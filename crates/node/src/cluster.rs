@@ -293,7 +293,7 @@ impl Cluster {
         let StartOptions { cluster, me, advertise, data, secret, faults, .. } = options;
         let identity = Identity { node: me.node, incarnation: me.incarnation, address: advertise };
         let Beginning { start, members, seeds, previous_address } = options.beginning;
-        // Release 0.6.0 has not saved its address. A copy of a whole machine may still advertise that of the original.
+        // The file `members` may lack the address. A copy of a whole machine may still advertise that of the original.
         let previous_address =
             previous_address.or_else(|| (!members.is_empty()).then_some(advertise));
         let membership = Membership::new(identity, options.seed, Duration::ZERO)

@@ -279,8 +279,7 @@ pub enum Message {
     Pull(Box<Pull>),
     /// The new node has got some or all of those slots.
     Pulled(Box<Pulled>),
-    /// Users click at the sender, so long jobs [give way](crate::replication::pace). Only for peers that
-    /// [take this message](crate::cluster::member::Peer::takes_clicks).
+    /// Users click at the sender, so long jobs [give way](crate::replication::pace).
     Clicks,
 }
 

@@ -43,7 +43,7 @@ use likewise_state::value::Value;
 
 use crate::cluster::directory::Directory;
 use crate::cluster::member::{LinkId, NodeId};
-use crate::limits::{Bounds, ERASED_ID_TIME, FIRST_SEARCH_STEP, PAUSE_BETWEEN_INPUTS, REDO_TIME};
+use crate::limits::{Bounds, ERASED_ID_TIME, PAUSE_BETWEEN_INPUTS, REDO_TIME};
 use crate::output::{BatchId, Output};
 use crate::replication::group_commit::{GroupCommit, JournalState, Waiter};
 use crate::replication::outbox::Source;

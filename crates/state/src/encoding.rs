@@ -8,6 +8,7 @@
 //! | [`digest`] | a hash of a set of likes that is updated in constant time |
 //! | [`hex`] | bytes as text |
 //! | `wire` | ids and values in the queries between nodes |
+//! | `older` | the entries that earlier releases have stored |
 
 pub mod codec;
 pub mod packed;
@@ -16,3 +17,4 @@ pub mod removals;
 pub mod digest;
 pub mod hex;
 mod wire;
+mod older;

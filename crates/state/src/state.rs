@@ -16,7 +16,7 @@
 //! | [`entries`], [`entry_ref`] | reading entries, and references to them |
 //! | `lacking` | whether the state has all that a backup has |
 //! | `caches` | the memory that reads build, and that can be dropped |
-//! | `older` | the deletions of earlier releases |
+//! | `seen_floors` | the sorts of floors that a state has had |
 
 use std::sync::atomic::{AtomicBool, AtomicU64};
 

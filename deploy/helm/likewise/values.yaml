@@ -159,8 +159,7 @@ minReadySeconds: 10
 # A separate listener for probes and for `serviceMonitor`, which answers while the HTTP port is overloaded. `tls` also
 # applies to it. It needs no token, so the Service for clients and the Ingress don't publish it.
 monitoring:
-  #   auto    on with `serviceMonitor`. Otherwise on if the tag of the image names release 0.6.0 or later, and there are no
-  #           `extraContainers`, which may use the port. The release of `image.digest` or of a tag such as `latest` is unknown
+  #   auto    on with `serviceMonitor`. Otherwise on if there are no `extraContainers`, which may use the port
   #   true    on
   #   false   off: probes use the HTTP port, where /metrics needs a token
   enabled: auto
@@ -187,8 +186,7 @@ serviceAccount:
 backup:
   # Turns it on: s3://bucket/prefix, or with `claim` a folder in /backup.
   target: ""
-  #   true    each node writes to <target>/<pod>, and restores from there by itself. This can't be combined with `shards`,
-  #           and needs an image of release 0.8.0 or later
+  #   true    each node writes to <target>/<pod>, and restores from there by itself. This can't be combined with `shards`
   #   false   one more pod runs `likewise backup --follow`. The nodes get no credentials, and you restore by hand
   byNodes: false
   # An existing PersistentVolumeClaim, whose root is /backup. With `byNodes`, all pods mount it, so use ReadWriteMany.

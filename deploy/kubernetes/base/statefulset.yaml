@@ -94,8 +94,8 @@ spec:
                   fieldPath: status.podIP
             - name: LIKEWISE_ADVERTISE
               value: $(POD_IP):9293
-            # The listener for probes and metrics, which answers while the HTTP port is overloaded. It needs release
-            # 0.6.0 or later. The variable is not in settings.env, because overlays replace that file.
+            # The listener for probes and metrics, which answers while the HTTP port is overloaded.
+            # The variable is not in settings.env, because overlays replace that file.
             # In an IPv6 cluster, use "[::]:8081".
             - name: LIKEWISE_MONITORING
               value: 0.0.0.0:8081

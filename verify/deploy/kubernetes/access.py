@@ -2,13 +2,12 @@
 
 import re
 
-from documents import ACCESS_VALUES, ROOT, block
+from documents import ACCESS_VALUES, block
 from load import assert_protected, under_load
 from namespace import Namespace
-from operations import FORGETFUL_UPGRADE, UPGRADE
+from operations import FORGETFUL_UPGRADE, PREVIOUS_CHART, UPGRADE
 
-# The script `run` gives the tag of this chart to the image of the previous release.
-INSTALL_PREVIOUS = f"helm install likes '{ROOT}/verify/deploy/kubernetes/released/likewise-0.9.0.tgz'"
+INSTALL_PREVIOUS = f"helm install likes '{PREVIOUS_CHART}'"
 ONE_NODE = "--set replicas=1,minReadySeconds=0,preStopSleepSeconds=0"
 # This cluster stands in for minikube, and already has the image.
 STAND_INS = {

@@ -7,10 +7,10 @@ import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-from documents import ACCESS_VALUES, ROOT, block_for_two_nodes
+from documents import ACCESS_VALUES, block_for_two_nodes
 from load import read, request
 from namespace import Namespace
-from operations import INSTALL, UPGRADE, UPGRADE_WITH_ONLY_TOKENS
+from operations import INSTALL, PREVIOUS_CHART, UPGRADE, UPGRADE_WITH_ONLY_TOKENS
 
 # Small pods that start soon, so that these scenarios fit next to others.
 SMALL = "--set replicas=2,minReadySeconds=2,resources.requests.cpu=10m,resources.requests.memory=32Mi"
@@ -123,9 +123,8 @@ def grow(namespace: Namespace) -> None:
 
 
 def grow_shards(namespace: Namespace) -> None:
-    """The release has the chart of 0.2.0 and the previous binary, and ends without one of its first shards."""
-    chart = ROOT / "verify/deploy/kubernetes/released/likewise-0.1.0.tgz"
-    namespace.run(f"helm install likes '{chart}' {SMALL} --set 'shards={{a,b}}' --wait")
+    """The release begins with the previous chart, and ends without one of its first shards."""
+    namespace.run(f"helm install likes '{PREVIOUS_CHART}' {SMALL} --set 'shards={{a,b}}' --wait")
     namespace.run(f"{UPGRADE} {ACCESS_VALUES} --wait; kubectl rollout status statefulset")
     namespace.refuses(f"{UPGRADE} --set 'shards={{a,b,c}},firstShards={{a,b,c}}'", "began with [a,b]")
     with while_toggling(namespace):

@@ -8,6 +8,8 @@ from load import Client, read, request, under_load
 from namespace import Namespace
 
 INSTALL = f"helm install likes deploy/helm/likewise {ACCESS_VALUES}"
+# The script `run` gives the tag of this chart to the image of the previous release.
+PREVIOUS_CHART = ROOT / "verify/deploy/kubernetes/released/likewise-0.9.0.tgz"
 FORGETFUL_UPGRADE = "helm upgrade likes deploy/helm/likewise"
 UPGRADE_WITH_ONLY_TOKENS = f"{FORGETFUL_UPGRADE} {ACCESS_VALUES}"
 UPGRADE = f"{FORGETFUL_UPGRADE} --reset-then-reuse-values"
@@ -171,15 +173,10 @@ def shards(namespace: Namespace) -> None:
 
 
 def released(namespace: Namespace) -> None:
-    chart = ROOT / "verify/deploy/kubernetes/released/likewise-0.1.0.tgz"
-    namespace.run(f"helm install guarded '{chart}' --set replicas=1,auth.tokensSecret=tokens,nameOverride=other")
-    namespace.refuses("helm upgrade guarded deploy/helm/likewise --set nameOverride=other", "turn off authentication")
-    namespace.run(f"helm uninstall guarded; helm install likes '{chart}' --wait")
+    namespace.run(f"helm install likes '{PREVIOUS_CHART}' --wait")
     namespace.refuses(f"{UPGRADE} --set replicas=1", "removes a majority of the voters")
     with under_load(namespace) as client:
-        # With this flag, the templates get the defaults of the old chart, which lack all newer values.
+        # With this flag, the templates get the defaults of the previous chart, which lack all newer values.
         upgrade_badly(namespace, client, f"{FORGETFUL_UPGRADE} --reuse-values --set settings.open=true")
         namespace.run(f"{FORGETFUL_UPGRADE} --reset-values --set settings.open=true")
         namespace.rolled_out()
-        namespace.run(f"kubectl delete configmap/likes-likewise; {UPGRADE} --wait")
-    assert not any("envFrom" in pod["spec"]["containers"][0] for pod in namespace.pods()), "old pods are left"

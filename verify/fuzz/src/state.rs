@@ -110,7 +110,7 @@ fn codec_seeds() -> Vec<Vec<u8>> {
 
 /// A delta round-trips, and merging it again changes nothing.
 pub fn delta(data: &[u8]) {
-    let delta = match Delta::decode(data.to_vec()) {
+    let delta = match Delta::decode_stored(data.to_vec()) {
         Ok(delta) => delta,
         Err(error) => {
             assert!(error.offset <= data.len(), "the offset of the error is beyond the end");

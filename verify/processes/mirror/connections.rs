@@ -265,7 +265,7 @@ fn a_self_signed_certificate_can_be_its_own_root_until_it_expires() {
 #[test]
 fn harmless_settings_that_psql_accepts_are_accepted() {
     let site = Site::start();
-    let settings = "requiressl=0&replication=false&sslcert=missing.crt&connect_timeout=%205";
+    let settings = "replication=false&sslcert=missing.crt&connect_timeout=%205";
     let (code, log) = run_once(site.command().arg(site.postgres.url("postgres") + "?" + settings));
     assert!(code == 0 && log.contains("missing.crt does not exist"), "{log}");
 }

@@ -20,7 +20,7 @@ class ExportReader:
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
         self._lines: Lines | None = None
-        self._awaits_mark = False
+        self._awaits_mark = True
 
     def next(self) -> Steps[Line | None]:
         if self._lines is None:
@@ -29,8 +29,6 @@ class ExportReader:
             )
             response = yield from self._transport.send(request)
             self._lines = Lines(response)
-            # Nodes before release 0.5.0 send no mark.
-            self._awaits_mark = response.headers.get("Content-Type", "").startswith(EXPORT_WITH_END_MARK)
         while (line := (yield from self._lines.next())) == END_MARK:
             self._awaits_mark = False
         if line is not None:

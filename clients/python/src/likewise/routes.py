@@ -2,12 +2,12 @@
 
 import json
 import threading
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
-from typing import Any, Literal, cast
+from typing import Any, Literal, Protocol, cast
 
 from . import answers
 from .attempts import Attempts
@@ -20,9 +20,8 @@ from .export import ExportReader
 from .forks import PerProcess
 from .ids import Id, id_text, id_texts
 from .listing import Page, Pages
-from .overrides import Client, call_request
 from .peek import peek
-from .steps import Request, Response, Steps
+from .steps import Call, Request, Response, Steps
 from .stream import EventReader
 from .transport import Transport, json_of, target
 from .versions import end_of_round, group
@@ -35,6 +34,13 @@ Consistency = Literal["local", "quorum", "linearizable"] | None
 
 # Seconds of silence after which an attempt fails, unless the caller sets another time.
 TIMEOUT = 5
+
+
+class Client(Protocol):
+    """A client, whose public method `request` a subclass may have overridden."""
+
+    @property
+    def request(self) -> Callable[..., Any]: ...
 
 
 class Routes:
@@ -78,7 +84,7 @@ class Routes:
         Clicks, `query` and `write` don't, because all their requests share one deadline. A click must also learn what
         has become of each attempt.
         """
-        return call_request(self._client, self.request, arguments, options)
+        return (yield Call(partial(self._client.request, *arguments, **options)))
 
     def _begin_call(self, *, stays_with_node: bool = False) -> Deadline | None:
         """Starts the deadline that all requests of one call share.
@@ -340,9 +346,9 @@ class Routes:
         """The most liked posts, or with `minus` the posts with the highest `score`.
 
         For example, `top(kind="vote:up", minus="vote:down")` ranks by upvotes minus downvotes. The list has only posts
-        with a like of `kind`. A node older than 0.8.0 refuses `minus`.
+        with a like of `kind`.
 
-        With `since` or `until`, only the likes of that period count. A node older than 0.9.0 refuses `until`.
+        With `since` or `until`, only the likes of that period count.
         """
         options = {"kind": kind, "prefix": prefix, "since": since}
         # A subclass's `request` that does not accept `minus` or `until` must still see the calls without them.

@@ -44,7 +44,7 @@ LOST_ROUNDS = 3
 LOST_PAUSE = 0.5
 # The header of a node that is not current, and so may lack new likes.
 STALE = "Likewise-Stale"
-# The same for a page of the change feed. Nodes of earlier releases have only this header.
+# The same for a page of the change feed.
 ALONE = "Likewise-Alone"
 
 

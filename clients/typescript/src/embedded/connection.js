@@ -249,7 +249,7 @@ export class Connection {
     const response = await fetchWithSameMethod(url, path, options).catch((cause) => {
       throw signal.aborted || this.isNetworkFailure(cause) ? failed(cause) : cause;
     });
-    // Nodes of earlier releases have only the second header, and only on pages of the change feed.
+    // Only pages of the change feed have the second header.
     if (response.headers.has("Likewise-Stale") || response.headers.has("Likewise-Alone")) this.rotation.marked(node);
     else if (response.ok) this.rotation.succeeded(node);
     // React Native follows every redirect, and reports only the final URL.

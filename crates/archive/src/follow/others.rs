@@ -17,11 +17,7 @@ pub(super) fn report(follower: &Follower, catalog: &Catalog<'_>, members: &Membe
     let (target, own) = (&follower.target, catalog.own(members));
     for other in others(catalog, own) {
         let from = first_deletion(catalog, other, follower.settings.keep);
-        target.log(if other.is_of_older_release() {
-            format!(
-                "{target} has series that release 0.3.0 has written; they expire as usual, from {from:.0} on"
-            )
-        } else if own.is_some_and(|own| own.is_rival(other)) {
+        target.log(if own.is_some_and(|own| own.is_rival(other)) {
             format!(
                 "warning: {target} has series of another cluster that runs at the same time; give each cluster a \
                  target of its own"
@@ -40,9 +36,7 @@ pub(super) fn report(follower: &Follower, catalog: &Catalog<'_>, members: &Membe
 /// Sets the metric of the time at which the follower will begin to delete the series of another cluster.
 pub(super) fn measure(follower: &Follower, catalog: &Catalog<'_>, members: &Members) {
     let own = catalog.own(members);
-    let is_at_risk = |other: &&Cluster<'_>| {
-        !other.is_of_older_release() && own.is_none_or(|own| !own.is_rival(other))
-    };
+    let is_at_risk = |other: &&Cluster<'_>| own.is_none_or(|own| !own.is_rival(other));
     let at_risk = others(catalog, own).filter(is_at_risk);
     let first = at_risk.map(|other| first_deletion(catalog, other, follower.settings.keep)).min();
     follower.metrics.set_deletion_of_other_cluster(first);

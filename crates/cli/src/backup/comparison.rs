@@ -1,12 +1,11 @@
 //! Finds out whether a cluster has all that an earlier backup has, before a new backup replaces that one.
 //!
-//! A dry run of a restore compares every entry. Nodes before release 0.8.0 have no dry run, and a proxy may keep it from
-//! the nodes. Then a sample of the likes is compared.
+//! A dry run of a restore compares every entry. A proxy may keep the dry run from the nodes.
+//! Then a sample of the likes is compared.
 
 use std::io::Read;
 use std::time::Duration;
 
-use likewise_api::cluster::ClusterAnswer;
 use likewise_api::query::QueryAnswer;
 use likewise_api::writes::RestoredAnswer;
 use likewise_archive::error::ArchiveError;
@@ -30,9 +29,6 @@ pub(super) const SAMPLED_BLOCKS_MAX: usize = 16;
 
 /// How many likes of each such block are compared, spread evenly over the block.
 const LIKES_PER_BLOCK_MAX: usize = 8;
-
-/// The beginnings of the names of the releases that have no dry run.
-const OLDER_RELEASES: [&str; 7] = ["0.1.", "0.2.", "0.3.", "0.4.", "0.5.", "0.6.", "0.7."];
 
 pub(super) struct Comparison<'a> {
     client: &'a Client,
@@ -65,7 +61,7 @@ impl<'a> Comparison<'a> {
         if !wants_exact {
             return compare(false);
         }
-        match has_dry_run(client).and_then(compare) {
+        match compare(true) {
             Err(error) if is_blocked(&error) => {
                 let sampled = compare(false)?;
                 note(&format!(
@@ -155,15 +151,6 @@ fn is_blocked(error: &ClientError) -> bool {
         ClientError::Unreachable { .. } => true,
         _ => false,
     }
-}
-
-/// Whether all nodes know the dry run.
-fn has_dry_run(client: &Client) -> Result<bool, ClientError> {
-    let answer = client.get("/v1/cluster")?;
-    let ClusterAnswer { members, .. } = answer.read()?;
-    let is_older = |release: &String| OLDER_RELEASES.iter().any(|older| release.starts_with(older));
-    let linked = members.iter().filter(|member| member.linked);
-    Ok(!linked.flat_map(|member| &member.version).any(is_older))
 }
 
 /// At most so many of the items, spread evenly over all.

@@ -11,8 +11,7 @@ use ureq::{Body, BodyReader};
 
 use super::marks::may_be_old;
 use super::{
-    ANSWER_TIMEOUT, Client, NO_MAJORITY, accepted, encoded, header_text, read_of_all_shards,
-    unreachable,
+    ANSWER_TIMEOUT, Client, NO_MAJORITY, accepted, encoded, read_of_all_shards, unreachable,
 };
 use crate::error::ClientError;
 use crate::output::note;
@@ -40,7 +39,7 @@ const NOT_KEPT: Header = (TEMPORARY, "true");
 const STORED: Header = (TEMPORARY, "false");
 
 /// An empty page of a continuous backup that has caught up. Every node that answers `likewise check` counts this page as
-/// a backup, unless the request has [`NOT_KEPT`]. With [`STORED`], a read-only node answers too, from 0.8.0 on.
+/// a backup, unless the request has [`NOT_KEPT`]. With [`STORED`], a read-only node answers too.
 const EMPTY_PAGE: &str = "/v1/backup?after=now";
 
 /// A download is not repeated after this problem.
@@ -128,10 +127,7 @@ impl Client {
     /// If no node can be reached, or all refuse the request.
     pub fn export(&self) -> Result<impl Read + use<>, ClientError> {
         let response = self.download("/v1/export", ("accept", WITH_END_MARK))?;
-        let media_type = header_text(response.headers(), "content-type");
-        // Nodes before release 0.5.0 send no mark. A proxy may add a charset.
-        let awaits_mark = media_type.is_some_and(|text| text.starts_with(WITH_END_MARK));
-        Ok(Export::new(response.into_body().into_reader(), awaits_mark))
+        Ok(Export::new(response.into_body().into_reader()))
     }
 
     /// Why the node may have missed a deletion or a like, if the node knows that it is not current.
@@ -167,16 +163,16 @@ pub(crate) fn stale_warning(url: &str) -> String {
 /// The lines of an export without the [end mark](likewise_api::export). It passes on only whole lines.
 struct Export<R> {
     response: BufReader<R>,
-    /// Whether the node has promised the mark, and the mark has not arrived yet.
+    /// Whether the mark has not arrived yet.
     awaits_mark: bool,
     /// The line that is being passed on.
     line: io::Cursor<Vec<u8>>,
 }
 
 impl<R: Read> Export<R> {
-    fn new(response: R, awaits_mark: bool) -> Self {
+    fn new(response: R) -> Self {
         let response = BufReader::with_capacity(BUFFER_BYTES, response);
-        Self { response, awaits_mark, line: io::Cursor::default() }
+        Self { response, awaits_mark: true, line: io::Cursor::default() }
     }
 
     /// Reads the next line of a like. The line is empty at the end of a complete export.
@@ -218,23 +214,17 @@ mod tests {
 
     const LINES: &str = "{\"post\":\"a\"}\n{\"post\":\"b\"}\n";
 
-    fn read(response: &str, awaits_mark: bool) -> Option<String> {
-        io::read_to_string(Export::new(response.as_bytes(), awaits_mark)).ok()
+    fn read(response: &str) -> Option<String> {
+        io::read_to_string(Export::new(response.as_bytes())).ok()
     }
 
     #[test]
     fn an_export_is_complete_only_with_its_mark() {
         let whole = format!("{LINES}{END_MARK}");
-        assert_eq!(read(&whole, true).as_deref(), Some(LINES));
-        assert_eq!(read(END_MARK, true).as_deref(), Some(""));
+        assert_eq!(read(&whole).as_deref(), Some(LINES));
+        assert_eq!(read(END_MARK).as_deref(), Some(""));
         for cut in 0..whole.len() {
-            assert_eq!(read(&whole[..cut], true), None, "{cut} bytes");
+            assert_eq!(read(&whole[..cut]), None, "{cut} bytes");
         }
-    }
-
-    #[test]
-    fn an_export_of_an_older_node_needs_only_whole_lines() {
-        assert_eq!(read(LINES, false).as_deref(), Some(LINES));
-        assert_eq!(read(&LINES[..LINES.len() - 1], false), None);
     }
 }

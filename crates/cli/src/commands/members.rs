@@ -19,11 +19,9 @@ pub(super) fn show(args: &ListArgs) -> Result<(), ClientError> {
         return print(format!("{answer}\n"));
     }
     let cluster: ClusterAnswer<'_> = answer.read()?;
-    // Release 0.1.0 has no verdict.
-    let gap = if cluster.verdict.is_empty() { "" } else { "\n\n" };
     print(
         sanitized(&cluster.verdict)
-            + gap
+            + "\n\n"
             + &listing(&cluster.members)
             + &voters(&cluster)
             + &copies(&cluster.copies)

@@ -65,9 +65,9 @@ fn change(
 ) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let name = sanitized(&args.name);
-    // Nodes of release 0.3.0 refuse this parameter, so it is only sent if it is needed.
-    let overrule = if args.ignore_memory { "&ignore_memory=true" } else { "" };
-    let path = format!("{PATH}/{}?dry_run={}{overrule}", encoded(&args.name), args.dry_run);
+    let (dry_run, ignore_memory) = (args.dry_run, args.ignore_memory);
+    let path =
+        format!("{PATH}/{}?dry_run={dry_run}&ignore_memory={ignore_memory}", encoded(&args.name));
     let shards: ShardsAnswer = send(&client, path)?.read()?;
     let pause = if shards.settled { "" } else { PROMISE_PAUSES };
     if args.dry_run {

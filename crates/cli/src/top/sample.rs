@@ -175,11 +175,8 @@ impl Sampler {
 
     fn snapshot(&mut self) -> Result<Snapshot, ClientError> {
         let cluster = self.json("/v1/cluster")?;
-        let mut path = format!("/v1/top?kind={}&limit={}", encoded(&self.kind), self.limit);
-        // Nodes of release 0.1.0 don't know the parameter.
-        if !self.prefix.is_empty() {
-            path += &format!("&prefix={}", encoded(&self.prefix));
-        }
+        let (kind, prefix) = (encoded(&self.kind), encoded(&self.prefix));
+        let path = format!("/v1/top?kind={kind}&limit={}&prefix={prefix}", self.limit);
         let top = self.json(&path)?;
         let opened = self.opened.as_ref().map(|post| self.open(post)).transpose()?;
         let at = Instant::now();

@@ -140,6 +140,6 @@ impl Replay<'_> {
 /// The record at the start of `bytes` and its deltas, if all of them are valid.
 fn decode(bytes: &[u8], seed: Seed) -> Option<(Record<'_>, Vec<Delta>)> {
     let record = Record::read(bytes, seed).ok()?;
-    let deltas = record.deltas().map(|delta| Delta::decode(delta.ok()?.to_vec()).ok());
+    let deltas = record.deltas().map(|delta| Delta::decode_stored(delta.ok()?.to_vec()).ok());
     Some((record, deltas.collect::<Option<_>>()?))
 }

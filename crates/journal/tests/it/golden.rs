@@ -153,7 +153,7 @@ fn likes_from_a_clock_after_2112_are_kept() {
 #[test]
 fn a_large_image_of_version_3_opens_whole() {
     let file = |name: &str| golden(&format!("large-3/{name}"), &[]);
-    let entries = Delta::decode(file("entries.bin")).unwrap();
+    let entries = Delta::decode_stored(file("entries.bin")).unwrap();
     let disk = MemoryDisk::default();
     for name in ["store", "journal-0000000001.log", "snapshot-0000000001.snap"] {
         disk.put(name, &file(name));

@@ -63,7 +63,7 @@ fn from_time_alone(folder: &Path) -> Option<Secrets> {
             );
             Some(secrets)
         }
-        // Earlier releases ignore the file in a cluster, so the node must still start.
+        // A cluster works without the file, so the node still starts.
         Err(error) => {
             tracing::warn!("anonymous visitors from before the cluster lose their ids: {error}");
             None

@@ -15,8 +15,8 @@ use likewise_server::http::middleware::cors::CorsOrigins;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
-use super::exposure;
 use super::surroundings::Surroundings;
+use super::{exposure, visitor_settings};
 use crate::config::Config;
 use crate::hosting;
 
@@ -165,6 +165,8 @@ impl Checker {
         digests.extend(
             access.anonymous_secrets().map(|secrets| (Shared::AnonymousSecrets, secrets.digest())),
         );
+        let private_kinds = visitor_settings(&config.access, access).private_kinds;
+        digests.extend(private_kinds.map(|digest| (Shared::PrivateKinds, digest)));
         digests.into_iter().collect()
     }
 }

@@ -154,11 +154,10 @@ fn decode(bytes: &[u8]) -> Packets {
 
 #[test]
 fn recorded_packets_decrypt_to_the_same_messages() {
-    for version in Version::all() {
-        let packets = decode(&version.read("packets.bin"));
-        assert!(packets.len() > 10, "{}: {} packets", version.name, packets.len());
-        compare(&version, "packets.txt", &describe(&packets, &version.secret()));
-    }
+    let version = Version::written();
+    let packets = decode(&version.read("packets.bin"));
+    assert!(packets.len() > 10, "{}: {} packets", version.name, packets.len());
+    compare(&version, "packets.txt", &describe(&packets, &version.secret()));
 }
 
 #[test]
@@ -178,11 +177,10 @@ fn a_recorded_packet_encrypts_to_the_same_bytes() {
 
 #[test]
 fn the_text_has_a_line_for_each_recorded_packet() {
-    for version in Version::all() {
-        let text = lines(&version, "packets.txt");
-        assert_eq!(text.len(), decode(&version.read("packets.bin")).len());
-        for what in ["ping", "ack", "announce", "feed"] {
-            assert!(text.iter().any(|line| line.starts_with(what)), "no {what}");
-        }
+    let version = Version::written();
+    let text = lines(&version, "packets.txt");
+    assert_eq!(text.len(), decode(&version.read("packets.bin")).len());
+    for what in ["ping", "ack", "announce", "feed"] {
+        assert!(text.iter().any(|line| line.starts_with(what)), "no {what}");
     }
 }

@@ -156,7 +156,7 @@ where
 
 #[tokio::test]
 async fn the_responder_accepts_an_initiator_of_the_previous_release() {
-    let version = Version::named("v1");
+    let version = Version::written();
     let (mut left, right) = duplex(1 << 12);
     let secret = version.secret();
     let ((handshake, received), accepted) = tokio::join!(
@@ -175,7 +175,7 @@ async fn the_responder_accepts_an_initiator_of_the_previous_release() {
 
 #[tokio::test]
 async fn the_initiator_accepts_a_responder_of_the_previous_release() {
-    let version = Version::named("v1");
+    let version = Version::written();
     let (left, mut right) = duplex(1 << 12);
     let (secret, recorded) = (version.secret(), Handshake::of(&version));
     let responder = async {
@@ -205,10 +205,10 @@ async fn the_initiator_accepts_a_responder_of_the_previous_release() {
 
 #[test]
 fn a_recorded_handshake_is_reproduced() {
-    let version = Version::named("v1");
+    let version = Version::written();
     let Handshake { preamble, reply, first, second, initiator_hello, responder_hello } =
         Handshake::of(&version);
-    assert_eq!(preamble, self::preamble(&version, 1, 1));
+    assert_eq!(preamble, self::preamble(&version, 3, 3));
     let mut noise = noise(&version, &preamble, &reply, true);
     let mut encoded = vec![0; NOISE_BYTES];
     noise.write_message(&[], &mut encoded).unwrap();

@@ -19,8 +19,7 @@ use super::version::{Version, compare, lines};
 /// Messages that no recording contains. The golden files of `likewise-replica` have one of each.
 const NOT_RECORDED: [&str; 2] = ["Busy", "More"];
 
-/// The first byte of the message `Status`, which releases before 0.6.0 sent as their heartbeat. A node no longer links to
-/// those releases, and does not know the message.
+/// The first byte of the message `Status`, which the recording has as its heartbeat. No peer sends that message any more.
 const STATUS: u8 = 4;
 
 pub(crate) fn encode(Link(frames): &Link) -> Vec<u8> {
@@ -83,35 +82,33 @@ fn links(version: &Version) -> Vec<(String, Link)> {
 
 #[test]
 fn every_recorded_frame_decodes_to_the_same_message() {
-    for version in Version::all() {
-        let key = version.secret().digest_key();
-        for (name, link) in links(&version) {
-            compare(&version, &format!("links/{name}.txt"), &describe(&link, &key));
-        }
+    let version = Version::written();
+    let key = version.secret().digest_key();
+    for (name, link) in links(&version) {
+        compare(&version, &format!("links/{name}.txt"), &describe(&link, &key));
     }
 }
 
-/// The only difference is the version of a delta: release 0.3.0 chose between 2 and 3, and reads both.
 #[test]
 fn every_message_of_the_present_protocol_encodes_to_the_same_bytes() {
-    for (name, Link(frames)) in [Version::named("v3"), Version::written()].iter().flat_map(links) {
+    for (name, Link(frames)) in links(&Version::written()) {
         for (_, frame) in frames[2..]
             .iter()
             .filter(|(_, frame)| !matches!(frame.first(), None | Some(&(0 | STATUS))))
         {
             let message = Message::decode(frame).unwrap();
-            let encoded = message.encode();
-            let is_same = |(old, new): (&u8, &u8)| old == new || (*old, *new) == (2, 3);
-            assert_eq!(encoded.len(), frame.len(), "{name}: {}", message.name());
-            assert!(frame.iter().zip(&encoded).all(is_same), "{name}: {}", message.name());
-            assert_eq!(Message::decode(&encoded).unwrap(), message, "{name}");
+            assert_eq!(&message.encode(), frame, "{name}: {}", message.name());
         }
     }
 }
 
-/// A release may add fields to a hello, but not change or remove any.
+/// A release may add fields to a hello, but not change or remove one that the previous release reads.
 #[test]
 fn a_hello_keeps_all_recorded_fields() {
+    // The release, the uptime and the settings for visitors are those of the process that sends the hello.
+    let of_process = ["version", "up_ms", "visitors"];
+    let never_read = ["takes_facts", "reports_newer", "tells_standing"];
+    let is_kept = |field: &str| !of_process.contains(&field) && !never_read.contains(&field);
     let version = Version::written();
     let key = version.secret().digest_key();
     for (_, Link(frames)) in links(&version) {
@@ -119,9 +116,6 @@ fn a_hello_keeps_all_recorded_fields() {
             let encoded = fuzz::hello_of(&fuzz::hello(bytes, &key).unwrap(), &key);
             let [recorded, encoded]: [Value; 2] =
                 [bytes, &encoded].map(|bytes| serde_json::from_slice(bytes).unwrap());
-            // The release, the uptime and the settings for visitors are those of the process that sends the hello.
-            let is_kept =
-                |field: &&String| !["version", "up_ms", "visitors"].contains(&field.as_str());
             let recorded = recorded.as_object().unwrap();
             for (field, value) in recorded.iter().filter(|(field, _)| is_kept(field)) {
                 assert_eq!(&encoded[field], value, "{field}");
@@ -132,25 +126,24 @@ fn a_hello_keeps_all_recorded_fields() {
 
 #[test]
 fn the_recorded_links_contain_every_kind_of_message() {
-    for version in Version::all() {
-        let mut found = BTreeSet::new();
-        for name in names(&version) {
-            for line in lines(&version, &format!("links/{name}.txt")) {
-                let words: Vec<&str> = line.split(' ').skip(1).collect();
-                found.insert(match words[..] {
-                    ["Notice", which, ..] => format!("Notice {which}"),
-                    ["Status", ..] => "Heartbeat".to_owned(),
-                    [first, ..] => first.to_owned(),
-                    [] => panic!("an empty line in {name}"),
-                });
-            }
+    let version = Version::written();
+    let mut found = BTreeSet::new();
+    for name in names(&version) {
+        for line in lines(&version, &format!("links/{name}.txt")) {
+            let words: Vec<&str> = line.split(' ').skip(1).collect();
+            found.insert(match words[..] {
+                ["Notice", which, ..] => format!("Notice {which}"),
+                ["Status", ..] => "Heartbeat".to_owned(),
+                [first, ..] => first.to_owned(),
+                [] => panic!("an empty line in {name}"),
+            });
         }
-        let missing: Vec<&str> = KINDS
-            .into_iter()
-            .filter(|kind| !found.contains(*kind) && !NOT_RECORDED.contains(kind))
-            .collect();
-        assert!(missing.is_empty(), "{} has no {missing:?}", version.name);
     }
+    let missing: Vec<&str> = KINDS
+        .into_iter()
+        .filter(|kind| !found.contains(*kind) && !NOT_RECORDED.contains(kind))
+        .collect();
+    assert!(missing.is_empty(), "{} has no {missing:?}", version.name);
 }
 
 /// The first words of the texts for all kinds of frames of version 1. "a" is "a sign of life", an empty frame.

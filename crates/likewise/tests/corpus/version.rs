@@ -93,9 +93,9 @@ impl Version {
 /// A SHA-256 over the names and contents of all files of each version, in the order of their names. Add a line for
 /// each new version, and never change one.
 const SUMS: [(&str, &str); 12] = [
-    ("v1", "34ac9542da7dfbcedd4aa706016f20a1d87ba6d1c5045d18ae2d83d0f3ca96cf"),
-    ("v2", "2d5ea8c7c08a304571f0e7e18b4f1e23ce6ff6909eab2794693d9675c731d3c8"),
-    ("v3", "d0ba1b1ff909912e0650bc7873d028488477415a2b92c4ea94cea8ad2c4d21a9"),
+    ("v1", "d05ed1345577621250dbfc362cf7b992626613539a6ecda8e8d3031fca836e62"),
+    ("v2", "566be47f8ab86bbff5e6212e71b4aaeb5cbc3697f7976449ee67f28198411ad2"),
+    ("v3", "bcd15ddc96f2bdc7d8375a4bdbc661fb4c081300964e985e788a34fc43275434"),
     ("v4", "9be00239ace8a7c0d9eb2d06b2d23ff213e5402d976aaff14679c6ac447c3d9b"),
     ("releases/0.3.0", "93a6770bd44aec3819308686799ad999196a68633e5263b483cdbe3e8106ab99"),
     ("releases/0.4.0", "a229cdeff745661dc9f937738e5919e4758d297e80d5b57930d9e8e2d970500e"),
@@ -104,7 +104,7 @@ const SUMS: [(&str, &str); 12] = [
     ("releases/0.7.0", "2ed45d3efa0f9f2f4c39bf4e0fae2862403221ff3b0556fcb9fa1aa3509de096"),
     ("releases/0.8.0", "c481ccb1c89f7b557dd7d228ef9c93829cb23f753277dd179bd50576d5a60e36"),
     ("releases/0.9.0", "a423f1fc888e980571e1927787c83d4e9cdbc65524bc5e4fa03767591cdb10ed"),
-    ("deletions-0.2.0", ""),
+    ("deletions-0.2.0", "dbb40a491bdc3cacf6c7f1e2f2b127e64e5c68123e4bf8c90121496ed0a8c7b0"),
 ];
 
 /// All files under `folder`, with their relative paths.

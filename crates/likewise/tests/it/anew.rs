@@ -40,7 +40,7 @@ fn an_import_counts_void_lines_and_gives_them_anew() {
     );
     output(url, &["erase", "bob", "--likes"]);
     output(url, &["delete", "q"]);
-    output(url, &["delete", "q", "--undo"]);
+    output(url, &["delete", "q", "--reopen"]);
     let all = import(&[]);
     assert!(all.code == Some(1) && all.stderr.contains("add --anew"), "{}", all.stderr);
     assert_eq!(import(&["--anew"]).code, Some(0));
@@ -174,8 +174,9 @@ fn a_continuous_backup_undoes_deletions_without_their_times() {
     follower.stop();
     let follower = follow(&[]);
     follower.wait_until_saved(url);
-    let later = ["delete new", "delete reopened", "delete reused", "delete reopened --undo"];
-    for command in later.into_iter().chain(["delete reused --undo", "like reused zoe", "erase eve"])
+    let later = ["delete new", "delete reopened", "delete reused", "delete reopened --reopen"];
+    for command in
+        later.into_iter().chain(["delete reused --reopen", "like reused zoe", "erase eve"])
     {
         output(url, &command.split(' ').collect::<Vec<_>>());
     }

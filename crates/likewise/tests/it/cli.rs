@@ -319,7 +319,7 @@ fn a_command_waits_until_the_id_is_on_no_disk() {
     let user = likewise_harness::client::get(&format!("{}/v1/users/carl", node.url)).unwrap();
     assert_eq!(user["on_disk"], false, "{user}");
     assert!(erased.stderr.contains("confirmed by "), "{erased:?}");
-    assert_eq!(output(&node.url, &["erase", "carl", "--undo"]), "carl can like posts\n");
+    assert_eq!(output(&node.url, &["erase", "carl", "--reopen"]), "carl can like posts\n");
 }
 
 #[test]

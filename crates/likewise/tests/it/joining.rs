@@ -48,12 +48,12 @@ async fn a_handshake_that_the_peer_abandons_does_not_replace_its_link() {
 }
 
 fn assert_refused_with_the_remedy(node: &mut Node) {
-    let line = node.wait_for_log("the peer runs a release before 0.7.0");
+    let line = node.wait_for_log("the peer runs a release before 0.9.0");
     assert!(line.contains("one release at a time, or stop all nodes"), "{line}");
 }
 
 #[tokio::test]
-async fn a_peer_of_release_0_4_0_is_refused_in_the_handshake() {
+async fn a_peer_with_an_older_protocol_is_refused_in_the_handshake() {
     let folder = tempfile::tempdir().unwrap();
     let mut node = Setup::new("a", folder.path()).start();
     let stream = TcpStream::connect(&node.address).await.unwrap();
@@ -63,13 +63,13 @@ async fn a_peer_of_release_0_4_0_is_refused_in_the_handshake() {
     assert_refused_with_the_remedy(&mut node);
 }
 
-/// Release 0.6.0 speaks today's version of the protocol, but its hello lacks two fields.
+/// Release 0.8.0 speaks today's version of the protocol.
 #[tokio::test]
-async fn a_peer_of_release_0_6_0_is_refused_after_its_hello() {
+async fn a_peer_of_an_older_release_is_refused_after_its_hello() {
     let folder = tempfile::tempdir().unwrap();
     let mut node = Setup::new("a", folder.path()).start();
     let hello = String::from_utf8(hello_of_peer()).unwrap();
-    let hello = hello.replace(r#","answers_pulls":true,"takes_facts":true"#, "");
+    let hello = hello.replace(env!("CARGO_PKG_VERSION"), "0.8.0");
     let mut link = dial(&node, hello.as_bytes()).await;
     assert_refused_with_the_remedy(&mut node);
     assert!(!matches!(link.reader.next().await, Ok(Some(_))), "the node has sent a frame");

@@ -118,8 +118,8 @@ fn a_deletion_says_what_it_has_removed_and_how_to_undo_it() {
         "{deleted}"
     );
     assert!(remark(&node, "delete p").contains("deleted already"));
-    assert!(remark(&node, "delete p --undo").contains("restore BACKUP --anew"));
-    assert!(remark(&node, "delete p --undo").contains("was not deleted"));
+    assert!(remark(&node, "delete p --reopen").contains("restore BACKUP --anew"));
+    assert!(remark(&node, "delete p --reopen").contains("was not deleted"));
 }
 
 #[test]

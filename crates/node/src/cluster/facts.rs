@@ -114,11 +114,6 @@ impl Shared {
             Memory::Available => (usage.used * 100 / usage.capacity().max(1)).min(100),
             _ => 100,
         });
-        // Release 0.7.0 knows of no backup but a served one.
-        let has_own_backup = setup
-            .own_backup
-            .as_ref()
-            .is_some_and(|own| own.stored.is_some() && own.trouble.is_none());
         Some(Facts {
             setup,
             not_current,
@@ -126,8 +121,7 @@ impl Shared {
             refusal: self.refusal().map(str::to_owned),
             zones: node.copy_status().reachable,
             is_moving: node.move_status().is_some_and(|status| status.is_moving()),
-            has_served_backup: has_own_backup
-                || backup_served.is_some_and(|at| at.elapsed() < BACKUP_AGE_MAX),
+            has_served_backup: backup_served.is_some_and(|at| at.elapsed() < BACKUP_AGE_MAX),
             memory_percent,
             snapshot_mib: node.metrics().journal.map_or(0, |journal| journal.snapshot_bytes >> 20),
         })

@@ -8,11 +8,15 @@ use likewise_replica::cluster::copies::{CopySettings, Storage};
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
 use likewise_state::digest::{Digest, DigestKey};
+use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::link_error::OLD_PEER_REMEDY;
+use crate::cluster::link_error::old_peer_remedy;
 use crate::cluster::metadata::NodeMetadata;
 use crate::cluster::visitor_settings::VisitorSettings;
+
+/// The oldest release with which a node links. Older releases may speak the same version of the protocol.
+pub(super) const PREVIOUS_RELEASE: Version = Version::new(0, 9, 0);
 
 /// Bytes of a name or an address. A hello with a longer one is rejected.
 const TEXT_BYTES_MAX: usize = 512;
@@ -35,7 +39,7 @@ pub(crate) struct Hello {
     /// a version of the protocol, because it concerns only some nodes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     takes_contexts: bool,
-    /// Its release.
+    /// Its release. Release 0.9.0 leaves this field out when it asks for an image.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     version: Option<String>,
     /// Its uptime in milliseconds.
@@ -53,8 +57,8 @@ pub(crate) struct Hello {
     /// Whether it takes part when slots move. Nodes with voters don't.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     can_move: bool,
-    /// Whether a new node can pull slots from it, even if its memory is full. Releases before 0.7.0 lack this field.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    /// Always true. Release 0.9.0 refuses a hello without this field.
+    #[serde(default)]
     answers_pulls: bool,
     /// Whether it had no entries when it started. Such a node wants to hear which members belong to its shard.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -62,18 +66,9 @@ pub(crate) struct Hello {
     /// Whether it opens no link, but asks for an [image](super::image).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     wants_image: bool,
-    /// Whether it takes [facts](super::facts). A node of release 0.7.0 sends facts only to peers that say so.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    takes_facts: bool,
-    /// Whether it wants to hear when users click. A node of release 0.7.0 would close the link.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    /// Always true. Release 0.9.0 tells only such a peer when users click.
+    #[serde(default)]
     takes_clicks: bool,
-    /// Whether the node takes write sets, and reports newer entries. A node of release 0.7.0 refuses a peer that does not.
-    #[serde(default)]
-    reports_newer: bool,
-    /// Whether the node takes heartbeats that tell the sender's standing. Release 0.7.0 requires that too.
-    #[serde(default)]
-    tells_standing: bool,
     /// Whether it is a learner, which no node counts for a majority.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_learner: bool,
@@ -104,7 +99,7 @@ pub(crate) enum HelloError {
     #[error("its hello has an invalid field `{0}`")]
     Field(&'static str),
     /// The peer is older than the previous release.
-    #[error("{OLD_PEER_REMEDY}")]
+    #[error("{}", old_peer_remedy())]
     OldRelease,
     /// The peer has another digest key.
     #[error(
@@ -128,7 +123,7 @@ impl Hello {
             incarnation: me.incarnation,
             digests: Digest::default().tag(key),
             takes_contexts: me.takes_contexts,
-            version: metadata.version,
+            version: Some(env!("CARGO_PKG_VERSION").to_owned()),
             up_ms: metadata.uptime.map(|uptime| uptime.as_millis() as u64),
             is_yielding: metadata.is_yielding,
             shards: own.list.as_ref().map(hash),
@@ -137,10 +132,7 @@ impl Hello {
             answers_pulls: true,
             started_empty: me.started_empty,
             wants_image: metadata.wants_image,
-            takes_facts: !metadata.wants_image,
-            takes_clicks: me.takes_clicks,
-            reports_newer: true,
-            tells_standing: true,
+            takes_clicks: true,
             is_learner: me.is_learner,
             zone: me.copies.zone.clone(),
             min_copies: (me.copies.min_copies > 1).then_some(me.copies.min_copies),
@@ -161,11 +153,16 @@ impl Hello {
         own: &OwnShard,
     ) -> Result<(Peer, NodeMetadata), HelloError> {
         let hello = Self::decode(bytes)?;
-        // Releases 0.5.0 and 0.6.0 speak the same version of the protocol, so the handshake lets such a peer pass.
-        if !hello.answers_pulls {
+        if hello.is_too_old()? {
             return Err(HelloError::OldRelease);
         }
         hello.into_sender(key, own)
+    }
+
+    fn is_too_old(&self) -> Result<bool, HelloError> {
+        let Some(version) = &self.version else { return Ok(!self.wants_image) };
+        let version = Version::parse(version).map_err(|_| HelloError::Field("version"))?;
+        Ok(version < PREVIOUS_RELEASE)
     }
 
     /// Decodes the hello of any release.
@@ -187,6 +184,9 @@ impl Hello {
         if !is_text(&self.http) {
             return Err(HelloError::Field("http"));
         }
+        if !self.version.as_deref().is_none_or(is_text) {
+            return Err(HelloError::Field("version"));
+        }
         if self.digests != Digest::default().tag(key) {
             return Err(HelloError::OtherDigests);
         }
@@ -202,11 +202,9 @@ impl Hello {
             return Err(HelloError::OtherShards);
         }
         let copies = self.copies()?;
-        // No old release sends an invalid version, so such a version is dropped and does not break the link.
-        let version = self.version.filter(|version| is_text(version));
         let uptime = self.up_ms.map(Duration::from_millis);
         let metadata = NodeMetadata {
-            version,
+            version: self.version,
             uptime,
             shard: Some(shard.clone()),
             copies: Some(copies.clone()),
@@ -221,7 +219,6 @@ impl Hello {
             http,
             incarnation,
             takes_contexts,
-            takes_clicks: self.takes_clicks,
             shard,
             can_move,
             round_trip: Duration::ZERO,
@@ -274,7 +271,7 @@ mod tests {
     fn peer(node: u64, name: &str) -> Peer {
         let http = "127.0.0.1:8080".to_owned();
         let named = Peer::named(NodeId(node), name);
-        Peer { http, incarnation: 7, can_move: false, takes_clicks: false, ..named }
+        Peer { http, incarnation: 7, can_move: false, ..named }
     }
 
     fn hello_of(peer: &Peer) -> Vec<u8> {
@@ -303,49 +300,43 @@ mod tests {
     }
 
     #[test]
-    fn an_invalid_version_is_dropped_from_the_metadata() {
-        let metadata = |version: &str| {
-            let visitor_settings =
-                VisitorSettings { private_kinds: Some(1), anonymous_secrets: None };
-            let metadata = NodeMetadata {
-                version: Some(version.to_owned()),
-                uptime: Some(Duration::from_millis(1_500)),
-                shard: Some(Shard::default()),
-                copies: Some(CopySettings::default()),
-                visitor_settings,
-                wants_image: true,
-                is_yielding: true,
-            };
-            let hello = Hello::new(&peer(1, "a"), metadata.clone(), &key(), &OwnShard::default());
-            (read(&hello.encode()).unwrap().1, metadata)
+    fn the_metadata_round_trips() {
+        let sent = NodeMetadata {
+            version: Some(env!("CARGO_PKG_VERSION").to_owned()),
+            uptime: Some(Duration::from_millis(1_500)),
+            shard: Some(Shard::default()),
+            copies: Some(CopySettings::default()),
+            visitor_settings: VisitorSettings { private_kinds: Some(1) },
+            wants_image: true,
+            is_yielding: true,
         };
-        let (received, sent) = metadata("1.2.3");
-        assert_eq!(received, sent);
-        for version in ["a\nb".to_owned(), "1".repeat(600)] {
-            let (received, sent) = metadata(&version);
-            assert_eq!(received, NodeMetadata { version: None, ..sent });
-        }
+        let me = Peer { takes_contexts: true, is_learner: true, ..peer(1, "a") };
+        let hello = Hello::new(&me, sent.clone(), &key(), &OwnShard::default());
+        assert_eq!(read(&hello.encode()).unwrap(), (me, sent));
     }
 
-    /// Release 0.7.0 sends and expects exactly these bytes.
     #[test]
-    fn a_hello_is_that_of_the_previous_release() {
-        let before = format!(
-            r#"{{"node":"00000000000000ab","name":"likes-0","http":"127.0.0.1:8080","incarnation":7,"digests":"{}","answers_pulls":true,"takes_facts":true,"reports_newer":true,"tells_standing":true}}"#,
-            Digest::default().tag(&key())
-        );
-        let shard = Some(Shard::default());
-        let copies = Some(CopySettings::default());
-        let metadata = NodeMetadata { shard, copies, ..NodeMetadata::default() };
-        assert_eq!(read(before.as_bytes()).unwrap(), (peer(0xab, "likes-0"), metadata));
-        assert_eq!(String::from_utf8(hello(0xab, "likes-0")).unwrap(), before);
-        let takes = Peer {
-            takes_contexts: true,
-            takes_clicks: true,
-            is_learner: true,
-            ..peer(0xab, "likes-0")
+    fn a_peer_before_the_previous_release_is_refused() {
+        let changed = |version: Option<&str>, wants_image| {
+            let hello = Hello::decode(&hello(1, "a")).unwrap();
+            Hello { version: version.map(str::to_owned), wants_image, ..hello }.encode()
         };
-        assert_eq!(read(&hello_of(&takes)).unwrap().0, takes);
+        for version in ["0.9.0", "0.9.3", "0.10.0-rc.1", "1.0.0"] {
+            assert!(read(&changed(Some(version), false)).is_ok(), "{version}");
+        }
+        for (version, wants_image) in [(Some("0.0.9"), false), (Some("0.0.9"), true), (None, false)]
+        {
+            let problem = problem(&changed(version, wants_image));
+            assert!(problem.contains("runs a release before 0.9.0"), "{version:?}: {problem}");
+        }
+        assert!(read(&changed(None, true)).is_ok());
+        assert!(problem(&changed(Some("a\nb"), false)).contains("invalid field `version`"));
+    }
+
+    #[test]
+    fn a_hello_has_the_fields_that_release_0_9_0_needs() {
+        let text = String::from_utf8(hello(1, "a")).unwrap();
+        assert!(text.contains(r#""answers_pulls":true,"takes_clicks":true"#), "{text}");
     }
 
     #[test]

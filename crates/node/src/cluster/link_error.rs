@@ -3,6 +3,7 @@
 use std::io;
 
 use crate::cluster::handshake::Versions;
+use crate::cluster::hello::PREVIOUS_RELEASE;
 
 /// Why a link could not be opened, or broke.
 #[derive(Debug, thiserror::Error)]
@@ -95,16 +96,20 @@ impl LinkError {
 }
 
 /// What the operator can do about a peer that is older than the previous release.
-pub(super) const OLD_PEER_REMEDY: &str = "the peer runs a release before 0.7.0: update the cluster one release at a time, \
-    or stop all nodes and start them with this release";
+pub(super) fn old_peer_remedy() -> String {
+    format!(
+        "the peer runs a release before {PREVIOUS_RELEASE}: update the cluster one release at a time, or stop all nodes and \
+         start them with this release"
+    )
+}
 
 /// What the operator can do about two nodes without a common version.
-const fn version_remedy(theirs: Versions, ours: Versions) -> &'static str {
+fn version_remedy(theirs: Versions, ours: Versions) -> String {
     if theirs.newest < ours.oldest {
-        OLD_PEER_REMEDY
-    } else {
-        "the peer runs a later release: update this node one release at a time, or stop all nodes and start them with that release"
+        return old_peer_remedy();
     }
+    "the peer runs a later release: update this node one release at a time, or stop all nodes and start them with that release"
+        .to_owned()
 }
 
 impl From<io::Error> for LinkError {

@@ -1,7 +1,7 @@
 //! The file `members` in the data folder, in which a node [remembers](Remembered) the other members for its next start.
 //!
 //! The file is JSON with a version, and is replaced as a whole. A later release may add fields. The node also writes the
-//! file `peers` of the [seeds](super::seeds) from here, because an earlier release reads only that one.
+//! file `peers` of the [seeds](super::seeds) from here. That file keeps the last addresses when all members are gone.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -40,10 +40,10 @@ pub(super) struct Kept {
 #[derive(Serialize, Deserialize)]
 struct Content {
     version: u32,
-    /// A file of release 0.5.0 lacks the fields that have a default.
+    /// Older files lack the fields that have a default.
     #[serde(default)]
     is_learner: bool,
-    /// A file of release 0.6.0 lacks this field.
+    /// Older files lack this field.
     address: Option<SocketAddr>,
     members: Vec<Saved>,
 }

@@ -13,7 +13,7 @@ use crate::cluster::visitor_settings::VisitorSettings;
 /// What a node reports about itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct NodeMetadata {
-    /// Its release; `None` if it is too old to report it.
+    /// Its release, once it has told it.
     pub(crate) version: Option<String>,
     /// How long it has been running. Not the time of its start, because clocks differ.
     pub(crate) uptime: Option<Duration>,

@@ -83,15 +83,7 @@ impl Cluster {
             if member.shard.as_ref() != Some(name) || member.sync != Some(SyncState::Reachable) {
                 continue;
             }
-            let told = self.0.facts.of_peer(member.node).and_then(|(facts, _)| facts.refusal);
-            cause = match told {
-                Some(told) => Some(told),
-                // Release 0.8.0 does not tell its refusal.
-                None if member.is_stalled => {
-                    Some("the disk or the memory takes no likes".to_owned())
-                }
-                None => return None,
-            };
+            cause = Some(self.0.facts.of_peer(member.node)?.0.refusal?);
         }
         cause.map(|cause| format!("{cause} in shard {name}"))
     }

@@ -189,7 +189,7 @@ impl TwinSearch {
         let Some(Answer { mut channel, keeps_id }) = answer else { return false };
         let own_address = self.shared.address.expect("a member has an address").to_string();
         if channel.writer.write(own_address.as_bytes()).is_ok() {
-            // A twin of release 0.6.0 has hung up.
+            // The twin may have hung up.
             let _ = channel.writer.flush().await;
         }
         if keeps_id {

@@ -2,6 +2,9 @@
 //!
 //! Nodes tell each other these settings when a link opens. Nodes that differ still link, because they differ during each
 //! change of a setting. The check reports the difference instead.
+//!
+//! Release 0.9.0 sends and reads these settings only in the hello. Later releases also have them among their
+//! [facts](super::facts).
 
 use serde::{Deserialize, Serialize};
 
@@ -11,9 +14,6 @@ pub struct VisitorSettings {
     /// The kinds whose likers the node hides from visitors.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub private_kinds: Option<u64>,
-    /// The secrets whose anonymous tokens the node accepts. Only release 0.7.0 reads this, until the facts arrive.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub anonymous_secrets: Option<u64>,
 }
 
 impl VisitorSettings {

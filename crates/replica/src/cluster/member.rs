@@ -47,8 +47,6 @@ pub struct Peer {
     pub incarnation: u64,
     /// Whether it takes the [trace contexts](crate::request::trace) of writes.
     pub takes_contexts: bool,
-    /// Whether it takes the message [`Clicks`](crate::message::Message::Clicks). A node of release 0.7.0 would close the link.
-    pub takes_clicks: bool,
     /// Its shard.
     pub shard: Shard,
     /// Whether it takes part when slots move. Nodes with voters don't.
@@ -104,7 +102,6 @@ impl Peer {
             http,
             incarnation: 1,
             takes_contexts: false,
-            takes_clicks: true,
             shard: Shard::default(),
             can_move: true,
             started_empty: false,

@@ -266,9 +266,7 @@ impl Peers {
     /// Tells the peers of all shards that users click at this node.
     pub(crate) fn tell_clicks(&self, runtime: &mut Runtime) {
         for receiver in self.receivers.by_node.values() {
-            if self.links[&receiver.link].peer.takes_clicks {
-                runtime.send(receiver.link, &Message::Clicks);
-            }
+            runtime.send(receiver.link, &Message::Clicks);
         }
     }
 

@@ -247,12 +247,12 @@ mod tests {
     #[test]
     fn a_write_that_one_shard_has_done_is_not_reported_as_refused() {
         let (mut division, all) = erasure();
-        assert_unknown(round(&mut division, &all, [floor_at(1_004), Err(Refusal::OlderMembers)]));
+        assert_unknown(round(&mut division, &all, [floor_at(1_004), Err(Refusal::Behind)]));
     }
 
     #[test]
     fn a_refusal_of_the_second_round_does_not_hide_that_the_first_has_written() {
-        for refusal in [Refusal::OlderMembers, Refusal::MemoryFull, Refusal::ShardUnreachable] {
+        for refusal in [Refusal::MemoryFull, Refusal::ShardUnreachable] {
             let (mut division, all) = erasure();
             let first = round(&mut division, &all, [floor_at(1_004), floor_at(2_004)]);
             let Joined::SecondRound(floors) = first else { panic!("the floors differ") };

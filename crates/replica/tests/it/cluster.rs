@@ -94,8 +94,6 @@ pub(crate) struct TestNode {
     pub(crate) placement: Option<Vec<u8>>,
     /// Whether the node accepts trace contexts on links that peers open from now on.
     pub(crate) takes_contexts: bool,
-    /// False for a node of release 0.7.0.
-    pub(crate) takes_clicks: bool,
     /// The spans that the node has reported: the sender of the writes, their duration, and their contexts.
     pub(crate) applied: Vec<(String, Duration, Vec<TraceContext>)>,
     /// The node's shard, if there are several.
@@ -319,7 +317,6 @@ impl Cluster {
         Peer {
             node: described.id.unwrap_or(NodeId(node as u64)),
             takes_contexts: described.takes_contexts,
-            takes_clicks: described.takes_clicks,
             is_learner: described.replica.health_report().is_learner,
             shard: described.shard.clone(),
             copies: described.copies.clone(),
@@ -578,7 +575,6 @@ impl TestNode {
             identities: None,
             placement: None,
             takes_contexts: false,
-            takes_clicks: true,
             applied: Vec::new(),
             shard: Shard::default(),
             copies: CopySettings::default(),

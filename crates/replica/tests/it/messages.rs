@@ -187,18 +187,7 @@ fn messages_match_the_golden_files() {
     compare_with_golden("clicks-4.bin", &[Message::Clicks]);
 }
 
-/// Peers no longer send version 2, but old journals and backups have such deltas.
-#[test]
-fn messages_with_deltas_of_version_2_are_read() {
-    let files = [("messages-2.bin", every_message()), ("ballots-2.bin", every_quorum_message())];
-    for (name, expected) in files {
-        let messages: Vec<Message> =
-            golden_messages(name).iter().map(|bytes| Message::decode(bytes).unwrap()).collect();
-        assert_eq!(messages, expected, "{name}");
-    }
-}
-
-/// The kind of the message `Status`, which releases before 0.6.0 sent as their heartbeat.
+/// The kind of the message `Status`, which no peer sends any more.
 const RETIRED_KIND: u8 = 4;
 
 /// The encoded messages of a golden file, except for the retired one.

@@ -143,13 +143,3 @@ fn the_repair_of_a_single_like_is_no_click() {
     cluster.run_until_equal();
     assert_eq!(nodes_that_give_way(&cluster), [0; 0]);
 }
-
-#[test]
-fn a_node_of_the_previous_release_is_not_told_of_clicks() {
-    let mut cluster = Cluster::new(3);
-    cluster.nodes[2].takes_clicks = false;
-    cluster.form();
-    cluster.like(0, 0, 0);
-    cluster.run_until_equal();
-    assert_eq!(nodes_that_give_way(&cluster), [0, 1]);
-}

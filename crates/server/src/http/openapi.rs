@@ -31,7 +31,7 @@ mod problems;
         (name = "posts", description = "These routes count and list the likes of posts, and delete posts."),
         (name = "users", description = "These routes read what a user likes, erase users, and create anonymous visitors."),
         (name = "operation", description = "These routes are for operators: health, the cluster, and backups."),
-        (name = "original", description = "These plain-text routes are kept for compatibility. New clients don't need them."),
+        (name = "original", description = "These plain-text routes are the first API of the project. New clients don't need them."),
         (name = "pages", description = "These routes serve the web pages and the like button."),
     ),
     components(schemas(ProblemDocument)),

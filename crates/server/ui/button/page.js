@@ -110,18 +110,17 @@ offerCopy();
 async function findExample(start) {
   const scope = start && `&prefix=${encodeURIComponent(start)}`;
   /** A guest can't list the posts. @type {{ posts: { post: string }[] }} */
-  const { posts } = await get(`v1/top?kind=*&limit=2${scope}`).catch(() => ({ posts: [] }));
-  // The previews of earlier releases have stored their likes under this id.
-  return posts.find(({ post }) => post !== "button-example")?.post ?? "";
+  const { posts } = await get(`v1/top?kind=*&limit=1${scope}`).catch(() => ({ posts: [] }));
+  return posts[0]?.post ?? "";
 }
 
 /** Presses the choices that work on this node, and that keep the counts of its posts. */
 async function fitToNode() {
   server = await loadServer();
-  const { settings, whyUnseen } = server;
+  const { settings } = server;
   example = await findExample(demandedPrefix());
   if (!example && demandedPrefix()) example = await findExample("");
-  const refusesMe = settings.access_control && whyUnseen !== "old";
+  const refusesMe = settings.access_control;
   byId("only-me").hidden = refusesMe;
   if (!hasChosen || (readers.value() === "me" && refusesMe)) readers.choose(firstReaders(settings));
   if (!hasChosen && cautionOnCounts(true) && !cautionOnCounts(false) && !isBlogOfPaths()) post.choose("id");

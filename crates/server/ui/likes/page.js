@@ -15,15 +15,6 @@ import { keepView, pageOf } from "../shared/subject.js";
 /** Milliseconds between two requests for the state of the server. */
 const INTERVAL = 5_000;
 
-/** Up to release 0.7.0, this page also had these parts, which are now on the page "Server". */
-const MOVED = /^#(setup|members|shards|tiles|activity|plot|events|digest|repair|whose|switch|facts|version)(-|$)/;
-
-function followOldAddress() {
-  if (MOVED.test(location.hash)) location.replace(`server.html${location.search}${location.hash}`);
-}
-followOldAddress();
-addEventListener("hashchange", followOldAddress);
-
 let hasBegun = false;
 
 /** Starts after the first answer, which shows whether a token is needed. */

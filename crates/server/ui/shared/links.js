@@ -30,19 +30,8 @@ export function isValid(pattern) {
 /** The rule for the ids of our snippet. @type {(origin: string) => Rule} */
 const ruleOfPages = (origin) => ({ scope: PAGES, pattern: `${origin}/${PLACE}`, prefix: PAGES });
 
-/** Release 0.8.0 kept one rule for all posts, except those of our snippet. @returns {Rule[]} */
-function oldRules() {
-  const [pattern, prefix] = [kept("likewise-link-pattern"), kept("likewise-link-prefix")];
-  if (!isValid(pattern)) return [];
-  const pages = ruleOfPages(new URL(pattern).origin);
-  // That release guessed this pattern from the address of a site. The guess is wrong for ids with a prefix such as blog/.
-  const isGuess = pattern === pages.pattern;
-  const old = { scope: prefix || (isGuess ? "" : "*"), pattern, prefix };
-  return prefix.startsWith(PAGES) ? [old] : [old, pages];
-}
-
 /** The newest rule comes first. @type {Rule[]} */
-export const rules = JSON.parse(kept(KEYS.rules) || "null") ?? oldRules();
+export const rules = JSON.parse(kept(KEYS.rules) || "[]");
 
 export const hasPattern = () => rules.length > 0;
 

@@ -20,7 +20,7 @@ import { SITE_PATH, kindsOf } from "./snippet.js";
 /**
  * @typedef {object} Server What the page knows about the node.
  * @property {Settings} settings those of the node, or else `UNSEEN`
- * @property {"denied" | "old" | null} whyUnseen why the page can't see the settings, or null if it can
+ * @property {boolean} isUnseen whether the token can't see the settings
  * @property {boolean} isInMemory whether a restart is known to lose the likes
  */
 
@@ -41,11 +41,10 @@ export async function loadServer() {
     const settings = await get("v1/settings");
     /** @type {{ findings: { name: string }[] }} */
     const { findings } = await get("v1/cluster/check").catch(() => ({ findings: [] }));
-    return { settings, whyUnseen: null, isInMemory: findings.some(({ name }) => name === "in-memory") };
+    return { settings, isUnseen: false, isInMemory: findings.some(({ name }) => name === "in-memory") };
   } catch (error) {
-    // Nodes up to release 0.8.0 don't have the route.
-    if (error.status !== 404 && !isDenied(error)) throw error;
-    return { settings: UNSEEN, whyUnseen: isDenied(error) ? "denied" : "old", isInMemory: false };
+    if (!isDenied(error)) throw error;
+    return { settings: UNSEEN, isUnseen: true, isInMemory: false };
   }
 }
 
@@ -135,22 +134,19 @@ function show(title, ...parts) {
   find("settings").replaceChildren(...parts);
 }
 
-/** @type {(whyUnseen: string, needed: Setting[]) => void} */
-function showUnseen(whyUnseen, needed) {
+/** @param {Setting[]} needed */
+function showUnseen(needed) {
   const logIn = token() ? "Log out, and log in" : h("a", { href: "./", text: "Log in" });
-  const remedy = whyUnseen === "old"
-    ? ["The server runs an older release, which does not tell its settings."]
-    : [logIn, " with a token that has the permission “admin”, and the snippet will fit this server."];
   show("This page can’t see the server’s settings",
-    h("p", {}, ...remedy),
+    h("p", {}, logIn, " with a token that has the permission “admin”, and the snippet will fit this server."),
     fold("What the snippet needs", listOf(needed),
       h("p", {}, "If the server has ", code("--visitor-prefixes"), " or ", code("--kinds"), ", they must allow the ids and the kinds of the snippet.")));
 }
 
 /** Shows what is left to do on the server. @type {(choices: Choices, server: Server) => void} */
-export function showSettings(choices, { settings, whyUnseen, isInMemory }) {
+export function showSettings(choices, { settings, isUnseen, isInMemory }) {
   const missing = missingOf(choices, settings);
-  if (whyUnseen) return showUnseen(whyUnseen, missing);
+  if (isUnseen) return showUnseen(missing);
   const sites = choices.origin ? [choices.origin] : sitesOf(settings);
   const where = sites.includes("*") ? "any site" : sites.join(" and ");
   const allowed = isOnSite(settings)

@@ -210,7 +210,7 @@ pub enum Rule {
     /// A deletion raises the floor as a clear does, and adds 2 to close it. A reopening adds 2 more.
     ///
     /// Such a deletion loses against a later clear on a node that has not heard of the deletion. This is the rule of
-    /// release 0.2.0, and of the [last generation](LAST_GENERATION).
+    /// the [last generation](LAST_GENERATION), and of the deletions that were stored in format 2.
     Clock,
 }
 

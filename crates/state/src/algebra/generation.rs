@@ -112,8 +112,7 @@ impl CausalLength {
 
     /// Whether this length is above all likes and clears of generation 0.
     ///
-    /// That is true of the deletion that ends generation 0, and of every length in a later generation. Releases before
-    /// 0.3.0 would misread such a length.
+    /// That is true of the deletion that ends generation 0, and of every length in a later generation.
     #[must_use]
     pub const fn is_past_first_generation(self) -> bool {
         self.value() > LIKE_MAX
@@ -140,9 +139,9 @@ impl CausalLength {
         target < LengthParts { position: bound, ..self.parts() }.floor()
     }
 
-    /// Converts a length that a release before 0.3.0 has written.
+    /// Converts a length that was stored in format 1 or 2.
     ///
-    /// If the clock of that release showed the year 2112 or later, its lengths reached the numbers that now mean
+    /// If the clock of its writer showed the year 2112 or later, its lengths reached the numbers that now mean
     /// generations. Such lengths move into the reserve, and keep only their lower 47 bits. So their order wraps around
     /// every 2^47 microseconds, which is about 4.5 years.
     pub(crate) fn renumbered(self) -> Self {

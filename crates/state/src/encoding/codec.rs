@@ -5,7 +5,7 @@
 
 use crate::algebra::id::{IdError, Kind, PostId, UserId};
 use crate::algebra::length::CausalLength;
-use crate::algebra::value::{Time, Value};
+use crate::algebra::value::Time;
 
 /// The version of all formats that contain entries, on disk and between nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,10 +21,13 @@ pub enum Format {
 }
 
 impl Format {
-    /// The meaning of a value that was written in this format.
-    #[inline]
-    pub(crate) fn read_value(self, value: Value) -> Value {
-        if self < Self::V3 { Value::new(value.length().renumbered(), value.at()) } else { value }
+    /// Checks that bytes from a peer have at least this format.
+    pub(crate) fn require_in(self, bytes: &[u8]) -> Result<(), DecodeError> {
+        let (found, reader) = Self::read(bytes)?;
+        if found < self {
+            return Err(reader.error(DecodeCause::OnlyStored(found as u8)));
+        }
+        Ok(())
     }
 
     /// The format in the first byte, and a reader of the rest.
@@ -66,6 +69,9 @@ pub enum DecodeCause {
         /// The latest supported version.
         known: u8,
     },
+    /// A peer has sent a format version that is read only from stored data.
+    #[error("format version {0} is too old for a link")]
+    OnlyStored(u8),
     /// A number does not fit into its field.
     #[error("a number is too large")]
     NumberTooLarge,

@@ -3,13 +3,12 @@
 //! Each entry states that the value of a like is at least the given one. Merging a delta twice, late, or after a newer
 //! one changes nothing.
 //!
-//! Every delta in memory has the latest version. [`Delta::decode`] converts the older versions, which are in old journals
+//! Every delta in memory has the latest version. [`Delta::decode_stored`] converts the older versions, which are in old journals
 //! and backups.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::algebra::entry::Entry;
-use crate::algebra::generation::LIKE_MAX;
 use crate::algebra::id::Like;
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
@@ -18,7 +17,7 @@ use crate::encoding::packed::{Packed, Unread};
 
 /// A list of (entry, value). An entry can occur more than once.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Delta(Packed);
+pub struct Delta(pub(super) Packed);
 
 impl Default for Delta {
     fn default() -> Self {
@@ -82,39 +81,13 @@ impl Delta {
         self.0.as_bytes()
     }
 
-    /// Validates an encoded delta of any version, and converts it to the latest one. O(bytes).
+    /// Validates an encoded delta of the latest version. O(bytes).
     ///
     /// # Errors
     /// The first invalid entry and its offset.
     pub fn decode(bytes: Vec<u8>) -> Result<Self, DecodeError> {
-        Self::decode_with(bytes, |_| {})
-    }
-
-    /// Like [`Self::decode`], and calls `on_length` for each entry, before any conversion. That saves a second pass.
-    ///
-    /// # Errors
-    /// The first invalid entry and its offset.
-    pub fn decode_with(
-        bytes: Vec<u8>,
-        mut on_length: impl FnMut(CausalLength),
-    ) -> Result<Self, DecodeError> {
-        let mut has_large_lengths = false;
-        let is_length = |number| {
-            has_large_lengths |= number > LIKE_MAX;
-            number >= 1 && CausalLength::new(number).map(&mut on_length).is_some()
-        };
-        let mut delta = Self(Packed::decode(bytes, is_length)?);
-        let format = delta.0.format();
-        // Versions 2 and 3 have the same layout. They differ only in the meaning of large lengths.
-        if format == Format::V3 || (format == Format::V2 && !has_large_lengths) {
-            delta.0.relabel(Format::V3);
-            return Ok(delta);
-        }
-        let mut converted = Self::default();
-        for (entry, value) in delta.entries() {
-            converted.push(entry, format.read_value(value));
-        }
-        Ok(converted)
+        Format::V3.require_in(&bytes)?;
+        Packed::decode(bytes, |number| length_of(number).is_some()).map(Self)
     }
 
     /// The entries, in the order in which they were pushed.
@@ -129,6 +102,11 @@ impl Delta {
     pub fn likes(&self) -> impl Iterator<Item = (Like<'_>, Value)> {
         self.entries().filter_map(|(entry, value)| Some((entry.like()?, value)))
     }
+}
+
+/// The length that the number of an entry stands for. An untouched like is no change.
+pub(super) fn length_of(number: u64) -> Option<CausalLength> {
+    CausalLength::new(number).filter(|_| number >= 1)
 }
 
 impl Serialize for Delta {

@@ -44,6 +44,7 @@ impl PartialEq for Packed {
 impl Eq for Packed {}
 
 impl Default for Packed {
+    /// A list whose numbers are no lengths. Its version names only the layout, which versions 2 and 3 share.
     fn default() -> Self {
         Self::new(Format::V2)
     }
@@ -174,7 +175,16 @@ impl Packed {
     ///
     /// # Errors
     /// The first invalid entry and its offset.
-    pub fn decode(bytes: Vec<u8>, mut check: impl FnMut(u64) -> bool) -> Result<Self, DecodeError> {
+    pub fn decode(bytes: Vec<u8>, check: impl FnMut(u64) -> bool) -> Result<Self, DecodeError> {
+        Format::V2.require_in(&bytes)?;
+        Self::decode_stored(bytes, check)
+    }
+
+    /// Like [`Self::decode`], and also takes the layout of version 1.
+    pub(super) fn decode_stored(
+        bytes: Vec<u8>,
+        mut check: impl FnMut(u64) -> bool,
+    ) -> Result<Self, DecodeError> {
         let mut entries = Entries::new(&bytes)?;
         let mut len = 0;
         while let Some(entry) = entries.read() {

@@ -105,7 +105,7 @@ impl Removals {
     /// # Errors
     /// The first invalid one and its offset.
     pub fn decode(bytes: Vec<u8>) -> Result<Self, DecodeError> {
-        let delta = (!bytes.is_empty()).then(|| Delta::decode(bytes)).transpose()?;
+        let delta = (!bytes.is_empty()).then(|| Delta::decode_stored(bytes)).transpose()?;
         Ok(Self { delta: delta.map(Box::new), is_incomplete: false })
     }
 }

@@ -106,7 +106,7 @@ impl<'a> ImageLoader<'a> {
                 self.found.lock().prefixes = state.store.ids.prefixes.read(&mut reader)?
             }
             ImagePart::UserFloors => {
-                let floors = Delta::decode(reader.rest().to_vec())?;
+                let floors = Delta::decode_stored(reader.rest().to_vec())?;
                 entries = floors.len() as u64;
                 self.found.lock().user_floors = floors;
             }

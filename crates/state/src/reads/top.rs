@@ -40,7 +40,8 @@ const SCOPE_COST: u64 = 16;
 
 /// A page of the posts with the most likes. Posts with equal counts are sorted by id.
 ///
-/// It is a [`ScoreRanking`] in which nothing counts against a post. Nodes of 0.7.0 know only this form.
+/// It is a [`ScoreRanking`] in which nothing counts against a post. Of all releases that can be a peer, only 0.9.0
+/// sends this query.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Ranking<'a> {
     /// The posts, and the kinds whose likes are added up.

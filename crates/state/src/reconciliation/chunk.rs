@@ -87,6 +87,7 @@ impl ChunkLoader {
     /// # Errors
     /// The first invalid part and its offset. The entries before it have been merged, and are valid.
     pub fn load(&mut self, state: &State, chunk: &[u8]) -> Result<usize, DecodeError> {
+        Format::V3.require_in(chunk)?;
         let chunk = self.resolve(state, chunk)?;
         let merged = self.merge(state, &chunk);
         state.settle();
@@ -104,11 +105,13 @@ impl ChunkLoader {
         chunk: &[u8],
         mut on_new: impl FnMut(Entry<'_>, Value),
     ) -> Result<usize, DecodeError> {
+        Format::V3.require_in(chunk)?;
         let chunk = self.resolve(state, chunk)?;
         self.merge_with(state, &chunk, &mut on_new)
     }
 
     /// The first half of [`Self::load`]: adds the new users of the next chunk. This must be done in order.
+    /// Unlike `load`, it takes the older versions of stored chunks too.
     ///
     /// # Errors
     /// Those of [`Self::load`].

@@ -190,11 +190,6 @@ impl UserFloors {
         pseudonym.digests(key, floor)
     }
 
-    /// All floors, by number.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (Pseudonym, CausalLength)> {
-        (0..self.floors.len() as u32).map(|number| self.get(number))
-    }
-
     /// The numbers of the latest floors.
     pub(crate) fn recent(&self) -> impl Iterator<Item = u32> {
         self.recent.iter().copied()

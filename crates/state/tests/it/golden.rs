@@ -58,7 +58,9 @@ fn deltas() {
     let files =
         [("delta-1.bin", without_times()), ("delta-2.bin", delta()), ("delta-3.bin", delta())];
     for (name, delta) in files {
-        let read = Delta::decode(std::fs::read(path(name)).unwrap()).unwrap();
+        let bytes = std::fs::read(path(name)).unwrap();
+        assert_eq!(Delta::decode(bytes.clone()).is_ok(), name == "delta-3.bin", "{name} on a link");
+        let read = Delta::decode_stored(bytes).unwrap();
         assert!(read.entries().eq(delta.entries()), "{name}");
         assert_eq!(read.as_bytes()[0], Format::V3 as u8, "{name}");
     }
@@ -83,7 +85,12 @@ fn chunks() {
     ];
     for (name, delta) in files {
         let (read, chunk) = (State::new(Keys::for_tests()), std::fs::read(path(name)).unwrap());
-        assert_eq!(ChunkLoader::default().load(&read, &chunk), Ok(ENTRIES.len()), "{name}");
+        let on_link = ChunkLoader::default().load(&State::new(Keys::for_tests()), &chunk);
+        assert_eq!(on_link.is_ok(), name == "written-chunk-3.bin", "{name} on a link");
+        let mut loader = ChunkLoader::default();
+        let stored = loader.resolve(&read, &chunk).unwrap();
+        assert_eq!(loader.merge(&read, &stored), Ok(ENTRIES.len()), "{name}");
+        read.settle();
         assert_eq!(read.root_digest(), state_of(&delta).root_digest(), "{name}");
     }
 }

@@ -1,13 +1,13 @@
 {{/* The value `backup`: what the nodes need for a backup of their own, and what they share with the pod in backup.yaml. */}}
 
-{{/* Not empty if the nodes write the backup. `helm upgrade --reuse-values` from an older chart has no `backup`. */}}
+{{/* Not empty if the nodes write the backup. */}}
 {{- define "likewise.nodesBackUp" -}}
-{{- if (.Values.backup).byNodes }}true{{ end }}
+{{- if .Values.backup.byNodes }}true{{ end }}
 {{- end }}
 
 {{/* Not empty if a separate pod writes the backup. */}}
 {{- define "likewise.podBacksUp" -}}
-{{- if and (.Values.backup).target (not (include "likewise.nodesBackUp" .)) }}true{{ end }}
+{{- if and .Values.backup.target (not (include "likewise.nodesBackUp" .)) }}true{{ end }}
 {{- end }}
 
 {{/* The variables for S3, as YAML. */}}

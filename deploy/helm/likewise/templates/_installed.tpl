@@ -5,11 +5,11 @@
 {{- if lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}true{{ end }}
 {{- end }}
 
-{{/* The variables of the installed release, as YAML. The first chart had them in a ConfigMap without a suffix. */}}
+{{/* The variables of the installed release, as YAML. */}}
 {{- define "likewise.installed" -}}
 {{- $fullname := include "likewise.fullname" . }}
 {{- $record := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-installed" $fullname) }}
-{{- or $record (lookup "v1" "ConfigMap" .Release.Namespace $fullname) | dig "data" dict | toYaml }}
+{{- dig "data" dict $record | toYaml }}
 {{- end }}
 
 {{/* The variables, the nodes' backup and the shards to record for the next upgrade. Overrides count only where their loss is refused. */}}

@@ -1,11 +1,7 @@
-{{/*
-The port of the monitoring listener; empty if probes use the HTTP port.
-`helm upgrade --reuse-values` from an older chart has no `monitoring`, so the defaults are repeated here.
-*/}}
+{{/* The port of the monitoring listener; empty if probes use the HTTP port. */}}
 {{- define "likewise.monitoringPort" -}}
-{{- $monitoring := .Values.monitoring | default dict }}
-{{- $enabled := dig "enabled" "auto" $monitoring | toString }}
-{{- $port := dig "port" 8081 $monitoring | int }}
+{{- $enabled := toString .Values.monitoring.enabled }}
+{{- $port := int .Values.monitoring.port }}
 {{- $isTaken := false }}
 {{- range .Values.extraContainers }}
 {{- range .ports }}
@@ -20,9 +16,8 @@ The port of the monitoring listener; empty if probes use the HTTP port.
 {{- if and $isRequired $isTaken }}
 {{- fail (printf "monitoring: a port in extraContainers has the number %d or the name monitoring; change that port, or monitoring.port" $port) }}
 {{- end }}
-{{- /* An older binary ignores LIKEWISE_MONITORING, so its probes would fail. A sidecar may use the port without declaring it. */}}
-{{- $version := include "likewise.imageVersion" . }}
-{{- if or $isRequired (and (eq $enabled "auto") (not .Values.extraContainers) $version (semverCompare ">=0.6.0" $version)) }}
+{{- /* A sidecar may use the port without declaring it. */}}
+{{- if or $isRequired (and (eq $enabled "auto") (not .Values.extraContainers)) }}
 {{- $port }}
 {{- end }}
 {{- end }}

@@ -14,15 +14,3 @@ metadata:
   name: {{ $fullname }}-installed
   labels: {{- include "likewise.labels" . | nindent 4 }}
 data: {{- include "likewise.record" . | nindent 2 }}
-{{- $first := lookup "v1" "ConfigMap" .Release.Namespace $fullname }}
-{{- if eq (dig "data" "LIKEWISE_CLUSTER_NAME" "" $first) $fullname }}
----
-# Pods of the first chart read this ConfigMap whenever their container starts, so it stays unchanged until the operator
-# deletes it.
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: {{ $fullname }}
-  labels: {{- include "likewise.labels" . | nindent 4 }}
-data: {{- toYaml $first.data | nindent 2 }}
-{{- end }}

@@ -12,8 +12,7 @@ spec:
   # A node that is not ready serves no requests, so it must not block a drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
-    {{- /* Pods of earlier charts have the label of a shard only in a release with shards. */}}
-    matchLabels: {{- include "likewise.selector" (ternary $ . (empty .Values.shards)) | nindent 6 }}
+    matchLabels: {{- include "likewise.selector" . | nindent 6 }}
 {{- end }}
 {{- end }}
 {{- end }}

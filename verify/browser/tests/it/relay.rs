@@ -19,15 +19,6 @@ pub(crate) struct Relay {
 impl Relay {
     /// Forwards requests to the node with this URL until the test ends.
     pub(crate) fn to(node: &str) -> Self {
-        Self::start(node, true)
-    }
-
-    /// Like [`Self::to`], but answers `GET /v1/settings` with 404, as a node of release 0.8.0 does.
-    pub(crate) fn without_settings(node: &str) -> Self {
-        Self::start(node, false)
-    }
-
-    fn start(node: &str, has_settings: bool) -> Self {
         let drops = Arc::new(AtomicUsize::new(0));
         let writes = Arc::new(Mutex::new(Vec::new()));
         let (drops_left, seen_writes) = (Arc::clone(&drops), Arc::clone(&writes));
@@ -35,9 +26,6 @@ impl Relay {
             let line = request.head.lines().next().unwrap_or_default().to_owned();
             if line.starts_with("GET /metrics ") {
                 return request.respond(403, b"");
-            }
-            if !has_settings && line.starts_with("GET /v1/settings ") {
-                return request.respond(404, b"");
             }
             if !line.starts_with("PUT ") && !line.starts_with("DELETE ") {
                 return request.forward();

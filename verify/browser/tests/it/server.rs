@@ -205,11 +205,8 @@ fn both_pages_reconnect_to_their_node() {
 fn a_single_node_has_no_panels_of_a_cluster_and_no_stand_in() {
     let site = || Site::start(1, &[]);
     browse("a_single_node_has_no_panels_of_a_cluster_and_no_stand_in", site, |browser, site| {
-        // This was the address of the check in release 0.7.0.
-        browser.open(&site.page("?kind=like#setup"));
+        browser.open(&site.page("server.html"));
         browser.wait_for_text("[data-question=failover] .badge", "note");
-        let address = browser.script("return location.href", vec![]).unwrap();
-        assert_eq!(address, site.page("server.html?kind=like#setup"));
         for part in ["#members", "#events", "#shards", "#digest", &at("rate-out")] {
             assert!(!browser.is_visible(part).unwrap(), "{part} is shown");
         }

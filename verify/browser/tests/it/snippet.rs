@@ -178,22 +178,6 @@ fn without_admin_the_pages_say_that_they_cannot_see_the_settings() {
 }
 
 #[test]
-fn the_pages_say_that_they_cannot_see_the_settings_of_an_older_node() {
-    let site = || Site::start(1, &[]);
-    let name = "the_pages_say_that_they_cannot_see_the_settings_of_an_older_node";
-    browse(name, site, |browser, site| {
-        browser.console.expect("/metrics ");
-        browser.console.expect("/v1/settings ");
-        let relay = Relay::without_settings(&site.nodes[0].url);
-        for page in ["", "button.html"] {
-            browser.open(&format!("{}/ui/{page}", relay.url));
-            browser.wait_for_text("#settings-title", "can’t see the server’s settings");
-            browser.wait_for_text(".settings", "an older release");
-        }
-    });
-}
-
-#[test]
 fn a_snippet_keeps_the_counts_of_posts_that_have_likes() {
     let site = || Site::start(1, &[]);
     browse("a_snippet_keeps_the_counts_of_posts_that_have_likes", site, |browser, site| {

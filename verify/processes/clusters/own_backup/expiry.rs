@@ -11,7 +11,7 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::writes::{monday, tuesday, wednesday};
 
 use super::WATCH_TIME;
-use super::in_bucket::{WRITER, assert_restores, save, series, site_in, use_bucket};
+use super::in_bucket::{WRITER, assert_restores, is_for_piece, save, series, site_in, use_bucket};
 
 const FULL: Refusal = Some((403, "QuotaExceeded"));
 
@@ -120,7 +120,7 @@ fn a_full_backup_counts_as_failing_until_it_stores_a_piece() {
     let for_rule = Arc::clone(&is_full);
     // The target has room for the changes, but not for a second series.
     let bucket = Bucket::start(move |request| {
-        let has_no_room = request.is_for_piece("PUT")
+        let has_no_room = is_for_piece(request, "PUT")
             && for_rule.load(Ordering::Relaxed)
             && !series(&request.objects()).iter().any(|series| request.key.starts_with(series));
         FULL.filter(|_| has_no_room)

@@ -114,12 +114,11 @@ pub(super) fn with_field(writer: &[u8], name: &str, value: impl Into<Value>) -> 
     record.to_string().into()
 }
 
-impl Request {
-    pub(super) fn is_for_writer(&self, method: &str) -> bool {
-        self.method == method && self.key == WRITER
-    }
+pub(super) fn is_for_writer(request: &Request, method: &str) -> bool {
+    request.method == method && request.key == WRITER
+}
 
-    pub(super) fn is_for_piece(&self, method: &str) -> bool {
-        self.method == method && !self.is_list && self.key != WRITER && !self.key.starts_with(LATE)
-    }
+pub(super) fn is_for_piece(request: &Request, method: &str) -> bool {
+    let is_other_file = request.key == WRITER || request.key.starts_with(LATE);
+    request.method == method && !request.is_list && !is_other_file
 }

@@ -12,7 +12,8 @@ use likewise_harness::writes::{monday, tuesday, wednesday};
 
 use super::WATCH_TIME;
 use super::in_bucket::{
-    LONG_TICK, SLOW_DOWN, WRITER, assert_restores, field, save, site_in, use_long_tick, with_field,
+    LONG_TICK, SLOW_DOWN, WRITER, assert_restores, field, is_for_writer, save, site_in,
+    use_long_tick, with_field,
 };
 
 const DENIED: Refusal = Some((403, "AccessDenied"));
@@ -36,7 +37,7 @@ fn an_empty_node_does_not_take_the_lock_of_an_owner_that_could_not_write_either(
     let (for_rule, attempt) = (Arc::clone(&is_failing), Arc::clone(&first_attempt));
     // After the successor's first write, the store recovers: first for the successor, and then for the owner.
     let bucket = Bucket::start(move |request| {
-        if !request.is_for_writer("PUT") || !for_rule.load(Ordering::Relaxed) {
+        if !is_for_writer(request, "PUT") || !for_rule.load(Ordering::Relaxed) {
             return None;
         }
         let has_recovered = if field(&request.body, "name") == SUCCESSOR {
@@ -71,7 +72,7 @@ fn an_empty_node_keeps_its_merged_state_while_it_watches_for_silence_again() {
     let (for_rule, first_attempt) = (Arc::clone(&requests), OnceLock::new());
     let has_lock = AtomicBool::new(false);
     let bucket = Bucket::start(move |request| {
-        if request.is_for_writer("PUT") && field(&request.body, "name") == SUCCESSOR {
+        if is_for_writer(request, "PUT") && field(&request.body, "name") == SUCCESSOR {
             let has_recovered = first_attempt.get_or_init(Instant::now).elapsed() > TICK;
             has_lock.store(has_recovered, Ordering::Relaxed);
             return SLOW_DOWN.filter(|_| !has_recovered);
@@ -101,7 +102,7 @@ fn a_store_may_deny_the_read_of_each_missing_object() {
     let bucket = Bucket::start(move |request| {
         let is_read = matches!(request.method.as_str(), "GET" | "HEAD") && !request.is_list;
         let is_missing = is_read && !request.objects().contains_key(&request.key);
-        let is_denied = request.is_for_writer("GET") && for_rule.load(Ordering::Relaxed);
+        let is_denied = is_for_writer(request, "GET") && for_rule.load(Ordering::Relaxed);
         DENIED.filter(|_| is_missing || is_denied || !request.key.starts_with("likes/"))
     });
     let mut site = booted_on_monday(site_in(&bucket), &bucket);
@@ -122,7 +123,7 @@ fn a_node_that_was_rolled_back_waits_for_a_store_whose_reads_take_more_than_a_ti
     let for_rule = Arc::clone(&slow_reads);
     let bucket = Bucket::start(move |request| {
         let take = |left: u32| left.checked_sub(1);
-        if request.is_for_writer("GET")
+        if is_for_writer(request, "GET")
             && for_rule.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()
         {
             std::thread::sleep(LONG_TICK * 6 / 5);
@@ -164,7 +165,7 @@ fn bucket_that_can_freeze() -> (Bucket, impl Fn(&Site, &mut dyn FnMut())) {
     let refusals = Arc::new(AtomicU32::new(0));
     let (refuses, refused) = (Arc::clone(&is_refusing), Arc::clone(&refusals));
     let bucket = Bucket::start(move |request| {
-        let is_refused = request.is_for_writer("GET") && refuses.load(Ordering::Relaxed);
+        let is_refused = is_for_writer(request, "GET") && refuses.load(Ordering::Relaxed);
         refused.fetch_add(u32::from(is_refused), Ordering::Relaxed);
         SLOW_DOWN.filter(|_| is_refused)
     });

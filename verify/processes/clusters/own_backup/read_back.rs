@@ -12,7 +12,7 @@ use likewise_harness::site::{Site, pieces, set_flag, target, wait_until_backup_s
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use likewise_harness::writes::{monday, tuesday};
 
-use super::in_bucket::{assert_restores, save, series, site_in};
+use super::in_bucket::{assert_restores, is_for_piece, save, series, site_in};
 use super::{assert_recovers, flip_byte, site_on_monday};
 
 fn series_of(site: &Site) -> BTreeSet<PathBuf> {
@@ -82,7 +82,7 @@ fn no_series_expires_until_the_latest_one_was_read_back_and_a_failed_read_is_no_
     let is_denied = Arc::new(AtomicBool::new(false));
     let for_rule = Arc::clone(&is_denied);
     let bucket = Bucket::start(move |request| {
-        let is_refused = request.is_for_piece("GET") && for_rule.load(Ordering::Relaxed);
+        let is_refused = is_for_piece(request, "GET") && for_rule.load(Ordering::Relaxed);
         is_refused.then_some((403, "AccessDenied"))
     });
     let mut site = site_in(&bucket);
@@ -111,7 +111,7 @@ fn no_series_expires_until_the_latest_one_was_read_back_and_a_failed_read_is_no_
 fn a_full_backup_that_the_store_has_damaged_is_replaced_without_a_restart() {
     let has_damaged = AtomicBool::new(false);
     let bucket = Bucket::start(move |request| {
-        if request.is_for_piece("GET") && !has_damaged.swap(true, Ordering::Relaxed) {
+        if is_for_piece(request, "GET") && !has_damaged.swap(true, Ordering::Relaxed) {
             request.objects().get_mut(&request.key).unwrap().push(0);
         }
         None

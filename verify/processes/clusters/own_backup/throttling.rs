@@ -10,7 +10,9 @@ use likewise_harness::site::{Site, TICK, set_flag};
 use likewise_harness::wait::{TIMEOUT, check, wait_until, wait_until_elapsed};
 use likewise_harness::writes::{likes, monday};
 
-use super::in_bucket::{SLOW_DOWN, TARGET, assert_restores, save, site_in};
+use super::in_bucket::{
+    SLOW_DOWN, TARGET, assert_restores, is_for_piece, is_for_writer, save, site_in,
+};
 
 const PIECES: u32 = 200;
 
@@ -50,15 +52,15 @@ struct Throttle {
 
 impl Throttle {
     fn judge(&mut self, request: &Request, is_counted: bool, period: usize) -> Refusal {
-        self.is_restoring |= request.is_for_writer("GET");
-        self.has_restored |= request.is_for_writer("PUT");
+        self.is_restoring |= is_for_writer(request, "GET");
+        self.has_restored |= is_for_writer(request, "PUT");
         if !self.is_restoring || self.has_restored {
             return None;
         }
         if self.pauses.last().is_some_and(|began| began.elapsed() < TICK) {
             return SLOW_DOWN;
         }
-        if request.is_for_piece("GET") {
+        if is_for_piece(request, "GET") {
             *self.reads.entry(request.key.clone()).or_default() += 1;
         }
         self.answered += usize::from(is_counted);
@@ -89,7 +91,7 @@ fn assert_restore_ends(names_per_page: usize, period: usize, is_counted: fn(&Req
 
 #[test]
 fn a_restore_through_repeated_refusals_reads_no_piece_twice() {
-    assert_restore_ends(1_000, 50, |request| request.is_for_piece("GET"));
+    assert_restore_ends(1_000, 50, |request| is_for_piece(request, "GET"));
 }
 
 #[test]
@@ -135,8 +137,8 @@ fn a_restore_has_fewer_reads_at_once_while_the_store_refuses_them() {
     let for_rule = Arc::clone(&gauge);
     let bucket = Bucket::start(move |request| {
         let mut gauge = for_rule.lock().unwrap();
-        gauge.is_restoring |= request.is_for_writer("GET");
-        if !gauge.is_restoring || !request.is_for_piece("GET") {
+        gauge.is_restoring |= is_for_writer(request, "GET");
+        if !gauge.is_restoring || !is_for_piece(request, "GET") {
             return None;
         }
         let refusal = gauge.begin();

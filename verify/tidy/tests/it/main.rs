@@ -5,3 +5,4 @@
 mod tidy;
 mod layers;
 mod links;
+mod releases;

@@ -42,7 +42,7 @@ pub(super) fn random_number() -> u64 {
 
 impl Lease {
     /// Keeps other mirrors from creating the tables or taking the lease, until the transaction ends. Returns `false` if
-    /// another mirror holds this lock. A mirror of release 0.3.0 holds the same lock for as long as that mirror runs.
+    /// another mirror holds this lock.
     pub(super) async fn try_lock(&self, transaction: &Transaction<'_>) -> Result<bool, Error> {
         let hash = digest(&SHA256, self.table.as_bytes());
         let key = i64::from_be_bytes(*hash.as_ref().first_chunk().expect("the hash has 32 bytes"));

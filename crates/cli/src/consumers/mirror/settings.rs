@@ -275,11 +275,6 @@ impl Settings {
         for (name, value) in pairs {
             match SETTINGS.iter().find(|(known, _)| *known == name) {
                 Some((known, _)) => drop(added.insert(*known, value)),
-                // This is the former name of two values of `sslmode`.
-                None if name == "requiressl" => {
-                    let mode = if value.starts_with('1') { "require" } else { "prefer" };
-                    added.insert("sslmode", mode.to_owned());
-                }
                 None if IGNORED.contains(&name.as_str()) => {}
                 // The name may be a part of the password.
                 None if previous.ends_with("password") || value.contains('@') => {
@@ -390,13 +385,6 @@ mod tests {
         let config: Config = settings.unwrap().for_driver().parse().unwrap();
         assert_eq!(config.get_password(), Some(password.as_bytes()));
         assert_eq!((config.get_hosts().len(), config.get_keepalives_retries()), (1, Some(3)));
-    }
-
-    #[test]
-    fn requiressl_sets_the_sslmode() {
-        for (address, mode) in [("requiressl=0", "prefer"), ("requiressl=1", "require")] {
-            assert_eq!(read(Some(address), &[]).unwrap().get("sslmode"), Some(mode));
-        }
     }
 
     #[test]

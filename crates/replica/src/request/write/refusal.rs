@@ -39,14 +39,9 @@ pub enum Refusal {
          repeat it, read the version again, and send that as `seen`"
     )]
     Behind,
-    /// The node that holds the post runs a release that lacks this write. Nothing was done.
-    ///
-    /// The previous release knows all writes, so no node gives this refusal at present. It stays to keep the positions
-    /// of the refusals after it.
-    #[error(
-        "some members run a release that doesn't understand this request: update all members, then repeat the request"
-    )]
-    OlderMembers,
+    /// No node gives this refusal. It keeps the positions of the refusals after it, which are their codes between nodes.
+    #[error("the shard that holds the post has refused the write for an unknown reason")]
+    Retired,
     /// The like has changed as often as a like can.
     #[error("the like has reached version {max}, the largest one, and can't change any more", max = CausalLength::FROZEN)]
     Frozen,

@@ -11,8 +11,8 @@
 //! | write | number |
 //! |---|---|
 //! | a like or unlike | `(seen + 1) << 1`, or 0 without `seen`; plus 1 for a like |
-//! | the unlike of a group, since version 4 of the protocol | the same; the entry has the group as its kind |
-//! | a like or unlike [anew](Anew), since release 0.3.0 | 1 to 3 in bits 57 and 58; `seen << 1`; plus 1 for a like |
+//! | the unlike of a group | the same; the entry has the group as its kind |
+//! | a like or unlike [anew](Anew) | 1 to 3 in bits 57 and 58; `seen << 1`; plus 1 for a like |
 //! | a change of a floor | bit 59; the change in bits 57 and 58; the time in microseconds |
 //! | the floor of a user in another shard | bits 57 to 59; its length |
 //! | another entry | bit 60; its length |

@@ -1,5 +1,5 @@
 //! Nodes of different releases ask each other, so the bytes between shards never change. `payloads.txt` has a line for
-//! each payload; lines are only added. Release 0.2.0 wrote those above the empty line.
+//! each payload. A line stays unchanged for as long as the previous release sends that payload.
 
 use likewise_state::delta::Delta;
 use likewise_state::digest::Digest;

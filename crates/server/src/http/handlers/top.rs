@@ -7,7 +7,7 @@ use likewise_access::visitors::Disclosure;
 use likewise_api::scopes::{TopAnswer, TopPost};
 use likewise_state::id::Kinds;
 use likewise_state::scope::Scope;
-use likewise_state::top::{PastRanking, Ranking, ScoreRanking, Scored};
+use likewise_state::top::{PastRanking, ScoreRanking, Scored};
 use likewise_state::value::Time;
 
 use crate::http::limits::TOP_DEFAULT;
@@ -51,30 +51,24 @@ pub(crate) async fn list(call: Call<'_>) -> Result<Response, ApiError> {
     let (since, until) = parameters.since_and_until()?;
     let now = now();
     let last = parameters.text(&CURSOR).map(|text| cursor::read(text, true, [true])).transpose()?;
-    let ranking = Ranking {
+    let ranking = ScoreRanking {
         scope: Scope::new(parameters.text(&PREFIX).unwrap_or_default(), kinds),
+        minus,
         times: counted_times(since, until, now),
-        after: last.as_ref().map(|(number, [post])| (post.as_str(), *number)),
+        // The number in a cursor has no sign, so a negative score is its two's complement there.
+        after: last.as_ref().map(|(number, [post])| (post.as_str(), u64::cast_signed(*number))),
         // One more shows whether there is a next page.
         limit: limit + 1,
     };
-    let by_score = || {
-        // The number in a cursor has no sign, so a negative score is its two's complement there.
-        let after = ranking.after.map(|(post, number)| (post, number.cast_signed()));
-        ScoreRanking { minus, after, ..ranking.by_score() }
+    // A period without a start is also searched like a past one, because its index would have to cover every like.
+    let is_past = until.is_some_and(|until| until <= now || since.is_none());
+    let scored = match is_past {
+        true => api.node.read_all(&PastRanking(ranking)).await?,
+        false => api.node.read_all(&ranking).await?,
     };
     let listed =
         |Scored { post, likes, score }| TopPost { post, likes, score: minus.map(|_| score) };
-    // A period without a start is also searched like a past one, because its index would have to cover every like.
-    let is_past = until.is_some_and(|until| until <= now || since.is_none());
-    let mut posts: Vec<TopPost> = if is_past {
-        api.node.read_all(&PastRanking(by_score())).await?.into_iter().map(listed).collect()
-    } else if minus.is_some() {
-        api.node.read_all(&by_score()).await?.into_iter().map(listed).collect()
-    } else {
-        let top = api.node.read_all(&ranking).await?;
-        top.into_iter().map(|(post, likes)| TopPost { post, likes, score: None }).collect()
-    };
+    let mut posts = Vec::from_iter(scored.into_iter().map(listed));
     let has_more = posts.len() > limit;
     posts.truncate(limit);
     let next = posts.last().filter(|_| has_more).map(|last| {

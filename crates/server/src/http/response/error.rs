@@ -164,10 +164,9 @@ fn problem_of(error: &RequestError) -> &'static Problem {
         Refused(Refusal::UserErased) => &problem::USER_ERASED,
         Refused(Refusal::Behind) => &problem::BEHIND,
         Refused(Refusal::MemoryFull) => &problem::MEMORY_FULL,
-        Refused(Refusal::OlderMembers) => &problem::OLDER_MEMBERS,
-        Refused(Refusal::ShardUnreachable) | ShardUnreachable(_) | Unanswerable(_) => {
-            &problem::SHARD_UNREACHABLE
-        }
+        Refused(Refusal::ShardUnreachable | Refusal::Retired)
+        | ShardUnreachable(_)
+        | Unanswerable(_) => &problem::SHARD_UNREACHABLE,
         Refused(Refusal::ShardOverloaded) | ShardOverloaded(_) | Overloaded => &problem::OVERLOADED,
         Refused(Refusal::ShardReadOnly) | ShardReadOnly(_) | ReadOnly(_) | TooFewCopies(_) => {
             &problem::READ_ONLY

@@ -77,8 +77,6 @@ problems! {
         "The user is erased, and can't like posts. To reopen the user, send PUT /v1/users/{user}. The user then starts with no likes.";
     BEHIND = "behind", SERVICE_UNAVAILABLE, "The node is behind the version in `seen`", Some(1),
         "`seen` shows that the post or the user was cleared, deleted or reopened, but this node has not received that change yet. The error also occurs if you remove a user's vote with `kind=vote:` before the vote has reached this node. Retry after the number of seconds in Retry-After, or use another node. If all nodes keep returning this error, the change was lost, for example in a disk failure. Make that change again, read the new version, and send it as `seen`.";
-    OLDER_MEMBERS = "older-members", CONFLICT, "Some members run an older release", None,
-        "A member runs a release that would misread this deletion, restore, import or kind. Update all members, then repeat the request.";
     BODY_TOO_LARGE = "body-too-large", PAYLOAD_TOO_LARGE, "The body is too large", None,
         "The limit is 1 MiB for JSON bodies and 1 GiB for bulk bodies. Split the body into several requests.";
     PRECONDITION_FAILED = "precondition-failed", PRECONDITION_FAILED, "Conditional writes are not supported", None,

@@ -83,7 +83,7 @@ impl<'a> Kind<'a> {
         self == Kind::LIKE
     }
 
-    /// Whether it has up to 32 characters of `[a-z0-9_-]`. Releases before 0.3.0 know no other kinds.
+    /// Whether it has up to 32 characters of `[a-z0-9_-]`.
     #[must_use]
     #[inline]
     pub fn is_plain(self) -> bool {

@@ -7,7 +7,9 @@ use serde_json::Value;
 
 use likewise_harness::bucket::{Refusal, Request};
 
-use crate::own_backup::in_bucket::{LONG_TICK, SLOW_DOWN, WRITER, field};
+use crate::own_backup::in_bucket::{
+    LONG_TICK, SLOW_DOWN, WRITER, field, is_for_piece, is_for_writer,
+};
 
 #[derive(Clone, Copy)]
 pub(super) struct Fault {
@@ -77,14 +79,14 @@ impl LateWrite {
         let process = |writer: &[u8]| -> Value { field(writer, "process") };
         let is_taken_over =
             ![process(&self.body), process(&self.previous)].contains(&process(present));
-        self.has_successor_stored |= is_taken_over && request.is_for_piece("PUT");
+        self.has_successor_stored |= is_taken_over && is_for_piece(request, "PUT");
         let is_due = match self.arrival {
             // A repetition of the failed write has the same content.
             ArrivalAfter::NextWrite => *present != self.previous && *present != self.body,
             ArrivalAfter::Takeover => is_taken_over,
             ArrivalAfter::PieceOfSuccessor => self.has_successor_stored,
         };
-        let arrives = is_due && request.is_for_writer("GET");
+        let arrives = is_due && is_for_writer(request, "GET");
         if arrives {
             present.clone_from(&self.body);
         }
@@ -131,7 +133,7 @@ impl Hiccup {
             && match self.effect {
                 Effect::Busy => true,
                 Effect::Hang => request.key == WRITER,
-                Effect::Late(_) => request.is_for_writer("PUT"),
+                Effect::Late(_) => is_for_writer(request, "PUT"),
             };
         state.counted += usize::from(is_counted);
         let is_met = is_counted && state.counted == self.number;

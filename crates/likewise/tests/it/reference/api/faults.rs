@@ -14,9 +14,6 @@ use crate::api::access::{line, token};
 
 const REMEDY: &str = "update crates/server/src/http/openapi/problems.rs";
 
-/// The problem types that no route lists. Handlers do the work in another way when older members refuse it.
-const NEVER_SENT: [&str; 1] = ["older-members"];
-
 /// The problem types that need a budget, a cluster or a failure. The faults here don't cause them on every route that
 /// has them.
 const OUT_OF_REACH: [&str; 9] = [
@@ -154,7 +151,7 @@ fn each_route_has_the_errors_that_the_reference_lists() {
 fn some_route_lists_each_problem_type() {
     let description = Description::load();
     let all = description.operations().flat_map(|operation| listed(&description, operation));
-    let listed = BTreeSet::from_iter(all.chain(NEVER_SENT));
+    let listed = BTreeSet::from_iter(all);
     let mut unlisted = Vec::from_iter(problem::ALL.iter().map(|problem| problem.slug));
     unlisted.retain(|slug| !listed.contains(slug));
     assert!(unlisted.is_empty(), "{REMEDY}: no route lists {unlisted:?}");
