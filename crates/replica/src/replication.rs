@@ -21,6 +21,7 @@
 //! | `group_commit` | all changes that arrive during one sync share the next sync |
 //! | [`peers`], `outbox`, `backlogs` | the links, and the changes that wait for each peer |
 //! | `pending_copies`, `write_set` | with `min_copies` above 1, clients also wait for the disks of other zones |
+//! | `health` | whether this node has caught up, and is still current |
 //! | `redo` | a click runs again if a peer knows a newer click of its user |
 //! | `repair` | anti-entropy |
 //! | [`pace`] | how long jobs give way to clicks |
@@ -67,6 +68,7 @@ pub(crate) mod receiving;
 pub(crate) mod group_commit;
 pub mod shared_batch;
 pub mod peers;
+pub(crate) mod health;
 pub(crate) mod outbox;
 mod backlogs;
 pub(crate) mod pending_copies;

@@ -11,14 +11,9 @@
 //! | `view` | the slots that both ends of a link serve, and so compare |
 //! | [`receivers`] | the outboxes, and when repair runs |
 //! | `write_sets` | which peers confirm writes before clients are answered |
-//! | `heartbeat`, `contacts` | what nodes tell each other about themselves once a second, and the record that this node keeps of each peer |
-//! | `catching_up` | how this node finds out that it has all entries of one peer |
-//! | `pull` | how a new node gets the entries that repair does not bring |
-//! | `join` | when a new node has copied from enough peers |
-//! | `stage` | how far this node is since its start |
-//! | `readiness` | when this node is ready, with a table of the terms for that |
-//! | `doubts` | whether this node is in touch with enough nodes to be current, and when a learner begins to count |
 //! | `status` | what operators see |
+//!
+//! [`health`](super::health) has the methods of [`Peers`] that find out whether this node is current.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -35,27 +30,19 @@ use crate::cluster::shard::Shard;
 use crate::limits::{PEERS_MAX, TRANSFER_OVER_AFTER};
 use crate::message::Message;
 use crate::output::Output;
+use crate::replication::health::catching_up::Pass;
+use crate::replication::health::catching_up::Rounds;
+use crate::replication::health::contacts::Contacts;
+use crate::replication::health::pull::OpenPull;
+use crate::replication::health::review::Readiness;
 use crate::replication::runtime::Runtime;
 use crate::request::trace::TraceContext;
 
 pub(crate) mod view;
 pub(crate) mod receivers;
-pub(crate) mod catching_up;
-mod pull;
-mod join;
-mod stage;
-mod contacts;
 mod write_sets;
-mod heartbeat;
-mod readiness;
-pub(crate) mod doubts;
 mod status;
 
-use catching_up::Pass;
-use catching_up::Rounds;
-use contacts::Contacts;
-use pull::OpenPull;
-use readiness::Readiness;
 use receivers::Receivers;
 use receivers::spreading::WantedSlots;
 pub use status::{OwnChanges, PeerStatus, RepairMetrics};
@@ -74,11 +61,11 @@ pub(crate) struct Peers {
     /// The other members, in all states.
     pub(crate) members: BTreeSet<NodeId>,
     /// When the first link of this node opened.
-    first_link: Option<Duration>,
+    pub(crate) first_link: Option<Duration>,
     pub(crate) readiness: Readiness,
-    pass: Option<Pass>,
+    pub(crate) pass: Option<Pass>,
     /// The pulls that this node is answering: at most one for each link.
-    pulls: BTreeMap<LinkId, OpenPull>,
+    pub(crate) pulls: BTreeMap<LinkId, OpenPull>,
 }
 
 /// An open link.
@@ -87,21 +74,21 @@ pub(crate) struct Link {
     pub(crate) direction: Direction,
     /// What is sent and compared on the link.
     pub(crate) view: View,
-    is_same_shard: bool,
+    pub(crate) is_same_shard: bool,
     /// The slots that the peer serves.
-    served_by_peer: Slots,
+    pub(crate) served_by_peer: Slots,
     /// Whether this node waits for the reply to a [`pull`] on this link.
-    is_pulling: bool,
+    pub(crate) is_pulling: bool,
     /// The bulk transfer that is coming in.
     chunks: Option<Transfer>,
     /// Trace contexts of frames that have not been acknowledged.
     traced: VecDeque<TracedFrame>,
     /// Frames that have come in and have not been acknowledged.
-    frames: usize,
+    pub(crate) frames: usize,
     /// Whether the peer has sent a heartbeat on this link.
-    has_sent_heartbeat: bool,
+    pub(crate) has_sent_heartbeat: bool,
     /// The progress of a long repair that the peer has reported with its last heartbeat.
-    catch_up: Option<CatchUp>,
+    pub(crate) catch_up: Option<CatchUp>,
 }
 
 /// The trace contexts of a frame, and when they came in.
@@ -112,7 +99,7 @@ struct TracedFrame {
 }
 
 /// Returns the digest of all entries in each view, and computes each only once.
-fn root_digests(state: &State) -> impl FnMut(View) -> Digest {
+pub(crate) fn root_digests(state: &State) -> impl FnMut(View) -> Digest {
     let mut known = BTreeMap::new();
     move |view: View| *known.entry(view).or_insert_with(|| view.root_digest(state))
 }
@@ -284,7 +271,7 @@ impl Peers {
     }
 
     /// The link on which this node sends its changes to a peer.
-    fn link_to(&self, node: NodeId) -> Option<&Link> {
+    pub(crate) fn link_to(&self, node: NodeId) -> Option<&Link> {
         self.links.get(&self.receivers.get(&node)?.link)
     }
 
@@ -401,7 +388,7 @@ impl Peers {
     }
 
     /// Ends the transfers of links on which no frame waits, and no chunk has come for [`TRANSFER_OVER_AFTER`].
-    fn end_transfers(&mut self, now: Duration) {
+    pub(crate) fn end_transfers(&mut self, now: Duration) {
         for link in self.links.values_mut().filter(|link| link.frames == 0) {
             link.chunks.take_if(|transfer| now >= transfer.last_chunk + TRANSFER_OVER_AFTER);
         }

@@ -54,7 +54,7 @@ use crate::limits::{
     REPAIR_TIMEOUT, SYMBOLS_MAX,
 };
 use crate::message::{GROUP_SLOTS, GROUPS, Message};
-use crate::replication::peers::catching_up::Compared;
+use crate::replication::health::catching_up::Compared;
 use crate::replication::peers::view::View;
 use crate::replication::peers::{Peers, RepairMetrics};
 use crate::replication::runtime::{Runtime, Steps};

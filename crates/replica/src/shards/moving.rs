@@ -84,8 +84,8 @@ use crate::message::Message;
 use crate::message::moving::{Held, MoveMessage};
 use crate::output::{BatchId, Save};
 use crate::replication::Replication;
+use crate::replication::health::doubts::Serving;
 use crate::replication::peers::Peers;
-use crate::replication::peers::doubts::Serving;
 use crate::replication::peers::receivers::spreading::WantedSlots;
 use crate::replication::runtime::Runtime;
 

@@ -14,12 +14,12 @@ use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
 use super::RepairMetrics;
-use super::catching_up::Delivery;
 use super::write_sets::WriteSetProgress;
 use crate::cluster::health::Standing;
 use crate::cluster::member::{LinkId, NodeId, Peer};
 use crate::limits::{BACKLOG_TIMEOUT, PENDING_REPAIR_ROUNDS, TICK_MAX, TICK_MIN, TICK_PER_PEER};
 use crate::replication::backlogs::Backlogs;
+use crate::replication::health::catching_up::Delivery;
 use crate::replication::outbox::Outbox;
 use crate::replication::runtime::Runtime;
 use crate::request::memory::Memory;
@@ -42,22 +42,22 @@ pub(crate) struct Receivers {
     pub(crate) backlogs: Backlogs,
     /// The earliest time at which an outbox has a frame to send. Checking hundreds of outboxes after each input would
     /// take most of a node's time.
-    pub(super) frames_due: Duration,
+    pub(crate) frames_due: Duration,
     pub(crate) schedule: RepairSchedule,
     /// The peers that are due to hear that their outbox has dropped entries.
-    pub(super) new_gaps: BTreeSet<NodeId>,
+    pub(crate) new_gaps: BTreeSet<NodeId>,
     /// When an entry has last changed here.
     last_change: Duration,
-    pub(super) progress: PeerProgress,
+    pub(crate) progress: PeerProgress,
     pub(crate) metrics: RepairMetrics,
 }
 
 /// The record that this node keeps for sending its changes to one peer. The peer is the one that receives.
 pub(crate) struct Receiver {
     pub(crate) link: LinkId,
-    pub(super) is_same_shard: bool,
+    pub(crate) is_same_shard: bool,
     /// Whether a copy at the peer can replace the copy at this node: the peer has a disk, or neither node has one.
-    pub(super) keeps_entries: bool,
+    pub(crate) keeps_entries: bool,
     wanted: WantedSlots,
     pub(crate) outbox: Outbox,
     pub(super) write_sets: WriteSetProgress,
@@ -66,21 +66,21 @@ pub(crate) struct Receiver {
     /// The causes are a full outbox, a bulk transfer into a relayed slot, and the last repair before this node leaves.
     pub(crate) outbox_gaps: u64,
     /// Whether the outbox has dropped entries since the last heartbeat.
-    pub(super) has_untold_gap: bool,
+    pub(crate) has_untold_gap: bool,
     /// The standing in the last heartbeat.
-    pub(super) told_standing: Option<Standing>,
+    pub(crate) told_standing: Option<Standing>,
     /// Until when this node holds back its first heartbeat on this link. `None` once the peer has acknowledged the
     /// backlog.
     ///
-    /// The first heartbeat tells a restarted peer that it has the whole backlog: see [`heartbeat`](super::heartbeat).
-    pub(super) first_heartbeat_due: Option<Duration>,
+    /// The first heartbeat tells a restarted peer that it has the whole backlog: see [`heartbeat`](crate::replication::health::heartbeat).
+    pub(crate) first_heartbeat_due: Option<Duration>,
     pub(crate) overflows: u64,
     /// How many more rounds of repair are needed. At 0, this node is sure that the peer lacks only what is in the
     /// outbox.
-    pub(super) pending_rounds: u32,
-    pub(super) delivery: Delivery,
+    pub(crate) pending_rounds: u32,
+    pub(crate) delivery: Delivery,
     /// What the peer said when states were last compared: see [`PeerStatus::bootstrapped`](super::PeerStatus::bootstrapped).
-    pub(super) bootstrapped: Option<bool>,
+    pub(crate) bootstrapped: Option<bool>,
     takes_contexts: bool,
     /// How long to wait before the next repair, because the peer has said that it is busy.
     busy_delay: Duration,
@@ -113,7 +113,7 @@ impl Receivers {
         self.by_node.get(node)
     }
 
-    pub(super) fn get_mut(&mut self, node: &NodeId) -> Option<&mut Receiver> {
+    pub(crate) fn get_mut(&mut self, node: &NodeId) -> Option<&mut Receiver> {
         self.by_node.get_mut(node)
     }
 
@@ -187,7 +187,7 @@ impl Receivers {
     }
 
     /// Changes the outbox of a peer, if this node sends to it.
-    pub(super) fn with_outbox(&mut self, node: NodeId, change: impl FnOnce(&mut Outbox)) {
+    pub(crate) fn with_outbox(&mut self, node: NodeId, change: impl FnOnce(&mut Outbox)) {
         if let Some(receiver) = self.by_node.get_mut(&node) {
             change(&mut receiver.outbox);
             mistake!("no deadline for a changed outbox" => return);
@@ -237,13 +237,13 @@ impl Receivers {
     }
 
     /// The peers of the same shard that this node sends its changes to.
-    pub(super) fn of_this_shard(&self) -> impl Iterator<Item = NodeId> {
+    pub(crate) fn of_this_shard(&self) -> impl Iterator<Item = NodeId> {
         let peers = self.by_node.iter().filter(|(_, peer)| peer.is_same_shard);
         peers.map(|(&node, _)| node)
     }
 
     /// Remembers the progress of the peers that are missing only what is in their outboxes.
-    pub(super) fn note_progress(&mut self) {
+    pub(crate) fn note_progress(&mut self) {
         for (&node, receiver) in &self.by_node {
             if receiver.pending_rounds == 0 && receiver.is_same_shard {
                 self.progress.received_all_but(node, receiver.outbox.entries() as u64);

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::heartbeat::Heartbeat;
 use super::receivers::Receiver;
 use super::{Peers, root_digests};
 use crate::cluster::health::{CatchUp, Standing};
 use crate::cluster::member::{Direction, NodeId, Peer};
 use crate::limits::{LAG_IN_SYNC_MAX, SETTLING_TIME};
+use crate::replication::health::heartbeat::Heartbeat;
 use crate::replication::runtime::Runtime;
 
 /// A peer as this node sees it.

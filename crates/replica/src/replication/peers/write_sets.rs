@@ -4,7 +4,7 @@
 //! This node sends each write set to all peers of its shard, in frames, and notes which frames each peer has
 //! acknowledged. A write has its copies when this node and the peers that have acknowledged it are in `min_copies` zones.
 //!
-//! A peer gets write sets only while it is [fit](super::readiness), which means that it has caught up and is not
+//! A peer gets write sets only while it is [fit](crate::replication::health::review), which means that it has caught up and is not
 //! stalled. A stalled peer has no room in memory or on disk, and would not merge the write sets. A peer that is
 //! catching up counts the arriving entries until it has as many as repair has announced. It would count the entries of
 //! write sets too, and so believe too early that it has caught up.
@@ -17,14 +17,14 @@ use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
 use super::Peers;
-use super::contacts::Contact;
-use super::heartbeat::Heartbeat;
 use super::receivers::Receiver;
 use crate::cluster::copies::{CopySettings, CopyStatus, count_zones};
 use crate::cluster::health::Health;
 use crate::cluster::member::{Direction, LinkId, NodeId};
 use crate::limits::TICK_MIN;
 use crate::message::Message;
+use crate::replication::health::contacts::Contact;
+use crate::replication::health::heartbeat::Heartbeat;
 use crate::replication::pending_copies::PendingCopies;
 use crate::replication::runtime::Runtime;
 
@@ -90,7 +90,7 @@ impl Peers {
     }
 
     /// Brings [`Self::copy_status`] up to date. O(links).
-    pub(super) fn update_copy_status(&mut self, now: Duration) {
+    pub(crate) fn update_copy_status(&mut self, now: Duration) {
         let wanted = self.copy_settings.min_copies;
         let wanted_by_peers = self.links.values().map(|link| link.peer.copies.min_copies);
         // A node that has started, or was cut off, may lack many clicks, and takes writes only when it is in touch with a

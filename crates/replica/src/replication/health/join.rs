@@ -15,11 +15,11 @@ use std::time::Duration;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
-use super::Peers;
 use super::contacts::Contact;
 use super::stage::Stage;
 use crate::cluster::health::Wait;
 use crate::cluster::member::{CountedMembers, NodeId};
+use crate::replication::peers::Peers;
 
 /// What this node has copied from one peer.
 #[derive(Clone, Copy)]

@@ -19,23 +19,23 @@ use std::time::Duration;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
-use super::Peers;
 use super::contacts::{Contact, Contacts};
 use crate::cluster::health::{Health, Standing, Tally};
 use crate::cluster::member::NodeId;
 use crate::cluster::shard::Shard;
 use crate::limits::CONTACT_TIMEOUT;
+use crate::replication::peers::Peers;
 use crate::replication::runtime::Runtime;
 
 /// What a node needs, besides its contacts, to tell whether it is unsure.
 #[derive(Default)]
-pub(super) struct Doubts {
+pub(crate) struct Doubts {
     pub(super) is_learner: bool,
     /// The setting `expect-nodes`.
     pub(super) expected_nodes: usize,
     /// When this node was last in touch with half of the expected nodes.
     pub(super) had_enough_nodes_at: Option<Duration>,
-    pub(super) serving: Serving,
+    pub(crate) serving: Serving,
 }
 
 /// The slots that this node serves, and the other shards that may take likes for some of them.

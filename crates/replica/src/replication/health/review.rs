@@ -1,4 +1,4 @@
-//! When a node is ready.
+//! When a replica is current.
 //!
 //! A periodic check, the *review*, computes the [`Health`] of this node from what it knows about itself and
 //! [about its peers](super::contacts).
@@ -41,13 +41,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::Peers;
 use super::doubts::{Doubts, Serving};
 use super::stage::Stage;
 use crate::cluster::health::{Facts, Health, HealthReport, Reason, Standing, Wait};
 use crate::cluster::member::CountedMembers;
 use crate::cluster::start::Start;
 use crate::limits::{HEARTBEAT_INTERVAL, NEW_MEMBER_TIME};
+use crate::replication::peers::Peers;
 use crate::replication::runtime::Runtime;
 use crate::request::memory::Memory;
 
@@ -57,7 +57,7 @@ pub(crate) struct Readiness {
     pub(crate) stage: Stage,
     /// Whether step 3 is done: this node knows which slots it serves. This is a copy of `Moving::has_started`.
     knows_slots: bool,
-    pub(super) doubts: Doubts,
+    pub(crate) doubts: Doubts,
     /// Whether the journal takes writes.
     writable: bool,
     memory: Memory,
@@ -73,7 +73,7 @@ pub(crate) struct Readiness {
 }
 
 impl Readiness {
-    pub(super) fn new(came_with_data: bool) -> Self {
+    pub(crate) fn new(came_with_data: bool) -> Self {
         Self {
             stage: if came_with_data { Stage::Restarting } else { Stage::Empty },
             knows_slots: true,
@@ -94,7 +94,7 @@ impl Readiness {
     }
 
     /// Something has happened that may change the health.
-    pub(super) const fn review_soon(&mut self) {
+    pub(crate) const fn review_soon(&mut self) {
         self.next_review = Duration::ZERO;
     }
 

@@ -21,17 +21,17 @@ use likewise_state::digest::Digest;
 use likewise_state::mistake;
 use likewise_state::slot::Slots;
 
-use super::Peers;
 use super::heartbeat::Heartbeat;
-use super::view::View;
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::PULLED_SLOTS_MAX;
 use crate::message::{Message, Pull, Pulled};
 use crate::replication::outbox::Outbox;
+use crate::replication::peers::Peers;
+use crate::replication::peers::view::View;
 use crate::replication::runtime::Runtime;
 
 /// A pull that this node has not answered yet.
-pub(super) struct OpenPull {
+pub(crate) struct OpenPull {
     slots_to_send: Vec<u16>,
     has_other_floors: bool,
     /// The link whose outbox has the slots. If that link breaks, the next link sends the slots again.
@@ -77,7 +77,7 @@ impl Peers {
     }
 
     /// A peer has answered a pull.
-    pub(super) fn pulled(&mut self, link: LinkId, pulled: &Pulled, now: Duration) {
+    pub(crate) fn pulled(&mut self, link: LinkId, pulled: &Pulled, now: Duration) {
         let Some(known) = self.links.get_mut(&link).filter(|known| known.is_pulling) else {
             return;
         };
@@ -92,7 +92,7 @@ impl Peers {
 
 /// The side of the peer.
 impl Peers {
-    pub(super) fn pull_received(&mut self, link: LinkId, pull: &Pull, runtime: &mut Runtime) {
+    pub(crate) fn pull_received(&mut self, link: LinkId, pull: &Pull, runtime: &mut Runtime) {
         let state = &runtime.state;
         // The reply also names the empty slots that were not asked for. So the new node does not need this node again
         // if the shard gets more slots.
@@ -124,7 +124,7 @@ impl Peers {
 
     /// Puts the slots of each open pull into the outbox, and replies once the new node has acknowledged them.
     #[inline]
-    pub(super) fn answer_pulls(&mut self, runtime: &mut Runtime) {
+    pub(crate) fn answer_pulls(&mut self, runtime: &mut Runtime) {
         if self.pulls.is_empty() {
             return;
         }

@@ -28,22 +28,22 @@ use crate::limits::CONTACT_TIMEOUT;
 /// The records of the linked peers, of the members that count, and of other peers while they still matter.
 #[derive(Default)]
 pub(crate) struct Contacts {
-    pub(super) by_node: BTreeMap<NodeId, Contact>,
-    pub(super) members: CountedMembers,
+    pub(crate) by_node: BTreeMap<NodeId, Contact>,
+    pub(crate) members: CountedMembers,
 }
 
 /// What this node knows about one peer.
 #[derive(Default)]
-pub(super) struct Contact {
+pub(crate) struct Contact {
     /// Whether the peer has introduced itself as a node of this shard.
-    pub(super) is_same_shard: bool,
+    pub(crate) is_same_shard: bool,
     /// The last heartbeat of the peer's present *incarnation*, with the standing in it. The incarnation is a number that
     /// grows when the peer restarts.
     pub(super) last_heartbeat: Option<(Heartbeat, Standing)>,
     /// When that heartbeat arrived, or else when this incarnation last opened a link to this node.
     pub(super) heard_at: Duration,
     /// How many nodes of its shard the peer counts, according to that heartbeat.
-    pub(super) shard_size: u8,
+    pub(crate) shard_size: u8,
     /// When the peer has last become a [candidate](Standing::Candidate).
     pub(super) candidate_since: Duration,
     /// The highest incarnation that the peer has opened a link with.
@@ -51,13 +51,13 @@ pub(super) struct Contact {
     /// The latest time up to which this node has the changes of the peer.
     pub(super) synced_at: Option<Duration>,
     /// Whether the present links are known to carry likes.
-    pub(super) is_proven: bool,
+    pub(crate) is_proven: bool,
     /// When a heartbeat last had an equal digest, or changes on their way explained the difference.
     pub(super) explained_at: Duration,
     /// The slots that both nodes serve.
-    pub(super) common: Slots,
+    pub(crate) common: Slots,
     /// How far this node has come in catching up with the peer.
-    pub(super) rounds: Rounds,
+    pub(crate) rounds: Rounds,
     /// What this node has copied from the peer. `None` before the first round or pull has ended.
     pub(super) copied: Option<Copied>,
     /// Whether the peer has ever been among the members that count.
@@ -75,22 +75,22 @@ pub(super) struct Contact {
 
 impl Contacts {
     /// The record of a peer, which is made if there is none.
-    pub(super) fn of(&mut self, node: NodeId) -> &mut Contact {
+    pub(crate) fn of(&mut self, node: NodeId) -> &mut Contact {
         self.by_node.entry(node).or_default()
     }
 
     /// The records of the peers of this shard.
-    pub(super) fn of_own_shard(&self) -> impl Iterator<Item = &Contact> {
+    pub(crate) fn of_own_shard(&self) -> impl Iterator<Item = &Contact> {
         self.by_node.values().filter(|contact| contact.is_same_shard)
     }
 
     /// The last heartbeat of a peer, unless it is too old to rely on.
-    pub(super) fn heartbeat(&self, node: NodeId, now: Duration) -> Option<Heartbeat> {
+    pub(crate) fn heartbeat(&self, node: NodeId, now: Duration) -> Option<Heartbeat> {
         self.by_node.get(&node)?.heartbeat(now)
     }
 
     /// Whether a peer has recently said that it has caught up and is not stalled. A fit peer of this shard may be unsure.
-    pub(super) fn is_fit(&self, node: NodeId, now: Duration) -> bool {
+    pub(crate) fn is_fit(&self, node: NodeId, now: Duration) -> bool {
         self.by_node.get(&node).is_some_and(|contact| contact.is_fit(now))
     }
 
@@ -178,19 +178,19 @@ impl Contact {
     }
 
     /// The last heartbeat, unless it is too old to rely on.
-    pub(super) fn heartbeat(&self, now: Duration) -> Option<Heartbeat> {
+    pub(crate) fn heartbeat(&self, now: Duration) -> Option<Heartbeat> {
         self.recent_heartbeat(now).map(|(heartbeat, _)| heartbeat)
     }
 
     /// The standing in that heartbeat.
-    pub(super) fn standing(&self, now: Duration) -> Option<Standing> {
+    pub(crate) fn standing(&self, now: Duration) -> Option<Standing> {
         self.recent_heartbeat(now).map(|(_, standing)| standing)
     }
 
     /// Whether the peer has recently said that it has caught up and takes changes.
     ///
     /// The heartbeats `Fit` and `StillSending` both say so.
-    pub(super) fn is_fit(&self, now: Duration) -> bool {
+    pub(crate) fn is_fit(&self, now: Duration) -> bool {
         matches!(self.heartbeat(now), Some(Heartbeat::Fit(_) | Heartbeat::StillSending))
     }
 
@@ -210,7 +210,7 @@ impl Contact {
     }
 
     /// Whether this node has caught up with the peer, and has lately had a sign that the peer's changes still arrive.
-    pub(super) fn is_in_touch(&self, now: Duration) -> bool {
+    pub(crate) fn is_in_touch(&self, now: Duration) -> bool {
         self.synced_at.is_some_and(|at| now < at + CONTACT_TIMEOUT)
     }
 
@@ -224,7 +224,7 @@ impl Contact {
     }
 
     /// A link to or from the peer has opened, in this incarnation of the peer.
-    pub(super) fn link_opened(&mut self, incarnation: u64, direction: Direction, now: Duration) {
+    pub(crate) fn link_opened(&mut self, incarnation: u64, direction: Direction, now: Duration) {
         // What the peer was sending may have been lost with its earlier link.
         self.rounds = Rounds::default();
         if incarnation > self.incarnation {

@@ -27,12 +27,12 @@ use std::time::Duration;
 use likewise_state::mistake;
 use likewise_state::slot::{SLOTS, Slots};
 
-use super::Peers;
 use super::heartbeat::Heartbeat;
 use crate::cluster::health::{CatchUp, Health};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{PENDING_REPAIR_ROUNDS, ROUNDS_TO_CATCH_UP};
 use crate::replication::outbox::Mark;
+use crate::replication::peers::Peers;
 use crate::replication::runtime::Runtime;
 
 /// The result of a finished round of repair that this node has begun.
@@ -54,7 +54,7 @@ pub(crate) struct Compared {
 
 /// The rounds of repair with one peer.
 #[derive(Default)]
-pub(super) struct Rounds {
+pub(crate) struct Rounds {
     /// How many rounds are complete: as many entries have arrived from the peer as each of them found missing.
     completed: u32,
     /// The last round, and how many of its entries are still to come.
@@ -65,7 +65,7 @@ pub(super) struct Rounds {
 
 impl Rounds {
     /// Forgets the earlier rounds, and the one that is under way.
-    pub(super) const fn beginning_at(now: Duration) -> Self {
+    pub(crate) const fn beginning_at(now: Duration) -> Self {
         Self { completed: 0, awaited: None, first_at: now }
     }
 }
@@ -75,7 +75,7 @@ impl Rounds {
 ///
 /// This is unrelated to the message `Delivered`, which belongs to moving slots.
 #[derive(Clone, Copy)]
-pub(super) enum Delivery {
+pub(crate) enum Delivery {
     /// Repair is pending, so some of these entries may not be in the outbox yet.
     Repairing,
     /// Each of these entries is at the peer, or in the outbox before this mark.
@@ -130,7 +130,7 @@ impl Peers {
 
     /// Counts entries that have arrived from a peer. They may complete a round, and so end the catching up with that
     /// peer.
-    pub(super) fn arrived(&mut self, node: NodeId, entries: u64, now: Duration) {
+    pub(crate) fn arrived(&mut self, node: NodeId, entries: u64, now: Duration) {
         let Some(contact) = self.contacts.by_node.get_mut(&node) else { return };
         let Some((round, awaited)) = &mut contact.rounds.awaited else { return };
         *awaited = awaited.saturating_sub(entries);
@@ -211,7 +211,7 @@ impl Peers {
     /// Advances the [`Delivery`] to a peer. When the delivery ends, the peer gets a heartbeat at once, because the peer
     /// may be waiting for that to become ready.
     #[inline]
-    pub(super) fn follow_delivery(&mut self, node: NodeId, runtime: &mut Runtime) {
+    pub(crate) fn follow_delivery(&mut self, node: NodeId, runtime: &mut Runtime) {
         let Some(receiver) = self.receivers.by_node.get_mut(&node) else { return };
         if matches!(receiver.delivery, Delivery::Repairing) && receiver.pending_rounds == 0 {
             receiver.delivery = Delivery::Sending(receiver.outbox.flush_and_mark());
@@ -234,7 +234,7 @@ impl Peers {
 
     /// A peer of this shard has begun to serve more slots. If the peer is new, it has got these slots from another node.
     /// So the peer may lack entries that only this node has, and the [`Delivery`] begins again.
-    pub(super) fn deliver_again(&mut self, node: NodeId, now: Duration) {
+    pub(crate) fn deliver_again(&mut self, node: NodeId, now: Duration) {
         if self.contacts.may_be_catching_up(node, now)
             && let Some(receiver) = self.receivers.get_mut(&node)
         {
@@ -246,7 +246,7 @@ impl Peers {
 
     /// This node and a peer of its shard now serve more slots in common. If this node is new, its earlier rounds have
     /// left those slots out, so the count of rounds begins anew.
-    pub(super) fn copy_again(&mut self, node: NodeId, now: Duration) {
+    pub(crate) fn copy_again(&mut self, node: NodeId, now: Duration) {
         if !self.readiness.is_bootstrapped() {
             self.contacts.of(node).rounds = Rounds::beginning_at(now);
             self.receivers.repair_unless_planned(node, now);
@@ -254,7 +254,7 @@ impl Peers {
     }
 
     /// Makes this node catch up with a peer anew, before heartbeats with another digest count again.
-    pub(super) fn prove_again(&mut self, node: NodeId, now: Duration) {
+    pub(crate) fn prove_again(&mut self, node: NodeId, now: Duration) {
         let contact = self.contacts.of(node);
         (contact.is_proven, contact.rounds) = (false, Rounds::default());
         self.receivers.repair_unless_planned(node, now);
@@ -266,7 +266,7 @@ const PASS_OVER_AFTER: Duration = Duration::from_secs(2);
 
 /// The pass over the slots that is shown.
 #[derive(Clone, Copy)]
-pub(super) struct Pass {
+pub(crate) struct Pass {
     link: LinkId,
     catch_up: CatchUp,
     advanced_at: Duration,

@@ -10,17 +10,17 @@ use likewise_state::digest::Digest;
 use likewise_state::mistake;
 
 use super::catching_up::Delivery;
-use super::view::View;
-use super::{Peers, root_digests};
 use crate::cluster::health::{Health, Standing};
 use crate::cluster::member::{LinkId, NodeId};
 use crate::limits::{BACKLOG_TIMEOUT, CONTACT_TIMEOUT, MEMBER_LINK_TIMEOUT, SETTLING_TIME};
 use crate::message::Message;
+use crate::replication::peers::view::View;
+use crate::replication::peers::{Peers, root_digests};
 use crate::replication::runtime::Runtime;
 
 /// What a node says about itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Heartbeat {
+pub(crate) enum Heartbeat {
     /// The disk or the memory of the node takes no changes of peers.
     Stalled,
     /// The node has not caught up since its start.
@@ -124,7 +124,7 @@ impl Peers {
     }
 
     /// Handles the heartbeat of a peer.
-    pub(super) fn heartbeat_received(
+    pub(crate) fn heartbeat_received(
         &mut self,
         link: LinkId,
         root: Digest,
@@ -292,7 +292,7 @@ impl Peers {
     }
 
     /// Sends the first heartbeat of a link if the backlog has arrived, so that the peer need not wait for the regular one.
-    pub(super) fn end_backlog(&mut self, node: NodeId, runtime: &mut Runtime) {
+    pub(crate) fn end_backlog(&mut self, node: NodeId, runtime: &mut Runtime) {
         let Some(receiver) = self.receivers.get_mut(&node) else { return };
         if receiver.first_heartbeat_due.is_some() && !receiver.outbox.has_backlog() {
             receiver.first_heartbeat_due = None;

@@ -6,7 +6,7 @@
 //! empty, with --expect-nodes   Joining ──> Copying ──> Copied ──> Saving ───> CaughtUp
 //! ```
 //!
-//! The first arrow of each row is the *first catch-up*: see [`readiness`](super::readiness).
+//! The first arrow of each row is the *first catch-up*: see [`readiness`](super::review).
 
 use crate::cluster::start::Start;
 
