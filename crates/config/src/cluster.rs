@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use likewise_node::cluster::handshake::Versions;
+use likewise_node::cluster::links::handshake::Versions;
 use likewise_replica::limits::{JOIN_TIMEOUT, PEERS_MAX};
 
 use crate::error::{ConfigError, invalid};

@@ -15,7 +15,7 @@ use likewise_access::kinds::KindList;
 use likewise_args::port_variable;
 use likewise_journal::journal::Durability;
 use likewise_journal::limits::NODE_BYTES_MAX;
-use likewise_node::cluster::handshake::Versions;
+use likewise_node::cluster::links::handshake::Versions;
 use likewise_node::traces::config::TraceConfig;
 use likewise_replica::cluster::copies::CopySettings;
 use likewise_replica::cluster::shard::OwnShard;

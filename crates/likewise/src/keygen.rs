@@ -8,7 +8,7 @@ use std::path::Path;
 use likewise_access::jwks::{self, Keys};
 use likewise_cli::error::ClientError;
 use likewise_cli::output::print;
-use likewise_node::cluster::key_file::{self, KeyFile};
+use likewise_node::cluster::keys::key_file::{self, KeyFile};
 
 use crate::args::KeygenArgs;
 

@@ -12,21 +12,14 @@
 //!
 //! | module | what it does |
 //! |---|---|
-//! | `gossip` | the task that owns the membership (SWIM), its timers and the UDP socket |
-//! | `seeds` | resolves the addresses through which a node joins |
-//! | `members_file` | saves the members for the next start |
+//! | [`keys`] | the keys of the cluster, and the file that they come from |
+//! | [`gossip`] | the task that owns the membership (SWIM), its timers and the UDP socket |
+//! | [`links`] | keeps a link to each member, and accepts the links that peers open |
 //! | [`joining`], [`leaving`] | a new node serves no likes before it has copied them, and a node that leaves hands its own over |
 //! | [`image`] | an empty node begins with a copy of the memory of a peer |
 //! | [`twins`] | of two processes with one node id, the later one goes silent |
-//! | `links` | keeps a link to each member, and accepts the links that peers open |
-//! | `link` | carries messages over one link |
-//! | `link_history` | whether a member has no links yet, or has lost them |
-//! | [`secret`], [`key_file`] | the keys of the cluster, and the file that they come from |
-//! | [`packet`] | encrypts gossip packets |
-//! | [`handshake`], [`stream`] | open an encrypted link, and frame the messages on it |
 //! | [`moves`] | opening and closing a shard |
-//! | [`verdict`] | whether the cluster is in sync |
-//! | `outage` | whether new likes fail at this node, and why |
+//! | [`status`] | whether the cluster is in sync, and whether new likes fail at this node |
 //! | `copies` | how many copies a write can get |
 //! | `facts`, `survey` | what nodes tell each other about their setup, and the check of that setup |
 //!
@@ -72,52 +65,38 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use crate::cluster::facts::KnownFacts;
 use crate::cluster::faults::Faults;
 use crate::cluster::gossip::{Command, Gossip};
-use crate::cluster::handshake::Versions;
-use crate::cluster::hello::Hello;
 use crate::cluster::image::newcomers::Newcomers;
 use crate::cluster::joining::Beginning;
-use crate::cluster::link_history::LinkHistory;
+use crate::cluster::keys::secret::Secret;
 use crate::cluster::links::Links;
-use crate::cluster::metadata::{NodeMetadata, PeerMetadata};
+use crate::cluster::links::handshake::Versions;
+use crate::cluster::links::hello::Hello;
+use crate::cluster::links::link_history::LinkHistory;
+use crate::cluster::links::metadata::{NodeMetadata, PeerMetadata};
+use crate::cluster::links::visitor_settings::VisitorSettings;
 use crate::cluster::metrics::ClusterMetrics;
-use crate::cluster::secret::Secret;
+use crate::cluster::status::verdict::SyncState;
 use crate::cluster::survey::Contacts;
 use crate::cluster::twins::{TwinSearch, Twins};
-use crate::cluster::verdict::SyncState;
-use crate::cluster::visitor_settings::VisitorSettings;
 use crate::node::{ClusterView, Node, clock};
 
-pub mod secret;
-pub mod key_file;
-pub mod packet;
-pub mod handshake;
-pub mod stream;
-pub mod link_error;
-pub mod seeds;
-mod members_file;
+pub mod keys;
+pub mod gossip;
+pub mod links;
 pub mod joining;
 pub mod image;
 pub mod leaving;
 pub mod twins;
-mod outage;
-mod gossip;
-pub(crate) mod hello;
-mod handshake_limit;
-pub(crate) mod metadata;
-mod links;
-mod link;
-mod link_history;
 pub mod metrics;
 pub mod moves;
-pub mod verdict;
+pub mod status;
 mod copies;
 mod facts;
 mod survey;
-pub mod visitor_settings;
 mod log_limiter;
 pub mod faults;
 
-pub use members_file::MEMBERS_NAME;
+pub use gossip::members_file::MEMBERS_NAME;
 
 /// Commands in the queue of the gossip task. When it is full, senders wait.
 const COMMANDS_MAX: usize = 256;
@@ -321,7 +300,7 @@ impl Cluster {
         if let Some(search) = search {
             search.start(previous_address, hints).await;
         }
-        let saved = data.map(|folder| members_file::keep_saved(folder.to_owned()));
+        let saved = data.map(|folder| gossip::members_file::keep_saved(folder.to_owned()));
         let for_gossip = shared.clone();
         let join_timeout = JoinTimeout::new(start, Duration::ZERO, options.join_timeout);
         gossip::thread::spawn(sockets.udp, move |socket| {
@@ -375,10 +354,10 @@ impl Cluster {
                 shared.started() + member.since - member.gone_before_start.unwrap_or_default();
             let link = peers.remove(&member.identity.node);
             let since_restart = shared.link_history.time_since_restart(member.identity.node);
-            let age = verdict::age(since).min(since_restart);
+            let age = status::verdict::age(since).min(since_restart);
             let sync = SyncState::of(member.state, age, link.as_ref(), own);
             let is_stalled = link.as_ref().is_some_and(|link| link.is_stalled);
-            let health = link.as_ref().and_then(verdict::told_health);
+            let health = link.as_ref().and_then(status::verdict::told_health);
             MemberView {
                 node: member.identity.node,
                 is_self: false,
@@ -434,7 +413,7 @@ impl Cluster {
             missing: None,
             catch_up: report.catch_up,
             health: Some(health),
-            cause: verdict::own_cause(report),
+            cause: status::verdict::own_cause(report),
             is_stalled,
         }
     }

@@ -11,14 +11,14 @@ use likewise_state::state::State;
 use snow::{Builder, StatelessTransportState};
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use crate::cluster::hello::Hello;
+use crate::cluster::gossip::seeds;
 use crate::cluster::image::message::Message;
 use crate::cluster::image::receiver::{self, ImageError};
-use crate::cluster::key_file::{KeyFile, KeyFileError};
-use crate::cluster::metadata::NodeMetadata;
-use crate::cluster::secret::Secret;
-use crate::cluster::seeds;
-use crate::cluster::stream::{FrameReader, FrameWriter};
+use crate::cluster::keys::key_file::{KeyFile, KeyFileError};
+use crate::cluster::keys::secret::Secret;
+use crate::cluster::links::hello::Hello;
+use crate::cluster::links::metadata::NodeMetadata;
+use crate::cluster::links::stream::{FrameReader, FrameWriter};
 
 /// Parses the first frame of a link, and returns its sender, which may run any release.
 ///

@@ -4,8 +4,8 @@ use std::net::SocketAddr;
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use likewise_node::cluster::packet::{self, BODY_BYTES_MAX, ENVELOPE_BYTES, WINDOW};
-use likewise_node::cluster::secret::Secret;
+use likewise_node::cluster::gossip::packet::{self, BODY_BYTES_MAX, ENVELOPE_BYTES, WINDOW};
+use likewise_node::cluster::keys::secret::Secret;
 use likewise_replica::cluster::member::NodeId;
 use likewise_replica::limits::GOSSIP_BYTES_MAX;
 use likewise_replica::membership::{GossipError, Identity, Member, Membership, Output};

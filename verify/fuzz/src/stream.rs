@@ -4,10 +4,10 @@ use std::pin::Pin;
 use std::sync::LazyLock;
 use std::task::{Context, Poll};
 
-use likewise_node::cluster::handshake::{self, Versions};
-use likewise_node::cluster::link_error::LinkError;
-use likewise_node::cluster::secret::Secret;
-use likewise_node::cluster::stream::FRAME_BYTES_MAX;
+use likewise_node::cluster::keys::secret::Secret;
+use likewise_node::cluster::links::handshake::{self, Versions};
+use likewise_node::cluster::links::link_error::LinkError;
+use likewise_node::cluster::links::stream::FRAME_BYTES_MAX;
 use likewise_node::fuzz::{self, Noise};
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_state::digest::DigestKey;

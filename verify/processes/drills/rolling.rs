@@ -13,7 +13,7 @@ use likewise_harness::load::{Load, Options};
 use likewise_harness::node::Node;
 use likewise_harness::record::Record;
 use likewise_harness::rolling::restart;
-use likewise_node::cluster::handshake::Versions;
+use likewise_node::cluster::links::handshake::Versions;
 
 use super::Drill;
 use super::tally::Tally;

@@ -3,7 +3,7 @@
 use std::io;
 use std::net::{Ipv6Addr, SocketAddr};
 
-use likewise_node::cluster::seeds::canonical;
+use likewise_node::cluster::gossip::seeds::canonical;
 
 use crate::config::ClusterConfig;
 use crate::server::error::StartError;
@@ -76,7 +76,7 @@ pub(super) fn advertised_http(
 
 #[cfg(test)]
 mod tests {
-    use likewise_node::cluster::handshake::Versions;
+    use likewise_node::cluster::links::handshake::Versions;
 
     use super::*;
 

@@ -12,7 +12,7 @@ use likewise_access::Access;
 use likewise_access::anonymous::{self, Secrets};
 use likewise_journal::disk::replace::replace_file;
 use likewise_node::cluster::MEMBERS_NAME;
-use likewise_node::cluster::secret::Secret;
+use likewise_node::cluster::keys::secret::Secret;
 
 use crate::config::Config;
 use crate::server::error::StartError;

@@ -9,7 +9,7 @@ use likewise_check::facts::{Digests, Setup, Shared};
 use likewise_check::report::Finding;
 use likewise_keeper::keeper::Report;
 use likewise_node::cluster::Cluster;
-use likewise_node::cluster::secret::Secret;
+use likewise_node::cluster::keys::secret::Secret;
 use likewise_server::api::ApiConfig;
 use likewise_server::http::middleware::cors::CorsOrigins;
 use tokio::task::spawn_blocking;

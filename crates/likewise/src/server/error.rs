@@ -8,7 +8,7 @@ use likewise_access::file_error::AccessFileError;
 use likewise_archive::error::ArchiveError;
 use likewise_journal::error::JournalError;
 use likewise_keeper::keeper::Replaced;
-use likewise_node::cluster::key_file::KeyFileError;
+use likewise_node::cluster::keys::key_file::KeyFileError;
 use likewise_node::traces::ExportError;
 use likewise_replica::shards::moving::placement::SavedError;
 use likewise_server::tls::TlsError;

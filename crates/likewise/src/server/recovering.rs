@@ -7,7 +7,7 @@ use likewise_journal::journal::{Journal, Options};
 use likewise_journal::recovery::Recovery;
 use likewise_journal::snapshot;
 use likewise_journal::store::StoreId;
-use likewise_node::cluster::secret::Secret;
+use likewise_node::cluster::keys::secret::Secret;
 use likewise_state::state::{Keys, State};
 use likewise_state::table_key::TableKey;
 

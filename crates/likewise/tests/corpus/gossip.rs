@@ -3,8 +3,8 @@
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use likewise_node::cluster::packet::{self, NONCE_BYTES};
-use likewise_node::cluster::secret::Secret;
+use likewise_node::cluster::gossip::packet::{self, NONCE_BYTES};
+use likewise_node::cluster::keys::secret::Secret;
 use likewise_replica::cluster::member::NodeId;
 use likewise_replica::membership::{Identity, Membership};
 

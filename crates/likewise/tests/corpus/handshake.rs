@@ -2,7 +2,7 @@
 //! to connect to this release, and to accept its connections.
 
 use hkdf::Hkdf;
-use likewise_node::cluster::handshake::{Versions, accept, open};
+use likewise_node::cluster::links::handshake::{Versions, accept, open};
 use sha2::Sha256;
 use snow::{Builder, HandshakeState, TransportState};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, duplex};

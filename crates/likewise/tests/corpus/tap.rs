@@ -4,10 +4,10 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use likewise_node::cluster::handshake::{self, SecureChannel, Versions};
-use likewise_node::cluster::link_error::LinkError;
-use likewise_node::cluster::secret::Secret;
-use likewise_node::cluster::stream::{FrameReader, FrameWriter};
+use likewise_node::cluster::keys::secret::Secret;
+use likewise_node::cluster::links::handshake::{self, SecureChannel, Versions};
+use likewise_node::cluster::links::link_error::LinkError;
+use likewise_node::cluster::links::stream::{FrameReader, FrameWriter};
 use likewise_node::fuzz;
 use likewise_replica::cluster::member::{NodeId, Peer};
 use tokio::io::{AsyncRead, AsyncWrite};

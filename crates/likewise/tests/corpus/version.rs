@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use likewise_node::cluster::secret::Secret;
+use likewise_node::cluster::keys::secret::Secret;
 use sha2::{Digest as _, Sha256};
 
 use super::deletions;

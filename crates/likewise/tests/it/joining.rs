@@ -1,8 +1,8 @@
 //! Nodes that join a cluster through a seed that does not resolve, at the address of a lost node, or with an old release.
 
 use likewise_harness::node::{Node, Setup};
-use likewise_node::cluster::handshake::{self, SecureChannel, Versions};
-use likewise_node::cluster::secret::Secret;
+use likewise_node::cluster::keys::secret::Secret;
+use likewise_node::cluster::links::handshake::{self, SecureChannel, Versions};
 use likewise_node::fuzz::hello_of;
 use likewise_replica::cluster::member::{NodeId, Peer};
 use tokio::net::TcpStream;

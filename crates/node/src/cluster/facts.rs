@@ -15,7 +15,8 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use super::{Cluster, MemberView, Shared, verdict};
+use super::status::verdict;
+use super::{Cluster, MemberView, Shared};
 use crate::node::clock::since_1970;
 
 /// How often a node tells its time. The periods are those of the wall clock, so a large jump of that clock begins a new one.

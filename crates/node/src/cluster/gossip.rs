@@ -1,5 +1,11 @@
 //! The gossip task: it drives the membership protocol (SWIM) over the UDP socket.
 //!
+//! | module | what it does |
+//! |---|---|
+//! | [`packet`] | encrypts gossip packets |
+//! | [`seeds`] | resolves the addresses through which a node joins |
+//! | `members_file` | saves the members for the next start |
+//!
 //! ```text
 //! packets, timers, commands ──> membership ──> packets, targets for links, member events
 //! ```
@@ -26,13 +32,17 @@ use tokio::net::UdpSocket;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::sleep_until;
 
+use crate::cluster::gossip::members_file::Kept;
+use crate::cluster::gossip::packet::{NONCE_BYTES, PACKET_BYTES_MAX};
+use crate::cluster::gossip::seeds::{Seeds, canonical};
+use crate::cluster::keys::secret::Secret;
 use crate::cluster::log_limiter::LogLimiter;
-use crate::cluster::members_file::Kept;
-use crate::cluster::packet::{self, NONCE_BYTES, PACKET_BYTES_MAX};
-use crate::cluster::secret::Secret;
-use crate::cluster::seeds::{Seeds, canonical};
 use crate::cluster::{MemberEvent, Shared};
 use crate::node::clock::since_1970;
+
+pub mod packet;
+pub mod seeds;
+pub(super) mod members_file;
 
 pub(super) mod thread;
 

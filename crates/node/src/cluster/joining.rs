@@ -13,8 +13,8 @@ use likewise_replica::cluster::member::Peer;
 use likewise_replica::cluster::start::Start;
 use likewise_replica::membership::Remembered;
 
-use super::members_file::{self, Kept};
-use super::seeds::Seeds;
+use crate::cluster::gossip::members_file::{self, Kept};
+use crate::cluster::gossip::seeds::Seeds;
 use crate::node::Node;
 
 /// The name of the file. It has no content.

@@ -1,5 +1,12 @@
 //! Keeps a link to each member, and accepts the links that peers open.
 //!
+//! | module | what it does |
+//! |---|---|
+//! | [`handshake`], `handshake_limit` | open an encrypted link |
+//! | `hello`, `metadata`, [`visitor_settings`] | what a node tells about itself when a link opens |
+//! | [`stream`], `link` | frame the messages, and carry them over one link |
+//! | [`link_error`], `link_history` | why a link has failed, and whether a member has no links yet or has lost them |
+//!
 //! Two nodes have two links, one in each direction. The node that has opened a link sends its changes, repairs and
 //! quorum requests on it; the other one answers. So a link has one flow control and one order of messages, and two
 //! nodes that dial each other at the same time need not agree on which connection to keep.
@@ -26,16 +33,26 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_util::io::{InspectReader, InspectWriter};
 
+use crate::cluster::Shared;
 use crate::cluster::gossip::Command;
-use crate::cluster::handshake::Versions;
-use crate::cluster::handshake_limit::{HandshakeLimit, HandshakePermit};
-use crate::cluster::hello::{Hello, HelloError};
 use crate::cluster::image::donor;
-use crate::cluster::link::{self, Connection, CountBytes, LinkStream};
-use crate::cluster::link_error::LinkError;
+use crate::cluster::keys::secret::Secret;
+use crate::cluster::links::handshake::Versions;
+use crate::cluster::links::handshake_limit::{HandshakeLimit, HandshakePermit};
+use crate::cluster::links::hello::{Hello, HelloError};
+use crate::cluster::links::link::{Connection, CountBytes, LinkStream};
+use crate::cluster::links::link_error::LinkError;
 use crate::cluster::log_limiter::LogLimiter;
-use crate::cluster::secret::Secret;
-use crate::cluster::{Shared, handshake};
+
+pub(super) mod link;
+pub mod link_error;
+pub(super) mod link_history;
+pub mod handshake;
+pub(super) mod handshake_limit;
+pub(crate) mod hello;
+pub(crate) mod metadata;
+pub mod visitor_settings;
+pub mod stream;
 
 /// Time limit for connecting and the handshake together.
 pub(super) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);

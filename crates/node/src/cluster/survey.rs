@@ -9,8 +9,8 @@ use likewise_replica::limits::JOIN_TIMEOUT;
 use likewise_replica::membership::MemberState;
 use parking_lot::Mutex;
 
-use super::verdict::{self, SyncState};
 use super::{Cluster, MemberView};
+use crate::cluster::status::verdict::{self, SyncState};
 use crate::node::clock::since_1970;
 
 /// For this long, a failed contact may explain why a node is missing. A node that is alone tries again sooner.

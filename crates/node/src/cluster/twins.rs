@@ -33,11 +33,11 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{sleep, timeout};
 
 use super::Shared;
-use super::handshake::{self, SecureChannel, Versions};
-use super::hello::Hello;
 use super::links::HANDSHAKE_TIMEOUT;
 use super::log_limiter::LogLimiter;
-use super::secret::Secret;
+use crate::cluster::keys::secret::Secret;
+use crate::cluster::links::handshake::{self, SecureChannel, Versions};
+use crate::cluster::links::hello::Hello;
 
 /// The file that marks the folder of a silent node. It has the address of the twin.
 const MARK_NAME: &str = "duplicate";

@@ -48,8 +48,8 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::clock::Uptime;
 use super::moving::log_moves;
-use super::readiness::Decided;
 use super::requests::Reply;
+use super::status::Decided;
 use super::turns::{Loop, Next};
 use super::{ClusterView, Event, Node, RequestError};
 use crate::memory;

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use likewise_api::check::names::Name;
 use likewise_check::report::Report;
-use likewise_node::cluster::verdict::{SyncState, Verdict};
+use likewise_node::cluster::status::verdict::{SyncState, Verdict};
 use likewise_node::cluster::{Cluster, MemberView};
 use likewise_replica::membership::MemberState;
 use prometheus_client::registry::Unit;

@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
-use likewise_node::cluster::key_file;
+use likewise_node::cluster::keys::key_file;
 
 use super::{Caller, start};
 use crate::access::{replace, written};

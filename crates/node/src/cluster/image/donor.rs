@@ -23,9 +23,9 @@ use super::newcomers::{Listed, Stage};
 use super::{KEEP_ALIVE_INTERVAL, QUEUED_FRAMES_MAX, SILENCE_MAX};
 use crate::cluster::Shared;
 use crate::cluster::gossip::Command;
-use crate::cluster::link::{Connection, LinkStream};
-use crate::cluster::link_error::LinkError;
-use crate::cluster::stream::{FrameReader, FrameWriter};
+use crate::cluster::links::link::{Connection, LinkStream};
+use crate::cluster::links::link_error::LinkError;
+use crate::cluster::links::stream::{FrameReader, FrameWriter};
 use crate::node::Node;
 
 /// A node with fewer entries gives no image. Repair sends that many in a tenth of a second, while the newcomer already serves.

@@ -18,9 +18,9 @@ use tokio::time::sleep;
 use super::message::Message;
 use super::search::ImageOffer;
 use super::{KEEP_ALIVE_INTERVAL, QUEUED_FRAMES_MAX, SILENCE_MAX};
-use crate::cluster::handshake::SecureChannel;
-use crate::cluster::link_error::LinkError;
-use crate::cluster::stream::{FrameReader, FrameWriter};
+use crate::cluster::links::handshake::SecureChannel;
+use crate::cluster::links::link_error::LinkError;
+use crate::cluster::links::stream::{FrameReader, FrameWriter};
 use crate::memory::MemoryLimit;
 use crate::node::Node;
 

@@ -14,11 +14,11 @@ use tokio::time::timeout;
 use super::message::Message;
 use crate::cluster::Sockets;
 use crate::cluster::faults::Faults;
-use crate::cluster::handshake::{self, SecureChannel, Versions};
-use crate::cluster::hello::Hello;
-use crate::cluster::metadata::NodeMetadata;
-use crate::cluster::secret::Secret;
-use crate::cluster::seeds::canonical;
+use crate::cluster::gossip::seeds::canonical;
+use crate::cluster::keys::secret::Secret;
+use crate::cluster::links::handshake::{self, SecureChannel, Versions};
+use crate::cluster::links::hello::Hello;
+use crate::cluster::links::metadata::NodeMetadata;
 
 /// How long a node looks for a donor before it starts empty. That is enough for two handshakes between continents. Only a
 /// seed that neither answers nor refuses takes so long.

@@ -10,7 +10,7 @@ use likewise_api::cluster::{
 use likewise_check::report::Report;
 use likewise_node::cluster::MemberView;
 use likewise_node::cluster::ShardView;
-use likewise_node::cluster::verdict::{SyncState, Verdict};
+use likewise_node::cluster::status::verdict::{SyncState, Verdict};
 use likewise_replica::cluster::health::Health;
 use likewise_replica::quorum::status::VoterStatus;
 use likewise_replica::request::majority::ReplyStatus;

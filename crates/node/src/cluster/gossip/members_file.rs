@@ -1,7 +1,7 @@
 //! The file `members` in the data folder, in which a node [remembers](Remembered) the other members for its next start.
 //!
 //! The file is JSON with a version, and is replaced as a whole. A later release may add fields. The node also writes the
-//! file `peers` of the [seeds](super::seeds) from here. That file keeps the last addresses when all members are gone.
+//! file `peers` of the [seeds](crate::cluster::gossip::seeds) from here. That file keeps the last addresses when all members are gone.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -16,7 +16,7 @@ use likewise_replica::membership::{Identity, Remembered};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use super::seeds::PEERS_NAME;
+use crate::cluster::gossip::seeds::PEERS_NAME;
 use crate::node::clock::since_1970;
 
 /// The file in which a node of a cluster remembers the other members.
@@ -29,12 +29,12 @@ const BYTES_MAX: u64 = 4 << 20;
 
 /// What a node keeps for its next start.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Kept {
-    pub(super) members: Vec<Remembered>,
+pub(crate) struct Kept {
+    pub(crate) members: Vec<Remembered>,
     /// Whether the node itself is a [learner](likewise_replica::cluster::health::Standing).
-    pub(super) is_learner: bool,
-    /// The address of the node itself. A copy of the folder looks there for its [twin](super::twins).
-    pub(super) address: Option<SocketAddr>,
+    pub(crate) is_learner: bool,
+    /// The address of the node itself. A copy of the folder looks there for its [twin](crate::cluster::twins).
+    pub(crate) address: Option<SocketAddr>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -67,7 +67,7 @@ struct Saved {
 }
 
 /// The members that the node knew before this start. Without a readable file, the node starts as if it knew none.
-pub(super) fn read(folder: &Path) -> Kept {
+pub(crate) fn read(folder: &Path) -> Kept {
     let path = folder.join(MEMBERS_NAME);
     let mut bytes = Vec::new();
     let read = File::open(&path).and_then(|file| file.take(BYTES_MAX).read_to_end(&mut bytes));
@@ -87,7 +87,7 @@ pub(super) fn read(folder: &Path) -> Kept {
 }
 
 /// Starts a task that saves the latest list that is sent. A disk that hangs holds up this task and nothing else.
-pub(super) fn keep_saved(folder: PathBuf) -> watch::Sender<Kept> {
+pub(crate) fn keep_saved(folder: PathBuf) -> watch::Sender<Kept> {
     let (sender, mut receiver) = watch::channel(Kept::default());
     tokio::spawn(async move {
         while receiver.changed().await.is_ok() {

@@ -11,12 +11,12 @@ use likewise_state::digest::{Digest, DigestKey};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::link_error::old_peer_remedy;
-use crate::cluster::metadata::NodeMetadata;
-use crate::cluster::visitor_settings::VisitorSettings;
+use crate::cluster::links::link_error::old_peer_remedy;
+use crate::cluster::links::metadata::NodeMetadata;
+use crate::cluster::links::visitor_settings::VisitorSettings;
 
 /// The oldest release with which a node links. Older releases may speak the same version of the protocol.
-pub(super) const PREVIOUS_RELEASE: Version = Version::new(0, 9, 0);
+pub(crate) const PREVIOUS_RELEASE: Version = Version::new(0, 9, 0);
 
 /// Bytes of a name or an address. A hello with a longer one is rejected.
 const TEXT_BYTES_MAX: usize = 512;
@@ -45,7 +45,7 @@ pub(crate) struct Hello {
     /// Its uptime in milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     up_ms: Option<u64>,
-    /// Whether it is about to leave its id to a [twin](super::twins).
+    /// Whether it is about to leave its id to a [twin](crate::cluster::twins).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_yielding: bool,
     /// The hash of its list of shards, in hexadecimal. Left out by nodes without a list.
@@ -63,7 +63,7 @@ pub(crate) struct Hello {
     /// Whether it had no entries when it started. Such a node wants to hear which members belong to its shard.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     started_empty: bool,
-    /// Whether it opens no link, but asks for an [image](super::image).
+    /// Whether it opens no link, but asks for an [image](crate::cluster::image).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     wants_image: bool,
     /// Always true. Release 0.9.0 tells only such a peer when users click.

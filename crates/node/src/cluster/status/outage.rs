@@ -8,12 +8,12 @@ use likewise_api::cluster::OutageAnswer;
 use likewise_replica::cluster::health::Health;
 use likewise_replica::request::majority::ReplyStatus;
 
-use super::verdict::SyncState;
-use super::{Cluster, MemberView, ShardView, Shared};
+use crate::cluster::status::verdict::SyncState;
+use crate::cluster::{Cluster, MemberView, ShardView, Shared};
 
 impl Shared {
     /// Why this node can't store a new like, if it can't. The words follow "because".
-    pub(super) fn refusal(&self) -> Option<&'static str> {
+    pub(crate) fn refusal(&self) -> Option<&'static str> {
         let node = &self.node;
         if node.why_silent().is_some() {
             Some("another process runs with the id of this node")

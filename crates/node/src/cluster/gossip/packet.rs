@@ -26,7 +26,7 @@ use std::time::Duration;
 use chacha20poly1305::aead::{AeadInPlace, KeyInit};
 use chacha20poly1305::{Tag as Seal, XChaCha20Poly1305, XNonce};
 
-use crate::cluster::secret::{Secret, TAG_BYTES, Tag};
+use crate::cluster::keys::secret::{Secret, TAG_BYTES, Tag};
 
 /// Bytes of a packet. Longer ones are rejected. It fits the MTU of all common networks, so that datagrams are not
 /// fragmented. The membership protocol needs the same limit on all nodes.

@@ -9,7 +9,7 @@ use rand::{RngExt, SeedableRng};
 use tokio::io::{DuplexStream, duplex};
 
 use super::*;
-use crate::cluster::key_file::{KeyFile, generate};
+use crate::cluster::keys::key_file::{KeyFile, generate};
 
 const ONE: Versions = Versions { oldest: 1, newest: 1 };
 

@@ -21,7 +21,7 @@ use snow::StatelessTransportState;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::timeout;
 
-use crate::cluster::link_error::LinkError;
+use crate::cluster::links::link_error::LinkError;
 
 /// Bytes of a frame. The sender rejects a longer one, and the receiver closes the link before it allocates anything.
 pub const FRAME_BYTES_MAX: usize = 4 << 20;

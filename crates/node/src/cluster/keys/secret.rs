@@ -18,7 +18,7 @@ use hkdf::Hkdf;
 use likewise_state::digest::DigestKey;
 use sha2::{Digest as _, Sha256};
 
-use crate::cluster::key_file::{KeyFile, KeyFileError};
+use crate::cluster::keys::key_file::{KeyFile, KeyFileError};
 
 /// Bytes of a [`Tag`].
 pub(crate) const TAG_BYTES: usize = 8;

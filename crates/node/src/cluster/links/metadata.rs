@@ -8,7 +8,7 @@ use likewise_replica::cluster::member::NodeId;
 use likewise_replica::cluster::shard::Shard;
 use parking_lot::Mutex;
 
-use crate::cluster::visitor_settings::VisitorSettings;
+use crate::cluster::links::visitor_settings::VisitorSettings;
 
 /// What a node reports about itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub(crate) struct NodeMetadata {
     pub(crate) visitor_settings: VisitorSettings,
     /// Whether it is no member yet, and asks for an image.
     pub(crate) wants_image: bool,
-    /// Whether it is about to leave its id to a [twin](super::twins).
+    /// Whether it is about to leave its id to a [twin](crate::cluster::twins).
     pub(crate) is_yielding: bool,
 }
 

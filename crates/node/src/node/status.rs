@@ -6,7 +6,7 @@
 //! | probe | field | the node is ready if |
 //! |---|---|---|
 //! | `/readyz/reads` | [`Status::readable`] | it is not shutting down, and its health is *current* or *unsure* |
-//! | `/readyz` | [`Status::ready_for_writes`] | it is readable, its disk takes writes, and it is not [refilling](super::refilling); with `--min-copies` above 1, it must also reach enough zones, and its disk must not be slow |
+//! | `/readyz` | [`Status::ready_for_writes`] | it is readable, its disk takes writes, and it is not [refilling](crate::node::refilling); with `--min-copies` above 1, it must also reach enough zones, and its disk must not be slow |
 //!
 //! At [`Memory::Full`], a node refuses new likes and says so in [`Status::detail`], but stays ready. Only
 //! `/readyz/likes` fails then. From [`Memory::Critical`] on, the node takes no changes of peers either. Once a peer has
@@ -16,7 +16,7 @@
 //! counts as *behind* after 10 s if a peer still sends messages.
 //!
 //! A node begins as *starting* or *joining*, and is not ready for anything until it has caught up. The replica decides
-//! that from the [facts of the start](likewise_replica::cluster::start). [`causes`](super::causes) has the words for each wait.
+//! that from the [facts of the start](likewise_replica::cluster::start). [`causes`](crate::node::status::causes) has the words for each wait.
 
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 use std::sync::{OnceLock, mpsc};
@@ -31,9 +31,11 @@ use likewise_replica::request::memory::Memory;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use super::clock::Uptime;
-use super::{Event, Node, RequestError};
 use crate::memory::{MemoryLimit, MemoryUsage};
+use crate::node::clock::Uptime;
+use crate::node::{Event, Node, RequestError};
+
+mod causes;
 
 /// The replica decides the health again at regular *reviews*. If a review is later than this, answers are marked as stale. A
 /// process that was frozen would otherwise answer reads before its event loop has noticed how much time has passed.
@@ -57,7 +59,7 @@ pub struct Status {
 
 /// What the replica has decided last.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct Decided {
+pub(crate) struct Decided {
     report: HealthReport,
     copies: CopyStatus,
     /// When the replica decides again, by its own clock. `None` if only an input can change the decision.
@@ -67,19 +69,19 @@ pub(super) struct Decided {
 impl Decided {
     /// The decision that is assumed before the first real one. It has no shortage of zones, so a shortage that exists
     /// from the start is logged as new.
-    pub(super) fn assumed(replica: &Replica) -> Self {
+    pub(crate) fn assumed(replica: &Replica) -> Self {
         Self { copies: CopyStatus::default(), ..Self::by(replica) }
     }
 
     #[inline]
-    pub(super) fn by(replica: &Replica) -> Self {
+    pub(crate) fn by(replica: &Replica) -> Self {
         let next_review = replica.next_review();
         Self { report: replica.health_report(), copies: replica.copy_status(), next_review }
     }
 }
 
 /// What all threads know of the readiness.
-pub(super) struct Readiness {
+pub(crate) struct Readiness {
     /// Whether the node is shutting down.
     draining: AtomicBool,
     /// Why the node has [gone silent](Node::silence), if it has.
@@ -88,9 +90,9 @@ pub(super) struct Readiness {
     /// Tells one task that the health or the reachable zones have changed.
     changed: Notify,
     /// The replica's clock.
-    pub(super) uptime: Uptime,
+    pub(crate) uptime: Uptime,
     /// What a [stand-in](Node::stand_in) says about the copy that its process is making.
-    pub(super) copying: Mutex<Option<(String, CatchUp)>>,
+    pub(crate) copying: Mutex<Option<(String, CatchUp)>>,
     /// When the last message of a peer has arrived, in whole seconds of the replica's clock.
     heard_in_second: AtomicU64,
     // Every request reads these two, so they repeat `decided` without its lock.
@@ -102,7 +104,7 @@ pub(super) struct Readiness {
 }
 
 impl Readiness {
-    pub(super) fn new(decided: Decided) -> Self {
+    pub(crate) fn new(decided: Decided) -> Self {
         let (draining, copying, heard_in_second, health, stale_from_second) = Default::default();
         let uptime = Uptime::start();
         let readiness = Self {
@@ -170,7 +172,7 @@ impl Node {
     }
 
     /// Notes that a message of a peer has arrived, which shows that the peer's event loop runs.
-    pub(super) fn heard_peer(&self) {
+    pub(crate) fn heard_peer(&self) {
         self.0.readiness.heard_in_second.store(self.uptime().as_secs(), Ordering::Relaxed);
     }
 
@@ -184,7 +186,7 @@ impl Node {
     }
 
     /// The time on the replica's clock.
-    pub(super) fn uptime(&self) -> Duration {
+    pub(crate) fn uptime(&self) -> Duration {
         self.0.readiness.uptime.now()
     }
 
@@ -244,7 +246,7 @@ impl Node {
     }
 
     /// Publishes a new decision of the replica, and tells the operator when a problem begins or ends.
-    pub(super) fn publish(&self, before: &Decided, now: &Decided) {
+    pub(crate) fn publish(&self, before: &Decided, now: &Decided) {
         self.0.readiness.set(*now);
         if before.report.health != now.report.health || before.copies != now.copies {
             self.0.readiness.changed.notify_one();
@@ -332,7 +334,7 @@ impl Node {
     }
 
     /// Blocks until the event loop has published the first decisions of the replica, which the first request must find.
-    pub(super) fn await_first_turn(&self) {
+    pub(crate) fn await_first_turn(&self) {
         let (done, published) = mpsc::sync_channel(0);
         self.0.turns.events.send(Event::Decide { done });
         // Nothing is ever sent. The event loop drops the sender after it has published the health, which ends this wait.

@@ -4,8 +4,8 @@ use likewise_api::wording::counted;
 use likewise_replica::cluster::health::{HealthReport, Wait};
 use likewise_replica::cluster::member::NodeId;
 
-use super::Node;
 use crate::memory;
+use crate::node::Node;
 
 impl Node {
     /// Why this node is not current, if it is not.
@@ -44,7 +44,7 @@ impl Node {
         memory::problem(level, usage)
     }
 
-    pub(super) fn describe_wait(&self, wait: Wait) -> String {
+    pub(crate) fn describe_wait(&self, wait: Wait) -> String {
         match wait {
             Wait::AnyPeer => self.describe_search(),
             Wait::Nodes { expected, found } => {

@@ -6,7 +6,7 @@
 //! |---|---|
 //! | none, it is empty | keep-alive, sent when there is nothing else to send |
 //! | 0 | a notice for the membership; it begins with the next byte |
-//! | 255 | the [facts](super::facts) of the sender; they begin with the next byte |
+//! | 255 | the [facts](crate::cluster::facts) of the sender; they begin with the next byte |
 //! | any other | a message for the replica; this byte is its kind |
 //!
 //! Back pressure differs by direction. If this node is busy, it stops reading, and TCP slows the peer down. If the
@@ -27,9 +27,9 @@ use crate::cluster::Shared;
 use crate::cluster::facts::FactsToSend;
 use crate::cluster::faults::PeerFaults;
 use crate::cluster::gossip::Command;
-use crate::cluster::handshake::SecureChannel;
-use crate::cluster::link_error::LinkError;
-use crate::cluster::stream::{FrameReader, FrameWriter};
+use crate::cluster::links::handshake::SecureChannel;
+use crate::cluster::links::link_error::LinkError;
+use crate::cluster::links::stream::{FrameReader, FrameWriter};
 
 /// Replica messages in the queue of a link. When it is full, the link is closed, and repair finds what the peer lacks
 /// when the next one opens. Of these messages at most 32 are frames of likes. The rest is room for quorum messages:

@@ -2,8 +2,8 @@
 
 use std::io;
 
-use crate::cluster::handshake::Versions;
-use crate::cluster::hello::PREVIOUS_RELEASE;
+use crate::cluster::links::handshake::Versions;
+use crate::cluster::links::hello::PREVIOUS_RELEASE;
 
 /// Why a link could not be opened, or broke.
 #[derive(Debug, thiserror::Error)]
@@ -84,7 +84,7 @@ impl LinkError {
     }
 
     /// Whether the other end has closed the connection.
-    pub(super) fn is_hang_up(&self) -> bool {
+    pub(crate) fn is_hang_up(&self) -> bool {
         match self {
             Self::Truncated => true,
             Self::Io(error) => {
@@ -96,7 +96,7 @@ impl LinkError {
 }
 
 /// What the operator can do about a peer that is older than the previous release.
-pub(super) fn old_peer_remedy() -> String {
+pub(crate) fn old_peer_remedy() -> String {
     format!(
         "the peer runs a release before {PREVIOUS_RELEASE}: update the cluster one release at a time, or stop all nodes and \
          start them with this release"

@@ -18,7 +18,7 @@
 //!    who learns the secret later can't decrypt recorded traffic (forward secrecy).
 //! 3. Both sides mix **the plain text** into the handshake as its prologue. If anyone has changed a byte of it, for
 //!    example to force an older version, the handshake fails.
-//! 4. **The hellos** tell who the nodes are: see [`hello`](super::hello). They cross on the wire.
+//! 4. **The hellos** tell who the nodes are: see [`hello`](crate::cluster::links::hello). They cross on the wire.
 //!
 //! Source: T. Perrin, "The Noise Protocol Framework", revision 34, pattern NNpsk0.
 
@@ -30,9 +30,9 @@ use snow::{Builder, HandshakeState};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf, split};
 use tokio::time::timeout;
 
-use crate::cluster::link_error::LinkError;
-use crate::cluster::secret::{Keys, Secret, TAG_BYTES, Tag};
-use crate::cluster::stream::{FrameReader, FrameWriter};
+use crate::cluster::keys::secret::{Keys, Secret, TAG_BYTES, Tag};
+use crate::cluster::links::link_error::LinkError;
+use crate::cluster::links::stream::{FrameReader, FrameWriter};
 
 /// Bytes of a hello. A longer one is rejected.
 pub const HELLO_BYTES_MAX: usize = 4 << 10;

@@ -5,8 +5,8 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
 
 use super::*;
-use crate::cluster::handshake::{SecureChannel, Versions, accept, open};
-use crate::cluster::secret::Secret;
+use crate::cluster::keys::secret::Secret;
+use crate::cluster::links::handshake::{SecureChannel, Versions, accept, open};
 
 async fn pair(buffer: usize) -> (SecureChannel<DuplexStream>, SecureChannel<DuplexStream>) {
     let (left, right) = duplex(buffer);

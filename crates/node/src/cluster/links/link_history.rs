@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 
 /// What has happened to the links with each member.
 #[derive(Default)]
-pub(super) struct LinkHistory(Mutex<BTreeMap<NodeId, Record>>);
+pub(crate) struct LinkHistory(Mutex<BTreeMap<NodeId, Record>>);
 
 #[derive(Default)]
 struct Record {
@@ -23,30 +23,30 @@ struct Record {
 
 impl LinkHistory {
     /// Notes that a link with this incarnation of a member has closed, or could not be opened.
-    pub(super) fn note_failure(&self, node: NodeId, incarnation: u64) {
+    pub(crate) fn note_failure(&self, node: NodeId, incarnation: u64) {
         let mut records = self.0.lock();
         let record = records.entry(node).or_default();
         record.failed_incarnation = record.failed_incarnation.max(Some(incarnation));
     }
 
-    pub(super) fn has_failed(&self, node: NodeId, incarnation: u64) -> bool {
+    pub(crate) fn has_failed(&self, node: NodeId, incarnation: u64) -> bool {
         let records = self.0.lock();
         records.get(&node).is_some_and(|record| record.failed_incarnation >= Some(incarnation))
     }
 
     /// Notes that a member has restarted so quickly that it was never marked down.
-    pub(super) fn note_restart(&self, node: NodeId) {
+    pub(crate) fn note_restart(&self, node: NodeId) {
         self.0.lock().entry(node).or_default().restarted_at = Some(Instant::now());
     }
 
     /// The time since the last such restart. [`Duration::MAX`] if there was none.
-    pub(super) fn time_since_restart(&self, node: NodeId) -> Duration {
+    pub(crate) fn time_since_restart(&self, node: NodeId) -> Duration {
         let restarted_at = self.0.lock().get(&node).and_then(|record| record.restarted_at);
         restarted_at.map_or(Duration::MAX, |at| at.elapsed())
     }
 
     /// Removes the records of nodes that are no longer members, which bounds the memory.
-    pub(super) fn retain(&self, is_member: impl Fn(NodeId) -> bool) {
+    pub(crate) fn retain(&self, is_member: impl Fn(NodeId) -> bool) {
         self.0.lock().retain(|&node, _| is_member(node));
     }
 }

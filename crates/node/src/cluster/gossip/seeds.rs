@@ -21,7 +21,7 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The file in the data folder with the addresses of the other members, one in each line.
-pub(super) const PEERS_NAME: &str = "peers";
+pub(crate) const PEERS_NAME: &str = "peers";
 
 /// Bytes of that file. A longer one is ignored.
 const PEERS_BYTES_MAX: u64 = 64 << 10;

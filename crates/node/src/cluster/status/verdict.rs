@@ -8,8 +8,8 @@ use likewise_replica::cluster::shard::Shard;
 use likewise_replica::membership::MemberState;
 use likewise_replica::replication::peers::PeerStatus;
 
-use super::MemberView;
-use super::ShardView;
+use crate::cluster::MemberView;
+use crate::cluster::ShardView;
 
 mod sharded;
 
@@ -48,7 +48,7 @@ impl SyncState {
     }
 
     /// The state in the row of this node itself.
-    pub(super) const fn of_this_node(health: Health) -> Self {
+    pub(crate) const fn of_this_node(health: Health) -> Self {
         match health {
             Health::Joining | Health::Starting | Health::Behind => Self::CatchingUp,
             Health::Unsure => Self::Waiting,
@@ -58,7 +58,7 @@ impl SyncState {
 
     /// The state of a member that entered its membership state, or restarted, `age` ago; `None` if it has left. `own` is
     /// the shard of this node.
-    pub(super) fn of(
+    pub(crate) fn of(
         state: MemberState,
         age: Duration,
         link: Option<&PeerStatus>,
@@ -81,7 +81,7 @@ impl SyncState {
 }
 
 /// What a linked peer has said about its health, if it has a problem.
-pub(super) const fn told_health(link: &PeerStatus) -> Option<Health> {
+pub(crate) const fn told_health(link: &PeerStatus) -> Option<Health> {
     match link {
         PeerStatus { is_stalled: true, .. } => Some(Health::Behind),
         PeerStatus { is_unsure: true, .. } => Some(Health::Unsure),
@@ -90,7 +90,7 @@ pub(super) const fn told_health(link: &PeerStatus) -> Option<Health> {
 }
 
 /// What is wrong with this node. A stalled node stays current until it lacks a like, but its operator must hear of it.
-pub(super) fn own_cause(report: HealthReport) -> Option<&'static str> {
+pub(crate) fn own_cause(report: HealthReport) -> Option<&'static str> {
     let is_stalled = report.is_stalled && report.health == Health::Current;
     report.cause().or_else(|| is_stalled.then_some(STALLED))
 }
@@ -216,14 +216,14 @@ fn health_sentences(members: &[&MemberView]) -> Vec<String> {
     told.iter().filter_map(sentence).chain(more).collect()
 }
 
-pub(super) fn name(member: &MemberView) -> String {
+pub(crate) fn name(member: &MemberView) -> String {
     member.name.clone().unwrap_or_else(|| match member.address {
         Some(address) => address.to_string(),
         None => member.node.to_string(),
     })
 }
 
-pub(super) fn names(members: &[&MemberView]) -> String {
+pub(crate) fn names(members: &[&MemberView]) -> String {
     listed(members.iter().map(|member| name(member)))
 }
 
@@ -243,12 +243,12 @@ fn rounded(number: u64) -> String {
 }
 
 /// How long a member has been in its state.
-pub(super) fn age(since: SystemTime) -> Duration {
+pub(crate) fn age(since: SystemTime) -> Duration {
     SystemTime::now().duration_since(since).unwrap_or_default()
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+pub(crate) mod tests {
     use likewise_replica::cluster::member::{NodeId, Peer};
 
     use super::*;

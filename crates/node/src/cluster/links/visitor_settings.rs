@@ -4,7 +4,7 @@
 //! change of a setting. The check reports the difference instead.
 //!
 //! Release 0.9.0 sends and reads these settings only in the hello. Later releases also have them among their
-//! [facts](super::facts).
+//! [facts](crate::cluster::facts).
 
 use serde::{Deserialize, Serialize};
 
