@@ -15,8 +15,9 @@ use likewise_server::http::middleware::cors::CorsOrigins;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
+use super::exposure;
+use super::identity::visitor_settings;
 use super::surroundings::Surroundings;
-use super::{exposure, visitor_settings};
 use crate::config::Config;
 use crate::hosting;
 

@@ -12,7 +12,7 @@ use likewise_state::state::{Keys, State};
 use likewise_state::table_key::TableKey;
 
 use super::error::StartError;
-use super::random;
+use super::identity::random;
 use crate::config::Config;
 
 /// An open journal, and what its recovery has found.

@@ -1,21 +1,17 @@
 //! The start of a node with `--backup`: the node [asks its backup](likewise_keeper) before it links to peers or serves.
 
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use likewise_keeper::keeper::{Keeper, Opened};
 use likewise_keeper::store::Store;
-use likewise_replica::cluster::member::Peer;
-use likewise_server::api::ApiConfig;
 use likewise_server::metrics::backup::BackupMetrics;
 use tokio::time::timeout;
 
 use super::copying::Data;
 use super::error::StartError;
-use super::ports::Ports;
+use super::opening::Process;
 use super::stand_in::StandIn;
-use crate::config::Config;
 
 /// At an ordinary restart, the target answers sooner than this. Clients then wait for the node, and get no refusal.
 const UNATTENDED_TIME: Duration = Duration::from_millis(300);
@@ -26,14 +22,14 @@ pub(super) fn metrics(backup: &Opened) -> BackupMetrics {
     BackupMetrics { target, read: Arc::new(move || follower.metrics.all().to_vec()) }
 }
 
-/// Returns when the node may serve. `address` is where peers will reach the node.
+/// Returns when the node may serve.
 pub(super) async fn restore(
     backup: Opened,
     Data { state, journal, memory, lease }: Data,
-    (me, address): (&Peer, Option<SocketAddr>),
-    (ports, api): (&Ports, &ApiConfig),
-    config: &Config,
+    process: &Process,
 ) -> Result<(Keeper, Data), StartError> {
+    let Process { config, ports, api, me, .. } = process;
+    let address = process.cluster_port.as_ref().map(|port| port.advertise);
     let store = Store { state: state.clone(), journal, memory, folder: config.data.clone() };
     let keeper = Keeper::start(backup, me.node.0, &me.name, config.cluster.is_some(), store);
     if timeout(UNATTENDED_TIME, keeper.wait(|_, _| {})).await.is_err() {

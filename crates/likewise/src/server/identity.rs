@@ -1,0 +1,104 @@
+//! Who this node is: its id, its role, and what it tells its peers about visitors.
+
+use std::net::SocketAddr;
+use std::path::Path;
+use std::time::Duration;
+
+use likewise_access::{Access, AccessSettings};
+use likewise_journal::placement::PLACEMENT_NAME;
+use likewise_journal::recovery::Recovery;
+use likewise_journal::voter_state::VOTER_STATE_NAME;
+use likewise_node::cluster::links::visitor_settings::VisitorSettings;
+use likewise_node::node::Role;
+use likewise_replica::cluster::identities::PersistedIdentities;
+use likewise_replica::cluster::member::{NodeId, Peer};
+use likewise_replica::quorum::QuorumConfig;
+use likewise_replica::shards::moving::placement::Saved;
+use likewise_state::digest::Digest;
+use likewise_state::state::State;
+
+use super::error::StartError;
+use crate::config::Config;
+
+/// This node as a peer. Its id comes from its data folder: a new folder makes a new node, even with the same name and
+/// address.
+pub(super) fn me(
+    config: &Config,
+    recovery: Option<&Recovery>,
+    state: &State,
+    http: SocketAddr,
+) -> Result<Peer, StartError> {
+    let store = recovery.map_or_else(random, |recovery| Ok(recovery.store.0))?;
+    // Gossip uses the id 0 for a node of which only the address is known.
+    let id = u64::from_le_bytes(*store.first_chunk().expect("it has 16 bytes")).max(1);
+    Ok(Peer {
+        node: NodeId(id),
+        name: recovery.map_or_else(|| config.name.clone(), |recovery| recovery.node.clone()),
+        http: http.to_string(),
+        incarnation: recovery.map_or(1, |recovery| recovery.incarnation),
+        takes_contexts: config.traces.is_some(),
+        shard: config.own_shard.shard.clone(),
+        can_move: config.voters.is_none(),
+        round_trip: Duration::ZERO,
+        started_empty: state.root_digest() == Digest::default(),
+        // The cluster fills this in for each hello.
+        is_learner: false,
+        copies: config.copies.clone(),
+    })
+}
+
+/// Whether this node belongs to a shard, or to a cluster with voters. A cluster can't have both.
+pub(super) fn role(
+    config: &Config,
+    recovery: Option<&Recovery>,
+    me: &Peer,
+    state: &State,
+) -> Result<Role, StartError> {
+    let file = || config.data.as_deref().unwrap_or_else(|| Path::new(".")).join(PLACEMENT_NAME);
+    let placement = recovery.and_then(|recovery| recovery.placement.as_deref());
+    let saved = placement.map(|bytes| Saved::decode(bytes, state));
+    let saved =
+        saved.transpose().map_err(|source| StartError::Placement { file: file(), source })?;
+    match (voting(config, recovery, me)?, saved) {
+        (None, saved) => Ok(Role::Shard(config.own_shard.clone(), saved.map(Box::new))),
+        (Some(voting), None) => Ok(Role::WithVoters(voting)),
+        (Some(_), Some(_)) => Err(StartError::VotersAfterShards { file: file() }),
+    }
+}
+
+/// The quorum settings of this node; `None` if no voters are configured.
+fn voting(
+    config: &Config,
+    recovery: Option<&Recovery>,
+    me: &Peer,
+) -> Result<Option<QuorumConfig>, StartError> {
+    let Some(voters) = config.voters.clone() else { return Ok(None) };
+    config.check_voters(&me.name).map_err(StartError::Voters)?;
+    let kept = recovery
+        .and_then(|recovery| recovery.voter_state.as_deref())
+        .map(PersistedIdentities::decode);
+    let kept = kept.transpose().map_err(|source| {
+        let folder = config.data.as_deref().unwrap_or_else(|| Path::new("."));
+        StartError::VoterState { file: folder.join(VOTER_STATE_NAME), source }
+    })?;
+    Ok(Some(QuorumConfig {
+        voters,
+        name: me.name.clone(),
+        restarts: me.incarnation,
+        persisted: kept,
+    }))
+}
+
+/// What the node tells its peers about visitors.
+pub(super) fn visitor_settings(settings: &AccessSettings, access: &Access) -> VisitorSettings {
+    let has_jwts = settings.jwks_file.is_some() || settings.jwks_url.is_some();
+    // A node that takes only the tokens of back ends has no visitors.
+    let has_visitors = settings.is_open() || has_jwts || access.needs_addresses();
+    VisitorSettings { private_kinds: has_visitors.then(|| settings.visitors.private.digest()) }
+}
+
+pub(super) fn random() -> Result<[u8; 16], StartError> {
+    let mut bytes = [0; 16];
+    getrandom::fill(&mut bytes).map_err(StartError::Random)?;
+    Ok(bytes)
+}
