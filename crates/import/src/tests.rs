@@ -29,7 +29,7 @@ struct Flags {
 /// The first pass over a file, or why it refuses the file. Flags have no spaces.
 fn analyze(file: &[u8], flags: &str) -> Result<(Source, Analysis), String> {
     let Flags { reading } =
-        Flags::parse_from(["import"].into_iter().chain(flags.split_whitespace()));
+        Flags::parse_from(["import"].into_iter().chain(flags.split_ascii_whitespace()));
     let source = Source::of_bytes(file, reading.encoding);
     let analysis =
         Analysis::of(&source, &reading, &KindList::default()).map_err(|Fault(problem)| problem)?;

@@ -30,6 +30,10 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
 /// A page up to this size is read to its end, so that its connection can be used again.
 const PAGE_BYTES_MAX: u64 = 1 << 20;
 
+/// The `?` in an id is asked for as a character of the path, because a site answers any made-up query with some page.
+const WITH_QUERY: &str =
+    "; if its id has a query and the page has moved, merge its two ids without --page";
+
 /// The characters that a path can't have as they are.
 const ENCODED: &AsciiSet = &CONTROLS
     .add(b' ')
@@ -80,7 +84,10 @@ pub(super) fn moves(site: &str, prefix: &str, node: &Client) -> Result<Vec<Pair>
                 new: page.id(prefix),
                 line: None,
             }),
-            Err(reason) => bar.suspend(|| note(&sanitized(&format!("skipped /{path}: {reason}")))),
+            Err(reason) => {
+                let remedy = if path.contains('?') { WITH_QUERY } else { "" };
+                bar.suspend(|| note(&sanitized(&format!("skipped /{path}: {reason}{remedy}"))));
+            }
         }
     }
     bar.finish_and_clear();
@@ -215,9 +222,10 @@ fn address(url: &Url) -> Address {
 
 impl fmt::Display for End {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let place = &self.url[url::Position::BeforePath..];
         match &self.status {
-            Ok(status) => write!(f, "{status} at {}", self.url.path()),
-            Err(error) => write!(f, "no answer at {} ({error})", self.url.path()),
+            Ok(status) => write!(f, "{status} at {place}"),
+            Err(error) => write!(f, "no answer at {place} ({error})"),
         }
     }
 }

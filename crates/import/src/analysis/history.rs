@@ -9,15 +9,16 @@
 
 use std::collections::{HashMap, HashSet};
 use std::hash::{BuildHasher, Hash, RandomState};
+use std::num::NonZeroI64;
 
-use likewise_state::value::Time;
+use jiff::Timestamp;
 
 use crate::Fault;
 use crate::analysis::filter::Filter;
 use crate::like::Line;
 use crate::plan::Plan;
 
-/// The steps of all likes. Each takes 32 bytes, and its like about 15 more.
+/// The steps of all likes. Each takes 40 bytes, and its like about 15 more.
 const STEPS_MAX: usize = 28_000_000;
 
 /// The likes whose rows are [compared](super::repeats). Each takes about 100 bytes, and 4 for each ignored column.
@@ -51,7 +52,8 @@ pub(crate) struct History {
 pub(super) struct Step {
     like: u64,
     pub(super) number: u64,
-    at: Option<Time>,
+    /// In microseconds since 1970.
+    at: Option<NonZeroI64>,
     /// A digest of the kind in a group, and otherwise 0.
     pub(super) choice: u32,
     /// The version that the row gives the like. 0 if the row is not sent.
@@ -110,7 +112,13 @@ impl History {
     }
 
     /// Adds a row of a like that is [changing](Self::changing). The rows must come in the order of the file.
-    pub(super) fn add(&mut self, number: u64, line: &Line<'_>, role: Role) -> Result<(), Fault> {
+    pub(super) fn add(
+        &mut self,
+        number: u64,
+        line: &Line<'_>,
+        at: Option<Timestamp>,
+        role: Role,
+    ) -> Result<(), Fault> {
         if self.steps.len() == STEPS_MAX {
             return Err(Fault(format!(
                 "more than {STEPS_MAX} of its rows share their like with another row; divide the file by posts"
@@ -121,16 +129,24 @@ impl History {
             true => 0,
             false => self.digest(line.kind()),
         };
-        let (like, at) = (self.hash(line), line.at.map(|at| at.0));
+        let (like, at) = (self.hash(line), at.and_then(|at| NonZeroI64::new(at.as_microsecond())));
         self.steps.push(Step { like, number, at, choice, version: 0, role, is_replaced: false });
         Ok(())
     }
 
     /// Gives each step its version. Before that, `inspect` gets the steps of each like in the order of their times.
-    pub(super) fn count_versions(&mut self, plan: &Plan, mut inspect: impl FnMut(&[Step])) {
+    ///
+    /// Returns the first row that has no time, and disagrees with a row that has one. Their order is unknown.
+    pub(super) fn count_versions(
+        &mut self,
+        plan: &Plan,
+        mut inspect: impl FnMut(&[Step]),
+    ) -> Option<u64> {
+        let mut unordered = None;
         self.changing = HashSet::new();
         self.steps.sort_unstable_by_key(|step| (step.like, step.number));
         for steps in self.steps.chunk_by_mut(|one, other| one.like == other.like) {
+            unordered = unordered.into_iter().chain(first_unordered(steps)).min();
             // A row without a time comes after the rows above it.
             let mut latest = None;
             for step in steps.iter_mut() {
@@ -149,6 +165,7 @@ impl History {
             }
         }
         self.steps.sort_unstable_by_key(|step| step.number);
+        unordered
     }
 
     /// Gives the line of a row its version. `None` if the line must not be sent.
@@ -187,6 +204,15 @@ impl History {
     pub(super) fn hash(&self, line: &Line<'_>) -> u64 {
         self.hasher.hash_one([&line.post, line.group(), &line.user])
     }
+}
+
+/// The first row of one like that has no time, if another row has one and the rows don't all say the same.
+fn first_unordered(steps: &[Step]) -> Option<u64> {
+    let counted = || steps.iter().filter(|step| !matches!(step.role, Role::Skipped(_)));
+    let says = |step: &Step| (step.role == Role::Like, step.choice);
+    let undated = counted().find(|step| step.at.is_none())?;
+    let has_time = counted().any(|step| step.at.is_some());
+    (has_time && counted().any(|step| says(step) != says(undated))).then_some(undated.number)
 }
 
 /// Counts the versions of one like, whose steps are in the order of their times. Odd versions are liked.

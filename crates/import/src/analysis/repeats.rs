@@ -48,7 +48,12 @@ pub(super) fn compare(
             Ok(Some(line)) => history.hash(&line),
             Ok(None) => match plan.read_as_unlike(row, *now) {
                 Some((column, line)) if history.changing.contains(&history.hash(&line)) => {
-                    return history.add(row.number, &line, Role::Skipped(column as u16));
+                    return history.add(
+                        row.number,
+                        &line,
+                        plan.moment_of(row),
+                        Role::Skipped(column as u16),
+                    );
                 }
                 _ => return Ok(()),
             },
@@ -58,7 +63,7 @@ pub(super) fn compare(
         let read = (last.is_some() || is_changing).then(|| plan.read(row, *now));
         let Some(Ok(Some(line))) = read else { return Ok(()) };
         if is_changing && line.seen.is_none() {
-            history.add(row.number, &line, role(row, &line, plan))?;
+            history.add(row.number, &line, plan.moment_of(row), role(row, &line, plan))?;
         }
         let Some(last) = last else { return Ok(()) };
         let cells = columns.iter().map(|&column| history.digest(row.cell(column).value()));
@@ -82,9 +87,15 @@ pub(super) fn compare(
     for_each_row(&mut Rows::new(source, layout)?, |_| true, check)?.map_or(Ok(()), Err)?;
 
     let mut first = None;
-    history.count_versions(plan, |steps| {
+    let unordered = history.count_versions(plan, |steps| {
         first = first.into_iter().chain(unclear::find(steps, plan)).min_by_key(|step| step.number);
     });
+    if let Some(number) = unordered.filter(|_| reading.ids != Some(Ids::Exact)) {
+        let problem = "it has no time, and disagrees with a row of the same like that has one; give it a time";
+        let doubt =
+            Doubt::new(problem.to_owned()).or_exact("if it is later than the rows above it");
+        return Err(refusal(&[doubt.about(layout.unit(), number)]));
+    }
     let Some(step) = first else { return Ok(()) };
     Err(refusal(&[unclear::doubt(&step, plan, &names, survey).about(layout.unit(), step.number)]))
 }

@@ -291,9 +291,14 @@ impl Evidence {
             (None, None, Some((row, date)), _) => doubt(format!(
                 "{date} in {unit} {row} can have the day or the month first, and so can all other dates"
             )),
-            (None, None, None, Some((row, date))) => {
-                doubt(format!("{date} in {unit} {row} does not show which number is the day"))
+            (None, None, None, Some((row, date))) if !date.contains('/') => {
+                Err(Doubt::new(format!(
+                    "{date} in {unit} {row} does not show which number is the year; write all dates like 2026-03-01"
+                )))
             }
+            (None, None, None, Some((row, date))) => doubt(format!(
+                "{date} in {unit} {row} does not show which number is the day; if the year is first, write all dates like 2026-03-01"
+            )),
             (None, Some(_), ..) => Ok(DateOrder::MonthFirst),
             _ => Ok(DateOrder::DayFirst),
         }

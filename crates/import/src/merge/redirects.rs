@@ -70,7 +70,8 @@ fn parse(old_text: &str, new_text: &str) -> Result<[Address; 2], String> {
         _ => return Ok([old, new]),
     };
     Err(format!(
-        "{} has a ? or a #, so other pages may have its id too; if no other page has that id, remove that part",
+        "{} has a ? or a #, so its id depends on the buttons of that page; look up both ids with `likewise top`, and \
+         merge them without --page",
         excerpt(part)
     ))
 }

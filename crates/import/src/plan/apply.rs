@@ -145,15 +145,30 @@ impl Plan {
         Ok(Some(kind.as_str().into()))
     }
 
-    fn time_of(&self, row: &Row, now: Timestamp) -> Result<Option<At>, String> {
-        let value = |_, cell| Cell::value(cell).map(Cow::Borrowed).ok_or(());
-        let Some(Ok(text)) = self.at.as_ref().map(|at| at.fill(row, value)) else {
-            return Ok(None);
-        };
+    /// The time of a row with its fraction of a second, if the row has a valid time.
+    pub(crate) fn moment_of(&self, row: &Row) -> Option<Timestamp> {
+        Some(self.written_time(row).ok()??.1.time)
+    }
+
+    /// The text of the time, and what it says.
+    fn written_time<'a>(
+        &'a self,
+        row: &'a Row,
+    ) -> Result<Option<(Cow<'a, str>, date::Written)>, String> {
+        let Some(at) = &self.at else { return Ok(None) };
+        // The zone in a template such as `{created_at} Europe/Berlin` must not turn a placeholder into a time.
+        let adds_zone = !at.is_column() && at.indexes().count() == 1;
+        let is_time = |text: &&str| !adds_zone || !matches!(date::read(text, self.order), Ok(None));
+        let value = |_, cell| Cell::value(cell).filter(is_time).map(Cow::Borrowed).ok_or(());
+        let Ok(text) = at.fill(row, value) else { return Ok(None) };
         if id::is_rounded(&text) {
             return Err(id::rounded("time", &text));
         }
-        let Some(written) = date::read(&text, self.order)? else { return Ok(None) };
+        Ok(date::read(&text, self.order)?.map(|written| (text, written)))
+    }
+
+    fn time_of(&self, row: &Row, now: Timestamp) -> Result<Option<At>, String> {
+        let Some((text, written)) = self.written_time(row)? else { return Ok(None) };
         let time = u32::try_from(written.time.as_second()).ok().and_then(Time::new);
         match time.filter(|_| self.is_export || !written.is_future(now)) {
             Some(time) => Ok(Some(At(time))),

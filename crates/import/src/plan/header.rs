@@ -90,6 +90,13 @@ impl Suspect<'_> {
     fn header_as_like(&self) -> Option<Doubt> {
         let line = self.ids.first()?.1.row_with_name;
         let line = line.filter(|_| self.ids.iter().all(|(_, values)| values.row_with_name == line));
+        // The other id of that header may have a name that we don't know, such as `comment_id`.
+        let among_numbers = |(_, values): &(usize, &Profile)| {
+            values
+                .row_with_name
+                .filter(|_| values.texts == values.names && values.filled > values.names)
+        };
+        let line = line.or_else(|| self.ids.iter().find_map(among_numbers));
         let begins_with_name = |first: &Row| {
             self.ids
                 .iter()

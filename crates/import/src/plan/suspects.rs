@@ -23,6 +23,7 @@ impl Planner<'_> {
         if reading.at.is_none() && self.plan.liked.is_none() && reading.deleted.is_empty() {
             self.doubts.extend(self.time_as_mark());
         }
+        self.doubts.extend(self.missing_reaction());
         for column in self.names.free() {
             let (values, name) = (&self.survey.columns[column], self.names.typed(column));
             let is_only_time =
@@ -53,6 +54,26 @@ impl Planner<'_> {
         values.values.len() > 1
             || has_gaps
             || values.has(|value| flag(value).is_none() && says_no(value))
+    }
+
+    /// Applications empty the column of a vote or a reaction when its user takes it back. Only in a column `kind` of plain
+    /// kinds does an empty field stand for a like, as in an export.
+    fn missing_reaction(&self) -> Option<Doubt> {
+        let Plan { kind, map, liked, deleted, .. } = &self.plan;
+        let column =
+            kind.as_ref().filter(|_| map.is_empty() && liked.is_none())?.indexes().next()?;
+        let (values, name) = (&self.survey.columns[column], self.names.typed(column));
+        let is_settled = self.names.settled.contains(&column)
+            || deleted.iter().any(|test| test.column == column);
+        let is_of_export =
+            self.names.plain[column] == "kind" && !values.has_only(|value| value.contains(':'));
+        let has_gaps = 0 < values.filled && values.filled < values.present;
+        (has_gaps && !is_settled && !is_of_export).then(|| {
+            let kind = ("--kind", self.names.flag(kind.as_ref().expect("it has a column")));
+            Doubt::new(format!("column {name} is empty in some rows, whose users may have taken their reaction back"))
+                .remedy("to leave them out", [kind.clone(), ("--deleted", format!("{name}="))])
+                .remedy("if they are plain likes", [kind, ("--ignore", name)])
+        })
     }
 
     /// A table of all that users have done with posts has `liked_at` beside `viewed_at`, and it is empty without a like.

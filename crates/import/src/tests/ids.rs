@@ -134,3 +134,9 @@ proptest! {
         prop_assert_eq!(likes(writer.into_inner().unwrap(), "--ids exact --quoting quotes"), expected);
     }
 }
+
+#[test]
+fn null_among_the_quoted_texts_of_sqlite_is_never_an_id() {
+    let found = likes("'post','user'\n'p','NULL'\n'q',NULL\n", "--ids exact");
+    assert_eq!(found, ["p<NULL", "line 3: it has no user"]);
+}

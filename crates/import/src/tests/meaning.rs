@@ -24,7 +24,7 @@ fn a_column_that_leaves_no_doubt_is_used() {
         ("action", "like unlike", &["p<1"]),
         ("liked", "t f", &["p<1", "p<2 unliked seen 1"]),
         ("emoji_name", "smile +1", &["p<1 smile", "p<2 +1"]),
-        ("reaction", "LIKE LOVE NULL", &["p<1 like", "p<2 love", "p<3"]),
+        ("reaction", "LIKE LOVE", &["p<1 like", "p<2 love"]),
         ("kind", "PartyParrot", &["p<1 PartyParrot"]),
         ("liked_date", "2019-05-01 0", &["p<1 2019-05-01", "p<2"]),
         ("inserted_at", "1556668800", &["p<1 2019-05-01"]),
@@ -167,4 +167,28 @@ fn a_column_that_is_no_time_is_named_with_the_flag_that_ignores_it() {
     assert_eq!(likes(&durations, "--ignore time"), ["p<1", "p<2"]);
     let one_wrong = likes(table("time", "2024-03-01 2024-03-02 long"), "");
     assert!(one_wrong[2].contains("not a time") && !one_wrong[2].contains("--ignore"));
+}
+
+#[test]
+fn an_empty_reaction_may_have_been_taken_back() {
+    for (column, value) in [("kind", "vote:up"), ("reaction", "heart")] {
+        let file = format!("post,user,{column}\np,a,{value}\np,b,NULL\n");
+        assert_eq!(as_advised(&file, "", "is empty in some rows"), [format!("p<a {value}")]);
+        assert_eq!(
+            likes(&file, &format!("--kind {column} --ignore {column}")),
+            [&format!("p<a {value}"), "p<b"]
+        );
+    }
+    assert_eq!(likes("post,user,kind\np,a,heart\np,b,\n", ""), ["p<a heart", "p<b"]);
+}
+
+#[test]
+fn the_header_of_a_second_table_is_no_like() {
+    refused("post_id,user_id\n1,1\n\ncomment_id,user_id\n5,1\n", "", "line 4 may be a header");
+}
+
+#[test]
+fn a_zone_turns_no_placeholder_into_a_time() {
+    let file = "post,user,day\np,a,1970-01-01 00:00:00\np,b,0\np,c,2024-03-01 10:00:00\n";
+    assert_eq!(likes(file, "--at {day}\u{a0}America/New_York"), ["p<a", "p<b", "p<c 2024-03-01"]);
 }

@@ -174,3 +174,24 @@ fn only_a_skipped_row_after_the_last_like_and_about_its_kind_is_a_doubt() {
         assert_eq!(is_refused("kind,deleted,at", &rows, ""), expected, "{rows:?}");
     }
 }
+
+#[test]
+fn a_fraction_of_a_second_decides_between_two_votes() {
+    let (up, down) =
+        ("v,a,vote:up,2024-01-01T00:00:00.900Z", "v,a,vote:down,2024-01-01T00:00:00.100Z");
+    for rows in [[up, down], [down, up]] {
+        let found = likes(format!("post,user,kind,at\n{}\n", rows.join("\n")), "");
+        assert_eq!(found.last().unwrap(), "v<a vote:up seen 2 2024-01-01", "{found:?}");
+    }
+}
+
+#[test]
+fn a_row_without_a_time_has_no_place_among_rows_with_one() {
+    let (undated, dated) = ("p,a,vote:up,", "p,a,vote:down,2024-01-01");
+    for (rows, last) in [([undated, dated], "vote:down"), ([dated, undated], "vote:up")] {
+        let file = format!("post,user,kind,at\n{}\n", rows.join("\n"));
+        let found = as_advised(&file, "", "it has no time, and disagrees");
+        assert!(found.last().unwrap().contains(last), "{found:?}");
+    }
+    assert_eq!(likes("post,user,kind,at\np,a,vote:up,\np,a,vote:up,2024-01-01\n", "").len(), 2);
+}

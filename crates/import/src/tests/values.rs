@@ -83,7 +83,7 @@ fn a_custom_emoji_does_not_displace_another() {
 #[test]
 fn the_plan_counts_repeats_and_shows_few_values() {
     let (text, json) = plan(
-        "post,user,kind,ip\np,7,v:a,web\np,7,v:a,web\np,7,v:b,web\np,7,v:a,web\np,8,,ios\n",
+        "post,user,kind,ip\np,7,v:a,web\np,7,v:a,web\np,7,v:b,web\np,7,v:a,web\np,8,like,ios\n",
         "",
     );
     assert!(text.contains("\n  ignored: ip has \"web\", \"ios\"\n"), "{text}");

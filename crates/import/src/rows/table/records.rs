@@ -158,7 +158,8 @@ impl Dialect {
     #[inline]
     fn add_bare(self, field: &str, row: &mut Row) {
         match (field.as_bytes(), self.quote) {
-            ([], _) => row.push(Form::Null, ""),
+            // Only sqlite3 has single quotes, and puts each text into them.
+            ([], _) | (b"NULL", Some('\'')) => row.push(Form::Null, ""),
             (b"\\N", _) if self.has_escapes => row.push(Form::Null, ""),
             _ if self.has_escapes => add_escaped(Form::Bare, field, row),
             // sqlite3 writes functions and blobs like that: `unistr('a\u000a')`, `X'00'`.
