@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use likewise_access::kinds::KindList;
 use likewise_args::import::ImportArgs;
-use likewise_import::Fault;
 use likewise_import::analysis::Analysis;
 use likewise_import::analysis::preview;
+use likewise_import::fault::Fault;
 use likewise_import::source::Source;
 use serde::Deserialize;
 

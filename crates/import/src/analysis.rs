@@ -9,12 +9,12 @@ use std::ops::ControlFlow;
 use jiff::Timestamp;
 use likewise_access::kinds::KindList;
 
-use crate::Fault;
 use crate::analysis::filter::Filter;
 use crate::analysis::history::History;
 use crate::analysis::summary::{Rejected, Summary};
 use crate::cells::row::Row;
 use crate::doubt::refusal;
+use crate::fault::Fault;
 use crate::like::Line;
 use crate::plan::Plan;
 use crate::plan::survey::Survey;

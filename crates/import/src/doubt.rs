@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use likewise_api::wording::sanitized;
 
-use crate::Fault;
+use crate::fault::Fault;
 
 /// A flag with its value.
 pub(crate) type Flag = (&'static str, String);

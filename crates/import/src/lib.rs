@@ -9,8 +9,7 @@
 //! The first pass reads the whole file before the second pass gives any like. Each pass streams, so memory does not grow
 //! with the file. The crate is a part of the `likewise` binary, and its Rust names can change with every release.
 
-use std::io;
-
+pub mod fault;
 pub mod reading;
 pub mod like;
 mod doubt;
@@ -20,22 +19,6 @@ mod rows;
 mod plan;
 pub mod analysis;
 pub mod merge;
-
-/// What is wrong with a whole file, and what to do.
-#[derive(Debug)]
-pub struct Fault(pub String);
-
-impl From<&str> for Fault {
-    fn from(problem: &str) -> Self {
-        Self(problem.to_owned())
-    }
-}
-
-impl From<io::Error> for Fault {
-    fn from(error: io::Error) -> Self {
-        Self(format!("it can't be read to its end: {error}"))
-    }
-}
 
 #[cfg(test)]
 mod tests;

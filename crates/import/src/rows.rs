@@ -1,7 +1,7 @@
 //! The rows of a file, whatever its format, one at a time.
 
-use crate::Fault;
 use crate::cells::row::Row;
+use crate::fault::Fault;
 use crate::rows::json::Objects;
 use crate::rows::layout::Layout;
 use crate::rows::table::TableRows;

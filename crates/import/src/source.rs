@@ -8,7 +8,7 @@ use encoding_rs_io::DecodeReaderBytesBuilder;
 use flate2::read::MultiGzDecoder;
 use indicatif::ProgressBar;
 
-use crate::Fault;
+use crate::fault::Fault;
 use crate::source::foreign::foreign_file;
 
 pub(crate) mod foreign;

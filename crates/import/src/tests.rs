@@ -4,9 +4,9 @@ use clap::Parser;
 use likewise_access::kinds::KindList;
 use serde_json::Value;
 
-use crate::Fault;
 use crate::analysis::Analysis;
 use crate::analysis::batch::for_each_batch;
+use crate::fault::Fault;
 use crate::reading::Reading;
 use crate::source::Source;
 

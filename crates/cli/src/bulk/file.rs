@@ -6,8 +6,8 @@ use std::path::Path;
 
 use likewise_access::kinds::KindList;
 use likewise_archive::reading::read_to_end;
-use likewise_import::Fault;
 use likewise_import::analysis::Analysis;
+use likewise_import::fault::Fault;
 use likewise_import::reading::Reading;
 use likewise_import::source::Source;
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use likewise_args::merge::{MergeArgs, Side};
-use likewise_import::Fault;
+use likewise_import::fault::Fault;
 use likewise_import::merge::pairs::{self, Pair};
 use likewise_import::merge::redirects::{self, ASK_THE_SITE};
 use likewise_import::merge::size::PipeSize;

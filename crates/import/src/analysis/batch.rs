@@ -5,8 +5,8 @@
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
-use crate::Fault;
 use crate::analysis::Analysis;
+use crate::fault::Fault;
 use crate::like::{LINE_BYTES_MAX, Line};
 use crate::source::Source;
 

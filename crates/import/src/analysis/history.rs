@@ -13,8 +13,8 @@ use std::num::NonZeroI64;
 
 use jiff::Timestamp;
 
-use crate::Fault;
 use crate::analysis::filter::Filter;
+use crate::fault::Fault;
 use crate::like::Line;
 use crate::plan::Plan;
 

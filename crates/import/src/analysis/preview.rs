@@ -4,12 +4,12 @@ use likewise_api::time::At;
 use likewise_api::wording::{counted, sanitized};
 use serde_json::{Map, Value, json};
 
-use crate::Fault;
 use crate::analysis::Analysis;
 use crate::analysis::summary::Summary;
 use crate::cells::names::{LISTED_MAX, listed};
 use crate::cells::template::Template;
 use crate::doubt::shortened;
+use crate::fault::Fault;
 use crate::plan::Test;
 use crate::plan::survey::Profile;
 use crate::rows::layout::Layout;

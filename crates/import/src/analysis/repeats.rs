@@ -5,13 +5,13 @@
 
 use std::ops::ControlFlow;
 
-use crate::Fault;
 use crate::analysis::history::{COMPARED_MAX, Role};
 use crate::analysis::{Analysis, Pass, unclear};
 use crate::cells::names::{LISTED_MAX, Names};
 use crate::cells::row::Row;
 use crate::cells::words::is_digits;
 use crate::doubt::{Doubt, excerpt, refusal};
+use crate::fault::Fault;
 use crate::like::Line;
 use crate::plan::Plan;
 use crate::plan::survey::{KEYS, Survey};

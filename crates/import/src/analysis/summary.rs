@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use likewise_state::value::Time;
 
-use crate::Fault;
+use crate::fault::Fault;
 use crate::like::Line;
 
 /// The likes that are shown as examples.

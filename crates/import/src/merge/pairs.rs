@@ -7,12 +7,12 @@ use std::io::BufRead;
 
 use encoding_rs::Encoding;
 
-use crate::Fault;
 use crate::cells::id::Evidence;
 use crate::cells::names::Names;
 use crate::cells::row::Row;
 use crate::cells::words::words_of;
 use crate::doubt::Doubt;
+use crate::fault::Fault;
 use crate::merge::size::{LINES_MAX_DEFAULT, Size};
 use crate::reading::{Ids, Quoting, Reading, encoding};
 use crate::rows::table::Table;

@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use crate::Fault;
 use crate::doubt::excerpt;
+use crate::fault::Fault;
 use crate::merge::address::Address;
 use crate::merge::pairs::{self, Further, Pair, PairsReading};
 use crate::source::Source;

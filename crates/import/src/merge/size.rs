@@ -4,7 +4,7 @@ use std::io::Write;
 
 use flate2::write::MultiGzDecoder;
 
-use crate::Fault;
+use crate::fault::Fault;
 use crate::source::ROW_BYTES_MAX;
 
 /// The most lines of a file, unless the user allows more. A merge keeps all pairs in memory, about 400 bytes for each.

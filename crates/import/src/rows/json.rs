@@ -11,9 +11,9 @@ use serde::de::{Deserializer, Error, IgnoredAny, MapAccess, Visitor};
 use serde_json::Result as Parsed;
 use serde_json::value::RawValue;
 
-use crate::Fault;
 use crate::cells::row::{COLUMNS_MAX, Form, Row};
 use crate::doubt::jq;
+use crate::fault::Fault;
 use crate::source::{Line, ROW_BYTES_MAX, Text};
 
 /// The longest path of a column, in bytes. Longer ones are ignored, which also bounds the nesting.

@@ -2,7 +2,7 @@
 
 use serde::de::IgnoredAny;
 
-use crate::Fault;
+use crate::fault::Fault;
 use crate::reading::Reading;
 use crate::rows::table::Table;
 use crate::source::Source;

@@ -9,8 +9,8 @@ use std::ops::ControlFlow;
 use std::sync::mpsc;
 use std::thread;
 
-use crate::Fault;
 use crate::cells::row::Row;
+use crate::fault::Fault;
 use crate::rows::Rows;
 
 /// A block is full when its rows take this many bytes of memory.

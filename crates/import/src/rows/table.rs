@@ -1,8 +1,8 @@
 //! Tables: CSV, and the same with tabs, semicolons or vertical bars. This file tells their data from their other lines.
 
-use crate::Fault;
 use crate::cells::row::{Cell, Form, Row};
 use crate::cells::words::{has_digit, is_any, is_digits, may_be_total};
+use crate::fault::Fault;
 use crate::reading::{Ids, Quoting, Reading};
 use crate::rows::table::header::{RETURNS, has_return};
 use crate::rows::table::quoting::Marks;

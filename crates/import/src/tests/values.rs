@@ -44,7 +44,7 @@ fn a_double_click_may_differ_in_a_part_of_its_time() {
     let json = |part| {
         format!(r#"{{"post":1,"user":7,"at":{{"_seconds":1709280900,"_nanoseconds":{part}}}}}"#)
     };
-    assert_eq!(likes(&format!("{}\n{}\n", json(1), json(2)), "").len(), 2);
+    assert_eq!(likes(format!("{}\n{}\n", json(1), json(2)), "").len(), 2);
 }
 
 #[test]
@@ -66,7 +66,7 @@ fn double_clicks_raise_no_doubt() {
         "post,user,id,at,changed\np,7,1,2024-03-01,2024-03-01\np,7,2,2024-03-02,2024-03-02\n";
     assert_eq!(likes(clicks, "").len(), 2);
     let numbered = String::from_iter((0..50).map(|row| format!("{row},p,{}\n", 1 + row / 2)));
-    assert_eq!(likes(&format!("Nummer,post,user\n{numbered}"), "").len(), 50);
+    assert_eq!(likes(format!("Nummer,post,user\n{numbered}"), "").len(), 50);
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn a_second_time_that_is_mostly_empty_may_mark_removal() {
         let found = as_advised(&table("retiré", none, time), "", "column retiré has");
         assert_eq!(found, ["p<1 2024-03-01"]);
         for harmless in ["updated_at", "read_at", "notified_at"] {
-            assert_eq!(likes(&table(harmless, none, time), "").len(), 2);
+            assert_eq!(likes(table(harmless, none, time), "").len(), 2);
         }
     }
     for never in ["1970-01-01 00:00:00", "1970-01-01 01:00:00", "1900-01-01", "01.01.1753"] {

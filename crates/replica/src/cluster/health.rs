@@ -13,7 +13,7 @@
 //!
 //! docs/operating/health.md has the table of what a node does in each state.
 //!
-//! `replication/peers/readiness.rs` collects the facts, and explains the steps until a node is ready.
+//! `replication/health/review.rs` collects the facts, and explains the steps until a node is ready.
 //!
 //! Health depends on whether the likes of its peers reach a node, and not on how far replication lags. During an import, all
 //! peers of the importing node lag. If lag made them unready, all clients would be sent to the one node that is

@@ -7,7 +7,6 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use crate::browser::{Browser, ENTER, browse};
 use crate::dashboard::{log_in, node_with_token};
 use crate::page::at;
-use crate::relay::Relay;
 use crate::site::{Site, like, serve_page_with_policy};
 use crate::{accessibility, screenshots};
 

@@ -28,11 +28,9 @@ fn named_in(line: &str) -> impl Iterator<Item = Release> {
 }
 
 fn is_checked(name: &str) -> bool {
-    let is_shipped = match name.split('/').collect::<Vec<_>>()[..] {
-        ["crates" | "clients", _, "src" | "ui", ..] => true,
-        ["deploy", ..] => true,
-        _ => false,
-    };
+    let parts = Vec::from_iter(name.split('/'));
+    let is_shipped =
+        matches!(parts[..], ["crates" | "clients", _, "src" | "ui", ..] | ["deploy", ..]);
     let reads_stored_data = name.ends_with("/older.rs") || name.contains("/older/");
     is_shipped && !reads_stored_data && !name.ends_with("/tests.rs")
 }

@@ -2,9 +2,9 @@
 //!
 //! If the header looks like data, or data like a header, `plan/header.rs` says so.
 
-use crate::Fault;
 use crate::cells::names::{self, Names};
 use crate::cells::row::{Form, Row};
+use crate::fault::Fault;
 use crate::reading::{Quoting, Reading};
 use crate::rows::table::records::{Dialect, Records};
 use crate::rows::table::{SEPARATORS, Table, is_filler};

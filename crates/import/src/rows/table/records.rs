@@ -7,9 +7,9 @@ use std::io::{self, Read};
 
 use csv::{ReaderBuilder, StringRecord, Terminator};
 
-use crate::Fault;
 use crate::cells::row::{COLUMNS_MAX, Form, Row};
 use crate::cells::words::is_digits;
+use crate::fault::Fault;
 use crate::source::{Line, ROW_BYTES_MAX, Text};
 
 /// The remedy for a quote that takes further rows.
