@@ -27,7 +27,7 @@ CALLS: list[tuple[str, str, str, dict[str, Any]]] = [
     ("likers", "p", "GET posts p likes", {**PERIOD, "consistency": "local"}),
     ("liked", "ann", "GET users ann likes", {**PERIOD, "prefix": None}),
     ("received", "", "GET likes", {**PERIOD, "prefix": None}),
-    ("top", "", "GET top", {**PAGE, "prefix": None}),
+    ("top", "", "GET top", {**PAGE, "prefix": None, "until": None, "minus": None}),
     ("clear_post", "p", "DELETE posts p likes", READ),
     ("delete_post", "p", "DELETE posts p", {"consistency": None}),
     ("reopen_post", "p", "PUT posts p", {"consistency": None}),

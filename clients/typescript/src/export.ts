@@ -27,7 +27,7 @@ export async function* readExport(connection: Connection, signal?: AbortSignal):
       if (line === END_MARK) awaitsMark = false;
       else yield JSON.parse(line) as ExportedLine;
     }
-    if (awaitsMark) throw failed("the export was cut off");
+    if (awaitsMark) throw failed("the export was cut off, or a proxy has removed the header Accept");
   } finally {
     deadline.abort();
     deadline.release();

@@ -246,9 +246,8 @@ impl Excerpt {
             let (entries, removals) = match part? {
                 RecordPart::Entries(bytes) => Delta::decode_stored(bytes.to_vec())
                     .map(|entries| (entries, Removals::default())),
-                RecordPart::Removals(bytes) => {
-                    Removals::decode(bytes.to_vec()).map(|removals| (Delta::default(), removals))
-                }
+                RecordPart::Removals(bytes) => Removals::decode_stored(bytes.to_vec())
+                    .map(|removals| (Delta::default(), removals)),
             }
             .map_err(Corruption::Content)?;
             let skipped = (self.next.skipped as usize).saturating_sub(before);

@@ -34,7 +34,10 @@ class ExportReader:
         if line is not None:
             return cast(Line, json.loads(line))
         if self._awaits_mark:
-            raise Unavailable("the export was cut off; check that the node and its shards are running, and try again")
+            raise Unavailable(
+                "the export was cut off; check that the node and its shards are running, and that any proxy passes "
+                "the header Accept on"
+            )
         return None
 
     def disconnect(self) -> None:

@@ -350,12 +350,7 @@ class Routes:
 
         With `since` or `until`, only the likes of that period count.
         """
-        options = {"kind": kind, "prefix": prefix, "since": since}
-        # A subclass's `request` that does not accept `minus` or `until` must still see the calls without them.
-        if minus is not None:
-            options["minus"] = minus
-        if until is not None:
-            options["until"] = until
+        options = {"kind": kind, "prefix": prefix, "since": since, "until": until, "minus": minus}
         return self._listing(["top"], "posts", page_size, options)
 
     def _listing(self, path: list[Id], field: str, limit: int, options: Mapping[str, object]) -> Pages[Any]:

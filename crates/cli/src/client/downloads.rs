@@ -187,7 +187,8 @@ impl<R: Read> Export<R> {
         }
         let is_cut_off = if line.is_empty() { self.awaits_mark } else { !line.ends_with(b"\n") };
         if is_cut_off {
-            return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the export was cut off"));
+            let cause = "the export was cut off, or a proxy has removed the header Accept";
+            return Err(io::Error::new(io::ErrorKind::UnexpectedEof, cause));
         }
         Ok(())
     }

@@ -170,7 +170,9 @@ impl Table {
             )));
         }
         let remark = self.remark(row).filter(|_| !self.has_only_data);
-        Ok(remark.map(|what| format!("it {what}; if it is a like, add --ids exact")))
+        Ok(remark.map(|what| {
+            format!("it {what}; remove it, or add --ids exact if it is a like to import")
+        }))
     }
 
     /// What a row is that reports add to their data.

@@ -4,7 +4,7 @@
 //! and liked. So `c` holds a deletion whose reopening only the other nodes have.
 
 use likewise_harness::binary;
-use likewise_harness::client::{agent, fetch};
+use likewise_harness::client::{agent, fetch, get};
 use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::node::Node;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
@@ -42,6 +42,7 @@ fn put(node: &Node, path: &str) -> u16 {
 /// The deletions still refuse likes, and a reopening ends them without bringing a like back.
 fn assert_deletions_stand(node: &Node) {
     for fate in ["deleted", "deleted-again"] {
+        assert_eq!(get(&format!("{}/v1/posts/{fate}", node.url)).unwrap()["deleted"], true);
         assert_eq!(put(node, &format!("posts/{fate}/likes/kept")), 410, "the post {fate}");
         assert_eq!(put(node, &format!("posts/kept/likes/{fate}")), 410, "the user {fate}");
     }

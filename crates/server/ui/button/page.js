@@ -110,8 +110,9 @@ offerCopy();
 async function findExample(start) {
   const scope = start && `&prefix=${encodeURIComponent(start)}`;
   /** A guest can't list the posts. @type {{ posts: { post: string }[] }} */
-  const { posts } = await get(`v1/top?kind=*&limit=1${scope}`).catch(() => ({ posts: [] }));
-  return posts[0]?.post ?? "";
+  const { posts } = await get(`v1/top?kind=*&limit=2${scope}`).catch(() => ({ posts: [] }));
+  // The previews of earlier releases have stored their likes under this id, and those likes stay.
+  return posts.find(({ post }) => post !== "button-example")?.post ?? "";
 }
 
 /** Presses the choices that work on this node, and that keep the counts of its posts. */

@@ -105,7 +105,22 @@ impl Removals {
     /// # Errors
     /// The first invalid one and its offset.
     pub fn decode(bytes: Vec<u8>) -> Result<Self, DecodeError> {
-        let delta = (!bytes.is_empty()).then(|| Delta::decode_stored(bytes)).transpose()?;
+        Self::decode_by(Delta::decode, bytes)
+    }
+
+    /// Like [`Self::decode`], and also takes the older versions that a journal may have.
+    ///
+    /// # Errors
+    /// The first invalid one and its offset.
+    pub fn decode_stored(bytes: Vec<u8>) -> Result<Self, DecodeError> {
+        Self::decode_by(Delta::decode_stored, bytes)
+    }
+
+    fn decode_by(
+        decode: fn(Vec<u8>) -> Result<Delta, DecodeError>,
+        bytes: Vec<u8>,
+    ) -> Result<Self, DecodeError> {
+        let delta = (!bytes.is_empty()).then(|| decode(bytes)).transpose()?;
         Ok(Self { delta: delta.map(Box::new), is_incomplete: false })
     }
 }

@@ -60,7 +60,7 @@ data:
 
 {{/* A Job that runs the commands in `.Steps` one after another, each in a container, because the image has no shell. */}}
 {{- define "likewise.shardJob" -}}
-{{- $token := default dict .Values.shardJobs }}
+{{- $token := .Values.shardJobs }}
 {{- if and (include "likewise.hasAccessControl" .) (not $token.tokenSecret) }}
 {{- fail "shardJobs.tokenSecret: the nodes check tokens; to add or remove a shard, name a Secret with a token from `likewise token admin`" }}
 {{- end }}

@@ -110,7 +110,7 @@ pub(super) async fn mark_deleted(api: &Api, posts: &mut [QueriedPost<'_>]) -> Re
     // A deleted post has no likes, and the version of any user shows the deletion, or a later erasure of that user.
     let may_be_deleted = |post: &&mut QueriedPost<'_>| {
         let version = post.version.and_then(CausalLength::new);
-        post.likes == 0 && version.is_none_or(CausalLength::is_past_first_generation)
+        post.likes == 0 && version.is_none_or(may_be_floor)
     };
     let mut candidates = Vec::from_iter(posts.iter_mut().filter(may_be_deleted));
     if candidates.is_empty() {
@@ -130,5 +130,10 @@ fn user_without_likes() -> UserId<'static> {
 }
 
 const fn shows_deletion(floor: CausalLength) -> bool {
-    is_closed(floor) && floor.is_past_first_generation()
+    is_closed(floor) && may_be_floor(floor)
+}
+
+/// A floor is at the end of a generation, or at least at the clock in microseconds. Clicks alone don't count that far.
+const fn may_be_floor(length: CausalLength) -> bool {
+    length.value() > u32::MAX as u64
 }
