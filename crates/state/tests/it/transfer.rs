@@ -66,12 +66,13 @@ proptest! {
     ) {
         let _ = Delta::decode(bytes.clone());
         let _ = ChunkLoader::default().load(&state(), &bytes);
-        for version in [1, 2] {
+        for version in [1, 2, 3] {
             bytes.iter_mut().take(1).for_each(|first| *first = version);
-            if let Ok(delta) = Delta::decode(bytes.clone()) {
+            if let Ok(delta) = Delta::decode_stored(bytes.clone()) {
                 prop_assert_eq!(delta.entries().count(), delta.len());
             }
-            let _ = ChunkLoader::default().load(&state(), &bytes);
+            let (state, mut loader) = (state(), ChunkLoader::default());
+            let _ = loader.resolve(&state, &bytes).map(|chunk| loader.merge(&state, &chunk));
         }
     }
 }
@@ -96,7 +97,7 @@ fn chunks_with_the_longest_ids_do_not_exceed_the_size_limit() {
 /// No release writes such a chunk, but a faulty peer could send one.
 #[test]
 fn a_duplicate_user_in_a_chunk_counts_once_with_the_greater_length() {
-    let mut chunk = vec![1];
+    let mut chunk = vec![3];
     put_varint(&mut chunk, 2);
     for _ in 0..2 {
         put_varint(&mut chunk, 3);
@@ -106,7 +107,7 @@ fn a_duplicate_user_in_a_chunk_counts_once_with_the_greater_length() {
     chunk.extend_from_slice(b"p");
     put_kind(&mut chunk, Kind::LIKE);
     // User 0 with length 1, and user 1 with length 3.
-    [2, 0, 1 << 1 | 1, 3].into_iter().for_each(|n| put_varint(&mut chunk, n));
+    [2 << 1, 0, 1 << 1 | 1, 3].into_iter().for_each(|n| put_varint(&mut chunk, n));
     let (loaded, raised) = (state(), state());
     assert_eq!(ChunkLoader::default().load(&loaded, &chunk), Ok(2));
     let _ = raised.raise(Like::new("p", "like", "ann").unwrap(), |_| CausalLength::new(3));

@@ -58,7 +58,8 @@ fn requests(operation: Operation<'_>) -> Vec<Request> {
     };
     let plain = Request { target: path(operation, "", ""), headers: bearer(&token("admin")), body };
     let with_query = |query: &str| format!("{}?{query}", plain.target);
-    let mut targets = vec![with_query("unknown=1"), with_query(&"x".repeat(9_000))];
+    let mut targets =
+        Vec::from(["unknown=1", "post=post&kind=unlisted", &"x".repeat(9_000)].map(with_query));
     for parameter in items(&operation.json["parameters"]) {
         let name = text(&parameter["name"]);
         match text(&parameter["in"]) {
