@@ -91,7 +91,7 @@ test("every method takes the same ids", async (t) => {
 test("a bulk write reports and skips a line with an invalid id", async (t) => {
   const { likes } = await start(t);
   const good = { post: "p", user: "ann" };
-  for (const id of [null, undefined, ...INVALID_IDS]) {
+  for (const id of [null, undefined, ...INVALID_IDS] as Id[]) {
     const lines = [good, { post: id, user: "ann" }, { post: "p", user: "" }, { post: "p", user: id }, good];
     const { accepted, rejected, errors } = await likes.write(lines);
     deepEqual([accepted, rejected, errors.map(({ line }) => line)], [2, 3, [2, 3, 4]]);
