@@ -10,6 +10,8 @@ from releases import TIMEOUT
 YEAR = "2024"
 # A clear or a reopening leads to a higher version than this one, which comes from the node's clock.
 CLICKS_VERSION_MAX = 2**31 - 1
+# The wording of messages, and a field that release 0.9.0 lacks.
+LEFT_OUT = ("detail", "title", "deleted")
 OPENER = build_opener(ProxyHandler({}))
 
 
@@ -26,7 +28,7 @@ def unordered(items: list[Any]) -> list[Any]:
 def comparable(value: Any, field: str = "") -> Any:
     """Replaces the values that come from a node's clock, and removes the wording of messages."""
     if isinstance(value, dict):
-        return {name: comparable(item, name) for name, item in value.items() if name not in ("detail", "title")}
+        return {name: comparable(item, name) for name, item in value.items() if name not in LEFT_OUT}
     if isinstance(value, list):
         # The users of `among` are in the order of their likes' times.
         if field == "users":
