@@ -124,9 +124,8 @@ impl Drop for Source {
 impl Text {
     /// The next line, unless the text has ended.
     pub(crate) fn line(&mut self) -> Result<Option<Line<'_>>, Fault> {
-        self.line.clear();
-        let mut limited = self.input.by_ref().take(ROW_BYTES_MAX as u64);
-        if limited.read_until(b'\n', &mut self.line)? == 0 {
+        self.read_line()?;
+        if self.line.is_empty() {
             return Ok(None);
         }
         self.number += 1;
@@ -140,6 +139,22 @@ impl Text {
             return Ok(Some(Line::TooLong));
         }
         self.checked(&self.line, "line", self.number).map(|line| Some(Line::Whole(line)))
+    }
+
+    /// Reads up to the next line feed, but at most [`ROW_BYTES_MAX`]. `read_until` searches more slowly than `memchr`.
+    fn read_line(&mut self) -> io::Result<()> {
+        self.line.clear();
+        loop {
+            let block = self.input.fill_buf()?;
+            let block = &block[..block.len().min(ROW_BYTES_MAX - self.line.len())];
+            let end = memchr::memchr(b'\n', block);
+            let bytes = end.map_or(block.len(), |end| end + 1);
+            self.line.extend_from_slice(&block[..bytes]);
+            self.input.consume(bytes);
+            if end.is_some() || bytes == 0 {
+                return Ok(());
+            }
+        }
     }
 
     /// A part of the text as a string. One part in another encoding casts doubt on all others.

@@ -3,7 +3,9 @@
 //! A node works on a request with one thread. So the likes of a large file are divided among *lanes*, whose requests can
 //! be sent at the same time. All rows of a post are in one lane, in the order of the file.
 
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+use std::hash::BuildHasher;
+
+use foldhash::quality::FixedState;
 
 use crate::analysis::Analysis;
 use crate::fault::Fault;
@@ -63,5 +65,5 @@ pub fn for_each_batch(
 }
 
 fn lane_of(post: &str, lanes: usize) -> usize {
-    BuildHasherDefault::<DefaultHasher>::new().hash_one(post) as usize % lanes
+    FixedState::default().hash_one(post) as usize % lanes
 }

@@ -8,9 +8,10 @@
 //! further pass collects their rows as [steps](Step).
 
 use std::collections::{HashMap, HashSet};
-use std::hash::{BuildHasher, Hash, RandomState};
+use std::hash::{BuildHasher, Hash};
 use std::num::NonZeroI64;
 
+use foldhash::quality::RandomState;
 use jiff::Timestamp;
 
 use crate::analysis::filter::Filter;
@@ -38,9 +39,9 @@ pub(crate) struct History {
     /// The rows that are not in the filter yet: the hash of each, and whether its version depends on other rows.
     noted: Vec<(u64, bool)>,
     /// By the hash of a like: digests of its last row, which are empty before its first one.
-    pub(super) compared: HashMap<u64, Vec<u32>>,
+    pub(super) compared: HashMap<u64, Vec<u32>, RandomState>,
     /// The hashes of the likes whose rows become steps.
-    pub(super) changing: HashSet<u64>,
+    pub(super) changing: HashSet<u64, RandomState>,
     /// In the order of the file.
     steps: Vec<Step>,
     /// Whether the choices that later rows replace are left out.
@@ -143,7 +144,7 @@ impl History {
         mut inspect: impl FnMut(&[Step]),
     ) -> Option<u64> {
         let mut unordered = None;
-        self.changing = HashSet::new();
+        self.changing = HashSet::default();
         self.steps.sort_unstable_by_key(|step| (step.like, step.number));
         for steps in self.steps.chunk_by_mut(|one, other| one.like == other.like) {
             unordered = unordered.into_iter().chain(first_unordered(steps)).min();

@@ -73,11 +73,11 @@ pub(crate) fn read(text: &str, order: DateOrder) -> Result<Option<Written>, Stri
     if is_placeholder(text) {
         return Ok(None);
     }
-    // Databases add a fraction to seconds since 1970. Times of likes are whole seconds.
-    let whole = text.split_once('.').filter(|(_, fraction)| is_digits(fraction));
-    let whole = whole.map_or(text, |(seconds, _)| seconds);
+    // Databases add a fraction to seconds since 1970. Times of likes are whole seconds, but the fraction orders rows.
+    let parts = text.split_once('.').filter(|(_, fraction)| is_digits(fraction));
+    let (whole, fraction) = parts.unwrap_or((text, ""));
     let written = match is_digits(whole) {
-        true => digits(whole),
+        true => digits(whole, fraction),
         false if is_hijri(text) => None,
         false => iso(text).or_else(|| in_parts(text, order)),
     };
@@ -150,11 +150,15 @@ pub(crate) fn is_placeholder(text: &str) -> bool {
 
 /// A number of seconds or their parts since 1970, or a date without punctuation. Their lengths differ for all times since
 /// 1973 (seconds) or 2001 (the others).
-fn digits(text: &str) -> Option<Written> {
-    let seconds = |digits: &str| Timestamp::from_second(digits.parse().ok()?).ok();
+fn digits(text: &str, fraction: &str) -> Option<Written> {
+    let since_1970 = |(seconds, fraction): (&str, &str)| {
+        let places = fraction.bytes().chain([b'0'; 9]).take(9);
+        let nanos = places.fold(0, |nanos, digit| 10 * nanos + i32::from(digit - b'0'));
+        Timestamp::new(seconds.parse().ok()?, nanos).ok()
+    };
     let time = match text.len() {
-        9 => seconds(text)?,
-        10 | 13 | 16 | 19 => seconds(&text[..10])?,
+        9 | 10 => since_1970((text, fraction))?,
+        13 | 16 | 19 => since_1970(text.split_at(10))?,
         8 => return iso(text),
         14 => return iso(&format!("{}T{}", &text[..8], &text[8..])),
         _ => return None,

@@ -25,8 +25,13 @@ pub(crate) fn may_be_total(text: &str) -> bool {
 /// Whether this is how some program writes a missing value.
 pub(crate) fn is_null(text: &str) -> bool {
     const WORDS: &str = "NULL null Null (null) <null> [NULL] \\N None nil NA N/A n/a #N/A <NA> NaN nan NaT undefined";
-    let is_word = || WORDS.contains(text) && WORDS.split(' ').any(|word| word == text);
-    text.is_empty() || (!text.starts_with(|c: char| c.is_ascii_digit()) && is_word())
+    let is_word = || {
+        text.len() <= "undefined".len()
+            && !has_digit(text)
+            && WORDS.contains(text)
+            && WORDS.split(' ').any(|word| word == text)
+    };
+    text.is_empty() || is_word()
 }
 
 /// The meaning of a word for true or false.

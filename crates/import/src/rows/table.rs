@@ -112,13 +112,15 @@ impl Table {
         self.header_lines > 0 && (0..row.len().max(self.names.len())).all(is_same)
     }
 
-    /// A shortcut for the usual row, which has all fields and begins with a digit. No filler or remark does that, and a
-    /// header does it only with the name of a column.
+    /// A shortcut for the usual row, which has all fields, and begins with a digit or with one word that has a digit. No
+    /// filler or remark does that, and a header does it only with the name of a column.
     fn is_plainly_data(&self, row: &Row) -> bool {
         let first = row.cell(0).text.trim_ascii_end();
+        let is_id =
+            || has_digit(first) && !first.ends_with(':') && first.bytes().all(|byte| byte != b' ');
         row.len() == self.names.len()
-            && first.starts_with(|c: char| c.is_ascii_digit())
-            && self.names.iter().all(|name| name != first)
+            && (first.starts_with(|c: char| c.is_ascii_digit()) || is_id())
+            && !self.names.iter().any(|name| name.eq_ignore_ascii_case(first))
     }
 
     /// Whether a row of several lines is really several rows, of which the first one has a stray quote.

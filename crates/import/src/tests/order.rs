@@ -177,11 +177,13 @@ fn only_a_skipped_row_after_the_last_like_and_about_its_kind_is_a_doubt() {
 
 #[test]
 fn a_fraction_of_a_second_decides_between_two_votes() {
-    let (up, down) =
-        ("v,a,vote:up,2024-01-01T00:00:00.900Z", "v,a,vote:down,2024-01-01T00:00:00.100Z");
-    for rows in [[up, down], [down, up]] {
-        let found = likes(format!("post,user,kind,at\n{}\n", rows.join("\n")), "");
-        assert_eq!(found.last().unwrap(), "v<a vote:up seen 2 2024-01-01", "{found:?}");
+    for time in ["2024-01-01T00:00:00.#00Z", "1704067200#00", "1704067200.#"] {
+        let up = format!("v,a,vote:up,{}", time.replace('#', "9"));
+        let down = format!("v,a,vote:down,{}", time.replace('#', "1"));
+        for rows in [[&*up, &down], [&down, &up]] {
+            let found = likes(format!("post,user,kind,at\n{}\n", rows.join("\n")), "");
+            assert_eq!(found.last().unwrap(), "v<a vote:up seen 2 2024-01-01", "{rows:?}");
+        }
     }
 }
 

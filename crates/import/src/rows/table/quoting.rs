@@ -36,7 +36,8 @@ struct ColumnMarks {
 impl Marks {
     /// Adds a row, which the file has as `written`.
     pub(super) fn add(&mut self, table: &Table, row: &Row, written: &str) {
-        if table.is_quoting_given || (table.is_csv() && !written.contains('\\')) {
+        let has_backslash = || memchr::memchr(b'\\', written.as_bytes()).is_some();
+        if table.is_quoting_given || (table.is_csv() && !has_backslash()) {
             return;
         }
         self.columns.resize_with(table.names.len(), Default::default);

@@ -132,7 +132,8 @@ impl Dialect {
     /// Adds the field that the parser has made of the beginning of `rest`. Returns how many bytes the field has there.
     #[inline]
     fn add(self, field: &str, rest: &str, row: &mut Row) -> usize {
-        let Some(quote) = self.quote.filter(|&quote| rest.starts_with(quote)) else {
+        let Some(quote) = self.quote.filter(|&quote| rest.bytes().next() == Some(quote as u8))
+        else {
             let is_last = field.len() == rest.len();
             self.add_bare(if is_last { field.trim_end_matches('\r') } else { field }, row);
             return field.len();
