@@ -8,7 +8,7 @@ use likewise_harness::binary::keygen;
 use likewise_harness::client::{get, metric};
 use likewise_harness::cluster::{Cluster, form};
 use likewise_harness::node::{Node, Setup};
-use likewise_harness::wait::TIMEOUT;
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 const REJECTED: &str = "rejected an incoming link";
 
@@ -63,6 +63,10 @@ fn a_node_that_restarts_with_a_wrong_key_is_down_and_rejected() {
     let setup = |name| Setup::new(name, folder.path()).with(&["--cluster-key-file", &key]);
     let mut nodes = form(["a", "b"].map(setup));
     let [a, b] = &mut nodes[..] else { unreachable!("two were started") };
+    wait_until("b has saved the name of its peer", TIMEOUT, || {
+        let members = std::fs::read_to_string(b.setup.data.join("members")).unwrap_or_default();
+        check(members.contains(r#""name": "a""#), || members)
+    });
     b.kill();
     b.setup.more = vec!["--cluster-key-file".to_owned(), keygen(folder.path(), "wrong")];
     b.restart();

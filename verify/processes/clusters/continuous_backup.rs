@@ -200,13 +200,13 @@ fn wrong_usage_is_explained() {
         (&["backup", "--follow", target, "--keep", "0s"], 2, "at least 1ms"),
         (&["backup", target, "--keep", "1d"], 2, "--follow"),
         (&["backup", "--follow", piece.to_str().unwrap()], 1, "can't create the folder"),
-        (&["restore", target, "--until", "2026-03-01 08:15"], 2, "with an offset"),
+        (&["restore", target, "--until", "2026-03-01 08:15"], 2, "add an offset"),
         (&["restore", target, "--until", "1h"], 1, "set --until to 20"),
         (&["restore", piece.to_str().unwrap(), "--until", "1s"], 2, "is a single backup"),
         (&["restore", single, "--skip-damaged"], 2, "remove --skip-damaged"),
         (&["restore", target, "--skip-damaged", "--until", "1s"], 2, "cannot be used with"),
         (&["restore", piece.to_str().unwrap()], 1, "only a piece"),
-        (&["restore", parent], 1, "has no complete backup"),
+        (&["restore", parent], 1, "name that folder"),
     ] {
         let ended = run(&site.node.url, arguments);
         assert!(

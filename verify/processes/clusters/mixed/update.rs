@@ -94,6 +94,20 @@ fn use_both_releases(world: &mut World) {
         world.only_binary = None;
         world.run("ask all nodes the same", assert_same_answers);
     }
+    world.run("check the cluster", assert_checked);
+}
+
+/// The command `check` of each release works at each node, and notices the update.
+fn assert_checked(world: &mut World) {
+    for mut client in world.nodes.clients.clone() {
+        for release in [previous(), binary::path()] {
+            client.binary = release;
+            let output = client.command(&["check", "--json"]);
+            let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+            let mut findings = report["findings"].as_array().unwrap().iter();
+            assert!(findings.any(|finding| finding["name"] == "mixed-releases"), "{report}");
+        }
+    }
 }
 
 /// Closes or opens shard `b`, so that half of the slots move while clients write.

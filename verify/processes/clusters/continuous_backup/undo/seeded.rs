@@ -290,10 +290,12 @@ fn the_undo_of_an_import_agrees_with_the_model() {
             let is_second_import = std::fs::exists(&file).unwrap();
             let flags = if is_second_import { &["--again"] } else { flags };
             std::fs::write(&file, ndjson(&rows)).unwrap();
+            // Only some rows have a time, so the flag `--ids` must say that the order of the rows counts.
             // In the second import, the node rejects the rows of a deleted post and of an erased user.
-            let ended = run(&world.site.node.url, &[&["import", &file], flags].concat());
+            let ended =
+                run(&world.site.node.url, &[&["import", &file, "--ids", "exact"], flags].concat());
             assert!(ended.code == Some(0) || is_second_import, "{ended:?}");
-            format!("import {file}")
+            format!("import {file} --ids exact")
         });
     }
 }
