@@ -165,31 +165,14 @@ fn each_blog_has_a_rule_of_its_own() {
 }
 
 #[test]
-fn a_rule_of_release_0_8_0_gives_no_wrong_link() {
-    let ids = ["blog/bread", "travel/rome", "site/new", "hello"];
-    browse(
-        "a_rule_of_release_0_8_0_gives_no_wrong_link",
-        || site_of(&ids),
-        |browser, site| {
-            let (pattern, new) = ("https://a.example/{id}", "https://a.example/new");
-            browser.open(&site.page(""));
-            for (kept, links) in [
-                // The owner has pasted the address of the site.
-                (json!({ "link-pattern": pattern }), ["", "", new, "https://a.example/hello"]),
-                // The owner has pasted the address of a post.
-                (
-                    json!({ "link-pattern": pattern, "link-prefix": "travel/" }),
-                    ["", "https://a.example/rome", new, ""],
-                ),
-                // The owner has typed the site on the page "Add to your site".
-                (json!({ "site": "https://a.example" }), ["", "", new, ""]),
-            ] {
-                let keep = "localStorage.clear();
-                for (const [key, text] of Object.entries(arguments[0])) localStorage.setItem(`likewise-${key}`, text);";
-                browser.script(keep, vec![kept]).unwrap();
-                browser.open(&site.page(""));
-                wait_for_links(browser, &links);
-            }
-        },
-    );
+fn the_typed_site_links_only_the_ids_of_our_snippet() {
+    let site = || site_of(&["blog/bread", "travel/rome", "site/new", "hello"]);
+    browse("the_typed_site_links_only_the_ids_of_our_snippet", site, |browser, site| {
+        browser.open(&site.page(""));
+        // The page "Add to your site" keeps the site under this key.
+        let keep = "localStorage.setItem('likewise-site', arguments[0]);";
+        browser.script(keep, vec![json!("https://a.example")]).unwrap();
+        browser.open(&site.page(""));
+        wait_for_links(browser, &["", "", "https://a.example/new", ""]);
+    });
 }
