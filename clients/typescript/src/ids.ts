@@ -1,7 +1,5 @@
 // The ids of posts and users. Every method turns its ids into text here, so an id means the same in each.
 
-import type { Id } from "./api.js";
-
 /** The classes that have caused a warning. */
 const reportedClasses = new Set<string>();
 
