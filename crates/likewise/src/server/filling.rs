@@ -3,10 +3,8 @@
 //! A [stand-in](super::stand_in) answers at the ports meanwhile.
 
 use likewise_keeper::keeper::Keeper;
-use likewise_node::cluster::image::search::ImageOffer;
-use likewise_node::cluster::image::search::Newcomer;
+use likewise_node::cluster::image::search::{ImageOffer, Newcomer};
 use likewise_node::cluster::twins;
-use likewise_replica::cluster::member::Peer;
 
 use super::copying::Data;
 use super::error::StartError;
@@ -42,7 +40,7 @@ pub(super) async fn fill(Opened { process, data, backup }: Opened) -> Result<Fil
         && let Some(offer) = find_donor(&process, port).await
     {
         let Process { config, ports, api, .. } = &process;
-        let me = Peer { http: port.http.clone(), ..process.me.clone() };
+        let me = port.introduced(&process.me);
         let stand_in = StandIn::start(config, me, Some(port.advertise), data.state.clone());
         let copy = data.copy(offer, config, stand_in.node().clone());
         let data = stand_in.serve_during(copy, ports, api.clone(), config).await?;
@@ -53,7 +51,7 @@ pub(super) async fn fill(Opened { process, data, backup }: Opened) -> Result<Fil
 
 async fn find_donor(process: &Process, port: &ClusterPort) -> Option<ImageOffer> {
     let newcomer = Newcomer {
-        me: Peer { http: port.http.clone(), ..process.me.clone() },
+        me: port.introduced(&process.me),
         address: port.advertise,
         own_shard: process.config.own_shard.clone(),
         secret: process.secret.clone(),

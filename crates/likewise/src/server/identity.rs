@@ -1,4 +1,4 @@
-//! Who this node is: its id, its role, and what it tells its peers about visitors.
+//! The id and the role of this node, and the settings for visitors that the node tells its peers.
 
 use std::net::SocketAddr;
 use std::path::Path;

@@ -58,7 +58,14 @@ pub(super) struct ClusterPort {
     /// The address at which peers reach the sockets.
     pub(super) advertise: SocketAddr,
     /// The address of the clients' port that this node tells its peers.
-    pub(super) http: String,
+    http: String,
+}
+
+impl ClusterPort {
+    /// This node as its peers get to know it.
+    pub(super) fn introduced(&self, me: &Peer) -> Peer {
+        Peer { http: self.http.clone(), ..me.clone() }
+    }
 }
 
 pub(super) async fn open(config: Config, faults: Option<Faults>) -> Result<Opened, StartError> {

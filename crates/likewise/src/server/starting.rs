@@ -29,10 +29,12 @@ pub(super) async fn start(filled: Filled) -> Result<Server, StartError> {
     }
     let cluster = match cluster_port.zip(beginning) {
         None => Cluster::standalone(config.cluster_name.clone(), me, node),
-        Some((ClusterPort { settings, sockets, advertise, http }, beginning)) => {
+        Some((port, beginning)) => {
+            let me = port.introduced(&me);
+            let ClusterPort { settings, sockets, advertise, .. } = port;
             let options = StartOptions {
                 cluster: config.cluster_name.clone(),
-                me: Peer { http, ..me },
+                me,
                 advertise,
                 beginning,
                 join_timeout: settings.join_timeout,
