@@ -28,7 +28,7 @@ pub struct MergeArgs {
     #[arg(long, value_name = "PREFIX", conflicts_with = "ids")]
     pub page: Option<String>,
     /// With --page: ask this site, such as https://example.com, where each liked page has moved. This works with the
-    /// redirects of any server, and needs the permission `read`
+    /// redirects of any server, and needs the permission `write`
     #[arg(long, value_name = "URL", requires = "page", conflicts_with_all = ["old", "new", "file"])]
     pub site: Option<String>,
     /// Check the ids, list how many likes each old id has, and write nothing
