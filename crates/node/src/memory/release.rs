@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use likewise_replica::request::memory::Memory;
 use likewise_state::state::State;
+use likewise_state::state::sweep::SweepDue;
 
 use super::MemoryUsage;
 
@@ -53,6 +54,9 @@ pub(crate) struct Releases {
     released_at: Duration,
     /// The largest size of the state since it was last compacted.
     size_max: u64,
+    /// Whether the last compaction came before the end of the sweep. A snapshot keeps the ids of removed posts until the
+    /// snapshot is written, and only a further compaction returns their memory.
+    has_compacted_early: bool,
     /// The fewest bytes that the process has used since the last release that its growth caused.
     used_min: u64,
     /// The bytes of the caches at the last release that they caused.
@@ -65,8 +69,8 @@ pub(crate) struct Releases {
 pub(crate) struct StateSample {
     /// Likes, posts and users together.
     pub(crate) size: u64,
-    /// Whether a deletion is still freeing memory.
-    pub(crate) is_sweeping: bool,
+    /// Whether a deletion is still freeing memory, or will do so later.
+    pub(crate) sweep: SweepDue,
     pub(crate) is_full: bool,
 }
 
@@ -135,10 +139,12 @@ impl Releases {
     fn take_due_compaction(&mut self, sample: StateSample) -> bool {
         self.size_max = self.size_max.max(sample.size);
         let has_shrunk = self.size_max - sample.size > self.size_max / COMPACTION_SHARE;
-        let has_settled = sample.size == self.size && !sample.is_sweeping;
-        let is_due = sample.is_full && has_shrunk && has_settled;
+        let has_settled = sample.size == self.size && sample.sweep != SweepDue::Now;
+        let has_swept_since = self.has_compacted_early && sample.sweep == SweepDue::Never;
+        let is_due = sample.is_full && (has_shrunk || has_swept_since) && has_settled;
         if is_due {
             self.size_max = sample.size;
+            self.has_compacted_early = sample.sweep == SweepDue::Later;
         }
         is_due
     }
@@ -172,7 +178,8 @@ impl Releases {
             || sample.is_full && since >= INTERVAL_WHEN_FULL;
         if is_due {
             self.released_at = now;
-            (self.released_size, self.has_changed) = (sample.size, sample.is_sweeping);
+            self.released_size = sample.size;
+            self.has_changed = sample.sweep == SweepDue::Now;
         }
         is_due
     }
@@ -223,7 +230,7 @@ mod tests {
         let compactions = |is_full| {
             let mut releases = Releases::default();
             [100_000, 99_900, 99_900, 95_000, 90_000, 90_000, 90_000].map(|size| {
-                let sample = StateSample { size, is_sweeping: false, is_full };
+                let sample = StateSample { size, sweep: SweepDue::Never, is_full };
                 let is_due = releases.take_due_compaction(sample);
                 releases.take_due(sample, Duration::ZERO);
                 is_due
@@ -280,6 +287,26 @@ mod tests {
     }
 
     #[test]
+    fn a_full_node_compacts_again_when_a_snapshot_has_delayed_the_sweep() {
+        use SweepDue::{Later, Never, Now};
+        let mut releases = Releases::default();
+        let polls = [
+            (100_000, Never, false),
+            (90_000, Later, false),
+            (90_000, Later, true),
+            (90_000, Later, false),
+            (90_000, Now, false),
+            (90_000, Never, true),
+            (90_000, Never, false),
+        ];
+        for (poll, (size, sweep, is_due)) in polls.into_iter().enumerate() {
+            let sample = StateSample { size, sweep, is_full: true };
+            assert_eq!(releases.take_due_compaction(sample), is_due, "poll {poll}");
+            releases.take_due(sample, Duration::ZERO);
+        }
+    }
+
+    #[test]
     fn memory_is_released_after_large_changes_and_when_it_is_full() {
         let mut releases = Releases::default();
         for (second, (size, is_sweeping, is_full, is_due)) in (1..).zip([
@@ -292,7 +319,8 @@ mod tests {
             (500_000, false, true, false),
             (500_000, false, true, true),
         ]) {
-            let sample = StateSample { size, is_sweeping, is_full };
+            let sweep = if is_sweeping { SweepDue::Now } else { SweepDue::Never };
+            let sample = StateSample { size, sweep, is_full };
             assert_eq!(
                 releases.take_due(sample, Duration::from_secs(second)),
                 is_due,

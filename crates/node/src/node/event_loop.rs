@@ -43,7 +43,6 @@ use likewise_replica::shards::forwarding::is_read_or_reply;
 use likewise_state::delta::Delta;
 use likewise_state::removals::Removals;
 use likewise_state::state::Totals;
-use likewise_state::state::sweep::SweepDue;
 use tokio::sync::{mpsc, oneshot};
 
 use super::clock::Uptime;
@@ -250,9 +249,9 @@ impl EventLoop {
             self.next_reserve = now + RESERVE_INTERVAL;
             let Totals { posts, likes, users } = state.totals();
             limit.adapt_reserve(state);
-            let is_sweeping = state.sweep_due() == SweepDue::Now;
             let is_full = before >= Memory::Full;
-            let sample = StateSample { size: posts + likes + users, is_sweeping, is_full };
+            let sample =
+                StateSample { size: posts + likes + users, sweep: state.sweep_due(), is_full };
             self.releases.poll(state, sample, now);
         }
         let measure = || limit.measure_with(state, || self.node.has_long_read());
