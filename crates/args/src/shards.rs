@@ -42,6 +42,9 @@ pub struct OpenArgs {
     /// 2, or 1 if the shard has one node]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
     pub copies: Option<u8>,
+    /// Let a shard whose voters have all lost their data begin without its likes. Restore a backup afterwards
+    #[arg(long, conflicts_with = "copies")]
+    pub empty: bool,
     /// The shard, and how to open it.
     #[command(flatten)]
     pub change: ChangeArgs,

@@ -17,7 +17,8 @@ pub(super) fn copies(
     durability: Durability,
 ) -> Result<CopySettings, ConfigError> {
     let zone = settings.zone.clone().map(|zone| name("zone", zone)).transpose()?;
-    let min_copies = settings.min_copies.expect("it has a default") as usize;
+    // With voters, the default depends on the name of the node: see `Config::settle_voters`.
+    let min_copies = settings.min_copies.unwrap_or(1) as usize;
     let storage = if settings.in_memory == Some(true) {
         Storage::Memory
     } else if durability == Durability::Always {

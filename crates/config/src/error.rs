@@ -37,6 +37,16 @@ pub enum ConfigError {
     /// The setting `tokens` has an invalid line.
     #[error(transparent)]
     Tokens(AccessFileError),
+    /// A node of a cluster has no voters, and its operator has not chosen to go without them.
+    #[error(
+        "cluster needs voters: three nodes that confirm each write, so that no click is lost. Give all nodes the same \
+         names, as in\n\n    --voters {example}\n\nor as `voters = [...]` in the settings file. To let each node \
+         acknowledge writes alone, set min-copies to 1; see docs/operating/voters.md"
+    )]
+    NoVoters {
+        /// A list that begins with this node.
+        example: String,
+    },
     /// A setting has an invalid value.
     #[error("{setting} is {value:?}: {remedy}")]
     Value {

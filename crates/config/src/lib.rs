@@ -86,11 +86,13 @@ pub struct Config {
     pub expect_nodes: usize,
     /// The zone of this node, and how many zones must have a write.
     pub copies: CopySettings,
+    /// Whether the operator has set `min-copies`.
+    has_min_copies: bool,
     /// The name of the cluster.
     pub cluster_name: String,
     /// How to reach other nodes, or `None` for a single node.
     pub cluster: Option<ClusterConfig>,
-    /// The voters, or `None` to refuse quorum and linearizable requests.
+    /// The voters of this node's shard, if it has any.
     pub voters: Option<Voters>,
     /// The shard of this node, and the list with which its cluster began.
     pub own_shard: OwnShard,
@@ -162,7 +164,7 @@ impl Config {
         let set = "the defaults set every field";
         let cluster = cluster::cluster(&settings)?;
         let voters = votes::voters(&settings)?;
-        let own_shard = shards::own_shard(&settings, voters.as_ref())?;
+        let own_shard = shards::own_shard(&settings)?;
         let backup = backup::backup(&settings, &own_shard)?;
         let middleware = middleware::middleware(&settings)?;
         let memory_max = budgets::memory_max(&settings)?;
@@ -183,9 +185,14 @@ impl Config {
         if data.as_os_str().is_empty() && !in_memory {
             return Err(invalid("data", "", "set a folder, or in-memory"));
         }
-        let config = Self {
+        let mut config = Self {
             cluster,
-            consistency: votes::consistency(&settings.consistency.expect(set), voters.as_ref())?,
+            consistency: votes::consistency(
+                &settings.consistency.expect(set),
+                voters.as_ref(),
+                &own_shard,
+            )?,
+            has_min_copies: settings.min_copies.is_some(),
             own_shard,
             voters,
             name: name("name", settings.name.expect(set))?,
@@ -213,7 +220,7 @@ impl Config {
             log: log(settings.log.expect(set))?,
             traces,
         };
-        config.check_voters_early()?;
+        config.settle_voters_early()?;
         config.check_redis()?;
         access::check_addresses(&config)?;
         Ok(config)

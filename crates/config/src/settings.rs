@@ -111,15 +111,19 @@ pub struct Settings {
     #[arg(long, env = "LIKEWISE_JOIN", value_name = "HOST:PORT", value_delimiter = ',')]
     pub join: Option<Vec<String>>,
 
+    /// Names of three nodes, separated by commas. Each write waits until a majority of them has stored it, however many
+    /// other nodes there are. Give all nodes of a shard the same list. --cluster needs this or --min-copies
+    #[arg(long, env = "LIKEWISE_VOTERS", value_name = "NAME", value_delimiter = ',')]
+    pub voters: Option<Vec<String>>,
+
     /// Nodes to wait for when starting without data. The number includes this node, and counts only the nodes of its
     /// shard. The node serves no likes until it has met that many nodes and has copied their likes. Later, the node marks
-    /// its answers as stale while it reaches fewer than half that many. Use 3 with three or more nodes
+    /// its answers as stale while it reaches fewer than half that many. Ignored while writes wait for --voters
     #[arg(long, env = "LIKEWISE_EXPECT_NODES", value_name = "COUNT")]
     pub expect_nodes: Option<u32>,
 
-    /// Zones that must store a write before it succeeds. Use the same number, from 1 to 8, on all nodes. With 2, the
-    /// loss of one zone loses no acknowledged like. A node that reaches too few zones refuses writes. Use 2 with three
-    /// nodes
+    /// Zones that must store a write before it succeeds, from 1 to 8; by default 2 with --voters. Use the same number on
+    /// all nodes. With 1, a write waits for no other node, so both sides of a split take writes, and clicks can be lost
     #[arg(long, env = "LIKEWISE_MIN_COPIES", value_name = "COUNT")]
     pub min_copies: Option<u32>,
 
@@ -155,12 +159,6 @@ pub struct Settings {
     /// shard open` [default: 0]
     #[arg(long, env = "LIKEWISE_SHARD", value_name = "NAME")]
     pub shard: Option<String>,
-
-    /// Names of the nodes that confirm `quorum` and `linearizable` requests, separated by commas. Such a request needs
-    /// a majority of these nodes, so list three or five, and give all nodes the same list. Most applications need no
-    /// voters
-    #[arg(long, env = "LIKEWISE_VOTERS", value_name = "NAME", value_delimiter = ',')]
-    pub voters: Option<Vec<String>>,
 
     /// Consistency level of requests that name none: `local`, `quorum` or `linearizable`. The last two need --voters
     #[arg(long, env = "LIKEWISE_CONSISTENCY", value_name = "LEVEL")]
@@ -389,7 +387,7 @@ pub const HEADINGS: [(&str, &str); 9] = [
     ("name", "Node"),
     ("cluster-name", "Cluster"),
     ("shards", "Shards"),
-    ("voters", "Consistency"),
+    ("consistency", "Consistency"),
     ("tokens-file", "Access control"),
     ("public", "Public pages"),
     ("visitor-changes-per-day", "Budgets of visitors"),
@@ -412,7 +410,6 @@ impl Settings {
             erase_within: Some("24h".to_owned()),
             cluster_name: Some("likewise".to_owned()),
             expect_nodes: Some(1),
-            min_copies: Some(1),
             insecure: Some(false),
             open: Some(false),
             consistency: Some(Consistency::Local.as_str().to_owned()),

@@ -1,7 +1,6 @@
 //! Validates the settings for shards.
 
 use likewise_replica::cluster::shard::{ONLY_SHARD, OwnShard, Shards};
-use likewise_replica::cluster::voters::Voters;
 
 use crate::cluster::SET_CLUSTER;
 use crate::error::{ConfigError, invalid};
@@ -9,10 +8,7 @@ use crate::name;
 use crate::settings::Settings;
 
 /// The shard of this node, and the list with which its cluster began.
-pub(super) fn own_shard(
-    settings: &Settings,
-    voters: Option<&Voters>,
-) -> Result<OwnShard, ConfigError> {
+pub(super) fn own_shard(settings: &Settings) -> Result<OwnShard, ConfigError> {
     let shard = settings.shard.clone().map(|shard| name("shard", shard)).transpose()?;
     let (setting, value) = match (&settings.shards, &shard) {
         (Some(names), _) => ("shards", names.join(",")),
@@ -25,11 +21,6 @@ pub(super) fn own_shard(
     if settings.cluster.is_none() {
         let remedy = format!("{SET_CLUSTER}; a single node can't have shards");
         return Err(invalid(setting, value, &remedy));
-    }
-    if voters.is_some() {
-        let remedy = "unset voters: quorum and linearizable requests are not offered with shards, because each shard \
-                      would need voters of its own";
-        return Err(invalid(setting, value, remedy));
     }
     let list = settings.shards.clone().map(Shards::new).transpose();
     let list = list.map_err(|error| invalid("shards", value.clone(), &error.to_string()))?;

@@ -57,7 +57,9 @@ const LIKES: u64 = 100;
 const VOTERS_MAX: u32 = 5;
 
 /// The end of the output of a demo without `--sample`.
-const LAST_LINES: &str = "To see the dashboard with three months of made-up likes, start the demo with --sample.\n\
+const LAST_LINES: &str = "These nodes run with --min-copies 1, so both sides of a split take likes. By default, a write\n\
+                          waits for a majority of the voters.\n\
+                          To see the dashboard with three months of made-up likes, start the demo with --sample.\n\
                           Press Ctrl-C to stop all nodes and delete their data.\n";
 
 /// Set when the process is asked to stop. It ends all waits for the nodes.

@@ -218,6 +218,8 @@ impl Process {
         let failed = || ClientError::file(format!("start {name}"));
         let mut command = launch.command().map_err(failed())?;
         command.args(["--http", http, "--cluster", cluster]);
+        // With one copy, both sides of a split take likes, which is what the demo shows.
+        command.args(["--min-copies", "1"]);
         command.args(joins.iter().flat_map(|join| ["--join", join]));
         let mut child = command.spawn().map_err(failed())?;
         let log = child.stderr.take().expect("standard error is piped");

@@ -14,7 +14,7 @@ use crate::{Config, Server};
 
 /// What a node of a cluster says about its default.
 const ONE_COPY: &str =
-    "one copy: unlikes can be lost, and likes with a disk; set --min-copies 2 on three nodes";
+    "one copy: unlikes can be lost, and likes with a disk; use --voters without --min-copies";
 
 /// The banner; printed by its `Display`.
 pub struct Banner<'a> {

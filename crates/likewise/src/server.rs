@@ -45,6 +45,8 @@ mod recovering;
 mod restoring;
 mod stand_in;
 mod surroundings;
+mod voters_file;
+mod voting;
 pub mod shard_file;
 
 /// A node that has started and is ready to serve.

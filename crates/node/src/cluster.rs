@@ -561,7 +561,7 @@ impl Cluster {
     #[must_use]
     pub fn shards(&self) -> Vec<ShardView> {
         let node = &self.0.node;
-        let Some(status) = node.move_status().filter(|_| self.has_shards()) else {
+        let Some(status) = self.has_shards().then(|| node.move_status()) else {
             return Vec::new();
         };
         let owners = status.owners;

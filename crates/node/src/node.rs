@@ -151,32 +151,29 @@ struct Shared {
     clock: Clock,
 }
 
-/// What a node is in its cluster. Voters and shards exclude each other.
-pub enum Role {
-    /// The node belongs to a shard, and has saved this placement. The default is a cluster of one shard.
-    Shard(OwnShard, Option<Box<Saved>>),
-    /// The cluster of the node has voters.
-    WithVoters(QuorumConfig),
+/// What a node is in its cluster. The default is a node of the only shard, without voters.
+#[derive(Default)]
+pub struct Role {
+    /// The shard of the node.
+    pub shard: OwnShard,
+    /// The placement that the node has saved.
+    pub placement: Option<Box<Saved>>,
+    /// `None` if the node has no list of voters.
+    pub voting: Option<QuorumConfig>,
 }
 
 impl Role {
-    fn assign(self, replica: Replica, me: NodeId) -> (Replica, OwnShard) {
-        match self {
-            Self::Shard(own, saved) => (replica.with_shard(me, &own, saved.map(|it| *it)), own),
-            Self::WithVoters(config) => (replica.with_voters(me, config), OwnShard::default()),
+    fn assign(self, mut replica: Replica, me: NodeId) -> (Replica, OwnShard) {
+        if let Some(config) = self.voting {
+            replica = replica.with_voters(me, config);
         }
-    }
-}
-
-impl Default for Role {
-    fn default() -> Self {
-        Self::Shard(OwnShard::default(), None)
+        (replica.with_shard(me, &self.shard, self.placement.map(|saved| *saved)), self.shard)
     }
 }
 
 impl From<Option<QuorumConfig>> for Role {
     fn from(voting: Option<QuorumConfig>) -> Self {
-        voting.map_or_else(Self::default, Self::WithVoters)
+        Self { voting, ..Self::default() }
     }
 }
 
@@ -195,8 +192,8 @@ pub struct ClusterView {
     pub votes: Option<QuorumStatus>,
     /// The other shards that this node has a link to, or has asked.
     pub other_shards: BTreeMap<Shard, ShardStatus>,
-    /// The shard map, and what moves here. `None` where there are voters.
-    pub moves: Option<MoveStatus>,
+    /// The shard map, and what moves here.
+    pub moves: MoveStatus,
 }
 
 /// What tasks and other threads tell the event loop. `Received` carries its permit until the message is handled:
@@ -313,7 +310,8 @@ impl Node {
             runtime: Handle::try_current().ok(),
             members: Mutex::default(),
             cluster: Mutex::new(ClusterView {
-                moves: replica.move_status(),
+                moves: replica.move_status().unwrap_or_default(),
+                votes: replica.quorum_status(),
                 ..ClusterView::default()
             }),
             traces: OnceLock::new(),

@@ -8,7 +8,8 @@
 //! | [`health`] | whether the likes of a node are current |
 //! | [`start`] | the facts with which a node starts |
 //! | [`directory`] | which slots this node answers for, as request threads see it |
-//! | [`voters`], [`identities`] | the nodes that answer quorum requests, and which node is which voter |
+//! | [`voters`], [`identities`] | the nodes that confirm writes and answer quorum requests, and which node is which voter |
+//! | [`noted_lists`] | which changes of the list of voters are safe |
 
 pub mod copies;
 pub mod health;
@@ -18,3 +19,4 @@ pub mod shard;
 pub mod directory;
 pub mod voters;
 pub mod identities;
+pub mod noted_lists;

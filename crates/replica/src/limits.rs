@@ -249,6 +249,9 @@ pub const CATCH_UP_INTERVAL: Duration = Duration::from_millis(50);
 /// Voters. More would make every request slower and nothing safer. Other nodes still take every request.
 pub const VOTERS_MAX: usize = 15;
 
+/// Bytes of the names of all voters. A node tells them when a link opens, in a message of at most 4 KiB.
+pub const VOTER_NAMES_BYTES_MAX: usize = 2 << 10;
+
 /// Requests that a node coordinates at once. One more is answered [`Overloaded`](crate::request::error::RequestError::Overloaded).
 pub const OPERATIONS_MAX: usize = 16_384;
 
@@ -461,7 +464,7 @@ pub const SEEDS_INTERVAL: Duration = Duration::from_secs(10);
 /// Lost members that are announced to at once. Then it is the turn of the next ones.
 pub const LOST_ANNOUNCED_MAX: usize = 3;
 
-/// How long a member that is gone is remembered.
+/// How long a member that is gone counts for the health of a node. After that time, only a member with a disk stays listed.
 pub const LOST_AFTER: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Members that are gone and still remembered. At this bound the one that has been gone the longest is forgotten.

@@ -229,6 +229,9 @@ impl Membership {
             self.hide(node);
             self.drop_member(node);
         }
+        for member in self.roster.note_long_gone(now) {
+            self.outputs.push_back(Output::Event(Event { kind: EventKind::LongGone, member }));
+        }
     }
 
     /// Whether a suspect has refuted the suspicion in time. Given the timer, foca (2.0) would keep the member alive, but

@@ -35,7 +35,7 @@
 //! ```text
 //! coordinator ── VoterRequests {Merge, Read} ──> voter
 //! coordinator <── VoterReplies {Merged, State} ─ voter
-//! voter ── Identities ─────────────────────────> every node, on every link
+//! voter ── Identities ─────────────────────────> every node of every shard, on every link
 //! syncing voter ── CopyState {digests} ────────> voter   which sends each slot that differs as a whole
 //! syncing voter <── StateCopied ──────────────── voter   once all of it has been acknowledged
 //! ```

@@ -58,6 +58,7 @@ use crate::cluster::voters::Voters;
 use crate::message::voter::RoundId;
 use crate::output::BatchId;
 use crate::replication::Replication;
+use crate::replication::peers::votes::{OwnStatus, Told};
 use crate::request::id::RequestId;
 use crate::request::majority::{PostKey, ReplyStatus};
 
@@ -117,11 +118,23 @@ pub struct QuorumConfig {
     /// The voter identities that it has saved, as [`Output::Persist`](crate::output::Output::Persist) gave them;
     /// `None` if there are none.
     pub persisted: Option<PersistedIdentities>,
+    /// Whether the node has complete data from a time in which it had no list. If the node has no saved identities either,
+    /// it is an active voter at once, because its peers have been counting it by its name.
+    pub gets_first_list: bool,
+}
+
+impl QuorumConfig {
+    /// The settings of a node that starts without data.
+    #[must_use]
+    pub const fn first(voters: Voters, name: String) -> Self {
+        Self { voters, name, restarts: 1, persisted: None, gets_first_list: false }
+    }
 }
 
 impl Quorum {
     pub(crate) fn new(me: NodeId, config: QuorumConfig, replication: &mut Replication) -> Self {
-        let QuorumConfig { voters, name, restarts, persisted } = config;
+        let QuorumConfig { voters, name, restarts, persisted, gets_first_list } = config;
+        let has_all_data = gets_first_list && persisted.is_none();
         let (voters_hash, count) = (voters.hash(), voters.names().len());
         // Under another list of voters the saved identities are those of other voters.
         let persisted = persisted
@@ -133,8 +146,9 @@ impl Quorum {
             });
         let mut known = persisted.identities.clone();
         let number = voters.number(&name);
-        let local =
+        let mut local =
             number.map(|number| LocalVoter::new(number, me, restarts, persisted, &mut known));
+        local.iter_mut().filter(|_| has_all_data).for_each(LocalVoter::skip_copies);
         let mut quorum = Self {
             voters,
             voters_hash,
@@ -153,6 +167,7 @@ impl Quorum {
             next_check: Duration::ZERO,
             metrics: QuorumMetrics::default(),
         };
+        replication.peers.set_list(quorum.voters.clone(), number, quorum.own_status());
         quorum.advance_voter(replication);
         quorum
     }
@@ -179,6 +194,15 @@ impl Quorum {
     /// Whether this node is a voter whose replies count.
     fn is_active(&self) -> bool {
         self.voter_status() == Some(VoterStatus::Active)
+    }
+
+    /// What the count of [votes](crate::replication::peers::votes) needs to know about this node.
+    fn own_status(&self) -> OwnStatus {
+        let (voters_hash, identities) = (self.voters_hash, self.known.clone());
+        OwnStatus {
+            told: Told { voters_hash, is_active: self.is_active(), identities },
+            has_lost_data: self.local.as_ref().is_some_and(|local| local.has_lost_data),
+        }
     }
 
     /// Whether a reply from this identity of a voter still counts: this node knows of no later one.

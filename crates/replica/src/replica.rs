@@ -5,7 +5,7 @@
 //! Replica ───┤
 //!            ├──> Quorum        requests that a majority of voters answers; only where there are voters
 //!            ├──> Forwarding    what clients want of other shards, or of the journal of another node
-//!            └──> Moving        the shard map, and the slots that change their shard; only where there are no voters
+//!            └──> Moving        the shard map, and the slots that change their shard
 //! ```
 //!
 //! Each state machine has its own state. The quorum and moving call the replication to reach the likes and the peers.
@@ -82,8 +82,7 @@ pub struct Replica {
 }
 
 impl Replica {
-    /// The replica of node `me`, over a state that has been recovered. A real node also calls [`Self::with_shard`] or
-    /// [`Self::with_voters`].
+    /// The replica of node `me`, over a state that has been recovered. A real node also calls [`Self::with_shard`].
     #[must_use]
     pub fn new(me: NodeId, state: Arc<State>) -> Self {
         Self::with_bounds(me, state, Bounds::default())
@@ -95,7 +94,7 @@ impl Replica {
         let directory = Arc::<Directory>::default();
         Self {
             replication: Replication::new(me, state, bounds, directory.clone()),
-            role: Role::Plain,
+            role: Role::default(),
             directory,
             bundles: Bundles::default(),
             divisions: Divisions::default(),
@@ -124,14 +123,14 @@ impl Replica {
         self
     }
 
-    /// Makes this the replica of a node in a cluster with voters. The node may be a voter or not.
+    /// Makes this the replica of a node in a cluster with voters. The node may be a voter or not. Call this before
+    /// [`Self::with_shard`].
     #[must_use]
     pub fn with_voters(mut self, me: NodeId, config: QuorumConfig) -> Self {
         // Voters pause writes and remember the order of changes. Both need every write to pass through the replica.
         self.replication.recent = Some(RecentChanges::default());
         self.replication.commit.shared = None;
-        let quorum = Box::new(Quorum::new(me, config, &mut self.replication));
-        self.role = Role::WithVoters { quorum, forwarding: self.new_forwarding(me) };
+        self.role.quorum = Some(Box::new(Quorum::new(me, config, &mut self.replication)));
         self
     }
 
@@ -139,8 +138,11 @@ impl Replica {
     #[must_use]
     pub fn with_shard(mut self, me: NodeId, own: &OwnShard, saved: Option<Saved>) -> Self {
         self.replication.peers.set_shard(own.shard.clone());
-        let moving = Box::new(Moving::new(own, saved));
-        self.role = Role::InShard { moving, forwarding: self.new_forwarding(me) };
+        let moving = Moving::new(own, saved, self.role.quorum.is_some());
+        let mut forwarding =
+            Forwarding::new(me, self.directory.clone(), self.replication.bounds().forwarded);
+        forwarding.asking.routes.zone.clone_from(&self.replication.peers.copy_settings.zone);
+        self.role.shard = Some(Box::new((moving, forwarding)));
         self.advance_moving();
         self
     }
@@ -156,13 +158,6 @@ impl Replica {
         self.advance_moving();
         self.review_health();
         self
-    }
-
-    fn new_forwarding(&self, me: NodeId) -> Box<Forwarding> {
-        let mut forwarding =
-            Forwarding::new(me, self.directory.clone(), self.replication.bounds().forwarded);
-        forwarding.asking.routes.zone.clone_from(&self.replication.peers.copy_settings.zone);
-        Box::new(forwarding)
     }
 
     /// Merges writes on request threads, for this replica. `None` in a cluster with voters, or if writes
@@ -235,7 +230,8 @@ impl Replica {
     pub fn poll_output(&mut self) -> Option<Output> {
         // 1. Answers go first, because clients wait for them. A step of an erasure can produce one.
         self.replication.sweep();
-        self.replication.answer_copied(|| self.role.answered());
+        let counts_voters = self.replication.peers.counts_voters();
+        self.replication.answer_copied(|| self.role.open_for_redos(counts_voters));
         if let Some(answer) = self.next_answer() {
             return Some(answer);
         }
@@ -465,7 +461,7 @@ impl Replica {
 
 /// How the replica takes part in [moving](crate::shards::moving): requests follow the slots.
 impl Replica {
-    /// Calls the state machine for moving. A cluster with voters has none, because its slots never move.
+    /// Calls the state machine for moving, if the node has one.
     #[inline]
     fn with_moving(&mut self, call: impl FnOnce(&mut Moving, &mut Replication)) {
         if let Some(moving) = self.role.moving_mut() {

@@ -20,9 +20,10 @@
 //! | [`shared_batch`] | request threads merge the writes of clients |
 //! | `group_commit` | all changes that arrive during one sync share the next sync |
 //! | [`peers`], `outbox`, `backlogs` | the links, and the changes that wait for each peer |
-//! | `pending_copies`, `write_set` | with `min_copies` above 1, clients also wait for the disks of other zones |
+//! | `pending_copies`, `write_set` | with `min_copies` above 1, clients also wait for the disks of other zones, and for voters |
 //! | `health` | whether this node has caught up, and is still current |
 //! | `redo` | a click runs again if a peer knows a newer click of its user |
+//! | `missed_floors` | a deletion or a reopening fails if a peer knows a newer one |
 //! | `repair` | anti-entropy |
 //! | [`pace`] | how long jobs give way to clicks |
 //! | `sweeping` | the work that deletions leave |
@@ -75,6 +76,7 @@ pub(crate) mod pending_copies;
 mod write_set;
 mod ties;
 mod redo;
+mod missed_floors;
 pub(crate) mod repair;
 pub mod pace;
 mod sweeping;
@@ -179,6 +181,7 @@ impl Replication {
 
     /// Decides anew whether the likes of this node are current.
     pub(crate) fn review(&mut self) {
+        self.pending_copies.trim_slots();
         self.peers.review(&mut self.runtime);
         if self.peers.readiness.stage.begin_saving() {
             mistake!("a new node is ready before its copy is on disk" => return self.peers.readiness.join_saved(self.runtime.now));

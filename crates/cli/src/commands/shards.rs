@@ -16,8 +16,6 @@ use crate::output::{note, print, table};
 
 const PATH: &str = "/v1/cluster/shards";
 
-const PROMISE_PAUSES: &str = "While a post moves, the promise that the last click stands pauses for clicks without `seen`.\n";
-
 /// The time between two polls of a move: a tenth of its age, within these bounds. Each poll asks all nodes.
 const POLL_INTERVAL_MIN: Duration = Duration::from_millis(250);
 const POLL_INTERVAL_MAX: Duration = Duration::from_secs(3);
@@ -33,7 +31,8 @@ pub(super) fn run(command: &ShardCommand) -> Result<(), ClientError> {
         }
         ShardCommand::Open(args) => {
             let copies = args.copies.map(|copies| format!("&copies={copies}")).unwrap_or_default();
-            change(&args.change, "open", |client, path| client.put(&(path + &copies)))
+            let empty = if args.empty { "&empty=true" } else { "" };
+            change(&args.change, "open", |client, path| client.put(&(path + &copies + empty)))
         }
         ShardCommand::Close(args) => change(args, "closed", |client, path| client.delete(&path)),
         ShardCommand::Check(args) => {
@@ -69,14 +68,13 @@ fn change(
     let path =
         format!("{PATH}/{}?dry_run={dry_run}&ignore_memory={ignore_memory}", encoded(&args.name));
     let shards: ShardsAnswer = send(&client, path)?.read()?;
-    let pause = if shards.settled { "" } else { PROMISE_PAUSES };
     if args.dry_run {
         return print(format!(
-            "If shard {name} were {state}:\n\n{}{pause}\nNothing was changed.\n",
+            "If shard {name} were {state}:\n\n{}\nNothing was changed.\n",
             listing(&shards)
         ));
     }
-    print(format!("Shard {name} is {state}.\n{}{pause}", moves(&shards.moves)))?;
+    print(format!("Shard {name} is {state}.\n{}", moves(&shards.moves)))?;
     match args.wait {
         true => print(listing(&wait(&client, shards)?)),
         false if shards.settled => Ok(()),

@@ -20,10 +20,7 @@ const COMMAND_GROUPS: [(&str, &[&str]); 8] = [
 /// The headings of `likewise serve -h`, each with its flags. The summary shows the first sentence of each flag's help.
 const COMMON_SETTINGS: [(&str, &[&str]); 2] = [
     ("Common settings", &["http", "data", "backup", "tokens-file", "memory-max", "log", "config"]),
-    (
-        "Settings for a cluster",
-        &["name", "cluster", "join", "cluster-key-file", "expect-nodes", "min-copies", "zone"],
-    ),
+    ("Settings for a cluster", &["name", "cluster", "join", "cluster-key-file", "voters", "zone"]),
 ];
 
 const SERVE_EXAMPLES: &str = "\
@@ -35,7 +32,7 @@ Examples:
   # One of three nodes; on the other two machines, change --http, --cluster and --backup
   likewise serve --http 10.0.0.1:8080 --data /var/lib/likewise --tokens-file tokens \\
     --cluster 10.0.0.1:9293 --join 10.0.0.1:9293,10.0.0.2:9293,10.0.0.3:9293 \\
-    --cluster-key-file cluster.key --expect-nodes 3 --min-copies 2 --backup s3://backups/likes-1";
+    --cluster-key-file cluster.key --voters likes-1,likes-2,likes-3 --backup s3://backups/likes-1";
 
 const SERVE_MORE: &str = "\
 `likewise init` writes the settings for a blog, or for a site with logins.

@@ -2,7 +2,7 @@
 //!
 //! | node | secret |
 //! |---|---|
-//! | in a cluster | derived from the cluster key file, so that all nodes have the same secret. If the node ran alone before, its earlier secret still verifies |
+//! | in a cluster | derived from the cluster key file, so that all nodes have the same secret. A node that has a secret from its time alone refuses to start |
 //! | alone | in a file of the data folder, which the first start creates |
 //! | alone and in memory | random: a restart loses the likes of the visitors too |
 
@@ -29,13 +29,12 @@ pub(super) fn provide(
         return Ok(());
     }
     let secrets = if config.cluster.is_some() {
-        let key = cluster_secret.anonymous_key();
-        let shared =
-            Secrets::new(key.expect("the configuration requires a key file or a secret file"));
-        match config.data.as_deref().and_then(from_time_alone) {
-            Some(earlier) => shared.with_earlier(earlier),
-            None => shared,
+        let own = config.data.as_ref().map(|folder| folder.join(NAME));
+        if let Some(file) = own.filter(|file| file.exists()) {
+            return Err(StartError::OwnAnonymousSecret(file));
         }
+        let key = cluster_secret.anonymous_key();
+        Secrets::new(key.expect("the configuration requires a key file or a secret file"))
     } else if let Some(folder) = &config.data {
         warn_of_time_in_cluster(folder);
         of_folder(folder)?
@@ -46,29 +45,6 @@ pub(super) fn provide(
     };
     access.set_anonymous_secrets(secrets);
     Ok(())
-}
-
-/// The secret of a node that ran alone before it joined a cluster. Its visitors would lose their ids without that secret.
-fn from_time_alone(folder: &Path) -> Option<Secrets> {
-    let file = folder.join(NAME);
-    if !file.exists() {
-        return None;
-    }
-    match Secrets::read(&file) {
-        Ok(secrets) => {
-            tracing::info!(
-                "anonymous visitors from before the cluster keep their ids, because of {}; each node needs a copy of \
-                 this file in its data folder",
-                file.display()
-            );
-            Some(secrets)
-        }
-        // A cluster works without the file, so the node still starts.
-        Err(error) => {
-            tracing::warn!("anonymous visitors from before the cluster lose their ids: {error}");
-            None
-        }
-    }
 }
 
 /// Only the key file has the secret with which a cluster has signed its tokens.

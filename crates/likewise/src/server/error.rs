@@ -10,6 +10,7 @@ use likewise_journal::error::JournalError;
 use likewise_keeper::keeper::Replaced;
 use likewise_node::cluster::keys::key_file::KeyFileError;
 use likewise_node::traces::ExportError;
+use likewise_replica::cluster::voters::Voters;
 use likewise_replica::shards::moving::placement::SavedError;
 use likewise_server::tls::TlsError;
 use likewise_state::codec::DecodeError;
@@ -133,15 +134,35 @@ pub enum StartError {
         /// Why.
         source: SavedError,
     },
-    /// The settings name voters, and the folder is of a cluster whose shards have changed.
+    /// The file with the earlier lists of voters can't be read or written.
     #[error(
-        "{file} shows that this cluster has opened or closed shards, which rules out voters; unset voters, or restore a \
-         backup into a new cluster that has them"
+        "can't use {file}: {source}; check the permissions and free space of the data folder, or remove the file if it is \
+         damaged"
     )]
-    VotersAfterShards {
+    VotersFile {
         /// The file.
         file: PathBuf,
+        /// Why.
+        source: std::io::Error,
     },
+    /// The list of voters lacks a majority of an earlier list.
+    #[error(
+        "voters is \"{voters}\", which drops most of the earlier voters \"{earlier}\", so acknowledged writes could be \
+         lost; go back to the earlier list, and change one name at a time: see docs/operating/voters.md"
+    )]
+    DroppedVoters {
+        /// The list of the settings.
+        voters: Voters,
+        /// The list in the data folder.
+        earlier: Voters,
+    },
+    /// A node with its own secret for anonymous visitors is to join a cluster, whose other nodes would lack that secret.
+    #[error(
+        "the anonymous visitors of this node have their ids from {}, which the other nodes lack; copy that file to every node, \
+         outside of the data folder, and start all nodes with --anonymous-secret-file",
+        .0.display()
+    )]
+    OwnAnonymousSecret(PathBuf),
     /// An `OTEL_*` variable has an unsupported value.
     #[error("tracing can't start: {0}; correct the OTEL_* variable, or leave trace-endpoint out")]
     Traces(#[source] ExportError),

@@ -7,10 +7,8 @@ use std::time::Duration;
 use likewise_access::{Access, AccessSettings};
 use likewise_journal::placement::PLACEMENT_NAME;
 use likewise_journal::recovery::Recovery;
-use likewise_journal::voter_state::VOTER_STATE_NAME;
 use likewise_node::cluster::links::visitor_settings::VisitorSettings;
 use likewise_node::node::Role;
-use likewise_replica::cluster::identities::PersistedIdentities;
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::shards::moving::placement::Saved;
@@ -38,7 +36,8 @@ pub(super) fn me(
         incarnation: recovery.map_or(1, |recovery| recovery.incarnation),
         takes_contexts: config.traces.is_some(),
         shard: config.own_shard.shard.clone(),
-        can_move: config.voters.is_none(),
+        can_move: true,
+        voters: config.voters.clone(),
         round_trip: Duration::ZERO,
         started_empty: state.root_digest() == Digest::default(),
         // The cluster fills this in for each hello.
@@ -47,11 +46,11 @@ pub(super) fn me(
     })
 }
 
-/// Whether this node belongs to a shard, or to a cluster with voters. A cluster can't have both.
+/// The shard of this node with its saved placement, and its part in votes.
 pub(super) fn role(
     config: &Config,
     recovery: Option<&Recovery>,
-    me: &Peer,
+    voting: Option<QuorumConfig>,
     state: &State,
 ) -> Result<Role, StartError> {
     let file = || config.data.as_deref().unwrap_or_else(|| Path::new(".")).join(PLACEMENT_NAME);
@@ -59,34 +58,7 @@ pub(super) fn role(
     let saved = placement.map(|bytes| Saved::decode(bytes, state));
     let saved =
         saved.transpose().map_err(|source| StartError::Placement { file: file(), source })?;
-    match (voting(config, recovery, me)?, saved) {
-        (None, saved) => Ok(Role::Shard(config.own_shard.clone(), saved.map(Box::new))),
-        (Some(voting), None) => Ok(Role::WithVoters(voting)),
-        (Some(_), Some(_)) => Err(StartError::VotersAfterShards { file: file() }),
-    }
-}
-
-/// The quorum settings of this node; `None` if no voters are configured.
-fn voting(
-    config: &Config,
-    recovery: Option<&Recovery>,
-    me: &Peer,
-) -> Result<Option<QuorumConfig>, StartError> {
-    let Some(voters) = config.voters.clone() else { return Ok(None) };
-    config.check_voters(&me.name).map_err(StartError::Voters)?;
-    let kept = recovery
-        .and_then(|recovery| recovery.voter_state.as_deref())
-        .map(PersistedIdentities::decode);
-    let kept = kept.transpose().map_err(|source| {
-        let folder = config.data.as_deref().unwrap_or_else(|| Path::new("."));
-        StartError::VoterState { file: folder.join(VOTER_STATE_NAME), source }
-    })?;
-    Ok(Some(QuorumConfig {
-        voters,
-        name: me.name.clone(),
-        restarts: me.incarnation,
-        persisted: kept,
-    }))
+    Ok(Role { shard: config.own_shard.clone(), placement: saved.map(Box::new), voting })
 }
 
 /// What the node tells its peers about visitors.

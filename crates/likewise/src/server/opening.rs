@@ -25,7 +25,7 @@ use super::copying::Data;
 use super::error::StartError;
 use super::ports::{Ports, bind_error};
 use super::recovering::{recover, warn_of_damage};
-use super::{anonymous_secret, identity, restoring, shard_file};
+use super::{anonymous_secret, identity, restoring, shard_file, voting};
 use crate::config::{ClusterConfig, Config};
 
 /// The result of this stage.
@@ -68,7 +68,7 @@ impl ClusterPort {
     }
 }
 
-pub(super) async fn open(config: Config, faults: Option<Faults>) -> Result<Opened, StartError> {
+pub(super) async fn open(mut config: Config, faults: Option<Faults>) -> Result<Opened, StartError> {
     let mut reloader = Reloader::new().map_err(StartError::Signal)?;
     let tls = config.middleware.tls.clone().map(|files| tls::watch(files, &mut reloader));
     let tls = tls.transpose().map_err(StartError::Tls)?;
@@ -83,8 +83,9 @@ pub(super) async fn open(config: Config, faults: Option<Faults>) -> Result<Opene
     };
     let (data, recovery) = open_data(&config, &secret)?;
     anonymous_secret::provide(&mut access, &config, &secret)?;
+    let voting = voting::settle(&mut config, recovery.as_ref(), &data.state)?;
     let me = identity::me(&config, recovery.as_ref(), &data.state, ports.http_address)?;
-    let role = identity::role(&config, recovery.as_ref(), &me, &data.state)?;
+    let role = identity::role(&config, recovery.as_ref(), voting, &data.state)?;
     let api = api_config(&config, access, tls, &reloader, backup.as_ref());
     let process =
         Process { config, ports, cluster_port, reloader, api, secret, recovery, me, role, faults };

@@ -41,7 +41,7 @@ impl StandIn {
         address: Option<SocketAddr>,
         empty: Arc<State>,
     ) -> Self {
-        let role = Role::Shard(config.own_shard.clone(), None);
+        let role = Role { shard: config.own_shard.clone(), ..Role::default() };
         // The stand-in expects a peer and gets no link, so it stays joining.
         let (node, thread) = Node::start_as::<FileDisk>(&me, Start::joining(2), empty, None, role);
         if let Some(limit) = MemoryLimit::new(config.memory_max) {

@@ -121,7 +121,7 @@ impl Shared {
             not_writable: node.disk_problem(),
             refusal: self.refusal().map(str::to_owned),
             zones: node.copy_status().reachable,
-            is_moving: node.move_status().is_some_and(|status| status.is_moving()),
+            is_moving: node.move_status().is_moving(),
             has_served_backup: backup_served.is_some_and(|at| at.elapsed() < BACKUP_AGE_MAX),
             memory_percent,
             snapshot_mib: node.metrics().journal.map_or(0, |journal| journal.snapshot_bytes >> 20),

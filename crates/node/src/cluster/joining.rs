@@ -31,6 +31,18 @@ pub fn mark(folder: &Path) -> io::Result<()> {
     File::create(folder.join(JOINING_NAME))?.sync_all()
 }
 
+/// Whether the node of a data folder has not finished its first copy.
+#[must_use]
+pub fn is_marked(folder: &Path) -> bool {
+    folder.join(JOINING_NAME).exists()
+}
+
+/// The other members that the node of a data folder remembers.
+#[must_use]
+pub fn remembered(folder: &Path) -> Vec<Remembered> {
+    members_file::read(folder).members
+}
+
 /// What a node knows about its cluster before its first link.
 pub struct Beginning {
     /// The facts from which the replica decides how to start.
@@ -57,14 +69,14 @@ impl Beginning {
             folder.map(members_file::read).unwrap_or_default();
         let seeds = Seeds::new(join, folder);
         let start = Start {
-            is_new: me.started_empty
-                || folder.is_some_and(|folder| folder.join(JOINING_NAME).exists()),
+            is_new: me.started_empty || folder.is_some_and(is_marked),
             expected_nodes,
+            counts_voters: me.voters.is_some() && me.copies.min_copies > 1,
             was_learner: (!members.is_empty()).then_some(is_learner),
             has_seeds: !seeds.is_empty(),
             has_met_donor,
         };
-        folder.filter(|_| start.needs_mark()).map(mark).transpose()?;
+        folder.filter(|_| start.must_copy()).map(mark).transpose()?;
         Ok(Self { start, members, seeds, previous_address: address })
     }
 }

@@ -39,6 +39,8 @@ const NAME_BYTES_MAX: usize = 32;
 pub enum MapChange {
     /// Opens a shard, with these copies or the default.
     Open(Shard, Option<u8>),
+    /// Lets a shard whose voters have all returned empty begin without its likes.
+    OpenEmpty(Shard),
     /// Closes one.
     Close(Shard),
 }
@@ -57,12 +59,20 @@ pub struct Options {
 #[expect(missing_docs, reason = "the messages explain the variants")]
 pub enum ChangeError {
     #[error(
-        "the cluster has voters, which rule out shards; change clients to consistency local, restart the nodes one by one \
-         without --voters and --consistency, and repeat this: see docs/operating/scaling.md"
+        "the default consistency of this node is not local, and a cluster with shards offers no other; change clients to \
+         local, restart the nodes one by one without --consistency, and repeat this"
     )]
-    Voters,
-    #[error("{0} has voters; restart it without --voters, and repeat this")]
+    Consistency,
+    #[error("{0} runs release 0.9.0 with voters; update it, and repeat this")]
     CannotMove(String),
+    #[error(
+        "{without} has no voters, but {with} has; give the nodes of each shard their own --voters, and repeat this"
+    )]
+    SomeWithoutVoters { with: String, without: String },
+    #[error(
+        "shard {0} is not lost, because it has a ready node, or was never open; leave out --empty"
+    )]
+    NotLost(Shard),
     #[error(
         "{0} keeps its own backup, which would lack the posts of other shards; restart each node without --backup, run \
          `likewise backup --follow`, and repeat this"
@@ -164,12 +174,9 @@ impl Surveyed {
 
 impl Cluster {
     /// Asks all members what they hold.
-    ///
-    /// # Errors
-    /// [`ChangeError::Voters`].
-    pub async fn survey(&self) -> Result<Survey, ChangeError> {
+    pub async fn survey(&self) -> Survey {
         let node = self.node();
-        let own = node.report().ok_or(ChangeError::Voters)?;
+        let own = node.report();
         let mut map = own.status.map.clone();
         let mut asked = JoinSet::new();
         let members = self.members();
@@ -192,7 +199,7 @@ impl Cluster {
         }
         let shard = Some(node.own_shard().shard.clone());
         nodes.insert(0, Surveyed::new(self.0.me.node, node.name().to_owned(), shard, Some(own)));
-        Ok(Survey { owners: map.owners(), map, nodes })
+        Survey { owners: map.owners(), map, nodes }
     }
 
     /// Opens or closes a shard, unless this is a dry run. Returns what the nodes held before, with the new map.
@@ -204,16 +211,22 @@ impl Cluster {
         change: &MapChange,
         options: Options,
     ) -> Result<Survey, ChangeError> {
-        let mut before = self.survey().await?;
+        let mut before = self.survey().await;
         let peers = self.peers_in(&before).await;
         if let Some(peer) = peers.iter().find(|peer| !peer.can_move) {
             return Err(ChangeError::CannotMove(peer.name.clone()));
+        }
+        let all = || peers.iter().chain([&self.0.me]);
+        let with_list = all().find(|peer| peer.voters.is_some() && peer.copies.min_copies > 1);
+        if let Some((with, without)) = with_list.zip(all().find(|peer| peer.has_no_list())) {
+            let (with, without) = (with.name.clone(), without.name.clone());
+            return Err(ChangeError::SomeWithoutVoters { with, without });
         }
         if let Some(name) = self.member_with_own_backup() {
             return Err(ChangeError::OwnBackup(name));
         }
         for node in &mut before.nodes {
-            let peer = peers.iter().chain([&self.0.me]).find(|peer| peer.node == node.id);
+            let peer = all().find(|peer| peer.node == node.id);
             node.copies = peer.map(|peer| peer.copies.clone()).unwrap_or_default();
         }
         self.add_inventories(&mut before).await;
@@ -268,6 +281,7 @@ impl Survey {
         let is_known = |shard| map.all().any(|known| known == shard);
         let open = map.all().filter(|shard| map.is_open(shard)).count();
         let map = match change {
+            MapChange::OpenEmpty(shard) => return self.with_empty_shard(map, shard),
             MapChange::Open(shard, _) if map.is_open(shard) => return Ok(self.clone()),
             MapChange::Open(shard, _) if !is_known(shard) && !is_name(shard.name()) => {
                 return Err(ChangeError::Name(shard.to_string()));
@@ -299,6 +313,18 @@ impl Survey {
             after.check_memory()?;
         }
         Ok(after)
+    }
+
+    /// The same nodes under a map in which a lost shard was closed and opened at once.
+    fn with_empty_shard(&self, map: ShardMap, shard: &Shard) -> Result<Self, ChangeError> {
+        let mut nodes = self.nodes.iter().filter(|node| node.shard.as_ref() == Some(shard));
+        let is_ready = |node: &Surveyed| node.inventory.as_ref().is_some_and(|it| it.is_ready);
+        if map.changes_of(shard) == 0 || nodes.any(is_ready) {
+            return Err(ChangeError::NotLost(shard.clone()));
+        }
+        let copies = map.copies(shard) as u8;
+        let map = map.closed(shard).opened(shard, copies);
+        Ok(Self { owners: map.owners(), map, nodes: self.nodes.clone() })
     }
 
     fn reports(&self) -> impl Iterator<Item = (&Shard, &CensusReport)> {

@@ -306,8 +306,8 @@ impl EventLoop {
             || self.moves != self.replica.moves()
         {
             (self.next_view, self.moves) = (now + VIEW_INTERVAL, self.replica.moves());
-            let moves = self.replica.move_status();
-            log_moves(self.node.move_status(), moves.as_ref());
+            let moves = self.replica.move_status().unwrap_or_default();
+            log_moves(&self.node.move_status(), &moves);
             let peers = self.replica.peers();
             let turn = turn_among(&self.node, &peers);
             if let Some(writer) = self.writer.as_ref().filter(|_| turn != self.turn) {

@@ -28,24 +28,22 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 const INVENTORY_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Node {
-    /// The map of this node, and what moves here. `None` where there are voters.
+    /// The map of this node, and what moves here.
     #[must_use]
-    pub fn move_status(&self) -> Option<MoveStatus> {
+    pub fn move_status(&self) -> MoveStatus {
         self.0.cluster.lock().moves.clone()
     }
 
     /// The owners of the slots.
     #[must_use]
     pub fn owners(&self) -> Shards {
-        self.0.cluster.lock().moves.as_ref().map(|moves| moves.owners.clone()).unwrap_or_default()
+        self.0.cluster.lock().moves.owners.clone()
     }
 
     /// Whether the cluster has shards, or has had any, or this node is of one that is to come.
     #[must_use]
     pub fn has_shards(&self) -> bool {
-        let has_map = |moves: &MoveStatus| moves.map.all().len() > 0;
-        *self.own_shard() != Default::default()
-            || self.0.cluster.lock().moves.as_ref().is_some_and(has_map)
+        *self.own_shard() != Default::default() || self.0.cluster.lock().moves.map.all().len() > 0
     }
 
     /// The other shards that this node has a link to, or has asked.
@@ -54,12 +52,12 @@ impl Node {
     }
 
     /// What this node holds. O(slots).
-    pub(crate) fn report(&self) -> Option<CensusReport> {
+    pub(crate) fn report(&self) -> CensusReport {
         let state = self.state();
         let entries = (0..SLOTS)
             .map(|slot| (state.entries_in(slot).saturating_sub(state.user_floors_in(slot))) as u64);
         let memory = self.memory().map(|(_, usage)| (usage.used, usage.capacity()));
-        Some(CensusReport { status: self.move_status()?, entries: entries.collect(), memory })
+        CensusReport { status: self.move_status(), entries: entries.collect(), memory }
     }
 
     /// What another node holds, if it tells.
@@ -103,8 +101,7 @@ impl Node {
 }
 
 /// Tells the operator when the map has changed, and when a move ends or gets stuck.
-pub(super) fn log_moves(before: Option<MoveStatus>, now: Option<&MoveStatus>) {
-    let Some((before, now)) = before.zip(now) else { return };
+pub(super) fn log_moves(before: &MoveStatus, now: &MoveStatus) {
     if before.map != now.map {
         let (incoming, outgoing) = (now.incoming.len(), now.outgoing.len());
         tracing::info!(

@@ -205,7 +205,7 @@ impl Node {
             NodeRequest::Changes(question) => {
                 encode_answer(&self.answer_for_feed(question, slots).await)
             }
-            NodeRequest::Census => encode_answer(&self.report()),
+            NodeRequest::Census => encode_answer(&Some(self.report())),
             NodeRequest::Inventory => encode_answer(&self.inventory().await),
         }
     }

@@ -6,7 +6,7 @@
 //! | probe | field | the node is ready if |
 //! |---|---|---|
 //! | `/readyz/reads` | [`Status::readable`] | it is not shutting down, and its health is *current* or *unsure* |
-//! | `/readyz` | [`Status::ready_for_writes`] | it is readable, its disk takes writes, and it is not [refilling](crate::node::refilling); with `--min-copies` above 1, it must also reach enough zones, and its disk must not be slow |
+//! | `/readyz` | [`Status::ready_for_writes`] | it is readable, its disk takes writes, and it is not [refilling](crate::node::refilling); with `--min-copies` above 1, it must also reach enough zones and voters, must have begun to vote if it is a voter, and its disk must not be slow |
 //!
 //! At [`Memory::Full`], a node refuses new likes and says so in [`Status::detail`], but stays ready. Only
 //! `/readyz/likes` fails then. From [`Memory::Critical`] on, the node takes no changes of peers either. Once a peer has
@@ -210,14 +210,17 @@ impl Node {
         let disk_problem = self.disk_problem();
         let shortage = copies.shortage().map(|shortage| shortage.to_string());
         let refill = self.is_refilling().then(|| RequestError::Refilling.to_string());
+        let lacks_own_vote = copies.voters.is_some_and(|voters| voters.lacks_own_vote);
+        let vote = lacks_own_vote.then(|| self.describe_missing_vote());
         let ready_for_writes =
-            readable && disk_problem.is_none() && shortage.is_none() && refill.is_none();
+            readable && [&disk_problem, &shortage, &refill, &vote].iter().all(|it| it.is_none());
         // The detail names one cause: the one that the operator has to remove first.
         let detail = draining
             .or_else(|| self.explain(report).filter(|_| !readable))
             .or(disk_problem)
             .or(shortage)
             .or(refill)
+            .or(vote)
             .or_else(|| self.memory_problem())
             .or_else(|| self.explain(report))
             .unwrap_or_else(|| "recovered and writable".to_owned());
@@ -270,7 +273,8 @@ impl Node {
             None => {}
         }
         // This wait may need the operator.
-        if let Some(wait @ Wait::Absent(_)) = now.report.wait()
+        if let Some(wait @ (Wait::Absent(_) | Wait::OtherList(_) | Wait::LostShard)) =
+            now.report.wait()
             && was.wait() != Some(wait)
         {
             tracing::warn!("{name} is {}: {}", health.name(), self.describe_wait(wait));

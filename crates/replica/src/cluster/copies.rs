@@ -84,6 +84,20 @@ pub struct CopyStatus {
     /// The lowest `min_copies` of this node and of the linked nodes of all shards. Whichever of these nodes has
     /// acknowledged a write, the write has this many copies.
     pub lowest_wanted: usize,
+    /// `None` if writes wait for no voters.
+    pub voters: Option<VoterCount>,
+}
+
+/// The voters of a node's shard that could confirm a write of that node now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct VoterCount {
+    /// How many they are, the node itself included.
+    pub reachable: usize,
+    /// How many must confirm each write.
+    pub majority: usize,
+    /// Whether the node is a voter that has not begun to confirm writes since its start. Other voters may be enough
+    /// for its writes, but a rolling update must not stop one of them yet.
+    pub lacks_own_vote: bool,
 }
 
 impl Default for CopyStatus {
@@ -94,6 +108,7 @@ impl Default for CopyStatus {
             is_in_touch: true,
             has_stalled_peer: false,
             lowest_wanted: 1,
+            voters: None,
         }
     }
 }
@@ -103,6 +118,11 @@ impl CopyStatus {
     #[must_use]
     pub const fn shortage(self) -> Option<Shortage> {
         let Self { wanted, reachable, is_in_touch, has_stalled_peer, .. } = self;
+        if let Some(VoterCount { reachable, majority, .. }) = self.voters
+            && reachable < majority
+        {
+            return Some(Shortage::Voters { majority, reachable, has_stalled_peer });
+        }
         // One copy is always there, also on a node that does not sync.
         if wanted > 1 && reachable < wanted {
             return Some(Shortage::Zones { wanted, reachable, has_stalled_peer });
@@ -117,11 +137,7 @@ pub enum Shortage {
     /// The node reaches too few zones.
     #[error(
         "min-copies is {wanted}, but this node reaches only {reachable} of the {wanted} zones that must store each write; {}",
-        if *.has_stalled_peer {
-            "a peer can store no more likes, so check its disk and its memory-max, and see `likewise members`"
-        } else {
-            "its peers are down, cut off, catching up or in the same zone; `likewise members` says which"
-        }
+        cause(*.has_stalled_peer, "its peers are down, cut off, catching up or in the same zone")
     )]
     Zones {
         /// See [`CopyStatus::wanted`].
@@ -131,11 +147,38 @@ pub enum Shortage {
         /// See [`CopyStatus::has_stalled_peer`].
         has_stalled_peer: bool,
     },
+    /// The node reaches too few voters.
+    #[error(
+        "this node reaches only {reachable} of the {majority} voters that must store each write; {}",
+        cause(*.has_stalled_peer, "the voters are down, cut off, catching up or have another list")
+    )]
+    Voters {
+        /// See [`VoterCount::majority`].
+        majority: usize,
+        /// See [`VoterCount::reachable`].
+        reachable: usize,
+        /// See [`CopyStatus::has_stalled_peer`].
+        has_stalled_peer: bool,
+    },
+    /// No majority of voters confirms a slot of the write, because a move is stuck.
+    #[error(
+        "the post is moving to another shard, whose voters have not taken it over yet; `likewise shard list` says why"
+    )]
+    Moving,
     /// The node reaches enough zones, but may lack the likes that a write is about.
     #[error(
         "min-copies is above 1, and this node has not yet caught up with a peer since its start or its return"
     )]
     CatchingUp,
+}
+
+/// Why peers don't count, and where to look.
+fn cause(has_stalled_peer: bool, otherwise: &str) -> String {
+    if has_stalled_peer {
+        "a peer can store no more likes, so check its disk and its memory-max, and see `likewise members`".to_owned()
+    } else {
+        format!("{otherwise}; `likewise members` says which")
+    }
 }
 
 #[cfg(test)]

@@ -35,7 +35,7 @@ pub enum Health {
     /// The node began empty, knows that it has peers, and has not copied their likes yet. It would report counts of
     /// zero for posts that have likes.
     ///
-    /// The node knows of peers from `--expect-nodes`, or because a member of its shard is down. In both cases it waits
+    /// The node knows of peers from `--voters` or `--expect-nodes`, or because a member of its shard is down. It waits
     /// without a timeout.
     Joining,
     /// The node has not caught up with a peer since its start, and is still looking for one.
@@ -71,6 +71,14 @@ pub enum Wait {
         /// This node, and the peers that it has copied from.
         found: usize,
     },
+    /// Voters of its shard: an active one, or all others if the node is a voter itself.
+    Voters,
+    /// A peer whose list of voters is too different from the node's own list.
+    OtherList(NodeId),
+    /// A running member that has had no link with the node.
+    Stranger,
+    /// The operator, because all voters of the shard have returned empty.
+    LostShard,
     /// An older member that the node has no link to.
     Absent(NodeId),
     /// A peer that takes the link of this node, but sends no heartbeats.
@@ -86,7 +94,7 @@ pub enum Wait {
 /// Why a node is unsure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Doubt {
-    /// The node and the peers that it is in touch with are at most half of its shard.
+    /// The node and the peers that it is in touch with are at most half of its shard, or of the voters if those count.
     Minority,
     /// The other members have left, but fewer than half of the expected nodes remain. The members that have left may be
     /// back where this node can't reach them.

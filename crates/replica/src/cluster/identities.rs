@@ -47,6 +47,16 @@ impl VoterIdentities {
         self.0[voter]
     }
 
+    /// The voter that this node is, if it is one.
+    pub(crate) fn voter_of(&self, node: NodeId) -> Option<usize> {
+        self.0.iter().position(|identity| identity.node == node && identity.generation > 0)
+    }
+
+    /// The nodes that are voters.
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = NodeId> {
+        self.0.iter().filter(|identity| identity.generation > 0).map(|identity| identity.node)
+    }
+
     /// Raises the identity of a voter to `identity`, unless it is later already.
     pub fn raise(&mut self, voter: usize, identity: VoterIdentity) -> Changed {
         let changed = identity > self.0[voter];

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::cluster::copies::CopySettings;
 use crate::cluster::shard::Shard;
+use crate::cluster::voters::Voters;
 
 /// The newest version of the protocol between nodes. Version 4 has cheaper sketches, images, the unlike of a group as one
 /// write, and the message [`CatchUp`](crate::message::Message::CatchUp).
@@ -49,8 +50,10 @@ pub struct Peer {
     pub takes_contexts: bool,
     /// Its shard.
     pub shard: Shard,
-    /// Whether it takes part when slots move. Nodes with voters don't.
+    /// Whether it takes part when slots move. A node of release 0.9.0 that has voters does not.
     pub can_move: bool,
+    /// Its list of voters. Release 0.9.0 does not tell its list.
+    pub voters: Option<Voters>,
     /// Whether it had no entries when it started.
     pub started_empty: bool,
     /// Whether it was a [learner](crate::cluster::health::Standing) when the link opened.
@@ -76,6 +79,8 @@ pub struct CountedMembers {
     pub has_peer: bool,
     /// A member of this shard that is gone, and that a node of another shard has named to this empty node.
     pub absent_shard_peer: Option<NodeId>,
+    /// Whether a running member has had no link with this node, so that its shard and its list of voters are unknown.
+    pub has_stranger: bool,
 }
 
 impl CountedMembers {
@@ -92,6 +97,12 @@ impl CountedMembers {
 }
 
 impl Peer {
+    /// Whether the settings of the peer name no voters.
+    #[must_use]
+    pub const fn has_no_list(&self) -> bool {
+        self.voters.is_none() && self.can_move
+    }
+
     /// A node in its first incarnation, without an HTTP address, trace contexts or shards: for simulations and tests.
     #[must_use]
     pub fn named(node: NodeId, name: impl Into<String>) -> Self {
@@ -104,6 +115,7 @@ impl Peer {
             takes_contexts: false,
             shard: Shard::default(),
             can_move: true,
+            voters: None,
             started_empty: false,
             is_learner: false,
             copies: CopySettings::default(),

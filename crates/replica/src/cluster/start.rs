@@ -10,6 +10,8 @@ pub struct Start {
     pub is_new: bool,
     /// The setting `expect-nodes`: how many nodes its shard has at least. This is 1 or more.
     pub expected_nodes: usize,
+    /// Whether the node has a list of voters, and waits for copies. Then the voters take the place of `expected_nodes`.
+    pub counts_voters: bool,
     /// Whether it was a [learner](super::health::Standing) when it saved its members. `None` if it remembers no member.
     pub was_learner: Option<bool>,
     /// Whether it has an address at which to look for peers.
@@ -23,6 +25,7 @@ impl Start {
     pub const ALONE: Self = Self {
         is_new: false,
         expected_nodes: 1,
+        counts_voters: false,
         was_learner: None,
         has_seeds: false,
         has_met_donor: false,
@@ -34,23 +37,17 @@ impl Start {
         Self { is_new: true, expected_nodes, has_seeds: true, ..Self::ALONE }
     }
 
-    /// How many peers the node must copy from before it serves likes.
+    /// Whether the node must copy from certain peers before it serves likes. Until then, its data folder must say that the
+    /// node is new. After a restart, the node would otherwise take a part of its first copy for all of it.
     #[must_use]
-    pub const fn peers_to_copy(self) -> usize {
-        if self.is_new { self.expected_nodes - 1 } else { 0 }
-    }
-
-    /// Whether the data folder must say that the node is new, until the node has caught up. After a restart, the node
-    /// would otherwise take a part of its first copy for all of it.
-    #[must_use]
-    pub const fn needs_mark(self) -> bool {
-        self.peers_to_copy() > 0
+    pub const fn must_copy(self) -> bool {
+        self.is_new && (self.counts_voters || self.expected_nodes > 1)
     }
 
     /// Whether the node has no peer to look for or to wait for.
     #[must_use]
     pub const fn is_alone(self) -> bool {
-        !self.has_seeds && self.was_learner.is_none() && self.peers_to_copy() == 0
+        !self.has_seeds && self.was_learner.is_none() && !self.must_copy()
     }
 
     /// Whether the other nodes don't count this node yet.

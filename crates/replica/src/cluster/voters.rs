@@ -1,12 +1,13 @@
 //! The fixed list of voters. A majority is more than half of this list, whichever of them are alive.
 
+use std::fmt;
 use std::hash::Hasher;
 
 use siphasher::sip::SipHasher13;
 
-use crate::limits::VOTERS_MAX;
+use crate::limits::{VOTER_NAMES_BYTES_MAX, VOTERS_MAX};
 
-/// The names of the voters: the same on all nodes of a cluster, in any order.
+/// The names of the voters: the same on all nodes of a shard, in any order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Voters {
     /// Sorted, so that each voter has the same number on all nodes.
@@ -22,6 +23,9 @@ pub enum VotersError {
     /// It is too long.
     #[error("{0} voters are too many: name at most {max}; other nodes still take every request", max = VOTERS_MAX)]
     TooMany(usize),
+    /// Its names are too long.
+    #[error("the names have more than {VOTER_NAMES_BYTES_MAX} bytes together: use shorter names")]
+    TooLong,
     /// It has a name twice.
     #[error("{0:?} is there twice: name each node once")]
     Twice(String),
@@ -41,6 +45,7 @@ impl Voters {
         match names.len() {
             0 => Err(VotersError::Empty),
             count if count > VOTERS_MAX => Err(VotersError::TooMany(count)),
+            _ if names.concat().len() > VOTER_NAMES_BYTES_MAX => Err(VotersError::TooLong),
             _ => Ok(Self { names }),
         }
     }
@@ -63,6 +68,14 @@ impl Voters {
         self.names.binary_search_by(|known| known.as_str().cmp(name)).ok()
     }
 
+    /// Whether a majority of an earlier list is missing here. Such a majority could confirm writes that the voters of this
+    /// list never get.
+    #[must_use]
+    pub fn drops_majority_of(&self, earlier: &Self) -> bool {
+        let dropped = earlier.names.iter().filter(|name| self.number(name).is_none());
+        dropped.count() >= earlier.majority()
+    }
+
     /// Stands for the list in messages between voters: nodes whose lists differ form no majority together.
     #[must_use]
     pub fn hash(&self) -> u64 {
@@ -72,6 +85,13 @@ impl Voters {
             hasher.write(name.as_bytes());
         }
         hasher.finish()
+    }
+}
+
+/// The list as the setting `voters` takes it.
+impl fmt::Display for Voters {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.names.join(","))
     }
 }
 

@@ -89,7 +89,7 @@ impl Membership {
 /// back, is replaced by a node of the same name, or is forgotten.
 ///
 /// This fails if no node of another shard is reachable, or if all reachable nodes have restarted since the shard went
-/// down. Only `--expect-nodes` protects the empty node then.
+/// down. Only `--voters` or `--expect-nodes` protects the empty node then.
 impl Membership {
     /// The notice that begins a link to a peer. It has the [view](Self::view), and also the members of the peer's shard if
     /// the peer has started empty in another shard than `own`. In its own shard, the peer can catch up with this node.
@@ -97,7 +97,8 @@ impl Membership {
     pub fn view_for(&self, peer: &Peer, own: &Shard) -> Vec<u8> {
         let mut shard_peers = Vec::new();
         if peer.started_empty && peer.shard != *own {
-            let seen = self.members().filter(|member| member.gone_before_start.is_none());
+            let is_recent = |it: &&Member| it.gone_before_start.is_none() && !it.is_long_gone;
+            let seen = self.members().filter(is_recent);
             for member in seen.filter(|member| member.shard.as_ref() == Some(&peer.shard)) {
                 // This leaves out the peer itself, and the node that it replaces.
                 if let Some(name) = member.name.clone().filter(|name| *name != peer.name) {
@@ -112,6 +113,7 @@ impl Membership {
     pub fn absent_shard_peers(&self) -> impl Iterator<Item = &Member> {
         self.members()
             .filter(|member| member.name_as_shard_peer.is_some() && !member.state.is_active())
+            .filter(|member| !member.is_long_gone)
     }
 
     /// A node of another shard has named a shard peer of this node. The roster has that member by now, unless the member

@@ -9,7 +9,7 @@
 //! 4  shard peers:  how many (2 bytes), the id and the name of each, and then the members as in 1
 //! 5  member names: the name of the receiver, and for each member: as in 1, the seconds for which it has been gone
 //!                  (4 bytes), its name and its HTTP address. The byte for "has left" gets the bit 2 for a member
-//!                  of the receiver's shard that is no learner.
+//!                  of the receiver's shard that is no learner, and the bit 4 for a member without a disk.
 //! ```
 
 use std::time::Duration;
@@ -79,7 +79,8 @@ fn read_text(bytes: &mut &[u8]) -> Result<String, GossipError> {
 fn put_inherited(bytes: &mut Vec<u8>, member: &Remembered) {
     let state = if member.gone_for.is_some() { State::Down } else { State::Alive };
     put_member(bytes, &Member::new(member.identity, 0, state));
-    bytes.push(u8::from(member.has_left) | (u8::from(member.is_inherited_peer) << 1));
+    let flags = [member.has_left, member.is_inherited_peer, !member.has_disk].map(u8::from);
+    bytes.push(flags[0] | (flags[1] << 1) | (flags[2] << 2));
     bytes.put_u32_le(member.gone_for.unwrap_or_default().as_secs() as u32);
     put_text(bytes, member.name.as_deref().unwrap_or_default());
     put_text(bytes, member.http.as_deref().unwrap_or_default());
@@ -95,6 +96,7 @@ fn read_inherited(bytes: &mut &[u8]) -> Result<Remembered, GossipError> {
         http: Some(read_text(bytes)?),
         shard: None,
         is_learner: false,
+        has_disk: flags & 4 == 0,
         is_inherited_peer: flags & 2 != 0,
         has_left: flags & 1 != 0,
         gone_for: (member.state() == State::Down).then_some(gone_for),

@@ -70,6 +70,8 @@ pub enum EventKind {
     Left,
     /// It has another incarnation or address, and was never suspected.
     Restarted,
+    /// It has been gone for a day, and stays listed until it is forgotten or replaced.
+    LongGone,
     /// It was forgotten.
     Forgotten,
     /// This node was marked down by others, and has taken a new incarnation.
@@ -88,6 +90,7 @@ impl EventKind {
             Self::Down => "down",
             Self::Left => "left",
             Self::Restarted => "restarted",
+            Self::LongGone => "gone for a day",
             Self::Forgotten => "forgotten",
             Self::Renewed => "renewed",
         }

@@ -10,6 +10,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::{Identity, Member, MemberState, Membership};
+use crate::cluster::copies::Storage;
 use crate::cluster::member::Peer;
 use crate::cluster::shard::Shard;
 use crate::limits::{LOST_AFTER, MEMBERS_MAX};
@@ -27,6 +28,8 @@ pub struct Remembered {
     pub shard: Option<Shard>,
     /// Whether it is a learner.
     pub is_learner: bool,
+    /// See [`Member::has_disk`].
+    pub has_disk: bool,
     /// Whether a peer has told that it is of this node's shard, and no learner.
     pub is_inherited_peer: bool,
     /// Whether it has left by itself.
@@ -61,6 +64,7 @@ impl Membership {
             http: member.http.clone(),
             shard: member.shard.clone(),
             is_learner: member.is_learner,
+            has_disk: member.has_disk,
             is_inherited_peer: member.is_inherited_peer,
             has_left: member.state == MemberState::Left,
             gone_for: (!member.state.is_active()).then(|| member.time_in_state(now)),
@@ -103,6 +107,7 @@ impl Membership {
                 http,
                 shard: None,
                 is_learner: false,
+                has_disk: peer.copies.storage != Storage::Memory,
                 is_inherited_peer: false,
                 has_left: true,
                 gone_for: None,
@@ -110,24 +115,26 @@ impl Membership {
         }
     }
 
-    /// Adds a member that this node has not seen active since its start, unless the member has been gone for too long.
+    /// Adds a member that this node has not seen active since its start, unless the member has expired.
     pub(super) fn add_gone(&mut self, gone: Remembered) -> Option<Member> {
         let gone_for = gone.gone_for.unwrap_or_default();
-        if gone.identity.node == self.me().node || gone_for > LOST_AFTER {
-            return None;
-        }
         let state = if gone.has_left { MemberState::Left } else { MemberState::Down };
         let member = Member {
             name: gone.name,
             http: gone.http,
             shard: gone.shard,
             is_learner: gone.is_learner,
+            has_disk: gone.has_disk,
+            is_long_gone: gone_for > LOST_AFTER,
             is_inherited_peer: gone.is_inherited_peer,
             leaving: gone.has_left.then_some(gone.identity.incarnation),
             was_seen: true,
             gone_before_start: Some(gone_for),
             ..Member::new(gone.identity, state, self.now)
         };
+        if gone.identity.node == self.me().node || member.is_long_gone && !member.is_kept() {
+            return None;
+        }
         self.roster.insert(member.clone());
         Some(member)
     }

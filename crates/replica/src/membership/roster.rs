@@ -10,6 +10,7 @@ use likewise_state::mistake;
 use super::Membership;
 use super::identity::Identity;
 use super::output::EventKind;
+use crate::cluster::copies::Storage;
 use crate::cluster::member::{CountedMembers, NodeId, Peer};
 use crate::cluster::shard::Shard;
 use crate::limits::{LOST_AFTER, LOST_MAX};
@@ -69,6 +70,10 @@ pub struct Member {
     pub shard: Option<Shard>,
     /// Whether it is a [learner](crate::cluster::health::Standing), as far as this node has heard.
     pub is_learner: bool,
+    /// Whether it keeps its likes on a disk. That is assumed until there has been a link.
+    pub has_disk: bool,
+    /// Whether it has been gone for so long that it counts for no node's health. It is listed only for the sake of its disk.
+    pub(super) is_long_gone: bool,
     /// Whether a peer of this node's shard has [told](super::member_names) that the member is of that shard, and no learner.
     /// This node also [assumes](Membership::with_remembered) that of a peer whose join it has not seen to the end.
     pub(super) is_inherited_peer: bool,
@@ -95,6 +100,8 @@ impl Member {
             http: None,
             shard: None,
             is_learner: false,
+            has_disk: true,
+            is_long_gone: false,
             is_inherited_peer: false,
             name_as_shard_peer: None,
             leaving: None,
@@ -116,6 +123,11 @@ impl Member {
         if incarnation >= self.identity.incarnation || self.gone_before_start.is_some() {
             self.leaving = Some(incarnation);
         }
+    }
+
+    /// Whether the member stays listed however long it is gone. Its disk may have likes, or the id of an erased user.
+    pub(super) const fn is_kept(&self) -> bool {
+        self.has_disk && self.was_seen && self.name.is_some()
     }
 
     /// How long it has been in its state, including the time before the start of this node.
@@ -175,6 +187,7 @@ impl Roster {
             member.http = Some(peer.http.clone());
             member.shard = Some(peer.shard.clone());
             member.is_learner = peer.is_learner;
+            member.has_disk = peer.copies.storage != Storage::Memory;
         }
         self.others_named(&peer.name, peer.node)
     }
@@ -198,8 +211,22 @@ impl Roster {
         let mut gone: Vec<_> = gone.map(rank).collect();
         gone.sort_unstable();
         let kept = gone.split_off(gone.len().saturating_sub(LOST_MAX));
-        let expired = kept.into_iter().filter(|&(_, Reverse(gone_for), _)| gone_for > LOST_AFTER);
+        let expired = kept.into_iter().filter(|&(_, Reverse(gone_for), node)| {
+            gone_for > LOST_AFTER && !self.0[&node].is_kept()
+        });
         gone.into_iter().chain(expired).map(|(_, _, node)| node).collect()
+    }
+
+    /// Notes which members have been gone for [`LOST_AFTER`], and returns those of which that is news.
+    pub(super) fn note_long_gone(&mut self, now: Duration) -> Vec<Member> {
+        let mut news = Vec::new();
+        for member in self.0.values_mut().filter(|member| !member.state.is_active()) {
+            if !member.is_long_gone && member.time_in_state(now) > LOST_AFTER {
+                member.is_long_gone = true;
+                news.push(member.clone());
+            }
+        }
+        news
     }
 }
 
@@ -228,6 +255,7 @@ pub(super) fn compare_one(
     let was_seen = known.was_seen;
     known.was_seen |= state.is_active();
     known.is_forgotten &= !state.is_active();
+    known.is_long_gone &= !state.is_active();
     known.gone_before_start.take_if(|_| state.is_active());
     if state.is_active() && !was.is_active() && !mistake!("a member that is back has still left") {
         known.leaving = None;
@@ -259,15 +287,16 @@ const fn state_of(state: State, has_left: bool) -> MemberState {
 /// Which members count for the [health](crate::cluster::health) of this node.
 ///
 /// A member counts from the moment at which it stops being a [learner](crate::cluster::health::Standing), until it
-/// leaves, is replaced or is forgotten. Silence changes nothing: a member that is down counts on.
+/// leaves, is replaced or is forgotten. A member that is down counts on for [`LOST_AFTER`].
 impl Membership {
     /// The members that count for a node of the shard `own`.
     #[must_use]
     pub fn counted_members(&self, own: &Shard) -> CountedMembers {
         let absent_shard_peer = self.absent_shard_peers().next().map(|peer| peer.identity.node);
         let mut counted = CountedMembers { absent_shard_peer, ..CountedMembers::default() };
-        for member in self.members() {
+        for member in self.members().filter(|member| !member.is_long_gone) {
             let node = member.identity.node;
+            counted.has_stranger |= member.state.is_active() && member.shard.is_none();
             if member.state == MemberState::Left {
                 counted.left.insert(node);
             }

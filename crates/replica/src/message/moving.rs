@@ -1,13 +1,17 @@
 //! What nodes say to each other about slots that move. It is encoded with `postcard`: never change a field, and add variants
 //! only at the end.
 
+use std::collections::BTreeMap;
+
 use likewise_state::codec::{DecodeError, Reader};
 use likewise_state::digest::Digest;
 use likewise_state::slot::Slots;
 use serde::{Deserialize, Serialize};
 
 use super::read_postcard;
+use crate::cluster::shard::Shard;
 use crate::cluster::shard::map::ShardMap;
+use crate::limits::{MAP_NAME_BYTES_MAX, MAP_SHARDS_MAX, VOTERS_MAX};
 
 /// A message about moving. `map` is the hash of the sender's map, and `number` pairs a reply with its request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,6 +34,26 @@ pub enum MoveMessage {
     /// The destination refuses a request, because it has another map, has no room, or is getting slots from another
     /// node.
     Refusal { number: u64 },
+    /// The slots that the sender confirms while it is an active voter, and the closed shards that it knows to be empty. This
+    /// precedes each `Holding`. This message and the next two go only to peers that have told their list of voters.
+    Confirming { slots: Slots, emptied: Emptied },
+    /// The sender is an active voter that will not confirm these slots under this map, and the receiver has all its entries
+    /// of them. If `floors` is set, that holds only if the receiver has the same digest of the floors of users.
+    HandedOver { map: u64, slots: Slots, floors: Option<Digest> },
+    /// The voters that the sender has last seen in the receiver's shard. This begins each link between two shards.
+    Predecessors(Option<SeenVoters>),
+}
+
+/// Closed shards whose voters have given all their slots away, each with [its changes](ShardMap::changes_of) at that time.
+pub type Emptied = BTreeMap<Shard, u32>;
+
+/// The voters of another shard, at a time when they confirmed slots.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SeenVoters {
+    /// [How often](ShardMap::changes_of) that shard had been opened or closed.
+    pub changes: u32,
+    /// The ids of their nodes.
+    pub nodes: Vec<u64>,
 }
 
 /// What a node tells its peers about all its slots, in [`MoveMessage::Holding`].
@@ -67,6 +91,9 @@ impl MoveMessage {
             Self::Delivered { .. } => "Delivered",
             Self::Confirm { .. } => "Confirm",
             Self::Refusal { .. } => "Refusal",
+            Self::Confirming { .. } => "Confirming",
+            Self::HandedOver { .. } => "HandedOver",
+            Self::Predecessors(_) => "Predecessors",
         }
     }
 
@@ -78,6 +105,11 @@ impl MoveMessage {
         match self {
             Self::Holding { map, .. } => map.is_valid(),
             Self::Offer { slots, digests, .. } => slots.len() == digests.len(),
+            Self::Confirming { emptied, .. } => {
+                let is_name = |shard: &Shard| shard.name().len() <= MAP_NAME_BYTES_MAX;
+                emptied.len() <= MAP_SHARDS_MAX && emptied.keys().all(is_name)
+            }
+            Self::Predecessors(Some(seen)) => seen.nodes.len() <= VOTERS_MAX,
             _ => true,
         }
     }

@@ -38,7 +38,8 @@ fn compared(state: &State, slot: usize) -> Digest {
 impl Quorum {
     /// Asks the voters that know of this node's identity for a copy of their state.
     ///
-    /// This node asks an active voter only after normal repair has brought the likes of a peer. Few slots differ by then.
+    /// This node asks an active voter only after normal repair has brought the likes of a peer, and a new node only
+    /// after it has got those of that voter. Few slots differ by then.
     pub(super) fn request_copies(&mut self, replication: &mut Replication) {
         let Some(local) = &mut self.local else { return };
         let (identity, peers, known) = (local.identity, &replication.peers, &self.known);
@@ -46,7 +47,7 @@ impl Quorum {
             remote.knows == identity
                 && known.of(remote.number) == remote.identity
                 && peers.is_sending_on(link)
-                && (peers.readiness.is_first_catch_up_over() || !remote.is_active)
+                && (peers.has_little_to_copy(link) || !remote.is_active)
         });
         let links: BTreeMap<usize, LinkId> =
             able.clone().map(|(&link, remote)| (remote.number, link)).collect();

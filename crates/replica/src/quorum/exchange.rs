@@ -12,7 +12,9 @@ use crate::message::Message;
 use crate::message::voter::{VoterReply, VoterRequest};
 use crate::output::BatchId;
 use crate::quorum::Quorum;
+use crate::quorum::local_voter::Sources;
 use crate::replication::Replication;
+use crate::replication::peers::votes::Told;
 
 /// What the voter at the other end of a link has last said of itself.
 pub(super) struct RemoteVoter {
@@ -42,14 +44,17 @@ impl Quorum {
     ) -> Result<(), String> {
         match message {
             Message::Identities { voters_hash, is_active, identities } => {
-                return self.identities_received(
-                    link,
-                    voters_hash,
-                    is_active,
-                    &identities,
-                    replication,
-                );
+                if identities.is_empty() {
+                    return Err("a list without voters".to_owned());
+                }
+                let told = Told { voters_hash, is_active, identities };
+                if replication.peers.is_same_shard(link) {
+                    self.identities_received(link, &told, replication)?;
+                    replication.peers.set_own_status(self.own_status());
+                }
+                replication.peers.voter_told(link, told);
             }
+            _ if !replication.peers.is_same_shard(link) => {}
             // Majorities of different lists need not share a voter, so a node ignores messages under another list.
             message if message.voters_hash() != Some(self.voters_hash) => {}
             Message::VoterRequests { requests, .. } => {
@@ -69,15 +74,14 @@ impl Quorum {
         Ok(())
     }
 
-    /// A peer tells the voter identities that it knows.
+    /// A peer of this shard tells the voter identities that it knows.
     fn identities_received(
         &mut self,
         link: LinkId,
-        voters_hash: u64,
-        is_active: bool,
-        identities: &VoterIdentities,
+        told: &Told,
         replication: &mut Replication,
     ) -> Result<(), String> {
+        let &Told { voters_hash, is_active, ref identities } = told;
         let Some(known) = replication.peers.links.get(&link) else { return Ok(()) };
         let has_same_list = voters_hash == self.voters_hash;
         let Some(number) = self.voters.number(&known.peer.name) else {
@@ -142,7 +146,7 @@ impl Quorum {
         else {
             return;
         };
-        let is_voter = self.voters.number(&known.peer.name).is_some();
+        let is_voter = known.is_same_shard && self.voters.number(&known.peer.name).is_some();
         let (voters_hash, is_active) = (self.voters_hash, self.is_active());
         let identities = local.identities_for(is_voter);
         self.send(link, &Message::Identities { voters_hash, is_active, identities }, replication);
@@ -169,9 +173,16 @@ impl Quorum {
         if local.is_settled(&self.known) {
             return;
         }
-        if local.advance(&mut self.known, majority, replication.now()) {
+        let peers = &replication.peers;
+        let sources = Sources {
+            majority,
+            without_list: peers.copied_voters_without_list(),
+            may_found: peers.founding_wait().is_none(),
+        };
+        if local.advance(&mut self.known, &sources, replication.now()) {
             self.drop_outdated_replies();
             self.send_identities_to_all(replication);
+            replication.peers.set_own_status(self.own_status());
         }
         self.request_copies(replication);
     }

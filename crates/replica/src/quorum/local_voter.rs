@@ -21,13 +21,16 @@
 //! merged before the copy is in the copy. Whatever it merges later can't be counted together with a reply of the former
 //! identity, because it has told the coordinator of the new identity by then.
 //!
+//! **Without any active voter** to copy from, an empty voter would found its shard. It first
+//! [makes sure](crate::replication::health) that no other node knows of earlier likes.
+//!
 //! **An older copy** of the data is recognized by its restart count, if another voter has heard of a later restart. A
 //! copy made since the last restart can't be recognized by the data itself. That is why a resuming voter copies too:
 //! from a majority of the others or from all of them, active or not. If they don't come within
 //! [`RESUME_TIMEOUT`], it trusts its data, and needs only those that make a majority together with it. Otherwise two
 //! restarted voters of three could not vote until the third came back.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use likewise_state::mistake;
@@ -41,6 +44,16 @@ use crate::quorum::status::VoterStatus;
 /// How many new identities a node claims in a row if another node outbids each of them, as happens when two nodes have the
 /// same name. Then the node waits for [`CLAIM_INTERVAL`].
 const CLAIMS_IN_A_ROW: u32 = 3;
+
+/// What a voter needs to know, beyond its own copies, to tell whether it has copied enough.
+pub(super) struct Sources {
+    /// How many voters are a majority.
+    pub(super) majority: usize,
+    /// The numbers of the voters that have no list, and that this node has caught up with. They give no other copy.
+    pub(super) without_list: BTreeSet<usize>,
+    /// Whether this node may become active without a copy from an active voter.
+    pub(super) may_found: bool,
+}
 
 /// This node as a voter.
 pub(super) struct LocalVoter {
@@ -63,6 +76,8 @@ pub(super) struct LocalVoter {
     claims_since: Duration,
     /// Whether another node has taken over as this voter while this one was active.
     is_replaced: bool,
+    /// Whether the node has heard of a later identity of this voter, and has not been active since.
+    pub(super) has_lost_data: bool,
 }
 
 impl LocalVoter {
@@ -96,6 +111,7 @@ impl LocalVoter {
             claims: 0,
             claims_since: Duration::ZERO,
             is_replaced: false,
+            has_lost_data: false,
         };
         if resumes {
             let _ = known.raise(number, voter.identity);
@@ -103,6 +119,11 @@ impl LocalVoter {
             voter.claim(known, Duration::ZERO);
         }
         voter
+    }
+
+    /// Makes a voter that has just claimed its first identity active as soon as that identity is saved.
+    pub(super) const fn skip_copies(&mut self) {
+        self.status = VoterStatus::Persisting;
     }
 
     /// Takes a new identity, later than all that are known.
@@ -224,7 +245,7 @@ impl LocalVoter {
     pub(super) fn advance(
         &mut self,
         known: &mut VoterIdentities,
-        majority: usize,
+        sources: &Sources,
         now: Duration,
     ) -> bool {
         let before = (self.status, self.identity);
@@ -239,16 +260,22 @@ impl LocalVoter {
             self.copied.iter().all(|(&voter, &(identity, _))| known.of(voter) == identity),
             "only copies from the latest identity of a voter count"
         );
-        let has_all = self.copied.len() + 1 == known.len();
+        let majority = sources.majority;
+        let by_name = sources.without_list.iter().filter(|voter| !self.copied.contains_key(voter));
+        let by_name = by_name.count();
+        let copied = self.copied.len() + by_name;
+        let has_all = copied + 1 == known.len();
         match self.status {
             VoterStatus::Resuming => {
-                let trusts_data = now >= RESUME_TIMEOUT && self.copied.len() + 1 >= majority;
-                if has_all || self.copied.len() >= majority || trusts_data {
+                let trusts_data = now >= RESUME_TIMEOUT && copied + 1 >= majority;
+                if has_all || copied >= majority || trusts_data {
                     self.status = VoterStatus::Active;
                 }
             }
             VoterStatus::Syncing => {
                 let active = self.copied.values().filter(|(_, is_active)| *is_active).count();
+                let active = active + by_name;
+                let has_all = has_all && (active > 0 || sources.may_found);
                 mistake!("a wiped voter is active at once" => let has_all = has_all || self.identity.generation > 1);
                 if has_all || active >= majority {
                     self.status = VoterStatus::Persisting;
@@ -262,6 +289,7 @@ impl LocalVoter {
             }
             VoterStatus::Persisting | VoterStatus::Active => {}
         }
+        self.has_lost_data &= self.status != VoterStatus::Active;
         assert!(
             self.status != VoterStatus::Active || self.durable.is_complete,
             "a voter is active only when its disk says that its data is complete"
@@ -279,6 +307,7 @@ impl LocalVoter {
         let was_active = self.status == VoterStatus::Active;
         self.is_replaced |= was_active && known.of(self.number).node != self.node;
         self.status = VoterStatus::Syncing;
+        self.has_lost_data = true;
         let may_claim_again = now >= self.claims_since + CLAIM_INTERVAL;
         if !self.is_replaced && (self.claims < CLAIMS_IN_A_ROW || may_claim_again) {
             self.claim(known, now);

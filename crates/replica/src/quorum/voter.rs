@@ -37,6 +37,10 @@ impl Quorum {
         request: VoterRequest,
         replication: &mut Replication,
     ) {
+        // With shards, another shard may have taken the post over.
+        if replication.peers.votes.has_shards {
+            return;
+        }
         match request {
             VoterRequest::Merge { id, entries } => {
                 self.merge_or_wait(from, id, entries, replication);
@@ -104,7 +108,7 @@ impl Quorum {
         entries: &Delta,
         replication: &mut Replication,
     ) {
-        if !self.is_active() || !replication.takes_entries() {
+        if !self.is_active() || !replication.takes_entries() || replication.peers.votes.has_shards {
             return;
         }
         replication.merge(entries);

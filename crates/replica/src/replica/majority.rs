@@ -45,9 +45,12 @@ impl Replica {
         operation: Operation,
         timeout: Duration,
     ) {
-        if self.role.quorum().is_none() {
-            let answer = Answer::Quorum(Err(RequestError::NoVoters));
-            return self.replication.answer(Origin::Client(request), answer);
+        let refusal = match self.role.quorum() {
+            None => Some(RequestError::NoVoters),
+            Some(_) => self.replication.peers.votes.has_shards.then_some(RequestError::HasShards),
+        };
+        if let Some(refusal) = refusal {
+            return self.replication.answer(Origin::Client(request), Answer::Quorum(Err(refusal)));
         }
         self.with_quorum(|quorum, replication| {
             quorum.begin(request, operation, timeout, replication)

@@ -9,16 +9,13 @@ use crate::shards::moving::Moving;
 /// False in the lab. The compiler then drops the code of shards and queries, which makes the lab's page smaller.
 const HAS_SHARDS: bool = cfg!(feature = "shards");
 
-/// What a node does besides replication. Voters and shards exclude each other, because each shard would need voters of
-/// its own.
-pub(super) enum Role {
-    /// Nothing. Only the lab and tests have such nodes.
-    Plain,
-    /// The node is in a cluster with voters, and may be a voter itself. Every node holds all posts, so only the change
-    /// feed forwards questions.
-    WithVoters { quorum: Box<Quorum>, forwarding: Box<Forwarding> },
-    /// The node belongs to a shard. A cluster without voters begins as one shard, so this is the usual role.
-    InShard { moving: Box<Moving>, forwarding: Box<Forwarding> },
+/// What a node does besides replication.
+#[derive(Default)]
+pub(super) struct Role {
+    /// `None` if the node has no list of voters.
+    pub(super) quorum: Option<Box<Quorum>>,
+    /// A cluster begins as one shard, so only the lab and tests have nodes without these two.
+    pub(super) shard: Option<Box<(Moving, Forwarding)>>,
 }
 
 impl Role {
@@ -27,52 +24,35 @@ impl Role {
         self.moving().map_or(Slots::ALL, |moving| moving.placement.answered())
     }
 
+    /// The slots in which this node may redo a click. If the node counts voters, a handover waits for the clicks that have begun.
+    pub(super) fn open_for_redos(&self, counts_voters: bool) -> Slots {
+        let moving = self.moving().filter(|_| counts_voters);
+        moving.map_or_else(|| self.answered(), |moving| moving.placement.serving)
+    }
+
     #[inline]
     pub(super) fn quorum(&self) -> Option<&Quorum> {
-        match self {
-            Self::WithVoters { quorum, .. } => Some(quorum),
-            _ => None,
-        }
+        self.quorum.as_deref()
     }
 
     #[inline]
     pub(super) fn quorum_mut(&mut self) -> Option<&mut Quorum> {
-        match self {
-            Self::WithVoters { quorum, .. } => Some(quorum),
-            _ => None,
-        }
+        self.quorum.as_deref_mut()
     }
 
     #[inline]
     pub(super) fn forwarding(&self) -> Option<&Forwarding> {
-        match self {
-            Self::WithVoters { forwarding, .. } | Self::InShard { forwarding, .. }
-                if HAS_SHARDS =>
-            {
-                Some(forwarding)
-            }
-            _ => None,
-        }
+        self.shard.as_deref().filter(|_| HAS_SHARDS).map(|(_, forwarding)| forwarding)
     }
 
     #[inline]
     pub(super) fn forwarding_mut(&mut self) -> Option<&mut Forwarding> {
-        match self {
-            Self::WithVoters { forwarding, .. } | Self::InShard { forwarding, .. }
-                if HAS_SHARDS =>
-            {
-                Some(forwarding)
-            }
-            _ => None,
-        }
+        self.shard_mut().map(|(_, forwarding)| forwarding)
     }
 
     #[inline]
     pub(super) fn moving(&self) -> Option<&Moving> {
-        match self {
-            Self::InShard { moving, .. } if HAS_SHARDS => Some(moving),
-            _ => None,
-        }
+        self.shard.as_deref().filter(|_| HAS_SHARDS).map(|(moving, _)| moving)
     }
 
     #[inline]
@@ -82,10 +62,7 @@ impl Role {
 
     /// Both state machines of a node in a shard.
     #[inline]
-    pub(super) fn shard_mut(&mut self) -> Option<(&mut Moving, &mut Forwarding)> {
-        match self {
-            Self::InShard { moving, forwarding } if HAS_SHARDS => Some((moving, forwarding)),
-            _ => None,
-        }
+    pub(super) fn shard_mut(&mut self) -> Option<&mut (Moving, Forwarding)> {
+        self.shard.as_deref_mut().filter(|_| HAS_SHARDS)
     }
 }

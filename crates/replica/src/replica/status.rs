@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use likewise_state::slot::Slots;
+
 use crate::cluster::copies::CopyStatus;
 use crate::cluster::health::{Health, HealthReport};
 use crate::cluster::member::NodeId;
@@ -96,6 +98,12 @@ impl Replica {
         self.role.quorum()?.voter_status()
     }
 
+    /// The slots for which this node confirms writes. Only an active voter has any.
+    #[must_use]
+    pub fn confirmed_slots(&self) -> Slots {
+        self.replication.peers.votes.own_slots()
+    }
+
     /// The other node that gets the questions for a slot at present.
     #[must_use]
     pub fn asked_node(&self, slot: usize) -> Option<NodeId> {
@@ -109,7 +117,7 @@ impl Replica {
         self.role.forwarding().map(|forwarding| forwarding.asking.shards(now)).unwrap_or_default()
     }
 
-    /// The shard map, and what is moving here. `None` where there are voters. O(links).
+    /// The shard map, and what is moving here. O(links).
     #[must_use]
     pub fn move_status(&self) -> Option<MoveStatus> {
         Some(self.role.moving()?.status(&self.replication))

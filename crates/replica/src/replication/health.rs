@@ -9,6 +9,7 @@
 //! | [`catching_up`] | how this node finds out that it has all entries of one peer |
 //! | [`pull`] | how a new node gets the entries that repair does not bring |
 //! | `join` | when a new node has copied from enough peers |
+//! | `voters` | what takes the place of `join` and `doubts` at a node that counts voters |
 //! | `stage` | how far this node is since its start |
 //! | [`doubts`] | whether this node is in touch with enough nodes to be current, and when a learner begins to count |
 //! | [`review`] | puts these facts together, and keeps the result |
@@ -18,6 +19,7 @@ pub(crate) mod contacts;
 pub(crate) mod catching_up;
 pub(crate) mod pull;
 mod join;
+mod voters;
 mod stage;
 pub(crate) mod doubts;
 pub(crate) mod review;

@@ -11,6 +11,7 @@
 //! | `view` | the slots that both ends of a link serve, and so compare |
 //! | [`receivers`] | the outboxes, and when repair runs |
 //! | `write_sets` | which peers confirm writes before clients are answered |
+//! | [`votes`] | which of these peers count as voters |
 //! | `status` | what operators see |
 //!
 //! [`health`](super::health) has the methods of [`Peers`] that find out whether this node is current.
@@ -41,12 +42,14 @@ use crate::request::trace::TraceContext;
 pub(crate) mod view;
 pub(crate) mod receivers;
 mod write_sets;
+pub(crate) mod votes;
 mod status;
 
 use receivers::Receivers;
 use receivers::spreading::WantedSlots;
 pub use status::{OwnChanges, PeerStatus, RepairMetrics};
 use view::View;
+use votes::{Told, Votes};
 
 /// Everything that a replica knows of its peers. Other modules read some of the fields, and only methods change them.
 pub(crate) struct Peers {
@@ -54,6 +57,7 @@ pub(crate) struct Peers {
     shard: Shard,
     pub(crate) copy_settings: CopySettings,
     pub(crate) copy_status: CopyStatus,
+    pub(crate) votes: Votes,
     pub(crate) links: BTreeMap<LinkId, Link>,
     pub(crate) receivers: Receivers,
     /// Each peer with a link has a record.
@@ -77,6 +81,10 @@ pub(crate) struct Link {
     pub(crate) is_same_shard: bool,
     /// The slots that the peer serves.
     pub(crate) served_by_peer: Slots,
+    /// What the peer has said as a voter.
+    told: Option<Told>,
+    /// The slots that the peer confirms, if it has told them. Otherwise it confirms the slots that it serves.
+    confirms: Option<Slots>,
     /// Whether this node waits for the reply to a [`pull`] on this link.
     pub(crate) is_pulling: bool,
     /// The bulk transfer that is coming in.
@@ -111,6 +119,7 @@ impl Peers {
             shard: Shard::default(),
             copy_settings: CopySettings::default(),
             copy_status: CopyStatus::default(),
+            votes: Votes::default(),
             links: BTreeMap::new(),
             receivers: Receivers::new(came_with_data, runtime),
             contacts: Contacts::default(),
@@ -124,6 +133,7 @@ impl Peers {
 
     pub(crate) fn set_shard(&mut self, shard: Shard) {
         self.shard = shard;
+        self.recount_votes();
     }
 
     pub(crate) fn opened(
@@ -146,6 +156,8 @@ impl Peers {
         }
         let contact = self.contacts.of(peer.node);
         contact.is_same_shard = is_same_shard;
+        let list = self.votes.list().filter(|_| is_same_shard);
+        contact.voter = list.and_then(|voters| voters.number(&peer.name));
         contact.link_opened(peer.incarnation, direction, runtime.now);
         self.first_link.get_or_insert(runtime.now);
         let node = peer.node;
@@ -155,6 +167,8 @@ impl Peers {
             view,
             is_same_shard,
             served_by_peer: view.slots,
+            told: None,
+            confirms: None,
             is_pulling: false,
             chunks: None,
             traced: VecDeque::new(),
@@ -163,6 +177,7 @@ impl Peers {
             catch_up: None,
         };
         self.links.insert(link, opened);
+        self.recount_votes();
         self.readiness.review_soon();
         self.end_backlog(node, runtime);
     }
@@ -180,6 +195,7 @@ impl Peers {
         if closed.direction == Direction::Incoming {
             self.receivers.schedule.end_transfer_from(closed.peer.node);
         }
+        self.recount_votes();
         self.readiness.review_soon();
     }
 
@@ -316,7 +332,7 @@ impl Peers {
         let ours = self.readiness.doubts.serving.slots;
         let Some(known) = self.links.get_mut(&link) else { return };
         let before = std::mem::replace(&mut known.view.slots, ours & theirs);
-        known.served_by_peer = theirs;
+        let has_changed = std::mem::replace(&mut known.served_by_peer, theirs) != theirs;
         let node = known.peer.node;
         let common = known.view.slots;
         if known.is_same_shard && !before.includes(&common) {
@@ -324,6 +340,9 @@ impl Peers {
             self.copy_again(node, now);
         }
         self.contacts.of(node).common = common;
+        if has_changed {
+            self.recount_votes();
+        }
     }
 
     /// Whether a comparison would only find what is on its way, or what this node has no room for.

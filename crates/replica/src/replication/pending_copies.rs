@@ -20,6 +20,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use likewise_state::delta::Delta;
+use likewise_state::slot::Slots;
 
 use crate::limits::Bounds;
 use crate::message::WriteSet;
@@ -42,12 +43,16 @@ pub(crate) struct PendingCopies {
     reports: Vec<(Range<u64>, Delta)>,
     /// The bytes of the pieces.
     bytes: usize,
+    /// The slots of all these requests, and of some that have left.
+    slots: Slots,
 }
 
 /// What a request that was merged needs before it may be answered.
 #[derive(Debug)]
 pub(crate) struct Unconfirmed {
     pub(super) write_set: WriteSet,
+    /// The slots whose voters must confirm the writes. It is empty at a node that counts no voters.
+    pub(super) slots: Slots,
     /// `None` after a [redo](super::redo), because no click runs a third time.
     pub(super) first_run: Option<FirstRun>,
 }
@@ -72,6 +77,8 @@ pub(super) struct PendingRequest {
     pub(super) batch: BatchId,
     /// The end of the write set: a peer has the whole write set once it has confirmed all pieces before this number.
     pub(super) end: u64,
+    /// See [`Unconfirmed::slots`].
+    pub(super) slots: Slots,
     pub(super) deadline: Duration,
     pub(super) first_run: Option<FirstRun>,
 }
@@ -91,6 +98,21 @@ impl PendingCopies {
     /// Whether the queue is full. It has the same limits of requests and bytes as a batch of the journal.
     pub(super) fn is_full(&self, bounds: &Bounds) -> bool {
         self.requests.len() >= bounds.batch_requests || self.bytes >= bounds.batch_bytes
+    }
+
+    /// The slots that the requests need voters for, and perhaps some more.
+    pub(super) const fn slots(&self) -> &Slots {
+        &self.slots
+    }
+
+    /// Makes [`Self::slots`] exact. O(requests).
+    pub(super) fn trim_slots(&mut self) {
+        self.slots = self.requests.iter().map(|request| request.slots).collect();
+    }
+
+    /// Whether a request waits for the voters of one of these slots. O(requests).
+    pub(crate) fn has_request_for(&self, slots: &Slots) -> bool {
+        self.requests.iter().any(|request| request.slots.intersects(slots))
     }
 
     /// The number of the oldest piece that is still in the queue.
@@ -115,6 +137,7 @@ impl PendingCopies {
     /// Adds the request whose write set was added last.
     pub(super) fn push(&mut self, request: PendingRequest) {
         debug_assert!(request.end == self.end(), "requests and write sets have the same order");
+        self.slots |= request.slots;
         self.requests.push_back(request);
     }
 

@@ -90,9 +90,7 @@ impl Replication {
                 report.entry_merged(like, value, raised, &state);
             }
         });
-        for like in write_set.untouched() {
-            report.look_up(like, &state);
-        }
+        report.look_up(write_set, &state);
         for delta in report.parts {
             self.runtime.send(link, &Message::Newer { frame, delta });
         }

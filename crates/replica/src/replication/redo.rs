@@ -11,8 +11,8 @@
 //!  │ <─────────── <──────────────────────── Ack
 //! ```
 //!
-//! An acknowledged click is on two of three nodes, and the next click waits for two of three nodes. These pairs share a
-//! node. So the writer has the previous click, or the peer that acknowledges first [reports](super::write_set) it. One
+//! An acknowledged click is on a majority of the voters, and the next click waits for a majority too. These two share a
+//! node. So the writer has the previous click, or a voter that acknowledges in time [reports](super::write_set) it. One
 //! redo is enough, because whatever the second round could report is from a click that was not acknowledged before this
 //! one began. Without a report, which is the usual case, no click runs again.
 //!
@@ -85,6 +85,7 @@ impl Replication {
     pub(super) fn redo(&mut self, request: PendingRequest, answered: &Slots) {
         let PendingRequest { origin, mut outcomes, first_run, .. } = request;
         let first_run = first_run.expect("only a first run takes reports");
+        self.refuse_missed_floors(&first_run, &mut outcomes);
         let mut again = first_run.writes.without_writes();
         let mut redone = Vec::new();
         let may_change = self.may_change_likes(&first_run);
@@ -123,6 +124,17 @@ impl Replication {
         self.wait_for_disk(origin, merged);
     }
 
+    /// The requests that this node has merged after this one, each with its outcomes. Requests are answered in order, so
+    /// all of them still wait: for their copies, or for the sweep of an erasure.
+    pub(super) fn runs_after(
+        &self,
+        first_run: &FirstRun,
+    ) -> impl Iterator<Item = (&FirstRun, &[Outcome])> {
+        let number = first_run.number;
+        let waiting = self.pending_copies.first_runs().chain(self.sweeping.first_runs());
+        waiting.filter(move |(later, _)| later.number > number)
+    }
+
     /// Whether the user can't have clicked again yet, as far as this node can tell.
     fn may_change_likes(&self, first_run: &FirstRun) -> bool {
         let is_recent =
@@ -156,16 +168,12 @@ impl Replication {
                 rerun,
             });
         }
-        // Requests are answered in order, so all later ones still wait: for their copies, or for the sweep of an erasure.
-        let waiting = self.pending_copies.first_runs().chain(self.sweeping.first_runs());
-        for (later, outcomes) in waiting {
+        for (later, outcomes) in self.runs_after(first_run) {
             if clicks.is_empty() || mistake!("an older click is redone") {
                 break;
             }
-            if later.number > first_run.number {
-                for (write, outcome) in later.writes.iter().zip(outcomes) {
-                    remove_overridden(&mut clicks, write, outcome);
-                }
+            for (write, outcome) in later.writes.iter().zip(outcomes) {
+                remove_overridden(&mut clicks, write, outcome);
             }
         }
         let mut clicks: Vec<_> = clicks.into_values().flatten().collect();

@@ -4,9 +4,13 @@
 //! repeated like, it is the entry that this node already had, with the floors that cover it. A like without an entry is
 //! named too, as *untouched*: the unlike of such a like is right only if the like does not exist on other nodes either.
 //!
+//! The floor of a clear, a deletion or a reopening is named likewise, because this node may have missed its last change.
+//!
 //! A peer that has acknowledged the write set has the write on disk, or a later version of it. If the peer knows more of
 //! a like than the write set does, the peer has also sent a *report* with its own entries. [`redo`](super::redo) says
 //! what the writer does with a report.
+
+use std::collections::BTreeMap;
 
 use likewise_state::delta::Delta;
 use likewise_state::entry::Entry;
@@ -38,6 +42,10 @@ pub(super) fn write_set_of(writes: &Writes, outcomes: &[Outcome], state: &State)
             Write::Entry(floor @ Entry::Floor(Floor::Pseudonym(_, None)), value) => {
                 write_set.entries.push(floor, value)
             }
+            Write::Floor(floor, ..) => {
+                add_deciding_entries(floor.into(), state, &mut write_set);
+                write_set.push_lookup(floor);
+            }
             _ => add_deciding_entries(write.entry(), state, &mut write_set),
         }
     }
@@ -55,7 +63,7 @@ fn add_deciding_entries(entry: Entry<'_>, state: &State, write_set: &mut WriteSe
     let Entry::Like(like) = entry else { return };
     let mut own = entry_of(like, state);
     if own.is_empty() && !mistake!("an untouched like is confirmed alone") {
-        write_set.push_untouched(like);
+        write_set.push_lookup(like);
     }
     write_set.entries.append(&mut own);
 }
@@ -114,19 +122,43 @@ impl Report {
         }
     }
 
-    /// Looks up a like for which the writer has no entry.
-    pub(super) fn look_up(&mut self, like: Like<'_>, state: &State) {
-        if !entry_of(like, state).is_empty() {
-            self.add(like, state);
+    /// Looks up the likes for which the writer has no entry, and the floors that the writer has changed.
+    pub(super) fn look_up(&mut self, write_set: &WriteSet, state: &State) {
+        let mut sent_floors = None;
+        for entry in write_set.lookups() {
+            let is_news = match entry {
+                Entry::Like(like) => !entry_of(like, state).is_empty(),
+                Entry::Floor(_) => {
+                    let sent = sent_floors.get_or_insert_with(|| floors_in(&write_set.entries));
+                    let own = state.floor_entries(entry);
+                    floors_in(&own).iter().any(|(floor, value)| sent.get(floor) < Some(value))
+                }
+            };
+            if is_news {
+                self.add(entry, state);
+            }
         }
     }
 
-    fn add(&mut self, like: Like<'_>, state: &State) {
+    fn add<'a>(&mut self, entry: impl Into<Entry<'a>>, state: &State) {
+        let entry = entry.into();
         if self.parts.last().is_none_or(|part| part.as_bytes().len() >= REPORT_BYTES) {
             self.parts.push(Delta::default());
         }
         let part = self.parts.last_mut().expect("there is a part now");
-        part.append(&mut state.floor_entries(like));
-        part.append(&mut entry_of(like, state));
+        part.append(&mut state.floor_entries(entry));
+        if let Entry::Like(like) = entry {
+            part.append(&mut entry_of(like, state));
+        }
     }
+}
+
+/// The last value of each floor among some entries. The floor of a user is listed without the user's id.
+fn floors_in(entries: &Delta) -> BTreeMap<Floor<'_>, Value> {
+    let floors = entries.entries().filter_map(|(entry, value)| match entry {
+        Entry::Floor(Floor::Pseudonym(name, _)) => Some((Floor::Pseudonym(name, None), value)),
+        Entry::Floor(floor) => Some((floor, value)),
+        Entry::Like(_) => None,
+    });
+    floors.collect()
 }

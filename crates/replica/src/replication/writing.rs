@@ -2,10 +2,10 @@
 //!
 //! | step | method |
 //! |---|---|
-//! | 1. Refuse the request if the disk can't write, if too few zones are reachable, or if the queues are full. | `admit` |
+//! | 1. Refuse the request if the disk can't write, if too few zones or voters are reachable, or if the queues are full. | `admit` |
 //! | 2. Merge the writes. Each change goes into the next *batch*, which the journal writes as one record, and into the [outbox](super::outbox) of each peer. | `write` |
 //! | 3. Let the client wait for that batch. With `min_copies` above 1, also queue the entries of the request, its [write set](super::write_set), for the peers. | `wait_for_disk` |
-//! | 4. With `min_copies` above 1, answer when enough zones have acknowledged the write set, or when the time is up. If a peer knew a newer click, first [redo](super::redo) the request. | `answer_copied` |
+//! | 4. With `min_copies` above 1, answer when enough zones and voters have acknowledged the write set, or when the time is up. If a peer knew a newer click, first [redo](super::redo) the request. | `answer_copied` |
 //!
 //! Most requests take a shortcut. The server's thread that handles the request, the *request thread*, admits and merges
 //! the writes [by itself](super::shared_batch). The replica then adds the changes to the outboxes in `fill_outboxes`,
@@ -33,6 +33,7 @@ use super::shared_batch::Merged;
 use super::ties::mark_ties;
 use super::write_pause::Paused;
 use super::write_set::write_set_of;
+use crate::cluster::copies::Shortage;
 use crate::limits::{COPIES_TIMEOUT, FIRST_SEARCH_STEP, WRITES_MAX};
 use crate::request::answer::Answer;
 use crate::request::error::RequestError;
@@ -107,10 +108,22 @@ impl Replication {
         state.begin_erased_user_search(FIRST_SEARCH_STEP);
         let unconfirmed = needs_copies.then(|| {
             let write_set = write_set_of(writes, &outcomes, &state);
-            Box::new(Unconfirmed { write_set, first_run: None })
+            Box::new(Unconfirmed {
+                write_set,
+                slots: self.slots_to_confirm(writes),
+                first_run: None,
+            })
         });
         let batch = self.commit.next();
         (Merged { outcomes, trace, batch, unconfirmed, division: None }, last_changed)
+    }
+
+    /// The slots whose voters must confirm these writes. The floor of a user concerns all slots that this node serves.
+    fn slots_to_confirm(&self, writes: &Writes) -> Slots {
+        if !self.peers.counts_voters() {
+            return Slots::NONE;
+        }
+        writes.slots(&self.state, &self.peers.readiness.doubts.serving.slots)
     }
 
     /// Whether the last write erases a user whose likes are not all gone yet.
@@ -134,6 +147,13 @@ impl Replication {
         if !writes.is_empty() {
             if let Some(shortage) = self.peers.copy_status.shortage() {
                 return Err(RequestError::TooFewCopies(shortage));
+            }
+            // Usually a majority confirms all slots of this node, and then the slots of the writes don't matter.
+            let votes = &self.peers.votes;
+            if !votes.reach(&self.peers.readiness.doubts.serving.slots)
+                && !votes.admit(&self.slots_to_confirm(writes), self.now())
+            {
+                return Err(RequestError::TooFewCopies(Shortage::Moving));
             }
             if self.pending_copies.is_full(bounds) {
                 return Err(RequestError::Overloaded);
@@ -185,7 +205,7 @@ impl Replication {
         if let Some(unconfirmed) = unconfirmed
             && !unconfirmed.write_set.is_empty()
         {
-            let Unconfirmed { write_set, first_run } = *unconfirmed;
+            let Unconfirmed { write_set, slots, first_run } = *unconfirmed;
             if !self.commit.is_durable(batch) {
                 // The replica hands a batch to the journal only if the batch has entries or a waiter. This waiter makes
                 // sure that even an empty batch becomes durable.
@@ -194,7 +214,8 @@ impl Replication {
             let end =
                 self.pending_copies.push_write_set(write_set, self.runtime.bounds.frame_entries);
             let deadline = self.now() + COPIES_TIMEOUT;
-            let request = PendingRequest { origin, outcomes, batch, end, deadline, first_run };
+            let request =
+                PendingRequest { origin, outcomes, batch, end, slots, deadline, first_run };
             return self.pending_copies.push(request);
         }
         if self.commit.is_durable(batch) {
@@ -211,14 +232,19 @@ impl Replication {
     ///
     /// The disk and each peer confirm in order. So while the oldest request must wait, all later requests must wait too.
     ///
-    /// `answered` returns the slots for which this node takes requests at present.
+    /// `answered` returns the slots in which this node may still redo a click.
     #[inline]
     pub(crate) fn answer_copied(&mut self, answered: impl Fn() -> Slots) {
+        // This node may have got newer clicks since it merged the waiting requests. Now that it counts as a voter, it must
+        // check the requests against those clicks, as it does with the report of any other voter.
+        if self.peers.votes.take_own_growth() && !mistake!("a writer's new vote checks nothing") {
+            self.pending_copies.mark_all_as_reported();
+        }
         while let Some(first) = self.pending_copies.first() {
             let is_durable = self.commit.is_durable(first.batch)
                 || mistake!("the own disk counts before its sync");
             // The zone of this node is one of the copies, so the write must be on this disk first.
-            let has_copies = is_durable && self.peers.has_enough_copies(first.end);
+            let has_copies = is_durable && self.peers.has_enough_copies(first.end, &first.slots);
             let is_writable = self.commit.is_writable();
             let is_reported = has_copies && self.pending_copies.is_first_reported();
             if is_reported && self.takes_entries() {

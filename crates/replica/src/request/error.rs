@@ -16,7 +16,7 @@ pub enum RequestError {
         .0.as_deref().unwrap_or("the disk has just recovered")
     )]
     ReadOnly(Option<String>),
-    /// Too few zones can store the write. Nothing was done.
+    /// Too few zones or voters can store the write. Nothing was done.
     #[error(
         "this node takes no writes at present, and reads go on: {0}; nothing was written, so retry at another node"
     )]
@@ -59,9 +59,14 @@ pub enum RequestError {
     Unanswerable(String),
     /// The cluster has no voters.
     #[error(
-        "no voters are configured; use consistency local, or, if there never were shards, start all nodes with the same --voters"
+        "no voters are configured; use consistency local, or start all nodes with the same --voters"
     )]
     NoVoters,
+    /// The cluster has shards, or has had some.
+    #[error(
+        "a cluster with shards offers neither quorum nor linearizable requests; use consistency local"
+    )]
+    HasShards,
     /// No majority of the voters has agreed in time.
     #[error("no majority of the voters has agreed in time; retry")]
     NoMajority(NoMajority),
@@ -95,7 +100,9 @@ impl RequestError {
             Self::ReadOnly(_) | Self::TooFewCopies(_) | Self::ShardReadOnly(_) => {
                 Refusal::ShardReadOnly
             }
-            Self::ShardUnreachable(_) | Self::NoVoters => Refusal::ShardUnreachable,
+            Self::ShardUnreachable(_) | Self::NoVoters | Self::HasShards => {
+                Refusal::ShardUnreachable
+            }
             Self::OutcomeUnknown(_)
             | Self::CopiesUnconfirmed
             | Self::DiskLate

@@ -62,6 +62,8 @@
 //! | [`placement`] | the map and the served slots, in memory and on disk |
 //! | `source`, `destination` | the two sides of a migration |
 //! | `handover` | the source stops serving; requests wait for a moment |
+//! | `confirming` | the voters of the new shard take the place of the old ones |
+//! | `lost_shards` | a shard whose voters have all returned empty waits for the operator |
 //! | `dropping` | the source forgets a slot |
 //! | `starting` | a node that was away or is new finds out what it may serve |
 //! | [`status`] | what operators see |
@@ -81,7 +83,7 @@ use crate::cluster::shard::map::ShardMap;
 use crate::cluster::shard::{OwnShard, Shard};
 use crate::limits::{MOVE_RETRY_INTERVAL, MOVE_STEP_INTERVAL};
 use crate::message::Message;
-use crate::message::moving::{Held, MoveMessage};
+use crate::message::moving::{Held, MoveMessage, SeenVoters};
 use crate::output::{BatchId, Save};
 use crate::replication::Replication;
 use crate::replication::health::doubts::Serving;
@@ -93,6 +95,8 @@ pub mod placement;
 mod source;
 mod destination;
 mod handover;
+mod confirming;
+mod lost_shards;
 mod dropping;
 mod starting;
 pub mod status;
@@ -105,7 +109,7 @@ use source::Migration;
 use starting::Starting;
 
 /// Why a link is closed if the peer can't be told which slots this node serves.
-pub const CANNOT_MOVE: &str = "the peer has voters, so it can't be in a cluster whose shards change; restart it without --voters";
+pub const CANNOT_MOVE: &str = "the peer runs release 0.9.0 with voters, so it can't be in a cluster whose shards change; update it";
 
 /// Why a link is closed if the peer is of a cluster with other first shards.
 const OTHER_CLUSTER: &str =
@@ -124,6 +128,8 @@ pub(crate) struct Moving {
     /// `None` in a cluster that has never had a move. There, the slots of each node follow from its `--shard` and
     /// `--shards`, and [`Self::advance`] is idle.
     last_holding: Option<(u64, Held)>,
+    /// The `Confirming` that has preceded that `Holding`.
+    last_confirming: Option<MoveMessage>,
     /// The conversations in which this node is the source, by their destinations.
     migrations: BTreeMap<NodeId, Migration>,
     /// How many requests the migrations have made. Each request has its own number.
@@ -149,6 +155,10 @@ struct PeerPlacement {
     held: Held,
     /// Whether this node has sent a `Holding` on this link.
     is_told: bool,
+    /// The slots that the peer has handed over to this node as a voter, under the present map.
+    handed_over: Slots,
+    /// The content of the peer's `Predecessors`, once that message has come.
+    predecessors: Option<Option<SeenVoters>>,
 }
 
 /// A request of a source: its number, and the hash of the map under which the source has made it.
@@ -159,13 +169,14 @@ struct MigrationRequest {
 }
 
 impl Moving {
-    pub(crate) fn new(own: &OwnShard, saved: Option<Saved>) -> Self {
-        let placement = Placement::new(own, saved);
+    pub(crate) fn new(own: &OwnShard, saved: Option<Saved>, has_voters: bool) -> Self {
+        let placement = Placement::new(own, saved, has_voters);
         // If the settings no longer determine the slots, this node must tell its slots to the peers. It must also
         // hear theirs before it is ready, because its own slots may have moved while it was down.
         Self {
             starting: placement.needs_telling().then(|| Starting::new(placement.serving)),
             last_holding: placement.needs_telling().then(Default::default),
+            last_confirming: None,
             placement,
             peer_placements: BTreeMap::new(),
             served_by_shards: BTreeMap::new(),
@@ -208,8 +219,17 @@ impl Moving {
             true => Held::default(),
             false => Held::of_ready(self.placement.owners.slots(&shard)),
         };
-        self.peer_placements
-            .insert(link, PeerPlacement { node, shard, map: None, held, is_told: false });
+        let peer = PeerPlacement {
+            node,
+            shard,
+            map: None,
+            held,
+            is_told: false,
+            handed_over: Slots::NONE,
+            predecessors: None,
+        };
+        self.peer_placements.insert(link, peer);
+        self.tell_predecessors(link, replication);
         self.changed();
     }
 
@@ -245,6 +265,9 @@ impl Moving {
         if !mistake!("a confirmation counts under another map") {
             self.migrations.clear();
         }
+        if !mistake!("a handover counts under another map") {
+            self.peer_placements.values_mut().for_each(|peer| peer.handed_over = Slots::NONE);
+        }
         self.dropping.remainder = None;
         self.changed();
     }
@@ -258,6 +281,21 @@ impl Moving {
         let Some(known) = replication.peers.links.get(&link) else { return };
         match (known.direction, message) {
             (_, MoveMessage::Holding { map, held }) => self.holding(link, &map, held, replication),
+            (_, MoveMessage::Confirming { slots, emptied }) => {
+                replication.peers.slots_told(link, slots, replication.runtime.now);
+                self.confirming_told(emptied);
+            }
+            (_, MoveMessage::Predecessors(seen)) => {
+                if let Some(peer) = self.peer_placements.get_mut(&link) {
+                    peer.predecessors = Some(seen);
+                }
+                self.changed();
+            }
+            (Direction::Incoming, MoveMessage::HandedOver { map, slots, floors }) => {
+                if floors.is_none_or(|floors| floors == replication.state.user_floors_digest()) {
+                    self.handover_told(link, map, slots);
+                }
+            }
             (Direction::Incoming, MoveMessage::Offer { number, map, slots, digests, floors }) => {
                 let offer = Offer { slots, digests, floors };
                 let request = MigrationRequest { number, map };
@@ -326,6 +364,9 @@ impl Moving {
     /// requests follow, and call this function again.
     #[inline]
     pub(crate) fn advance(&mut self, replication: &mut Replication) -> bool {
+        if replication.peers.votes.take_change() {
+            self.changed();
+        }
         let is_idle = self.last_holding.is_none() && !self.has_changed;
         if is_idle {
             return false;
@@ -359,6 +400,7 @@ impl Moving {
         }
         self.advance_migrations(is_polling, replication);
         self.advance_handover(is_polling, replication);
+        self.advance_confirming(is_polling, &replication.peers, &mut replication.runtime);
         self.advance_dropping(is_polling, &replication.peers, &replication.runtime);
     }
 
@@ -378,8 +420,14 @@ impl Moving {
         if self.dropping.next_step.is_some() && told_held.orphans.includes(&held.orphans) {
             held.orphans = told_held.orphans;
         }
-        let is_news = last_holding != (hash, held);
+        // Only a change can alter what this node confirms, and building the message at each input would be slow.
+        let confirming = self.has_changed.then(|| self.confirming_message());
+        let is_news = last_holding != (hash, held)
+            || confirming.as_ref().is_some_and(|message| *message != self.last_confirming);
         self.last_holding = Some((hash, held));
+        if let Some(confirming) = confirming {
+            self.last_confirming = confirming;
+        }
         if !is_news && !self.has_changed {
             return;
         }
@@ -392,7 +440,13 @@ impl Moving {
                 continue;
             }
             peer.is_told = true;
-            if peers.links.get(&link).is_some_and(|known| known.peer.can_move) {
+            let known = peers.links.get(&link).map(|known| &known.peer);
+            if let (Some(confirming), Some(_)) =
+                (&self.last_confirming, known.and_then(|peer| peer.voters.as_ref()))
+            {
+                send(runtime, link, confirming.clone());
+            }
+            if known.is_some_and(|peer| peer.can_move) {
                 send(runtime, link, MoveMessage::Holding { map: map.clone(), held });
             } else {
                 runtime.close(link, CANNOT_MOVE.to_owned());
@@ -411,6 +465,11 @@ impl Moving {
                 self.adapt_outbox(peer, peers);
             }
         }
+        let placement = &self.placement;
+        peers.votes.has_shards = placement.map().all().len() > 1 || placement.owned() != Slots::ALL;
+        peers.set_own_slots(placement.confirming(), now);
+        peers.readiness.wait_for_shards = self.wait_for_shards(peers);
+        self.note_voters_of_shards(peers);
     }
 
     /// Only a majority of a shard can say that the shard has stopped serving a slot. In a split, the links close one by one,

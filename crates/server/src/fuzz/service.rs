@@ -35,8 +35,7 @@ impl Service {
         let state = Arc::new(State::new(Keys::for_tests()));
         // The node is the only voter, so it can answer at every consistency.
         let voters = Voters::new([name.clone()]).expect("one name is a valid list of voters");
-        let quorum =
-            Some(QuorumConfig { voters, name: name.clone(), restarts: 1, persisted: None });
+        let quorum = Some(QuorumConfig::first(voters, name.clone()));
         let (node, thread) =
             Node::start::<MemoryDisk>(NodeId(1), name.clone(), state, None, quorum.into());
         let me = Peer { can_move: false, ..Peer::named(NodeId(1), name) };

@@ -20,7 +20,7 @@ pub(super) fn encode(lines: &mut Lines<'_>, cluster: &Cluster) -> fmt::Result {
     let shards = cluster.shards();
     of_members(lines, &members, Verdict::of(&members, &shards).sync)?;
     shards::encode(lines, &shards)?;
-    let moves = cluster.node().move_status().filter(|_| !shards.is_empty());
+    let moves = (!shards.is_empty()).then(|| cluster.node().move_status());
     moves.iter().try_for_each(|moves| shards::of_moves(lines, moves))?;
     let report = cluster.check();
     of_check(lines, &report)?;

@@ -34,7 +34,7 @@ export function stories(nodes) {
       steps: [
         copies,
         { say: "The network splits.", acts: [[0, "cut", split]] },
-        { say: "Both sides keep taking likes.", acts: likes([first, last, first]) },
+        { say: "Both sides keep taking likes, because these nodes have --min-copies 1.", acts: likes([first, last, first]) },
         { say: "Each side has likes that the other hasn’t seen. That’s fine." },
         { say: "The network heals.", acts: [[0, "heal", { all: true }]], meet: true },
         { say: "Each side sent the names that the other lacked.", meet: true },

@@ -42,6 +42,12 @@ impl State {
         self.raise_floor(floor, FloorTarget::Change(change, now, rule), on_change)
     }
 
+    /// The floor of a post. O(1).
+    #[must_use]
+    pub fn post_floor(&self, post: PostId<'_>) -> CausalLength {
+        self.store.read(post, Kind::LIKE, |found, _| found.floors.post)
+    }
+
     /// The floors that cover a like. O(1).
     #[must_use]
     pub fn floors_of(&self, like: Like<'_>) -> Floors {
@@ -67,7 +73,7 @@ impl State {
             return;
         };
         let parts = length.parts();
-        if self.store.read(post, Kind::LIKE, |found, _| found.floors.post) < parts.start_of_post() {
+        if self.post_floor(post) < parts.start_of_post() {
             let target = FloorTarget::Length(parts.start_of_post());
             self.raise_floor(Floor::Post(post), target, &mut on_change);
         }

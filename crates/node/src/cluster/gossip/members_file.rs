@@ -59,6 +59,8 @@ struct Saved {
     shard: Option<Shard>,
     #[serde(default)]
     is_learner: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    in_memory: bool,
     #[serde(default)]
     is_inherited_peer: bool,
     has_left: bool,
@@ -120,6 +122,7 @@ fn encode(Kept { members, is_learner, address }: Kept, now: u64) -> Vec<u8> {
         http: member.http,
         shard: member.shard,
         is_learner: member.is_learner,
+        in_memory: !member.has_disk,
         is_inherited_peer: member.is_inherited_peer,
         has_left: member.has_left,
         gone_since: member.gone_for.map(|time| now.saturating_sub(time.as_secs())),
@@ -148,6 +151,7 @@ fn decode(bytes: &[u8], now: u64) -> io::Result<Kept> {
         http: saved.http,
         shard: saved.shard,
         is_learner: saved.is_learner,
+        has_disk: !saved.in_memory,
         is_inherited_peer: saved.is_inherited_peer,
         has_left: saved.has_left,
         // If the clock has stepped back, the member is remembered for longer.

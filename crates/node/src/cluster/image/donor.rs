@@ -92,7 +92,7 @@ fn reply_to(newcomer: &Peer, shared: &Shared) -> Message<'static> {
 
 /// Whether the state of a node is a good beginning for another one.
 fn is_fit(node: &Node) -> bool {
-    let is_moving = node.move_status().is_some_and(|status| status.is_moving());
+    let is_moving = node.move_status().is_moving();
     node.health_report().may_give_image(is_moving, node.is_draining())
 }
 

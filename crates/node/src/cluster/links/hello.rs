@@ -7,6 +7,7 @@ use std::time::Duration;
 use likewise_replica::cluster::copies::{CopySettings, Storage};
 use likewise_replica::cluster::member::{NodeId, Peer};
 use likewise_replica::cluster::shard::{OwnShard, Shard, Shards};
+use likewise_replica::cluster::voters::Voters;
 use likewise_state::digest::{Digest, DigestKey};
 use semver::Version;
 use serde::{Deserialize, Serialize};
@@ -54,7 +55,10 @@ pub(crate) struct Hello {
     /// The name of its shard. Left out by nodes that have neither a list nor a shard in their settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     shard: Option<String>,
-    /// Whether it takes part when slots move. Nodes with voters don't.
+    /// Its list of voters. Release 0.9.0 leaves this field out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    voters: Option<Vec<String>>,
+    /// Whether it takes part when slots move. A node of release 0.9.0 that has voters does not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     can_move: bool,
     /// Always true. Release 0.9.0 refuses a hello without this field.
@@ -128,6 +132,7 @@ impl Hello {
             is_yielding: metadata.is_yielding,
             shards: own.list.as_ref().map(hash),
             shard: (*own != OwnShard::default()).then(|| own.shard.to_string()),
+            voters: me.voters.as_ref().map(|voters| voters.names().to_vec()),
             can_move: me.can_move,
             answers_pulls: true,
             started_empty: me.started_empty,
@@ -202,6 +207,7 @@ impl Hello {
             return Err(HelloError::OtherShards);
         }
         let copies = self.copies()?;
+        let voters = self.voters()?;
         let uptime = self.up_ms.map(Duration::from_millis);
         let metadata = NodeMetadata {
             version: self.version,
@@ -221,12 +227,20 @@ impl Hello {
             takes_contexts,
             shard,
             can_move,
+            voters,
             round_trip: Duration::ZERO,
             started_empty,
             is_learner: self.is_learner,
             copies,
         };
         Ok((peer, metadata))
+    }
+
+    fn voters(&self) -> Result<Option<Voters>, HelloError> {
+        let Some(names) = &self.voters else { return Ok(None) };
+        let voters = Voters::new(names.iter().cloned()).ok();
+        let voters = voters.filter(|_| names.iter().all(|name| is_text(name)));
+        voters.map(Some).ok_or(HelloError::Field("voters"))
     }
 
     /// The settings of copies. The promise of `min-copies` rests on them, so an invalid one breaks the link.

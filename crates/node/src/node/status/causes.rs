@@ -3,6 +3,7 @@
 use likewise_api::wording::counted;
 use likewise_replica::cluster::health::{HealthReport, Wait};
 use likewise_replica::cluster::member::NodeId;
+use likewise_replica::request::majority::ReplyStatus;
 
 use crate::memory;
 use crate::node::Node;
@@ -46,7 +47,24 @@ impl Node {
 
     pub(crate) fn describe_wait(&self, wait: Wait) -> String {
         match wait {
-            Wait::AnyPeer => self.describe_search(),
+            Wait::AnyPeer | Wait::Stranger => self.describe_search(),
+            Wait::Voters => format!("this node waits for the voters{}", self.missing_voters()),
+            Wait::OtherList(peer) => {
+                let peers = &self.cluster().peers;
+                let found = peers.iter().find(|status| status.peer.node == peer);
+                let list = found.and_then(|status| status.peer.voters.as_ref());
+                format!(
+                    "{} has the voters {}, and the list of this node lacks most of them; give all nodes of a shard the same \
+                     --voters",
+                    self.name_of(peer),
+                    list.map(ToString::to_string).unwrap_or_default()
+                )
+            }
+            Wait::LostShard => format!(
+                "all voters of shard {0} have returned empty, and its likes would be missing; bring a data folder back, or run \
+                 `likewise shard open {0} --empty` at a node of another shard, and then restore a backup",
+                self.own_shard().shard
+            ),
             Wait::Nodes { expected, found } => {
                 let scope = if self.has_shards() { " for this shard" } else { "" };
                 format!(
@@ -73,6 +91,34 @@ impl Node {
             Wait::Disk => "this node is saving the likes that it has copied".to_owned(),
             Wait::Slots => "this node has yet to get the posts of its shard, or to hear which nodes hold the other posts".to_owned(),
         }
+    }
+
+    /// Why a voter is not ready for writes, although other voters may be enough for them.
+    pub(crate) fn describe_missing_vote(&self) -> String {
+        format!(
+            "this node does not vote yet, because it must first get the latest writes of the other voters{}",
+            self.missing_voters()
+        )
+    }
+
+    /// The end of a sentence that names the other voters that can't be reached, or have another list.
+    fn missing_voters(&self) -> String {
+        let voters = self.quorum().into_iter().flat_map(|quorum| quorum.voters);
+        let is_missing = |(name, status): &(String, ReplyStatus)| {
+            name != self.name()
+                && matches!(status, ReplyStatus::Unreachable | ReplyStatus::OtherVoters)
+        };
+        let missing = voters.filter(is_missing);
+        let missing =
+            Vec::from_iter(missing.map(|(name, status)| format!("{name}: {}", status.as_str())));
+        if missing.is_empty() {
+            return String::new();
+        }
+        let scope = if self.has_shards() { " in this shard" } else { "" };
+        format!(
+            " ({}); start nodes with these names{scope}, and with the same --voters",
+            missing.join(", ")
+        )
     }
 
     /// Why this node still looks for a peer to catch up with.

@@ -66,6 +66,12 @@ impl ShardMap {
         self
     }
 
+    /// How often a shard was opened or closed.
+    #[must_use]
+    pub fn changes_of(&self, shard: &Shard) -> u32 {
+        self.0.get(shard).map_or(0, |entry| entry.length)
+    }
+
     /// The shards that are or were open.
     pub fn all(&self) -> impl ExactSizeIterator<Item = &Shard> {
         self.0.keys()

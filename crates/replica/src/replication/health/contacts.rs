@@ -37,6 +37,8 @@ pub(crate) struct Contacts {
 pub(crate) struct Contact {
     /// Whether the peer has introduced itself as a node of this shard.
     pub(crate) is_same_shard: bool,
+    /// The number of the peer's name on this node's list of voters.
+    pub(crate) voter: Option<usize>,
     /// The last heartbeat of the peer's present *incarnation*, with the standing in it. The incarnation is a number that
     /// grows when the peer restarts.
     pub(super) last_heartbeat: Option<(Heartbeat, Standing)>,
@@ -195,7 +197,7 @@ impl Contact {
     }
 
     /// Whether this node can come in touch with the peer: the peer is fit, or is an unsure node of another shard.
-    pub(super) fn takes_part(&self, now: Duration) -> bool {
+    pub(crate) fn takes_part(&self, now: Duration) -> bool {
         self.is_fit(now) || self.heartbeat(now) == Some(Heartbeat::Unsure)
     }
 

@@ -3,7 +3,7 @@
 //! The node has *copied from* a peer when it has had all of that peer's entries in the slots of their shard. Those entries come by
 //! [repair](super::catching_up) or by a [pull](super::pull). The rule of the join is:
 //!
-//! **A new node copies from as many peers as it expects. A peer that is new too counts only if the node has also copied from
+//! **A new node that counts no [voters](super::voters) copies from as many peers as it expects. A peer that is new too counts only if the node has also copied from
 //! every older member that it knows.**
 //!
 //! New peers must count at all, because the nodes of a new cluster have no other peers. A member that has left has given its
@@ -37,6 +37,11 @@ impl Contact {
         self.copied.take_if(|copied| is_bootstrapped && !copied.is_of_bootstrapped);
         let nothing = Copied { slots: Slots::NONE, is_of_bootstrapped: is_bootstrapped };
         self.copied.get_or_insert(nothing).slots |= slots;
+    }
+
+    /// Whether this node has copied from the peer while the peer was not new.
+    pub(super) fn is_copy_of_bootstrapped(&self) -> bool {
+        self.copied.is_some_and(|copied| copied.is_of_bootstrapped)
     }
 }
 
@@ -75,9 +80,12 @@ impl Peers {
         if !sources.is_empty() && unfinished.is_empty() {
             self.end_first_catch_up();
         }
-        // Only a new node with `--expect-nodes` needs more than the first catch-up.
+        // Only a new node with `--voters` or `--expect-nodes` needs more than the first catch-up.
         if !matches!(self.readiness.stage, Stage::Joining | Stage::Copying) {
             return None;
+        }
+        if self.counts_voters() {
+            return self.review_join_by_voters(&sources, &unfinished, now);
         }
 
         let expected = self.readiness.doubts.expected_nodes;
@@ -97,8 +105,7 @@ impl Peers {
 
         // A linked peer is named first, because its copy may be all that the join lacks.
         if let Some(&node) = unfinished.first() {
-            let is_silent = self.contacts.heartbeat(node, now).is_none();
-            return Some(if is_silent { Wait::Silent(node) } else { Wait::Likes(node) });
+            return Some(self.wait_for_likes(node, now));
         }
         // The skipped member is named only if forgetting it would leave enough nodes.
         if let Some(node) = skipped
@@ -107,6 +114,12 @@ impl Peers {
             return Some(Wait::Absent(node));
         }
         Some(Wait::Nodes { expected, found })
+    }
+
+    /// The wait for a linked peer whose likes this node still lacks.
+    pub(super) fn wait_for_likes(&self, node: NodeId, now: Duration) -> Wait {
+        let is_silent = self.contacts.heartbeat(node, now).is_none();
+        if is_silent { Wait::Silent(node) } else { Wait::Likes(node) }
     }
 
     /// The first older member whose likes this node may lack.
@@ -131,7 +144,7 @@ impl Peers {
             return if is_linked { Role::Unfinished } else { Role::Absent };
         }
         let contact = &self.contacts.by_node[&node];
-        let was_bootstrapped = contact.copied.is_some_and(|copied| copied.is_of_bootstrapped);
+        let was_bootstrapped = contact.is_copy_of_bootstrapped();
         if was_bootstrapped && contact.last_heartbeat.is_some() { Role::Source } else { Role::New }
     }
 

@@ -8,8 +8,8 @@
 //! 1. The *first catch-up*: the node [catches up](super::catching_up) with one peer of its shard. That peer must be
 //!    *bootstrapped*, which means that it has caught up itself or has started with data. If the membership finds no
 //!    such peer in time, the node goes on alone.
-//! 2. A new node with `--expect-nodes` also [joins](super::join): it copies from each expected peer, and waits until its disk has
-//!    all of that. Such a node never goes on alone.
+//! 2. A new node with `--voters` or `--expect-nodes` also *joins*: it copies from the [voters](super::voters) or from
+//!    [each expected peer](super::join), and waits until its disk has all of that. Such a node never goes on alone.
 //! 3. If slots have ever moved, the node waits until it has heard who serves them.
 //!
 //! From then on the node is ready for reads, unless it is behind. For writes, the crate `node` also requires a disk that
@@ -57,6 +57,8 @@ pub(crate) struct Readiness {
     pub(crate) stage: Stage,
     /// Whether step 3 is done: this node knows which slots it serves. This is a copy of `Moving::has_started`.
     knows_slots: bool,
+    /// What an empty voter must learn from the other shards before it founds its own shard.
+    pub(crate) wait_for_shards: Option<Wait>,
     pub(crate) doubts: Doubts,
     /// Whether the journal takes writes.
     writable: bool,
@@ -77,6 +79,7 @@ impl Readiness {
         Self {
             stage: if came_with_data { Stage::Restarting } else { Stage::Empty },
             knows_slots: true,
+            wait_for_shards: None,
             doubts: Doubts::default(),
             writable: true,
             memory: Memory::Available,
@@ -106,7 +109,7 @@ impl Readiness {
     /// Takes the facts of the start.
     pub(crate) fn begin(&mut self, start: Start) {
         self.doubts.is_learner = start.is_learner();
-        self.doubts.expected_nodes = start.expected_nodes;
+        self.doubts.expected_nodes = if start.counts_voters { 1 } else { start.expected_nodes };
         self.stage.begin(start);
         if self.stage == Stage::Joining {
             self.health = Health::Joining;
@@ -236,15 +239,18 @@ impl Peers {
         });
         self.answer_pulls(runtime);
         let wait = self.review_start(runtime);
+        let voters = self.tally_voters(now);
         let readiness = &mut self.readiness;
         let contacts = &self.contacts;
+        // The list says who counts, so no peer has to vouch for a new node.
+        readiness.doubts.is_learner &= voters.is_none() || wait.is_some();
         readiness.doubts.count_nodes(contacts, now);
         let facts = Facts {
             must_copy: readiness.health == Health::Joining
                 || contacts.members.absent_shard_peer.is_some(),
             has_caught_up: wait.is_none(),
             has_peer_ahead: contacts.by_node.values().any(|contact| contact.slots_ahead.is_some()),
-            own_shard: contacts.tally_own_shard(Duration::ZERO, now),
+            own_shard: voters.unwrap_or_else(|| contacts.tally_own_shard(Duration::ZERO, now)),
             has_enough_nodes: readiness.doubts.has_enough_nodes(now),
             lacks_current_peer: readiness.doubts.lacks_current_peer(contacts, now),
             reaches_sharing_shards: readiness.doubts.reaches_sharing_shards(contacts, now),

@@ -3,7 +3,7 @@
 //! ```text
 //! with its own data            Restarting ──────────────────────────────────> CaughtUp
 //! empty                        Empty ───────────────────────────────────────> CaughtUp
-//! empty, with --expect-nodes   Joining ──> Copying ──> Copied ──> Saving ───> CaughtUp
+//! empty, and must copy         Joining ──> Copying ──> Copied ──> Saving ───> CaughtUp
 //! ```
 //!
 //! The first arrow of each row is the *first catch-up*: see [`readiness`](super::review).
@@ -16,7 +16,7 @@ pub(crate) enum Stage {
     Restarting,
     /// The node has no data of its own, and looks for a peer to catch up with.
     Empty,
-    /// Like `Empty`, but the node must also [copy from each expected peer](super::join).
+    /// Like `Empty`, but the node must also [copy from voters or from each expected peer](super::join).
     Joining,
     /// The first catch-up is over, but some expected peers remain.
     Copying,
@@ -40,7 +40,7 @@ const STEPS: [(Stage, Stage); 6] = [
 impl Stage {
     /// Chooses the first stage. If a new node has entries, they are from an unfinished join, and so are not its own data.
     pub(super) const fn begin(&mut self, start: Start) {
-        if start.peers_to_copy() > 0 {
+        if start.must_copy() {
             *self = Self::Joining;
         } else if start.is_new {
             *self = Self::Empty;

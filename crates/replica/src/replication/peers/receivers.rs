@@ -60,7 +60,7 @@ pub(crate) struct Receiver {
     pub(crate) keeps_entries: bool,
     wanted: WantedSlots,
     pub(crate) outbox: Outbox,
-    pub(super) write_sets: WriteSetProgress,
+    pub(crate) write_sets: WriteSetProgress,
     /// Grows whenever the peer may lack changes that are not in the outbox. A migration to the peer then starts over.
     ///
     /// The causes are a full outbox, a bulk transfer into a relayed slot, and the last repair before this node leaves.

@@ -1,8 +1,12 @@
 //! Sends [write sets](crate::replication::write_set) to the peers, and counts the [copies](crate::cluster::copies)
 //! that the peers have acknowledged.
 //!
-//! This node sends each write set to all peers of its shard, in frames, and notes which frames each peer has
-//! acknowledged. A write has its copies when this node and the peers that have acknowledged it are in `min_copies` zones.
+//! This node sends each write set to the peers of its shard, in frames, and notes which frames each peer has
+//! acknowledged. A write has its copies when this node and the peers that have acknowledged it are in `min_copies` zones,
+//! and include a majority of the [voters](super::votes), if there are any.
+//!
+//! If the voters are in enough zones, the other peers get the changes only from their outboxes, which costs less. While a
+//! slot moves, the voters of the other shard get the part of each write set that they confirm.
 //!
 //! A peer gets write sets only while it is [fit](crate::replication::health::review), which means that it has caught up and is not
 //! stalled. A stalled peer has no room in memory or on disk, and would not merge the write sets. A peer that is
@@ -18,6 +22,7 @@ use likewise_state::slot::Slots;
 
 use super::Peers;
 use super::receivers::Receiver;
+use super::votes::{Vote, Votes};
 use crate::cluster::copies::{CopySettings, CopyStatus, count_zones};
 use crate::cluster::health::Health;
 use crate::cluster::member::{Direction, LinkId, NodeId};
@@ -28,11 +33,11 @@ use crate::replication::health::heartbeat::Heartbeat;
 use crate::replication::pending_copies::PendingCopies;
 use crate::replication::runtime::Runtime;
 
-/// How far one peer of this shard has come with the queue of write sets, which is divided into numbered *pieces*.
+/// How far one peer has come with the queue of write sets, which is divided into numbered *pieces*.
 ///
 /// A new link begins at the head of the queue, because the peer may have lost its disk since the last link.
 #[derive(Default)]
-pub(super) struct WriteSetProgress {
+pub(crate) struct WriteSetProgress {
     /// The pieces before this number were sent, or have left the queue.
     sent: u64,
     /// The frames that the peer has not acknowledged: the number of each frame, and the numbers of its pieces.
@@ -42,9 +47,25 @@ pub(super) struct WriteSetProgress {
     confirmed: u64,
     /// When the next frame leaves, even if the last one has not been acknowledged by then.
     due: Duration,
+    /// The vote that the peer has had for all these frames.
+    vote: Option<Vote>,
 }
 
 impl WriteSetProgress {
+    pub(crate) const fn vote(&self) -> Option<&Vote> {
+        self.vote.as_ref()
+    }
+
+    /// Notes the present vote of the peer. If the earlier frames have not counted for all of it, the peer begins again at
+    /// the head of the queue.
+    pub(super) fn set_vote(&mut self, vote: Option<Vote>) {
+        let is_covered = |vote: Vote| self.vote.is_some_and(|before| before.covers(&vote));
+        if !vote.is_none_or(is_covered) && !mistake!("a vote counts for earlier write sets") {
+            *self = Self::default();
+        }
+        self.vote = vote;
+    }
+
     /// The peer has made all frames up to this one durable.
     pub(super) fn acknowledged(&mut self, frame: u64) {
         while let Some((_, Range { end, .. })) =
@@ -67,12 +88,17 @@ impl Receiver {
     fn write_sets_due(
         &self,
         contact: &Contact,
+        votes: &Votes,
         pending: &PendingCopies,
         now: Duration,
     ) -> Option<Duration> {
-        let WriteSetProgress { sent, in_flight, due, .. } = &self.write_sets;
+        let WriteSetProgress { sent, in_flight, due, vote, .. } = &self.write_sets;
         let has_unsent = pending.len() > 0 && *sent < pending.end();
-        if !has_unsent || !self.is_same_shard || !contact.is_fit(now) || !self.outbox.may_send() {
+        let is_needed = match vote {
+            Some(vote) => self.is_same_shard || vote.slots.intersects(pending.slots()),
+            None => self.is_same_shard && !votes.cover_zones,
+        };
+        if !has_unsent || !is_needed || !contact.takes_part(now) || !self.outbox.may_send() {
             return None;
         }
         if in_flight.is_empty() {
@@ -91,6 +117,7 @@ impl Peers {
 
     /// Brings [`Self::copy_status`] up to date. O(links).
     pub(crate) fn update_copy_status(&mut self, now: Duration) {
+        let voters = self.count_reachable_voters(now);
         let wanted = self.copy_settings.min_copies;
         let wanted_by_peers = self.links.values().map(|link| link.peer.copies.min_copies);
         // A node that has started, or was cut off, may lack many clicks, and takes writes only when it is in touch with a
@@ -107,26 +134,36 @@ impl Peers {
             .of_this_shard()
             .any(|node| self.contacts.heartbeat(node, now) == Some(Heartbeat::Stalled));
         self.copy_status = CopyStatus {
+            voters,
             wanted,
-            reachable: self
-                .zones_with(|node, peer| peer.is_same_shard && self.contacts.is_fit(node, now)),
+            reachable: self.zones_with(|node, _| self.contacts.is_fit(node, now)),
             is_in_touch: is_in_touch || wanted == 1,
             has_stalled_peer,
             lowest_wanted: wanted_by_peers.fold(wanted, usize::min),
         };
     }
 
-    /// The number of zones of this node and of the peers that meet a condition.
+    /// The number of zones of this node and of the peers of its shard that meet a condition.
     fn zones_with(&self, counts: impl Fn(NodeId, &Receiver) -> bool) -> usize {
-        let peers =
-            self.receivers.by_node.iter().filter(|&(&node, receiver)| counts(node, receiver));
+        let peers = self.receivers.by_node.iter();
+        let peers = peers.filter(|&(&node, peer)| peer.is_same_shard && counts(node, peer));
         let settings = peers.map(|(_, receiver)| &self.links[&receiver.link].peer.copies);
         count_zones(settings.chain([&self.copy_settings]))
     }
 
-    /// Whether enough zones have the pieces before `end`. The zone of this node is counted, so the caller must check
-    /// that the writes are on this node's disk.
-    pub(crate) fn has_enough_copies(&self, end: u64) -> bool {
+    /// Whether enough zones have the pieces before `end`, and enough voters of these slots. This node is counted, so the
+    /// caller must check that the writes are on this node's disk.
+    pub(crate) fn has_enough_copies(&self, end: u64, slots: &Slots) -> bool {
+        let has_confirmed = |vote: &Vote| {
+            let is_confirmed =
+                |peer: &Receiver| Some(peer.link) == vote.link && peer.write_sets.confirmed >= end;
+            vote.link.is_none() || self.receivers.get(&vote.node).is_some_and(is_confirmed)
+        };
+        let needs_voters = self.counts_voters() && !mistake!("a write needs no voters");
+        self.has_enough_zones(end) && (!needs_voters || self.votes.carry(*slots, has_confirmed))
+    }
+
+    fn has_enough_zones(&self, end: u64) -> bool {
         mistake!("a write set counts when it is sent" =>
             return self.zones_with(|_, peer| peer.write_sets.sent >= end) >= self.copy_settings.min_copies);
         mistake!("a write set counts one piece too early" => let end = end.max(2) - 1);
@@ -137,18 +174,23 @@ impl Peers {
     pub(crate) fn send_write_sets(&mut self, pending: &PendingCopies, runtime: &mut Runtime) {
         let mut frames = Vec::new();
         for (node, receiver) in &mut self.receivers.by_node {
-            let due = receiver.write_sets_due(&self.contacts.by_node[node], pending, runtime.now);
+            let contact = &self.contacts.by_node[node];
+            let due = receiver.write_sets_due(contact, &self.votes, pending, runtime.now);
             if due.is_none_or(|due| runtime.now < due) {
                 continue;
             }
-            let Receiver { link, outbox, write_sets, .. } = receiver;
+            let Receiver { link, outbox, write_sets, is_same_shard, .. } = receiver;
+            let only = write_sets.vote.filter(|_| !*is_same_shard).map(|vote| vote.slots);
             // A request leaves the queue when faster peers have confirmed it. This peer then never gets its write set.
-            if write_sets.sent < pending.start() {
+            if write_sets.sent < pending.start() || only.is_some() {
                 outbox.ignore_write_sets();
             }
             while write_sets.sent < pending.end() && outbox.may_send() {
-                let (write_set, end) =
+                let (mut write_set, end) =
                     pending.next_frame(write_sets.sent, runtime.bounds.frame_entries);
+                if let Some(slots) = &only {
+                    write_set = write_set.within(slots, &runtime.state);
+                }
                 let frame = outbox.add_frame(write_set.bytes(), runtime.now);
                 frames.push((*link, Message::WriteSet { frame, write_set }));
                 write_sets.in_flight.push_back((frame, write_sets.sent..end));
@@ -191,7 +233,7 @@ impl Peers {
         let receivers = self.receivers.by_node.iter();
         receivers
             .filter_map(|(node, peer)| {
-                peer.write_sets_due(&self.contacts.by_node[node], pending, now)
+                peer.write_sets_due(&self.contacts.by_node[node], &self.votes, pending, now)
             })
             .min()
     }

@@ -151,8 +151,7 @@ impl Routes {
         }
     }
 
-    /// This node has opened a link. In a cluster with voters, every peer serves all slots. In any other cluster,
-    /// [`Self::follow`] replaces that assumption before the next input.
+    /// This node has opened a link. [`Self::follow`] learns the slots of the peer before the next input.
     pub(crate) fn opened(&mut self, link: LinkId, peer: &Peer, now: Duration) {
         let route = Route {
             peer: peer.clone(),

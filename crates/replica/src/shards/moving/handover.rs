@@ -23,6 +23,7 @@ use crate::limits::{HANDOVER_TIME_MAX, MOVE_RETRY_INTERVAL};
 use crate::replication::Replication;
 use crate::replication::outbox::Mark;
 use crate::replication::peers::Peers;
+use crate::replication::peers::votes::Vote;
 
 /// The handover to one shard at a time.
 #[derive(Default)]
@@ -63,8 +64,9 @@ impl Moving {
 
     /// How many copies these linked nodes of a shard make, and how many the shard needs.
     ///
-    /// The nodes are enough if `found >= needed`. There are two cases:
+    /// The nodes are enough if `found >= needed`. There are three cases:
     ///
+    /// - If this node counts voters, and the nodes are no majority of the shard's voters, the result is `[voters, majority]`.
     /// - If `min_copies` is above 1 and the nodes are in fewer zones than that, the result is `[zones, min_copies]`.
     /// - Otherwise the result is the number of nodes, and the shard's `copies` in the map. A node without a disk does
     ///   not count if this node has one.
@@ -75,8 +77,17 @@ impl Moving {
         peers: &Peers,
     ) -> [usize; 2] {
         let own = &peers.copy_settings;
-        let links = nodes.filter_map(|node| peers.links.get(&peers.receivers.get(&node)?.link));
-        let settings: Vec<&CopySettings> = links.map(|link| &link.peer.copies).collect();
+        let links = Vec::from_iter(nodes.filter_map(|node| Some(peers.receivers.get(&node)?.link)));
+        if peers.counts_voters() && !mistake!("a move does not count voters") {
+            let is_among = |vote: &Vote| vote.link.is_some_and(|link| links.contains(&link));
+            let counts = peers.votes.of_shard(owner).map(|it| [it.count(is_among), it.majority()]);
+            let [voters, majority] = counts.max().unwrap_or([0, 1]);
+            if voters < majority {
+                return [voters, majority];
+            }
+        }
+        let settings: Vec<&CopySettings> =
+            links.iter().map(|link| &peers.links[link].peer.copies).collect();
         let zones = count_zones(settings.iter().copied());
         if own.min_copies > 1 && zones < own.min_copies && !mistake!("a move does not count zones")
         {
@@ -96,6 +107,10 @@ impl Moving {
         if *owner == self.placement.shard
             || !self.are_enough(owner, destinations.iter().map(|peer| peer.node), peers)
         {
+            return Slots::NONE;
+        }
+        // The new voters need handovers from all shards. Without those, no majority would be left for the slots.
+        if peers.counts_voters() && self.shard_without_majority(peers).is_some() {
             return Slots::NONE;
         }
         let mut ready = self.placement.serving;
@@ -120,7 +135,7 @@ impl Moving {
         };
         // The request threads have stopped writing to the paused slots. Their last changes must precede the marks.
         replication.fill_outboxes();
-        let Replication { peers, runtime, .. } = replication;
+        let Replication { peers, runtime, pending_copies, .. } = replication;
         let paused = self.placement.paused;
         if runtime.now >= until || !self.ready_for(&owner, peers).includes(&paused) {
             // A destination is too slow, or is gone. This node answers the waiting requests itself.
@@ -128,6 +143,13 @@ impl Moving {
                 Handover { next: runtime.now + MOVE_RETRY_INTERVAL, ..Handover::default() };
             self.placement.paused = Slots::NONE;
             return self.changed();
+        }
+        // A click that waits for voters may still be redone, which this node can do only while it has the slot.
+        if self.handover.marks.is_empty()
+            && pending_copies.has_request_for(&paused)
+            && peers.votes.reach(&paused)
+        {
+            return;
         }
         let mut is_delivered = true;
         for node in Vec::from_iter(self.destinations(&owner, peers).iter().map(|peer| peer.node)) {

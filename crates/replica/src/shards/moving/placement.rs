@@ -17,10 +17,11 @@
 //! | `next.serving` | the node has all their likes, and the file will name them after the next save |
 //! | `saved.serving` | the file names them now |
 //! | `serving` | the node tells its peers that it serves them; a subset of both sets above |
+//! | `confirming()` | a voter confirms their writes: `serving` without the slots that other shards have yet to hand over |
 //! | `answered()` | the node takes forwarded requests for them: `serving` without the slots that are being handed over |
 //! | `Directory::here()` | the node answers its own clients from them: `answered()` without the slots whose requests the node still forwards, so that no count goes back |
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use likewise_state::digest::Digest;
 use likewise_state::lattice::Lattice;
@@ -31,6 +32,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster::shard::map::ShardMap;
 use crate::cluster::shard::{OwnShard, Shard, Shards};
+use crate::message::moving::{Emptied, SeenVoters};
 use crate::output::{BatchId, Save};
 
 /// The content of the file.
@@ -46,6 +48,28 @@ pub struct Saved {
     /// Such a shard may still have slots that this node waits for. So this node treats no slot as lost before it has
     /// heard from each of these shards.
     pub(super) sources: BTreeSet<Shard>,
+    /// `None` at a node without a list of voters. In the file, this follows all other fields, where release 0.9.0 ignores it.
+    #[serde(skip)]
+    pub(super) voting: Option<Voting>,
+}
+
+/// What a node with a list of voters adds to the file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Voting {
+    /// The slots that the node must not [confirm](super::confirming) yet, even if it serves them.
+    pub(super) withheld: Slots,
+    pub(super) emptied: Emptied,
+    /// What the node tells a [lost shard](super::lost_shards).
+    pub(super) seen: BTreeMap<Shard, SeenVoters>,
+}
+
+impl Voting {
+    /// The beginning at a node that has just got its first list. Earlier moves had no voters to wait for.
+    fn first(map: &ShardMap) -> Self {
+        let closed = map.all().filter(|shard| !map.is_open(shard));
+        let emptied = closed.map(|shard| (shard.clone(), map.changes_of(shard))).collect();
+        Self { emptied, ..Self::default() }
+    }
 }
 
 /// Why a file can't be used.
@@ -67,7 +91,7 @@ impl Saved {
     #[must_use]
     pub fn first(own: &OwnShard) -> Self {
         let serving = own.first_shards().map_or(Slots::NONE, |first| first.slots(&own.shard));
-        Self { map: ShardMap::first(own.list.as_ref()), serving, sources: BTreeSet::new() }
+        Self { map: ShardMap::first(own.list.as_ref()), serving, ..Self::default() }
     }
 
     /// Reads the bytes of a [`Save`], for a node with this state.
@@ -75,10 +99,21 @@ impl Saved {
     /// # Errors
     /// If they are invalid, or from a state with another key.
     pub fn decode(bytes: &[u8], state: &State) -> Result<Self, SavedError> {
-        match postcard::from_bytes::<(String, Self)>(bytes) {
-            Ok((key, _)) if key != state.tag(Digest::default()) => Err(SavedError::OtherKey),
-            Ok((_, saved)) if saved.map.is_valid() => Ok(saved),
+        match postcard::take_from_bytes::<(String, Self)>(bytes) {
+            Ok(((key, _), _)) if key != state.tag(Digest::default()) => Err(SavedError::OtherKey),
+            Ok(((_, saved), rest)) if saved.map.is_valid() => {
+                let voting = (!rest.is_empty()).then(|| postcard::from_bytes(rest)).transpose();
+                Ok(Self { voting: voting.map_err(|_| SavedError::Invalid)?, ..saved })
+            }
             _ => Err(SavedError::Invalid),
+        }
+    }
+
+    fn encode(&self, state: &State) -> postcard::Result<Vec<u8>> {
+        let bytes = postcard::to_allocvec(&(state.tag(Digest::default()), self))?;
+        match &self.voting {
+            Some(voting) => postcard::to_extend(voting, bytes),
+            None => Ok(bytes),
         }
     }
 }
@@ -115,9 +150,11 @@ pub(crate) struct Placement {
 }
 
 impl Placement {
-    pub(super) fn new(own: &OwnShard, saved: Option<Saved>) -> Self {
+    pub(super) fn new(own: &OwnShard, saved: Option<Saved>, has_voters: bool) -> Self {
         let (first, first_map) = (own.first_shards(), ShardMap::first(own.list.as_ref()));
-        let saved = saved.unwrap_or_else(|| Saved::first(own));
+        let mut saved = saved.unwrap_or_else(|| Saved::first(own));
+        let voting = saved.voting.take().unwrap_or_else(|| Voting::first(&saved.map));
+        saved.voting = has_voters.then_some(voting);
         Self {
             shard: own.shard.clone(),
             first,
@@ -171,6 +208,28 @@ impl Placement {
         self.serving - self.paused
     }
 
+    /// The slots whose writes this node confirms while it is an active voter.
+    pub(super) fn confirming(&self) -> Slots {
+        mistake!("a voter confirms what it has handed over" => return Slots::ALL - self.voting().map_or(Slots::NONE, |it| it.withheld));
+        self.voting().map_or(self.serving, |voting| self.serving - voting.withheld)
+    }
+
+    /// `None` at a node without a list of voters.
+    pub(super) const fn voting(&self) -> Option<&Voting> {
+        self.next.voting.as_ref()
+    }
+
+    /// Changes what the next save has about voters. Returns whether anything has changed.
+    pub(super) fn change_voting(&mut self, change: impl FnOnce(&mut Voting)) -> bool {
+        let before = self.next.voting.clone();
+        self.next.voting.as_mut().map(change);
+        let has_changed = self.next.voting != before;
+        if has_changed {
+            self.changed();
+        }
+        has_changed
+    }
+
     /// The slots that this node owns and still waits for: it does not serve them, and won't after the next save either.
     pub(super) fn awaited(&self) -> Slots {
         self.owned() - self.next.serving
@@ -211,6 +270,11 @@ impl Placement {
         if !self.next.serving.includes(&slots) {
             // The journal of this node lacks the history of these slots, so the change feed can't list what was removed.
             state.note_unknown_removals();
+        }
+        let new = slots - self.next.serving;
+        mistake!("an undone move confirms at once" => let new = new - self.first.as_ref().map_or(Slots::NONE, |it| it.slots(&self.shard)));
+        if let Some(voting) = &mut self.next.voting {
+            voting.withheld |= new;
         }
         self.next.serving |= slots;
         self.changed();
@@ -261,7 +325,7 @@ impl Placement {
     pub(super) fn save(&mut self, batch: BatchId, state: &State) -> Save {
         let saved = self.next.clone();
         mistake!("the file still names a dropped slot" => let saved = Saved { serving: saved.serving | self.saved.serving, ..saved });
-        let bytes = postcard::to_allocvec(&(state.tag(Digest::default()), &saved));
+        let bytes = saved.encode(state);
         self.saving = Some((batch, saved));
         self.has_unsaved = false;
         let has_shrunk = std::mem::take(&mut self.has_shrunk);

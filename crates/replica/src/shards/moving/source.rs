@@ -58,6 +58,8 @@ pub(super) struct Migration {
     backoff: Duration,
     /// The orphans that the destination has confirmed, each with the digest that it had here.
     pub(super) confirmed: BTreeMap<usize, Digest>,
+    /// The slots of which the destination has all that this node has ever [confirmed](super::confirming) as a voter.
+    pub(super) delivered_for_good: Slots,
     stage: Stage,
     /// The number of the last request. A reply with another number is outdated.
     request: u64,
@@ -80,8 +82,9 @@ enum Stage {
     /// Repair is finding what the destination lacks.
     Pushing,
     /// The source waits until the destination has acknowledged all that was in the outbox at the mark. Then the
-    /// destination has all reconciled slots. The digests are those of the unconfirmed orphans at the mark.
-    Delivering(Mark, BTreeMap<usize, Digest>),
+    /// destination has all reconciled slots. The digests are those of the unconfirmed orphans at the mark. The slots
+    /// are the orphans whose votes the destination waited for then.
+    Delivering(Mark, BTreeMap<usize, Digest>, Box<Slots>),
     /// The source has sent `Delivered`, and waits for the `Confirm`, which will count for these digests.
     Delivered(BTreeMap<usize, Digest>),
 }
@@ -99,6 +102,7 @@ impl Migration {
             offers: 0,
             backoff: MOVE_RETRY_INTERVAL,
             confirmed: BTreeMap::new(),
+            delivered_for_good: Slots::NONE,
             stage: Stage::Idle(Duration::ZERO),
             request: 0,
         }
@@ -117,7 +121,7 @@ impl Migration {
         self.sketched -= Slots::one(slot);
         self.slots -= Slots::one(slot);
         self.confirmed.remove(&slot);
-        if let Stage::Delivering(_, digests) | Stage::Delivered(digests) = &mut self.stage {
+        if let Stage::Delivering(_, digests, _) | Stage::Delivered(digests) = &mut self.stage {
             digests.remove(&slot);
         }
     }
@@ -304,10 +308,11 @@ impl Moving {
                     replication.repair.begin_push_repair(to, slots, number, peers, runtime);
                 has_begun.then_some(Stage::Pushing)
             }
-            Stage::Delivering(mark, digests)
+            Stage::Delivering(mark, digests, for_good)
                 if peers.receivers.has_delivered(node, *mark)
                     || mistake!("a slot is served after its first chunk") =>
             {
+                migration.delivered_for_good |= **for_good;
                 // An orphan may be incomplete, so the destination may begin to serve only what this node serves.
                 let served = migration.reconciled & self.placement.serving;
                 send(runtime, migration.link, MoveMessage::Delivered { number, map, served });
@@ -357,10 +362,15 @@ impl Moving {
         }
         let destination_serves_all =
             self.held_on(migration.link).serving.includes(&(migration.reconciled - orphans));
-        if destination_serves_all && unconfirmed.is_empty() {
+        let for_good = orphans & self.wanted_on(migration.link, peers);
+        if destination_serves_all
+            && unconfirmed.is_empty()
+            && migration.delivered_for_good.includes(&for_good)
+        {
             return None;
         }
-        Some(Stage::Delivering(peers.receivers.flush_and_mark(node)?, unconfirmed))
+        let mark = peers.receivers.flush_and_mark(node)?;
+        Some(Stage::Delivering(mark, unconfirmed, Box::new(for_good)))
     }
 
     /// A destination has replied. A reply to a migration that has ended means nothing.

@@ -18,7 +18,7 @@ pub struct MoveStatus {
     pub owners: Shards,
     /// The slots that it owns and serves.
     pub held: Slots,
-    /// Those that it owns and does not serve yet.
+    /// Those that it owns and does not serve yet. At a voter, also those that it does not confirm yet.
     pub incoming: Slots,
     /// Those that it still serves and does not own.
     pub outgoing: Slots,
@@ -40,7 +40,8 @@ pub enum Obstacle {
     Memory,
     #[error(
         "it has links to {linked} of the {copies} nodes that shard {shard} needs; start them, or undo the change; \
-         a node without a data folder does not count, and with min-copies only one node in each zone does"
+         only active voters count if there are voters, a node without a data folder never does, and with min-copies only one \
+         node in each zone does"
     )]
     TooFewNodes { shard: Shard, linked: usize, copies: usize },
     #[error(
@@ -54,12 +55,17 @@ pub enum Obstacle {
          node, or forget them there if their disks are lost, and restore a backup"
     )]
     Unserved { slots: usize },
+    #[error(
+        "it reaches no majority of the voters of shard {shard}, which must hand slots over; start them, with empty data \
+         folders if their disks are lost"
+    )]
+    NoVoters { shard: Shard },
 }
 
 impl Obstacle {
     /// The values of [`Self::reason`].
-    pub const REASONS: [&str; 6] =
-        ["disk", "memory", "too-few-nodes", "no-room", "not-ready", "unserved"];
+    pub const REASONS: [&str; 7] =
+        ["disk", "memory", "too-few-nodes", "no-room", "not-ready", "unserved", "no-voters"];
 
     /// The obstacle in a word.
     #[must_use]
@@ -71,6 +77,7 @@ impl Obstacle {
             Self::NoRoom { .. } => 3,
             Self::NotReady { .. } => 4,
             Self::Unserved { .. } => 5,
+            Self::NoVoters { .. } => 6,
         }]
     }
 }
@@ -87,11 +94,13 @@ impl Moving {
     pub(crate) fn status(&self, Replication { peers, state, .. }: &Replication) -> MoveStatus {
         let placement = &self.placement;
         let (owned, serving) = (placement.owned(), placement.serving);
+        let is_voting = peers.counts_voters() && peers.votes.is_active();
+        let complete = if is_voting { placement.confirming() } else { serving };
         let status = MoveStatus {
             map: placement.map().clone(),
             owners: placement.owners.clone(),
             held: owned & serving,
-            incoming: owned - serving,
+            incoming: owned - complete,
             outgoing: serving - owned,
             orphaned: if self.last_holding.is_some() {
                 placement.orphans(state)
@@ -111,14 +120,19 @@ impl Moving {
         let leaving = status.outgoing | status.orphaned;
         let mut owners =
             self.placement.owners.iter().filter(|(_, slots)| slots.intersects(&leaving));
-        owners.find_map(|(owner, _)| self.obstacle_at(owner, peers)).or_else(|| {
-            match self.unserved().len() {
-                0 if !status.incoming.is_empty() && peers.readiness.is_stalled() => {
-                    Some(Obstacle::Memory)
-                }
-                0 => None,
-                slots => Some(Obstacle::Unserved { slots }),
+        let without_majority = || {
+            let needs_votes =
+                !(status.incoming | status.outgoing).is_empty() && peers.counts_voters();
+            let shard = self.shard_without_majority(peers).filter(|_| needs_votes)?;
+            Some(Obstacle::NoVoters { shard: shard.clone() })
+        };
+        let at_owner = owners.find_map(|(owner, _)| self.obstacle_at(owner, peers));
+        at_owner.or_else(without_majority).or_else(|| match self.unserved().len() {
+            0 if !status.incoming.is_empty() && peers.readiness.is_stalled() => {
+                Some(Obstacle::Memory)
             }
+            0 => None,
+            slots => Some(Obstacle::Unserved { slots }),
         })
     }
 

@@ -8,6 +8,7 @@ use likewise_replica::cluster::shard::Shard;
 use likewise_replica::shards::moving::status::MoveStatus;
 use likewise_state::slot::Slots;
 
+use crate::consistency::Consistency;
 use crate::http::handlers::cluster::check_knows_cluster;
 use crate::http::request::call::Call;
 use crate::http::request::parameter::{Form, Parameter, parameters, query, segment};
@@ -85,7 +86,13 @@ const IGNORE_MEMORY: Parameter = query(
     "`true` to make the change even if the estimate says that a node would then refuse new likes",
 );
 
-parameters!(ToOpen: NAME, COPIES, DRY_RUN, IGNORE_MEMORY);
+const EMPTY: Parameter = query(
+    "empty",
+    Form::Boolean,
+    "`true` to let a shard whose voters have all lost their data begin without its likes",
+);
+
+parameters!(ToOpen: NAME, COPIES, EMPTY, DRY_RUN, IGNORE_MEMORY);
 parameters!(ToClose: NAME, DRY_RUN, IGNORE_MEMORY);
 
 /// Lists the shards, what their nodes hold, and what moves.
@@ -99,7 +106,7 @@ pub(crate) async fn list(call: Call<'_>) -> Result<Response, ApiError> {
     let Call { api, uri, .. } = call;
     Parameters::parse(uri, &[])?;
     check_knows_cluster(api)?;
-    answer(api.cluster.survey().await)
+    answer(Ok(api.cluster.survey().await))
 }
 
 /// Opens a shard: its share of the posts moves to its nodes, while clients go on.
@@ -118,9 +125,15 @@ pub(crate) async fn open(call: Call<'_>) -> Result<Response, ApiError> {
         let copies = text.parse().ok().filter(|&copies| copies > 0);
         copies.ok_or_else(|| COPIES.invalid(text, "an integer from 1 to 255"))
     });
-    let change =
-        MapChange::Open(parameters.text(&NAME).unwrap_or_default().into(), copies.transpose()?);
+    let shard = parameters.text(&NAME).unwrap_or_default().into();
+    let change = match parameters.is_set(&EMPTY)? {
+        true => MapChange::OpenEmpty(shard),
+        false => MapChange::Open(shard, copies.transpose()?),
+    };
     check_knows_cluster(api)?;
+    if api.consistency != Consistency::Local {
+        return Err(ApiError::Shards(ChangeError::Consistency));
+    }
     answer(api.cluster.change_shards(&change, options(&parameters)?).await)
 }
 

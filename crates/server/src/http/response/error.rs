@@ -178,7 +178,7 @@ fn problem_of(error: &RequestError) -> &'static Problem {
         Abandoned => &problem::OVERLOADED,
         Refilling => &problem::NOT_READY,
         ShuttingDown => &problem::SHUTTING_DOWN,
-        NoVoters => &problem::NO_VOTERS,
+        NoVoters | HasShards => &problem::NO_VOTERS,
         NoMajority(_) => &problem::NO_MAJORITY,
     }
 }

@@ -106,7 +106,7 @@ problems! {
     CONSISTENCY_NOT_OFFERED = "consistency-not-offered", BAD_REQUEST, "Consistency not supported by this route", None,
         "The consistency level `quorum` works only for single likes. For counts, lists and queries, use `linearizable` or `local`.";
     NO_VOTERS = "no-voters", BAD_REQUEST, "No voters configured", None,
-        "The consistency levels `quorum` and `linearizable` need voters. Use `local`, or start all nodes with the same --voters. A cluster that has ever had shards can't have voters.";
+        "The consistency levels `quorum` and `linearizable` need voters. Use `local`, or start all nodes with the same --voters. A cluster that has ever had shards offers only `local`.";
     NO_MAJORITY = "no-majority", SERVICE_UNAVAILABLE, "No majority of the voters answered in time", Some(1),
         "Too few voters answered within the timeout; `voters` says what each of them did. Retrying a read is safe. If the detail says that a write may still take effect, retry it with the same `seen`. If it had no `seen`, read the version first and send it as `seen`. Consistency local still works.";
     CONTENDED = "contended", SERVICE_UNAVAILABLE, "Too many concurrent writes to the post", Some(1),

@@ -278,7 +278,7 @@ fn write_error(error: &RequestError) -> String {
         TooFewCopies(_) => "MISCONF",
         Refused(Refusal::MemoryFull) => "OOM",
         Refilling | ShuttingDown => "LOADING",
-        Refused(_) | Unanswerable(_) | NoVoters | NoMajority(_) => "ERR",
+        Refused(_) | Unanswerable(_) | NoVoters | HasShards | NoMajority(_) => "ERR",
     };
     format!("{code} {error}")
 }

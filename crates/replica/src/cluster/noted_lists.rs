@@ -1,0 +1,75 @@
+//! The lists of voters that a data folder has noted, and the rule for changing the list.
+//!
+//! Under a new list, each voter first copies from all others. That copy finds every confirmed write, unless a majority of an
+//! earlier list is missing from the new one. So **a node refuses a list that drops a majority of a binding list.** Two sorts of
+//! lists bind a folder:
+//!
+//! - the list under which the node was last an active voter;
+//! - each later list under which the node has given a copy. The voter that took the copy may have become active.
+
+use likewise_state::mistake;
+
+use super::identities::{PersistedIdentities, VoterIdentity};
+use super::voters::Voters;
+
+/// What a node notes before it runs with a list.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NotedLists {
+    /// The list of that run. The saved voter identities tell at the next start whether this list binds.
+    pub last: Voters,
+    /// The earlier lists that bind.
+    pub binding: Vec<Voters>,
+}
+
+/// A list of voters drops a majority of this earlier list.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DroppedMajority(pub Voters);
+
+impl NotedLists {
+    /// The notes of a node that has taken likes by itself, which makes it its own sole voter.
+    #[must_use]
+    pub fn of_single_node(list: Voters) -> Self {
+        Self { last: list.clone(), binding: vec![list] }
+    }
+
+    /// The notes for a start of the node `name` with the list `voters`. `noted` and `identities` are from its data folder.
+    ///
+    /// # Errors
+    /// If the node must refuse the list.
+    pub fn for_start(
+        noted: Option<Self>,
+        identities: Option<&PersistedIdentities>,
+        voters: &Voters,
+        name: &str,
+    ) -> Result<Self, DroppedMajority> {
+        let mut binding = noted.map(|noted| noted.after_run(identities, name)).unwrap_or_default();
+        let dropped = binding.iter().find(|earlier| voters.drops_majority_of(earlier));
+        if let Some(earlier) = dropped.filter(|_| !mistake!("a list may drop a majority")) {
+            return Err(DroppedMajority(earlier.clone()));
+        }
+        // A node that is no voter confirms nothing, and gives no copy.
+        if voters.number(name).is_none() {
+            binding.clear();
+        }
+        Ok(Self { last: voters.clone(), binding })
+    }
+
+    /// The lists that bind after a run that has saved these identities.
+    fn after_run(self, identities: Option<&PersistedIdentities>, name: &str) -> Vec<Voters> {
+        let Self { last, mut binding } = self;
+        let saved = identities.filter(|saved| saved.voters_hash == last.hash());
+        let (Some(saved), Some(own)) = (saved, last.number(name)) else { return binding };
+        if saved.is_complete {
+            return vec![last];
+        }
+        // A voter saves the identity of another voter before it gives that voter a copy.
+        let mut others = (0..saved.identities.len()).filter(|&number| number != own);
+        let has_given_copy = others.any(|other| saved.identities.of(other) != VoterIdentity::NONE);
+        if has_given_copy && !binding.contains(&last) {
+            binding.push(last);
+        }
+        mistake!("only the list of the last activity binds" => binding.truncate(1));
+        mistake!("only the last list binds" => binding.drain(..binding.len().saturating_sub(1)));
+        binding
+    }
+}
