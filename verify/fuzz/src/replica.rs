@@ -79,7 +79,7 @@ fn message_seeds() -> Vec<Vec<u8>> {
     let groups = [3, 127].map(|number| (number, [5; 8])).to_vec();
     let mut write_set = WriteSet::default();
     write_set.entries = some_likes(0, 5);
-    some_likes(5, 5).likes().for_each(|(like, _)| write_set.push_untouched(like));
+    some_likes(5, 5).likes().for_each(|(like, _)| write_set.push_lookup(like));
     let messages = [
         Message::Delta { frame: 300, delta: some_likes(0, 20) },
         Message::WriteSet { frame: 1, write_set },

@@ -149,7 +149,8 @@ impl Cluster {
         let name = self.peer(node).name;
         let me = NodeId(id);
         let voters = self.voters.clone().unwrap();
-        let voting = QuorumConfig { voters, name, restarts, persisted: identities };
+        let voting =
+            QuorumConfig { restarts, persisted: identities, ..QuorumConfig::first(voters, name) };
         let started = &mut self.nodes[node];
         started.id = Some(me);
         started.replica =

@@ -120,8 +120,8 @@ fn moving_messages() -> Vec<Message> {
 fn copy_messages() -> Vec<Message> {
     let mut write_set = WriteSet::default();
     write_set.entries.push(like("ann"), liked());
-    write_set.push_untouched(like("bob"));
-    write_set.push_untouched(Like { kind: Kind::new_or_group("vote:").unwrap(), ..like("bob") });
+    write_set.push_lookup(like("bob"));
+    write_set.push_lookup(Like { kind: Kind::new_or_group("vote:").unwrap(), ..like("bob") });
     let delta = write_set.entries.clone();
     vec![Message::WriteSet { frame: 300, write_set }, Message::Newer { frame: 300, delta }]
 }
@@ -234,7 +234,7 @@ fn compare_with_golden(name: &str, messages: &[Message]) {
 /// A voter with an outgoing and an incoming link to another voter.
 fn replica_with_links() -> Replica {
     let voters = Voters::new(["me", "p", "q"].map(str::to_owned)).unwrap();
-    let voting = QuorumConfig { voters, name: "me".to_owned(), restarts: 1, persisted: None };
+    let voting = QuorumConfig::first(voters, "me".to_owned());
     let replica = Replica::new(NodeId(0), Arc::new(State::new(Keys::for_tests())));
     let mut replica = replica.with_voters(NodeId(0), voting);
     for (link, direction) in [(1, Direction::Outgoing), (2, Direction::Incoming)] {

@@ -149,12 +149,8 @@ fn a_client_merges_nothing_while_too_much_waits() {
 
 #[test]
 fn voters_merge_all_writes_themselves() {
-    let config = QuorumConfig {
-        voters: Voters::new(["likes-0".to_owned()]).unwrap(),
-        name: "likes-0".to_owned(),
-        restarts: 1,
-        persisted: None,
-    };
+    let voters = Voters::new(["likes-0".to_owned()]).unwrap();
+    let config = QuorumConfig::first(voters, "likes-0".to_owned());
     let replica = Harness::new().replica.with_voters(NodeId(0), config);
     assert!(replica.shared_batch().is_none());
 }

@@ -76,12 +76,8 @@ impl Served {
     /// Only the HTTP server, on this runtime and with these voters, if any. The node can't reach the other voters.
     pub(crate) fn http_on(runtime: Runtime, limits: ServeLimits, voters: &[&str]) -> Self {
         let names = voters.iter().map(|&name| name.to_owned());
-        let quorum = Voters::new(names).ok().map(|voters| QuorumConfig {
-            voters,
-            name: "test-node".to_owned(),
-            restarts: 1,
-            persisted: None,
-        });
+        let voters = Voters::new(names).ok();
+        let quorum = voters.map(|voters| QuorumConfig::first(voters, "test-node".to_owned()));
         Self::run_on(runtime, async move |stopped, bound| {
             let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
             bound.send(listener.local_addr().unwrap()).unwrap();

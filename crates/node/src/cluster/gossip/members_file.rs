@@ -176,6 +176,7 @@ mod tests {
             http: Some("10.0.0.7:8080".to_owned()),
             shard: Some("a".into()),
             is_learner: false,
+            has_disk: true,
             is_inherited_peer: false,
             has_left: false,
             gone_for: gone_for.map(Duration::from_secs),
