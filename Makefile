@@ -6,21 +6,10 @@ DOCKER ?= docker
 IMAGE ?= likewise:latest
 CARGO_FOR_WASM ?= cargo
 KEY := deploy/kubernetes/base/cluster.key
-SETTINGS := deploy/kubernetes/base/settings.env
-
-# `make run` asks for two copies only of three nodes that sync each write, and only if the settings name no number of copies.
-THREE_NODES := $(shell grep -E '^LIKEWISE_EXPECT_NODES=3[[:space:]]*$$' $(SETTINGS))
-OTHER_COPIES := $(shell grep -E '^LIKEWISE_(MIN_COPIES=|DURABILITY=(interval|never)|IN_MEMORY=true)' $(SETTINGS))
-ifeq ($(THREE_NODES),)
-OVERLAY := minikube
-else ifneq ($(OTHER_COPIES),)
-OVERLAY := minikube
-else
-OVERLAY := minikube-production
-endif
+OVERLAY := deploy/kubernetes/minikube
 
 # `make compose` keeps the backup of an operator who has set one up.
-COMPOSE_FILES := -f deploy/compose/compose.yaml -f deploy/compose/compose.production.yaml
+COMPOSE_FILES := -f deploy/compose/compose.yaml
 ifneq ($(wildcard deploy/compose/s3.env),)
 COMPOSE_FILES += -f deploy/compose/compose.backup.yaml
 endif
@@ -80,13 +69,10 @@ screenshots: lab ## Take the pictures of the documentation anew, in Chromium; ne
 hooks: ## Let git check each commit
 	git config core.hooksPath .githooks
 
-run: minikube-image $(KEY) ## Bring a cluster of three up on minikube, by default with two copies of each write
-ifneq ($(OVERLAY),minikube-production)
-	@echo "Because of your settings in $(SETTINGS), a write has one copy, unless LIKEWISE_MIN_COPIES there asks for more."
-endif
+run: minikube-image $(KEY) ## Bring a cluster of three up on minikube
 	docker=$$($(MINIKUBE) docker-env) && eval "$$docker" && \
-		KUBECTL="$(KUBECTL)" DOCKER="$(DOCKER)" deploy/first-token minikube minikube.token deploy/kubernetes/$(OVERLAY) $(IMAGE)
-	$(KUBECTL) apply -k deploy/kubernetes/$(OVERLAY)
+		KUBECTL="$(KUBECTL)" DOCKER="$(DOCKER)" deploy/first-token minikube minikube.token $(OVERLAY) $(IMAGE)
+	$(KUBECTL) apply -k $(OVERLAY)
 	$(KUBECTL) rollout status statefulset/likewise --timeout=5m
 	@echo "Likewise is at http://$$($(MINIKUBE) ip):31001; where that can't be reached: $(MINIKUBE) service likewise"
 	@$(call first_like,http://$$($(MINIKUBE) ip):31001,minikube.token)

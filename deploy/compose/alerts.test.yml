@@ -107,7 +107,7 @@ tests:
                 Some acknowledged likes may have fewer copies than you expect. `likewise members` shows the settings
                 of each node. Restart those that differ. See docs/operating/copies.md#turning-it-on-in-a-running-cluster
 
-  - name: a cluster without min-copies has no alert about copies
+  - name: a cluster with one copy has no alert about copies
     interval: 1m
     input_series:
       - {series: 'likewise_copies_min{job="likewise", instance="alone:8080"}', values: "1x40"}
@@ -132,11 +132,44 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: likewise, instance: "a:8080"}
             exp_annotations:
-              summary: a:8080 can't reach a majority of the voters (1 online)
+              summary: a:8080 can't reach a majority of its shard's voters (1 online)
               description: >-
-                Requests with the consistency quorum or linearizable get a 503. `likewise members` shows which voters
-                are missing. Start or reconnect them, and don't shorten the list of voters. See
-                docs/operating/alerts.md#too-few-voters-answer
+                All writes to this shard get a 503, and so do quorum and linearizable reads. With min-copies 1, local
+                writes go on. `likewise members` shows which voters are missing. Start or reconnect them with their
+                data folders, and don't shorten the list of voters. See docs/operating/alerts.md#too-few-voters-answer
+
+  - name: among ten nodes, one missing voter is a warning and two are critical, each with one alert
+    interval: 1m
+    input_series:
+      - {series: 'likewise_votes_voters_askable{job="likewise", instance="one-down"}', values: "2x20"}
+      - {series: 'likewise_votes_majority{job="likewise", instance="one-down"}', values: "2x20"}
+      - {series: 'likewise_copies_min{job="likewise", instance="one-down"}', values: "2x20"}
+      - {series: 'likewise_copies_zones{job="likewise", instance="one-down"}', values: "9x20"}
+      - {series: 'likewise_votes_voters_askable{job="likewise", instance="two-down"}', values: "1x20"}
+      - {series: 'likewise_votes_majority{job="likewise", instance="two-down"}', values: "2x20"}
+      - {series: 'likewise_copies_min{job="likewise", instance="two-down"}', values: "2x20"}
+      - {series: 'likewise_copies_zones{job="likewise", instance="two-down"}', values: "8x20"}
+      - {series: 'likewise_ready{job="likewise", instance="two-down"}', values: "0x20"}
+      - {series: 'likewise_writable{job="likewise", instance="two-down"}', values: "1x20"}
+      - {series: 'likewise_votes_voters_askable{job="likewise", instance="restarted"}', values: "3x11 2x3 3x4"}
+      - {series: 'likewise_votes_majority{job="likewise", instance="restarted"}', values: "2x20"}
+      - {series: 'likewise_copies_min{job="likewise", instance="restarted"}', values: "2x20"}
+      - {series: 'likewise_copies_zones{job="likewise", instance="restarted"}', values: "9x20"}
+      - {series: 'likewise_votes_voters_askable{job="likewise", instance="of-three"}', values: "2x20"}
+      - {series: 'likewise_votes_majority{job="likewise", instance="of-three"}', values: "2x20"}
+      - {series: 'likewise_copies_min{job="likewise", instance="of-three"}', values: "2x20"}
+      - {series: 'likewise_copies_zones{job="likewise", instance="of-three"}', values: "2x20"}
+      - {series: 'likewise_votes_voters_askable{job="likewise", instance="sole"}', values: "1x20"}
+      - {series: 'likewise_votes_majority{job="likewise", instance="sole"}', values: "1x20"}
+      - {series: 'likewise_copies_min{job="likewise", instance="sole"}', values: "1x20"}
+      - {series: 'likewise_copies_zones{job="likewise", instance="sole"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="LikewiseNoSpareVoter", instance="one-down"}', value: 1}
+          - {labels: '{alertname="LikewiseNoMajority", instance="two-down"}', value: 1}
+          - {labels: '{alertname="LikewiseNoSpareZone", instance="of-three"}', value: 1}
 
   - name: only a voter can be reported as inactive
     interval: 1m
@@ -456,8 +489,8 @@ tests:
             exp_annotations:
               summary: "a move between shards is stuck: no-room; nodes that report it: 2"
               description: >-
-                No like is lost, and the move goes on when the cause is gone. `likewise shard list` names the nodes and
-                the remedy. See docs/operating/scaling.md#if-a-move-is-refused-or-stuck
+                No like is lost, but writes to the moving posts may get a 503 until the cause is gone. `likewise shard
+                list` names the nodes and the remedy. See docs/operating/scaling.md#if-a-move-is-refused-or-stuck
       - {eval_time: 16m, alertname: LikewiseMoveStuck, exp_alerts: []}
 
   - name: an overload is reported even if it has pauses, and a short peak is not
@@ -475,9 +508,9 @@ tests:
             exp_annotations:
               summary: "a:8081 is overloaded"
               description: >-
-                The node gets more work than it can finish, so some clients time out. With min-copies 2, spread the
-                clients over all nodes. Before you resize a machine, save its likes, because a resize can wipe a disk.
-                Don't add a fourth node to three. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
+                The node gets more work than it can finish, so some clients time out. Spread the clients over all
+                nodes. Add nodes for more reads, or a shard for more writes. Before you resize a machine, save its likes,
+                because a resize can wipe a disk. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
       - {eval_time: 5m30s, alertname: LikewiseNodeOverloaded, exp_alerts: []}
 
   - name: a lasting finding is one alert for each cluster, also while nodes restart, and ends with its remedy

@@ -1,5 +1,5 @@
 # Three nodes, all of them voters, with Prometheus and Grafana. Only this machine can reach them.
-# Without compose.production.yaml, a write has one copy, and acknowledged likes and unlikes can be lost.
+# A write is acknowledged when two nodes have it on disk.
 #
 # The nodes need tokens. `make compose` creates one and starts the nodes, and docs/operating/installing.md#docker-compose
 # has the steps for production.
@@ -47,7 +47,6 @@ x-settings: &settings
   LIKEWISE_CLUSTER: 0.0.0.0:9293
   LIKEWISE_CLUSTER_KEY_FILE: /keys/cluster.key
   LIKEWISE_JOIN: likes-1:9293,likes-2:9293,likes-3:9293
-  LIKEWISE_EXPECT_NODES: "3"
   LIKEWISE_VOTERS: likes-1,likes-2,likes-3
   LIKEWISE_LOG_FORMAT: json
 

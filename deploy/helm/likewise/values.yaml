@@ -1,9 +1,9 @@
-# The defaults, with which a write has one copy. For production, also pass values-production.yaml.
+# With the defaults, a write is acknowledged when two of the three voters have it on disk.
 
 # For a chart that has this one as an optional dependency, with the condition `likewise.enabled`.
 enabled: true
 
-# Number of nodes. Each has all data. To grow beyond three nodes, keep 3 here and add `shards`.
+# Number of nodes. Each has all data. The first three are the voters, and further nodes can come and go.
 # With `shards`, the number of nodes in each shard.
 replicas: 3
 # Leave the number of nodes to `kubectl scale` or an autoscaler. `replicas` is then the smallest number that you will run.
@@ -11,7 +11,7 @@ externalScaling: false
 
 # Names of shards: groups of nodes that each hold a part of the posts, for more likes than fit into the memory of a node.
 #   []          every node holds everything, which is better while all likes fit into one node's memory
-#   [a, b, c]   up to 85 names with at most 20 lower-case letters, digits and hyphens. There are no voters then
+#   [a, b, c]   up to 85 names with at most 20 lower-case letters, digits and hyphens
 # Add a name to grow a running release. One without shards is the shard 0, so it grows to [0, b]; see README.md.
 shards: []
 # The shards with which the cluster began, or [0] if it had none. Helm reads them from the installed release, so set this
@@ -44,15 +44,15 @@ storage:
   accessModes: [ReadWriteOnce]
   annotations: {}
 
-# Keep all data in memory, without volumes. A like survives as long as one node has it.
+# Keep all data in memory, without volumes. A write has one copy, and a like survives as long as one node has it.
 # This can't be changed for an installed release.
 inMemory: false
 
-# The voters for quorum and linearizable requests.
-#   auto    the first 1, 3 or 5 nodes, depending on the number of nodes; none with inMemory
-#   none    no voters: all requests have local consistency
-#   [...]   a list of nodes: <fullname>-0 and so on
-# They can't be combined with `shards`: `auto` then means none.
+# The voters. Each write waits for a majority of the voters of its shard.
+#   auto    the first three pods of each shard, or only the first with fewer than three replicas;
+#           none with `inMemory`, or with a `settings.durability` other than always
+#   none    no voters: a write has one copy, and all requests have local consistency
+#   [...]   a list of pods: <fullname>-0 and so on. A shard without a pod in the list gets the voters of `auto`
 # An upgrade that removes a majority of the voters at once is refused; see README.md.
 voters: auto
 
@@ -66,7 +66,6 @@ zoneFrom: ""
 # Settings of `likewise serve`, named like its flags; see `likewise serve --help`. Settings that the chart manages
 # itself are not allowed. For example:
 #   settings:
-#     min-copies: 2
 #     consistency: quorum
 #     rate-limit: 100
 #     trusted-proxies: [10.0.0.0/8]
@@ -74,7 +73,8 @@ zoneFrom: ""
 #     public: counts
 #     anonymous: true
 #     trace-endpoint: http://collector.observability:4318
-# `expect-nodes` defaults to `replicas`, but at most 3, and `memory-max` to a share of `resources.limits.memory`.
+# `memory-max` defaults to a share of `resources.limits.memory`. Without voters, `min-copies` defaults to 1, and
+# `expect-nodes` to `replicas`, but at most 3.
 settings:
   log-format: json
 
@@ -247,8 +247,9 @@ priorityClassName: ""
 nodeSelector: {}
 tolerations: []
 affinity: {}
-# By default nodes are spread over zones and machines if possible; with `shards`, those of each shard. For constraints of
-# your own, `matchLabelKeys: [likewise/shard]` does the same. `zoneFrom` makes the default a requirement.
+# By default the voters of each shard are spread over zones and machines if possible, and `zoneFrom` makes that a
+# requirement. In constraints of your own, select the voters by the label `apps.kubernetes.io/pod-index`, and add
+# `matchLabelKeys: [likewise/shard]`.
 topologySpreadConstraints: []
 # Additions to the pods of nodes.
 extraEnv: []

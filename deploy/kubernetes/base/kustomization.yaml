@@ -1,4 +1,4 @@
-# Three nodes with persistent storage, which acknowledge a write after one copy. For production, apply ../production.
+# Three nodes with persistent storage, which acknowledge a write when two of them have it on disk.
 #
 # The cluster key is secret and not part of this repository. Create it here before the first `kubectl apply -k`, or let
 # `make run` do it. Keep it: nodes without it can't join.
@@ -7,9 +7,9 @@
 #
 # The nodes also need tokens. docs/operating/kubernetes.md has those steps.
 #
-# If you start your own manifests from these files, add LIKEWISE_MIN_COPIES=2. Keep the headless Service and
-# `podManagementPolicy: Parallel`, because a new node waits for the others. Keep LIKEWISE_EXPECT_NODES=3, or two empty
-# nodes could start as a new cluster. If your Kubernetes lacks the `sleep` action of `preStop`, set `drain-delay`.
+# If you start your own manifests from these files, keep the StatefulSet, because LIKEWISE_VOTERS names its pods. Keep the
+# headless Service and `podManagementPolicy: Parallel`, because a new node waits for the others. If your Kubernetes lacks
+# the `sleep` action of `preStop`, set `drain-delay`.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 

@@ -1,4 +1,4 @@
-# Draining machines evicts one node at a time, so that two copies and a majority of the voters stay online.
+# Draining machines evicts one node at a time, so that a majority of the voters stays online with any number of pods.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -7,7 +7,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: likewise-nodes
-  # Nodes start and stop at the same time, because none depends on another. Updates still replace one at a time.
+  # Nodes start at the same time, because new voters wait for each other. Updates still replace one at a time.
   podManagementPolicy: Parallel
   # An update waits this long after a node is ready before it replaces the next one. A restarted voter becomes active
   # up to five seconds after it is ready.
@@ -48,6 +48,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+      # Only the voters count, because further pods don't make up for two voters on one machine.
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
@@ -55,12 +56,16 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: likewise
+            matchExpressions:
+              - {key: apps.kubernetes.io/pod-index, operator: In, values: ["0", "1", "2"]}
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: likewise
+            matchExpressions:
+              - {key: apps.kubernetes.io/pod-index, operator: In, values: ["0", "1", "2"]}
       containers:
         - name: likewise
           image: likewise
@@ -117,6 +122,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 12
           # Memory and disks fill up on all nodes at once. This route keeps the nodes in the Service then, for reads.
+          # It also lets a rollout go on while the list of voters changes.
           readinessProbe:
             httpGet:
               path: /readyz/reads

@@ -1,8 +1,8 @@
 # Nodes without persistent storage. A like survives as long as one node has it: a stopping node replicates its last
 # changes, and a starting one copies all data before it is ready.
 #
-# There are no voters. A voter must not lose what it has confirmed, but here it would with each restart, and Kubernetes
-# can restart the next pod before the last one is an active voter again.
+# There are no voters, so a write has one copy, and unlikes can be lost while a node lags. A voter must not lose what it
+# has confirmed, but here it would with each restart.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 
@@ -24,6 +24,11 @@ patches:
         path: /spec/volumeClaimTemplates
       - op: remove
         path: /spec/persistentVolumeClaimRetentionPolicy
+      # Without voters, all pods are spread.
+      - op: remove
+        path: /spec/template/spec/topologySpreadConstraints/0/labelSelector/matchExpressions
+      - op: remove
+        path: /spec/template/spec/topologySpreadConstraints/1/labelSelector/matchExpressions
       - op: test
         path: /spec/template/spec/containers/0/volumeMounts/0/name
         value: data

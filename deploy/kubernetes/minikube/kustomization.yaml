@@ -1,5 +1,5 @@
 # The cluster on minikube: the image is built inside minikube, and the service is at port 31001 of the machine.
-# `make run` applies ../minikube-production, which adds a second copy of each write, if ../base/settings.env allows that.
+# `make run` applies this overlay.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 

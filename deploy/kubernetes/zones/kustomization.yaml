@@ -1,4 +1,4 @@
-# Three nodes in three zones, each write on disk in two of them, and no voters. ../production can build on this overlay.
+# Three voters in three zones, and each write on disk in two of them.
 #
 # This needs Kubernetes 1.35 or later, which copies the label topology.kubernetes.io/zone of a machine to its pods.
 # For an older cluster, or one without zones, treat each machine as a zone. Below, set `fieldPath` to `spec.nodeName`.
@@ -9,14 +9,6 @@ kind: Kustomization
 
 resources:
   - ../base
-
-configMapGenerator:
-  - name: likewise
-    behavior: replace
-    envs: [settings.env]
-    options:
-      labels:
-        app.kubernetes.io/name: likewise
 
 patches:
   - target: {kind: StatefulSet, name: likewise}
@@ -31,12 +23,14 @@ patches:
           topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
-          # The same number as LIKEWISE_MIN_COPIES.
+          # The number of copies of each write.
           minDomains: 2
           nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: likewise
+            matchExpressions:
+              - {key: apps.kubernetes.io/pod-index, operator: In, values: ["0", "1", "2"]}
       - op: add
         path: /spec/template/spec/containers/0/env/-
         value:

@@ -178,9 +178,8 @@ run_compose() {
     local copy=$work/checkout node
     mkdir "$copy"
     git ls-files -z Makefile deploy | xargs -0 cp --parents --target-directory "$copy"
-    # Compose v1 knows neither the key `name` nor `:+`. verify/deploy/manifests/own-settings tests the entry with `:+`.
+    # Compose v1 does not know the key `name`.
     sed -i '/^name:/d' "$copy/deploy/compose/compose.yaml"
-    sed -i '/^  environment: .*:+/d' "$copy/deploy/compose/compose.production.yaml"
     local files=(--file deploy/compose/compose.yaml)
     compose() { env --chdir "$copy" /usr/bin/docker-compose --project-name likewise "${files[@]}" "$@"; }
     compose up --detach --no-build key likes-1 2>/dev/null
@@ -195,7 +194,6 @@ run_compose() {
     compose down 2>/dev/null
 
     say "make compose leads to a first like, and Prometheus reads nodes that have tokens"
-    files+=(--file deploy/compose/compose.production.yaml)
     make_compose "$copy" >"$work/made"
     token=$(<"$copy/compose.token")
     compose_up

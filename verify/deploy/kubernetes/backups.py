@@ -6,11 +6,11 @@ This cluster has no S3, so the backups go to a fourth volume.
 import json
 import time
 
+from defaults import BACKUP_CLAIM, wait_for_findings
 from documents import block
 from load import request, users
 from namespace import Namespace
 from operations import UPGRADE_WITH_ONLY_TOKENS
-from production import BACKUP_CLAIM, wait_for_findings
 
 POST = "saved"
 LIKERS = {"ann", "cy"}
@@ -80,7 +80,7 @@ def restored_helm(namespace: Namespace) -> None:
     assert not namespace.get("deployments")["items"], "a separate pod makes a backup too"
     lose_all_volumes(namespace, "kubectl delete pods")
 
-    forgetful = f"{UPGRADE_WITH_ONLY_TOKENS} --set settings.min-copies=2 --dry-run=server"
+    forgetful = f"{UPGRADE_WITH_ONLY_TOKENS} --dry-run=server"
     assert "no longer write their backup to /backup/likes" in namespace.run(forgetful)
 
 

@@ -6,7 +6,6 @@ from guide_blocks import blocks_in
 
 ROOT = Path(__file__).resolve().parents[3]
 DOCUMENTS = ["docs/operating/kubernetes.md", "deploy/helm/likewise/README.md"]
-PRODUCTION_VALUES = "-f deploy/helm/likewise/values-production.yaml"
 ACCESS_VALUES = "-f access.yaml"
 
 
@@ -26,8 +25,3 @@ def block(part: str) -> str:
     assert len(found) == 1, f"{len(found)} blocks of the documents contain {part!r}"
     unused.discard(found[0])
     return found[0]
-
-
-def block_for_two_nodes(part: str) -> str:
-    """A block without the chart's production file, which the documents tell a release of two nodes to leave out."""
-    return block(part).replace(PRODUCTION_VALUES, "")

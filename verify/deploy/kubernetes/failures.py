@@ -18,7 +18,7 @@ ID_BYTES = 400
 BATCH_LIKES = 1000
 # Longer than the 10 s after which a failing readiness probe would take the full nodes out of the Service.
 FULL_SECONDS = 15
-# Without `expect-nodes`, the pod of a lone node is ready after about 20 s.
+# Without voters and `expect-nodes`, the pod of a lone node would be ready after about 20 s.
 ALONE_SECONDS = 35
 
 
@@ -105,5 +105,5 @@ def lost_volume(namespace: Namespace) -> None:
 
 
 def lost_memory(namespace: Namespace) -> None:
-    namespace.run(block("keygen deploy/kubernetes").replace("kubernetes/production", "kubernetes/memory"))
+    namespace.run(block("keygen deploy/kubernetes").replace("-k deploy/kubernetes/base", "-k deploy/kubernetes/memory"))
     replace_without_dns(namespace, "likewise-2", "kubectl rollout restart statefulset/likewise")

@@ -7,13 +7,15 @@ import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-from documents import ACCESS_VALUES, block_for_two_nodes
-from load import read, request
+from documents import ACCESS_VALUES, block
+from load import read, request, under_load
 from namespace import Namespace
 from operations import INSTALL, PREVIOUS_CHART, UPGRADE, UPGRADE_WITH_ONLY_TOKENS
 
 # Small pods that start soon, so that these scenarios fit next to others.
-SMALL = "--set replicas=2,minReadySeconds=2,resources.requests.cpu=10m,resources.requests.memory=32Mi"
+SMALL = "--set minReadySeconds=2,resources.requests.cpu=10m,resources.requests.memory=32Mi"
+# The default of the chart, for each shard.
+REPLICAS = 3
 # Enough posts for a few in each slot, each with likes that nobody changes.
 POSTS = 2000
 FANS = 10
@@ -73,14 +75,16 @@ def while_toggling(namespace: Namespace) -> Iterator[None]:
 
 def wait_for_shards(namespace: Namespace, names: str) -> None:
     """Waits until these shards have all slots and all pods."""
-    expected = dict.fromkeys(names.split(","), (2, 2))
+    expected = dict.fromkeys(names.split(","), REPLICAS)
 
     def is_settled() -> bool:
         answer = read(namespace.addresses()[0], "/v1/cluster/shards")
-        shards = {it["name"]: (it["copies"], len(it["nodes"])) for it in answer["shards"] if it["slots"]}
-        return answer["settled"] and shards == expected
+        shards = {it["name"]: len(it["nodes"]) for it in answer["shards"] if it["slots"]}
+        has_copies = all(it["copies"] >= 2 for it in answer["shards"] if it["slots"])
+        return answer["settled"] and shards == expected and has_copies
 
-    namespace.wait(f"the shards are {names}", lambda: len(namespace.pods()) == 2 * len(expected) and is_settled())
+    pods = REPLICAS * len(expected)
+    namespace.wait(f"the shards are {names}", lambda: len(namespace.pods()) == pods and is_settled())
 
 
 def pod_ids(namespace: Namespace) -> set[str]:
@@ -95,11 +99,9 @@ def next_upgrade_has_job(namespace: Namespace) -> bool:
 def grow(namespace: Namespace) -> None:
     namespace.run(f"{INSTALL} {SMALL} --wait")
     namespace.refuses(f"{UPGRADE} --set 'shards={{a,b}}'", "--set 'shards={0,a,b}'")
-    namespace.refuses(f"{UPGRADE} --set 'shards={{0,b}}'", "--set voters=none")
     with while_toggling(namespace):
-        namespace.run(block_for_two_nodes("voters=none"))
         pods = pod_ids(namespace)
-        namespace.run(block_for_two_nodes("shard list"))
+        namespace.run(block("shard list"))
         wait_for_shards(namespace, "0,b")
         # This upgrade ends before its Job begins. The next one must still open the shard.
         namespace.refuses(f"{UPGRADE} --set 'shards={{0,b,c}}' --wait --timeout 2s", "UPGRADE FAILED")
@@ -109,13 +111,13 @@ def grow(namespace: Namespace) -> None:
         assert not next_upgrade_has_job(namespace)
         namespace.refuses(f"{UPGRADE_WITH_ONLY_TOKENS} {SMALL}", "the list can't be empty")
         namespace.refuses(f"{UPGRADE} --set 'shards={{0,b}}'", NOT_CLOSED)
-        namespace.run(block_for_two_nodes("shard close c"))
+        namespace.run(block("shard close c"))
         wait_for_shards(namespace, "0,b")
         # The selector of the original StatefulSet also matches the pods of the other one.
-        namespace.run(block_for_two_nodes("storage.size"))
+        namespace.run(block("storage.size"))
         assert pods < pod_ids(namespace), "the first pods were replaced"
         for budget in namespace.get("poddisruptionbudgets")["items"]:
-            assert budget["status"]["currentHealthy"] == budget["status"]["expectedPods"] == 2, budget
+            assert budget["status"]["currentHealthy"] == budget["status"]["expectedPods"] == REPLICAS, budget
     # The volumes alone must tell that the release began without shards.
     namespace.run(f"helm uninstall likes --wait --cascade foreground; {INSTALL} {SMALL} --set 'shards={{0,b}}' --wait")
     wait_for_shards(namespace, "0,b")
@@ -125,7 +127,10 @@ def grow(namespace: Namespace) -> None:
 def grow_shards(namespace: Namespace) -> None:
     """The release begins with the previous chart, and ends without one of its first shards."""
     namespace.run(f"helm install likes '{PREVIOUS_CHART}' {SMALL} --set 'shards={{a,b}}' --wait")
-    namespace.run(f"{UPGRADE} {ACCESS_VALUES} --wait; kubectl rollout status statefulset")
+    # This update also gives each shard its voters.
+    with under_load(namespace):
+        namespace.run(f"{UPGRADE} {ACCESS_VALUES} --wait; kubectl rollout status statefulset")
+    assert all(read(address, "/v1/cluster")["copies"]["min"] == 2 for address in namespace.addresses())
     namespace.refuses(f"{UPGRADE} --set 'shards={{a,b,c}},firstShards={{a,b,c}}'", "began with [a,b]")
     with while_toggling(namespace):
         pods = pod_ids(namespace)
@@ -148,7 +153,7 @@ def grow_offline(namespace: Namespace) -> None:
         namespace.rolled_out()
 
     namespace.run("likewise keygen cluster.key; kubectl create secret generic key --from-file=cluster.key")
-    apply("voters=none")
+    apply(f"replicas={REPLICAS}")
     with while_toggling(namespace):
         apply("shards={0,b},firstShards={0}")
         namespace.run(f"kubectl exec -i likes-likewise-0 -- /likewise shard open b --wait {AS_ADMIN}")

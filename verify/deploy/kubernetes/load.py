@@ -14,9 +14,9 @@ from namespace import TOKEN, Namespace
 
 # Between two rounds of a like and a read.
 PAUSE_SECONDS = 0.1
-# The documents ask clients to retry once. More attempts are needed while the Service lists a pod that has crashed.
+# The documents ask clients to retry once. More attempts are needed while two voters are down.
 ATTEMPTS = 2
-ATTEMPTS_IN_CRASH = 50
+ATTEMPTS_IN_CRASH = 300
 
 
 def request(

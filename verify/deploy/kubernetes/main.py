@@ -9,6 +9,13 @@ from pathlib import Path
 import documents
 from access import kept_tokens, make_run, open_release
 from backups import restored_helm, restored_kustomize
+from defaults import (
+    adopt_helm,
+    adopt_kustomize,
+    adopt_production,
+    checked_helm,
+    checked_kustomize,
+)
 from failures import lost_memory, lost_volume, memory
 from growth import grow, grow_offline, grow_shards
 from namespace import Namespace
@@ -22,8 +29,8 @@ from operations import (
     shards,
     voters,
 )
-from production import adopt_helm, adopt_kustomize, checked_helm, checked_kustomize
 from rescue import rescue
+from scaling import five_voters, scale
 
 Scenario = Callable[[Namespace], None]
 
@@ -31,7 +38,7 @@ Scenario = Callable[[Namespace], None]
 ROUNDS: list[list[Scenario]] = [
     [grow, released, grow_shards, kustomize, copies, voters, helm, protections, shards, memory, grow_offline, offline],
     [restored_kustomize, restored_helm, checked_kustomize, checked_helm, adopt_helm, adopt_kustomize, rescue],
-    [open_release, kept_tokens, make_run],
+    [scale, five_voters, adopt_production, open_release, kept_tokens, make_run],
     [lost_volume, lost_memory],
 ]
 # The CPU requests of their pods must fit on two cores.

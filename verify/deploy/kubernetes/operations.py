@@ -3,7 +3,7 @@
 import http.client
 import ssl
 
-from documents import ACCESS_VALUES, ROOT, block, block_for_two_nodes
+from documents import ACCESS_VALUES, ROOT, block
 from load import Client, read, request, under_load
 from namespace import Namespace
 
@@ -31,6 +31,8 @@ def upgrade_badly(namespace: Namespace, client: Client, upgrade: str) -> None:
         namespace.run(f"likewise leave --url http://{namespace.addresses()[0]} --token-file admin.token")
         namespace.wait("the first pod restarts", lambda: namespace.container("likes-likewise-0")["restartCount"])
         namespace.wait("it is ready again", lambda: namespace.container("likes-likewise-0")["ready"])
+        first = namespace.addresses()[0]
+        namespace.wait("it takes writes again", lambda: request(first, "GET", "/readyz")[0] == 200)
 
 
 def kustomize(namespace: Namespace) -> None:
@@ -42,7 +44,7 @@ def kustomize(namespace: Namespace) -> None:
         namespace.run(block("$EDITOR"))
         output = namespace.run(block("kubectl debug"), typed="cat /proc/1/cmdline; exit\n")
         assert "/likewise\0serve" in output, f"the debugger does not see the node:\n{output}"
-        namespace.run("kubectl scale statefulset/likewise --replicas=5")
+        namespace.run(block("kubectl scale"))
         namespace.rolled_out()
         assert len(namespace.pods()) == 5
 
@@ -79,7 +81,7 @@ def protections(namespace: Namespace) -> None:
         f" -addext basicConstraints=CA:FALSE -addext 'subjectAltName=DNS:*.{domain}'"
     )
     namespace.run(f"{INSTALL} --set replicas=2,voters=none --wait")
-    namespace.run(block_for_two_nodes("tls.secret"))
+    namespace.run(block("tls.secret"))
     assert "1  helm-test" in namespace.run(block("--all-containers"))
     namespace.refuses(f"{FORGETFUL_UPGRADE} --set replicas=2", "would turn off TLS and authentication")
     namespace.refuses(f"{UPGRADE} --set auth.tokensSecret=", "would turn off authentication")
@@ -114,7 +116,8 @@ def voters(namespace: Namespace) -> None:
     namespace.rolled_out()
     namespace.run(block("--dry-run=client"))
     wait_for_majority()
-    assert "likewise-3,likes-likewise-4" in namespace.run(f"{UPGRADE} --set replicas=5 --dry-run=server")
+    three = "Voters: likes-likewise-0,likes-likewise-1,likes-likewise-2\n"
+    assert three in namespace.run(f"{UPGRADE} --set replicas=5 --dry-run=server")
     namespace.refuses(f"{UPGRADE} --set replicas=1", "first, with --set 'voters={likes-likewise-0,likes-likewise-1}'")
     for command in block("voters=auto").splitlines():
         namespace.run(command)

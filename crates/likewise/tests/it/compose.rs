@@ -119,6 +119,7 @@ fn each_node_of_compose_has_valid_settings() {
         let config =
             Config::load(&arguments.settings, None).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(&config.name, name);
+        assert_eq!(config.copies.min_copies, 2, "{name} must wait for two copies by default");
         let cluster = config.cluster.unwrap();
         assert_eq!(cluster.advertise.as_deref(), Some(format!("{name}:9293").as_str()));
         let joined: BTreeSet<String> =
@@ -141,20 +142,6 @@ fn each_node_of_compose_has_valid_settings() {
         );
         assert_eq!(service["stop_grace_period"], "30s", "the manual documents 30s");
     }
-}
-
-#[test]
-fn only_the_production_file_asks_for_two_copies() {
-    let compose = yaml("compose/compose.yaml");
-    let production = yaml("compose/compose.production.yaml");
-    for (name, node) in nodes(&compose) {
-        assert!(node["environment"]["LIKEWISE_MIN_COPIES"].is_null(), "{name} has a new default");
-        assert_eq!(words(&production["services"][name]["env_file"]), ["production.env"], "{name}");
-    }
-    let file = text("compose/production.env");
-    let added = Vec::from_iter(file.lines().filter(|line| line.starts_with("LIKEWISE_")));
-    assert_eq!(added, ["LIKEWISE_MIN_COPIES=2"]);
-    assert!(flags().contains_key("LIKEWISE_MIN_COPIES"));
 }
 
 #[test]

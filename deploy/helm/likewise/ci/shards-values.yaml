@@ -1,6 +1,6 @@
-# Three shards with two nodes each. The order of the names has no meaning.
+# Three shards with four nodes each. The order of the names has no meaning.
 shards: [c, a, b2]
-replicas: 2
+replicas: 4
 cluster:
   existingSecret: likewise-cluster
 backup:

@@ -1,8 +1,5 @@
-# For production: three nodes in three zones, each write on disk in two of them, and no voters.
-settings:
-  min-copies: 2
+# Three voters in three zones, and each write on disk in two of them.
 zoneFrom: topology
-voters: none
 cluster:
   existingSecret: likewise-cluster
 auth:

@@ -37,10 +37,14 @@ groups:
             docs/operating/alerts.md#a-node-is-down
 
       - alert: LikewiseNodeNotReady
-        # A failed disk and a lack of copies have alerts of their own.
+        # A failed disk, a lack of copies and a lack of voters have alerts of their own.
         expr: >-
           likewise_ready == 0 and on (job, instance) likewise_writable == 1
           unless on (job, instance) likewise_copies_zones < (likewise_copies_min > 1)
+          unless on (job, instance) (
+            likewise_votes_voters_askable < on (job, instance) likewise_votes_majority
+              and on (job, instance) likewise_copies_min > 1
+          )
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -70,9 +74,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is overloaded"
           description: >-
-            The node gets more work than it can finish, so some clients time out. With min-copies 2, spread the clients
-            over all nodes. Before you resize a machine, save its likes, because a resize can wipe a disk. Don't add a
-            fourth node to three. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
+            The node gets more work than it can finish, so some clients time out. Spread the clients over all nodes.
+            Add nodes for more reads, or a shard for more writes. Before you resize a machine, save its likes, because a
+            resize can wipe a disk. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
 
       - alert: LikewiseMemoryHigh
         expr: likewise_memory_used_bytes / likewise_memory_capacity_bytes > 0.8
@@ -160,7 +164,8 @@ groups:
           summary: "{{ $labels.instance }} sees members down: {{ $value }}"
           description: >-
             `likewise members` shows which nodes are down. Start those that have stopped, and keep their data folders.
-            If the nodes disagree about who is down, the network is split. See docs/operating/alerts.md#a-node-is-down
+            If the nodes disagree about who is down, the network is split. Run `likewise forget` only for a node that
+            you have removed permanently. See docs/operating/alerts.md#a-node-is-down
 
       - alert: LikewiseLinkedButDown
         expr: likewise_cluster_linked_but_down > 0
@@ -318,21 +323,37 @@ groups:
         annotations:
           summary: "a move between shards is stuck: {{ $labels.reason }}; nodes that report it: {{ $value }}"
           description: >-
-            No like is lost, and the move goes on when the cause is gone. `likewise shard list` names the nodes and the
-            remedy. See docs/operating/scaling.md#if-a-move-is-refused-or-stuck
+            No like is lost, but writes to the moving posts may get a 503 until the cause is gone. `likewise shard list`
+            names the nodes and the remedy. See docs/operating/scaling.md#if-a-move-is-refused-or-stuck
 
   - name: likewise-votes
     rules:
       - alert: LikewiseNoMajority
+        # Each node reports the voters of its own shard. Further nodes are no substitute for them.
         expr: likewise_votes_voters_askable < on (job, instance) likewise_votes_majority
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} can't reach a majority of the voters ({{ $value }} online)"
+          summary: "{{ $labels.instance }} can't reach a majority of its shard's voters ({{ $value }} online)"
           description: >-
-            Requests with the consistency quorum or linearizable get a 503. `likewise members` shows which voters are
-            missing. Start or reconnect them, and don't shorten the list of voters. See
-            docs/operating/alerts.md#too-few-voters-answer
+            All writes to this shard get a 503, and so do quorum and linearizable reads. With min-copies 1, local writes
+            go on. `likewise members` shows which voters are missing. Start or reconnect them with their data folders,
+            and don't shorten the list of voters. See docs/operating/alerts.md#too-few-voters-answer
+
+      - alert: LikewiseNoSpareVoter
+        # With more than three nodes, there are spare zones even while a voter is down. A sole voter never has a spare.
+        # The restart of a voter takes less time.
+        expr: |
+          likewise_votes_voters_askable == on (job, instance) (likewise_votes_majority > 1)
+            and on (job, instance) likewise_copies_min > 1
+            unless on (job, instance) likewise_copies_zones <= likewise_copies_min
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} will refuse writes if it loses one more of its {{ $value }} voters"
+          description: >-
+            Don't restart a healthy voter now. Bring back the voters that `likewise members` shows as missing. Further
+            nodes can't take their place. See docs/operating/alerts.md#too-few-voters-answer
 
       - alert: LikewiseVoterWithoutVote
         expr: likewise_votes_active == 0 and on (job, instance) likewise_votes_voter == 1
@@ -393,8 +414,8 @@ groups:
           summary: "{{ $labels.instance }} rejects clients at its limit of {{ $labels.at }}"
           description: >-
             For the limit `connections`, give the node more memory and open files, or raise connections-max if you have
-            set it. For `requests`, spread the clients over all nodes if they have min-copies 2. For `bulk`, send at
-            most 8 bulk requests at a time. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
+            set it. For `requests`, spread the clients over all nodes. For `bulk`, send at most 8 bulk requests at a
+            time. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
 
       - alert: LikewiseWritesShed
         expr: rate(likewise_writes_shed_total[5m]) > 0.1
@@ -403,8 +424,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects writes because its queue is full"
           description: >-
-            Writes arrive faster than the disk can store them. Use a faster disk. With min-copies 2, you can also spread
-            the clients over all nodes. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
+            Writes arrive faster than the disk can store them. Use a faster disk, spread the clients over all nodes, or
+            add a shard. See docs/operating/alerts.md#a-node-is-overloaded-or-slow
 
   - name: likewise-disk
     rules:

@@ -1,7 +1,16 @@
 {{/* Copies and zones: `settings.min-copies` and `zoneFrom`. */}}
 
+{{/* The copies of each write. By default they are two, unless the nodes are in memory or no shard has several voters. */}}
 {{- define "likewise.minCopies" -}}
-{{- get .Values.settings "min-copies" | default 1 | int }}
+{{- $voters := include "likewise.allVoters" . | splitList "," | compact }}
+{{- $hasSeveralVoters := gt (len $voters) (include "likewise.shards" . | splitList "," | len) }}
+{{- $default := ternary 2 1 (and $hasSeveralVoters (not .Values.inMemory)) }}
+{{- get .Values.settings "min-copies" | default $default | int }}
+{{- end }}
+
+{{/* Not empty if the nodes can derive the copies from their voters. Other nodes need `min-copies` and `expect-nodes`. */}}
+{{- define "likewise.derivesCopies" -}}
+{{- if and (include "likewise.allVoters" .) (not .Values.inMemory) (not (include "likewise.hasOldImage" .)) }}true{{ end }}
 {{- end }}
 
 {{/*
@@ -38,16 +47,22 @@ topologyKey: kubernetes.io/hostname
 {{- end }}
 {{- end }}
 
-{{/* Refuses an upgrade that turns copies or zones off only because Helm has dropped the earlier values. */}}
+{{/* Refuses an upgrade that lowers the copies or turns zones off only because the earlier values are missing. */}}
 {{- define "likewise.judgeDroppedCopies" -}}
 {{- $before := include "likewise.installed" . | fromYaml }}
-{{- $after := include "likewise.record" . | fromYaml }}
-{{- range list (list "LIKEWISE_MIN_COPIES" "settings.min-copies" "1") (list "LIKEWISE_ZONE" "zoneFrom" "none") }}
-{{- $variable := index . 0 }}
-{{- $value := index . 1 }}
-{{- $off := index . 2 }}
-{{- if and (ne (get $before $variable | default $off) $off) (not (hasKey $after $variable)) }}
-{{- fail (printf "%s: this upgrade would unset it, and acknowledged likes would be less safe. Helm drops earlier values if it gets --set or --values: add --reset-then-reuse-values to keep them. If the change is intended, add --set %s=%s" $value $value $off) }}
+{{- $overrides := include "likewise.overrides" . | fromYaml }}
+{{- $harm := "this upgrade would unset it, and acknowledged likes would be less safe. Helm drops earlier values if it gets --set or --values: add --reset-then-reuse-values to keep them" }}
+{{- $copies := include "likewise.minCopies" . | int }}
+{{- $copiesBefore := get $before "LIKEWISE_MIN_COPIES" }}
+{{- $isChosen := or (get .Values.settings "min-copies") (hasKey $overrides "LIKEWISE_MIN_COPIES") }}
+{{- /* For an override, the record has the source instead of the number. */}}
+{{- $isLowered := or (gt (int $copiesBefore) $copies) (hasPrefix "extraEnv" $copiesBefore) }}
+{{- if and $isLowered (not $isChosen) }}
+{{- $withVoters := ternary ". For two copies by default, add --set voters=auto" "" (eq (toString .Values.voters) "none") }}
+{{- fail (printf "settings.min-copies: %s%s. If the change is intended, add --set settings.min-copies=%d" $harm $withVoters $copies) }}
 {{- end }}
+{{- $hadZones := ne (get $before "LIKEWISE_ZONE" | default "none") "none" }}
+{{- if and $hadZones (not .Values.zoneFrom) (not (hasKey $overrides "LIKEWISE_ZONE")) }}
+{{- fail (printf "zoneFrom: %s. If the change is intended, add --set zoneFrom=none" $harm) }}
 {{- end }}
 {{- end }}

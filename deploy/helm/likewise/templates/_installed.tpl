@@ -12,7 +12,7 @@
 {{- dig "data" dict $record | toYaml }}
 {{- end }}
 
-{{/* The variables, the nodes' backup and the shards to record for the next upgrade. Overrides count only where their loss is refused. */}}
+{{/* The variables, the nodes' backup, the shards and the voters to record for the next upgrade. Overrides count only where their loss is refused. */}}
 {{- define "likewise.record" -}}
 {{- $overrides := include "likewise.overrides" . | fromYaml }}
 {{- $access := pick $overrides "LIKEWISE_TOKENS" "LIKEWISE_TOKENS_FILE" "LIKEWISE_JWKS_FILE" "LIKEWISE_JWKS_URL" "LIKEWISE_PUBLIC" "LIKEWISE_ANONYMOUS" "LIKEWISE_OPEN" }}
@@ -21,6 +21,8 @@
 {{- with .Values.zoneFrom }}{{ $_ := set $record "LIKEWISE_ZONE" . }}{{ end }}
 {{- if include "likewise.nodesBackUp" . }}{{ $_ := set $record "backup" .Values.backup.target }}{{ end }}
 {{- if .Values.shards }}{{ $_ := set $record "shards" (include "likewise.shards" .) }}{{ end }}
+{{- /* With shards, the names of all lists are together, which is not the value of any variable. */}}
+{{- with include "likewise.allVoters" . }}{{ $_ := set $record (ternary "LIKEWISE_VOTERS" "voters" (empty $.Values.shards)) . }}{{ end }}
 {{- toYaml $record }}
 {{- end }}
 

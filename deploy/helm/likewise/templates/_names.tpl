@@ -55,6 +55,11 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 {{- end }}
 
+{{/* Not empty if the image is known to be older than 0.10.0. Such nodes make one copy by default, whatever their voters. */}}
+{{- define "likewise.hasOldImage" -}}
+{{- with include "likewise.imageVersion" . }}{{ if semverCompare "<0.10.0" . }}true{{ end }}{{ end }}
+{{- end }}
+
 {{/* Service meshes and monitors recognize the protocol by the name of the port. */}}
 {{- define "likewise.portName" -}}
 {{- ternary "https" "http" (not (empty .Values.tls.secret)) }}

@@ -19,16 +19,20 @@ LIKEWISE_CLUSTER_NAME: {{ $fullname | quote }}
 LIKEWISE_CLUSTER: {{ printf "%s:9293" .Values.bindAddress | quote }}
 LIKEWISE_CLUSTER_KEY_FILE: {{ printf "/etc/likewise/cluster/%s" .Values.cluster.secretKey }}
 LIKEWISE_JOIN: {{ $fullname }}-nodes:9293
-{{- if not (get .Values.settings "expect-nodes") }}
+{{- $derivesCopies := include "likewise.derivesCopies" . }}
+{{- $copies := get .Values.settings "min-copies" }}
+{{- if not (or $derivesCopies $copies) }}
+LIKEWISE_MIN_COPIES: {{ include "likewise.minCopies" . | quote }}
+{{- end }}
+{{- /* A node that is told to make one copy counts no voters. An override may ask for that too. */}}
+{{- $mayHaveOneCopy := or (eq (int $copies) 1) (hasKey (include "likewise.overrides" . | fromYaml) "LIKEWISE_MIN_COPIES") (include "likewise.hasHiddenSettings" .) }}
+{{- if and (or (not $derivesCopies) $mayHaveOneCopy) (not (get .Values.settings "expect-nodes")) }}
 {{- /* With three, two empty nodes don't take each other for the cluster, and a larger cluster may have nodes down. */}}
 LIKEWISE_EXPECT_NODES: {{ min 3 .Values.replicas | max 1 | quote }}
 {{- end }}
 {{- $first := include "likewise.firstShards" . }}
 {{- if ne $first "0" }}
 LIKEWISE_SHARDS: {{ $first | quote }}
-{{- end }}
-{{- with include "likewise.voters" . }}
-LIKEWISE_VOTERS: {{ . }}
 {{- end }}
 {{- with .Values.auth }}
 {{- if .tokensSecret }}

@@ -101,7 +101,4 @@ and its selector, which Kubernetes can't change.
 {{- if not $kept }}
 {{- fail (printf "shards: all likes are in [%s], which this upgrade would remove%s. Add the new shards first, with --set 'shards={%s,%s}'. To remove a shard afterwards, run `likewise shard close NAME --wait`, and then take it out of the list" $before (ternary "; a release without shards is the one shard 0" "" (eq $before "0")) $before $after) }}
 {{- end }}
-{{- if and $installed.LIKEWISE_VOTERS .Values.shards }}
-{{- fail "shards: this release has voters, which rule out shards. 1. Change clients that ask for quorum or linearizable to local. 2. Upgrade with --wait --set voters=none, and without shards and settings.consistency. 3. Repeat this upgrade. See \"Go without voters\" in docs/operating/scaling.md" }}
-{{- end }}
 {{- end }}

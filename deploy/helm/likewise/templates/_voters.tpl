@@ -1,46 +1,125 @@
-{{/*
-The voters, from the value `voters`; empty if there are none.
-*/}}
-{{- define "likewise.voters" -}}
-{{- $fullname := include "likewise.fullname" . }}
-{{- $replicas := int .Values.replicas }}
-{{- if .Values.shards }}
-{{- if kindIs "slice" .Values.voters }}
-{{- fail "voters: they can't be combined with shards, because each shard would need voters of its own; use auto, which means none here, or unset shards" }}
+{{/* Voters. Each shard has a list of its own, which names pods of its StatefulSet. */}}
+
+{{/* Not empty if `voters: auto` names voters. A voter needs a disk that it syncs, and 0.9.0 refuses voters in shards. */}}
+{{- define "likewise.hasAutomaticVoters" -}}
+{{- $isDurable := and (not .Values.inMemory) (eq (get .Values.settings "durability" | default "always") "always") }}
+{{- if and $isDurable (not (and .Values.shards (include "likewise.hasOldImage" .))) }}true{{ end }}
 {{- end }}
-{{- else if kindIs "slice" .Values.voters }}
+
+{{/* The names in the list `.Names` that are pods of the StatefulSet `.Set`, with commas. */}}
+{{- define "likewise.podsOfSet" -}}
 {{- $pods := list }}
-{{- range until $replicas }}{{ $pods = append $pods (printf "%s-%d" $fullname .) }}{{ end }}
-{{- range .Values.voters }}
-{{- if not (has . $pods) }}
-{{- fail (printf "voters: there is no node %q; the %d nodes are %s" . $replicas (join ", " $pods)) }}
+{{- range .Names }}
+{{- if regexMatch (printf "^%s-[0-9]+$" (regexQuoteMeta $.Set)) . }}{{ $pods = append $pods . }}{{ end }}
 {{- end }}
+{{- join "," $pods }}
 {{- end }}
-{{- join "," .Values.voters }}
-{{- else if and (eq .Values.voters "auto") (not .Values.inMemory) }}
-{{- $count := min 5 $replicas }}
-{{- $count = sub $count (sub 1 (mod $count 2)) }}
-{{- $voters := list }}
-{{- range until (int $count) }}{{ $voters = append $voters (printf "%s-%d" $fullname .) }}{{ end }}
-{{- join "," $voters }}
+
+{{/* The voters of the StatefulSet `.Set`, with commas; empty if it has none. */}}
+{{- define "likewise.voters" -}}
+{{- $listed := "" }}
+{{- if kindIs "slice" .Values.voters }}
+{{- $listed = include "likewise.podsOfSet" (dict "Set" .Set "Names" .Values.voters) }}
+{{- end }}
+{{- if $listed }}
+{{- $listed }}
+{{- else if and (ne (toString .Values.voters) "none") (include "likewise.hasAutomaticVoters" .) }}
+{{- .Set }}-0{{ if ge (int .Values.replicas) 3 }},{{ .Set }}-1,{{ .Set }}-2{{ end }}
 {{- end }}
 {{- end }}
 
-{{/*
-Refuses a new list that removes a majority of the current voters, because changes confirmed by that majority might exist on
-no other node. The current list comes from the cluster. Without access to it, as in offline rendering, nothing is refused.
-*/}}
-{{- define "likewise.judgeVoters" -}}
-{{- $before := get (include "likewise.installed" . | fromYaml) "LIKEWISE_VOTERS" }}
-{{- $after := include "likewise.voters" . }}
-{{- if and $before $after }}
-{{- $old := splitList "," $before }}
-{{- $new := splitList "," $after }}
-{{- $kept := list }}
-{{- range $old }}{{ if has . $new }}{{ $kept = append $kept . }}{{ end }}{{ end }}
-{{- if le (mul 2 (len $kept)) (sub (len $old) 1) }}
-{{- fail (printf "voters: changing %s to %s removes a majority of the voters at once, and could lose likes that they have confirmed. Keep the number of nodes and remove fewer voters first, with --set 'voters={%s}'; continue when `likewise members` shows all of them as active" $before $after (join "," (slice $old 0 (int (add 1 (div (len $old) 2)))))) }}
+{{/* The voters of all shards, with commas; empty if there are none. */}}
+{{- define "likewise.allVoters" -}}
+{{- $lists := list }}
+{{- range include "likewise.sets" . | fromYamlArray }}
+{{- $lists = append $lists (include "likewise.voters" (dict "Set" .Set "Values" $.Values "Chart" $.Chart)) }}
 {{- end }}
+{{- compact $lists | join "," }}
+{{- end }}
+
+{{/* The voters that the StatefulSet `.Set` has in the installed release; empty in offline rendering. */}}
+{{- define "likewise.installedVoters" -}}
+{{- $installed := include "likewise.installed" . | fromYaml }}
+{{- $names := or $installed.voters $installed.LIKEWISE_VOTERS "" | splitList "," }}
+{{- include "likewise.podsOfSet" (dict "Set" .Set "Names" $names) }}
+{{- end }}
+
+{{/*
+The selector of the pods that the scheduler must keep apart. These are the voters, because further pods don't make up for
+two voters on one machine. Where the voters alone can't make the copies, they are all pods of the shard.
+*/}}
+{{- define "likewise.spreadSelector" -}}
+{{- $indexes := list }}
+{{- range include "likewise.voters" . | splitList "," | compact }}
+{{- $indexes = append $indexes (splitList "-" . | last) }}
+{{- end -}}
+matchLabels: {{- include "likewise.selector" . | nindent 2 }}
+{{- if ge (len $indexes) (include "likewise.minCopies" . | max 2) }}
+matchExpressions:
+  - key: apps.kubernetes.io/pod-index
+    operator: In
+    values: {{ toJson $indexes }}
+{{- end }}
+{{- end }}
+
+{{/* Refuses a list with a name that no pod has, and unsafe changes of the installed lists. */}}
+{{- define "likewise.judgeVoters" -}}
+{{- $sets := include "likewise.sets" . | fromYamlArray }}
+{{- if kindIs "slice" .Values.voters }}
+{{- $pods := list }}
+{{- range $set := $sets }}
+{{- range until (int $.Values.replicas) }}{{ $pods = append $pods (printf "%s-%d" $set.Set .) }}{{ end }}
+{{- if gt (include "likewise.voters" (merge $set $) | splitList "," | len) 15 }}
+{{- fail (printf "voters: the list has too many pods of %s; name at most 15" $set.Set) }}
+{{- end }}
+{{- end }}
+{{- range .Values.voters }}
+{{- if not (has . $pods) }}
+{{- fail (printf "voters: there is no node %q; the %d nodes are %s" . (len $pods) (join ", " $pods)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- include "likewise.judgeChangeOfVoters" . }}
+{{- end }}
+
+{{/*
+Refuses two changes of the installed lists. Without access to the cluster, as in offline rendering, nothing is refused.
+- A list must not lose a majority, because writes that this majority has confirmed might exist on no other node. The nodes
+  refuse such a list too, but only after Kubernetes has removed pods.
+- `auto` must not shorten a list of more than three, because writes pause during the change. Chart 0.9.0 named five voters.
+*/}}
+{{- define "likewise.judgeChangeOfVoters" -}}
+{{- $before := list }}
+{{- $nextStep := list }}
+{{- $dropsMajority := "" }}
+{{- $isShortened := false }}
+{{- range include "likewise.sets" . | fromYamlArray }}
+{{- $set := merge . $ }}
+{{- $old := include "likewise.installedVoters" $set | splitList "," | compact }}
+{{- $new := include "likewise.voters" $set | splitList "," | compact }}
+{{- if and $old $new }}
+{{- $majority := add1 (div (len $old) 2) | int }}
+{{- $dropped := list }}
+{{- range $old }}{{ if not (has . $new) }}{{ $dropped = append $dropped . }}{{ end }}{{ end }}
+{{- $before = concat $before $old }}
+{{- if ge (len $dropped) $majority }}
+{{- $dropsMajority = printf "changing %s to %s" (join "," $old) (join "," $new) }}
+{{- /* The next step keeps the voters that stay, and drops only a minority. */}}
+{{- $step := $old }}
+{{- range slice (reverse $dropped) 0 (sub $majority 1) }}{{ $step = without $step . }}{{ end }}
+{{- /* A sole voter can't be dropped at all, so its successors must join it first. */}}
+{{- $nextStep = concat $nextStep (ternary (concat $old $new) $step (eq (len $old) 1)) }}
+{{- else }}
+{{- $nextStep = concat $nextStep $old }}
+{{- $isShortened = or $isShortened (and (gt (len $old) 3) (eq (toString $.Values.voters) "auto")) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if $dropsMajority }}
+{{- fail (printf "voters: %s removes a majority of the voters at once, and could lose likes that they have confirmed. Keep the number of nodes and remove fewer voters first, with --set 'voters={%s}'; continue when `likewise members` shows all of them as active" $dropsMajority (join "," $nextStep)) }}
+{{- end }}
+{{- if $isShortened }}
+{{- fail (printf "voters: this release has more voters than the three that auto names. Keep them with --set 'voters={%s}'. To go to three, name the first three in an upgrade of its own, during which some writes fail" (join "," $before)) }}
 {{- end }}
 {{- end }}
 
@@ -49,15 +128,17 @@ Refuses incompatible settings. The node would refuse them too, but only after a 
 */}}
 {{- define "likewise.judgeSettings" -}}
 {{- $settings := .Values.settings }}
-{{- $voters := include "likewise.voters" . }}
+{{- $voters := include "likewise.allVoters" . }}
 {{- $durability := default "always" (get $settings "durability") }}
 {{- if and $voters (ne $durability "always") (not .Values.inMemory) }}
-{{- fail (printf "settings.durability: with %s a voter could lose what it has confirmed; use always, or voters: none" $durability) }}
+{{- fail (printf "settings.durability: with %s a voter could lose what it has confirmed; use always, or voters: auto, which then names none" $durability) }}
 {{- end }}
 {{- $consistency := default "local" (get $settings "consistency") }}
+{{- if and .Values.shards (ne $consistency "local") }}
+{{- fail (printf "settings.consistency: %s can't be combined with shards; use local" $consistency) }}
+{{- end }}
 {{- if and (not $voters) (ne $consistency "local") }}
-{{- $remedy := ternary "; set them, or use local" ", which can't be combined with shards; use local" (empty .Values.shards) }}
-{{- fail (printf "settings.consistency: %s needs voters%s" $consistency $remedy) }}
+{{- fail (printf "settings.consistency: %s needs voters; set them, or use local" $consistency) }}
 {{- end }}
 {{- if and .Values.redis.enabled (ne $consistency "local") }}
 {{- fail (printf "redis.enabled: Redis clients only get local consistency, but settings.consistency is %s; unset one of them" $consistency) }}

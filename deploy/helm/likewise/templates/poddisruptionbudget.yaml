@@ -8,6 +8,7 @@ metadata:
   name: {{ .Set }}
   labels: {{- include "likewise.labels" . | nindent 4 }}
 spec:
+  # One pod at any size, because any two pods may be a majority of the voters.
   maxUnavailable: 1
   # A node that is not ready serves no requests, so it must not block a drain.
   unhealthyPodEvictionPolicy: AlwaysAllow

@@ -12,6 +12,7 @@
 {{- range include "likewise.sets" . | fromYamlArray }}
 {{- with merge . $ }}
 {{- $selector := include "likewise.selector" . }}
+{{- $spreadSelector := include "likewise.spreadSelector" . }}
 {{- /* The original set also selects the pods of later shards. Kubernetes leaves those alone, because they have an owner. */}}
 {{- $fixedSelector := include "likewise.selector" (ternary $ . .IsOriginal) }}
 ---
@@ -25,7 +26,7 @@ spec:
   replicas: {{ . }}
   {{- end }}
   serviceName: {{ $fullname }}-nodes
-  # Nodes start and stop at the same time, because none depends on another. Updates still replace one at a time.
+  # Nodes start at the same time, because new voters wait for each other. Updates still replace one at a time.
   podManagementPolicy: Parallel
   minReadySeconds: {{ .Values.minReadySeconds }}
   selector:
@@ -97,8 +98,7 @@ spec:
           {{- else }}
           whenUnsatisfiable: ScheduleAnyway
           {{- end }}
-          labelSelector:
-            matchLabels: {{- $selector | nindent 14 }}
+          labelSelector: {{- $spreadSelector | nindent 12 }}
         {{- end }}
         {{- end }}
       containers:
@@ -132,6 +132,11 @@ spec:
             - name: {{ $name }}
               value: {{ $value | replace "$" "$$" | quote }}
             {{- end }}
+            {{- end }}
+            {{- $voters := include "likewise.voters" . }}
+            {{- if and $voters (not (hasKey $overrides "LIKEWISE_VOTERS")) }}
+            - name: LIKEWISE_VOTERS
+              value: {{ $voters | quote }}
             {{- end }}
             - name: LIKEWISE_NAME
               valueFrom:

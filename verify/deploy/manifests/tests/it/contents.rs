@@ -33,14 +33,12 @@ fn the_plain_renderings_have_the_expected_objects() {
     assert_eq!(contents("kustomize-base"), base);
     assert_eq!(contents("kustomize-memory"), base);
     assert_eq!(contents("kustomize-zones"), base);
-    assert_eq!(contents("kustomize-production"), base);
     let mut with_backup = base.to_vec();
     with_backup.insert(1, "ConfigMap likewise-backup");
     assert_eq!(contents("kustomize-backup"), with_backup);
     let mut minikube = base.to_vec();
     minikube.insert(4, "Service distributed-likes-service-cluster");
     assert_eq!(contents("kustomize-minikube"), minikube);
-    assert_eq!(contents("kustomize-minikube-production"), minikube);
     let mut chart: Vec<&str> =
         base.into_iter().filter(|object| *object != "Secret likewise-cluster").collect();
     chart[0] = "ConfigMap likewise-installed";
@@ -50,7 +48,6 @@ fn the_plain_renderings_have_the_expected_objects() {
     assert_eq!(contents("helm-memory"), chart);
     assert_eq!(contents("helm-zones"), chart);
     assert_eq!(contents("helm-backup"), chart);
-    assert_eq!(contents("helm-production"), chart);
     let added = ["Pod likewise-b-test", "PodDisruptionBudget likewise-b", "StatefulSet likewise-b"];
     let mut grown = [&chart[..], &added[..]].concat();
     grown.sort_unstable();
@@ -98,5 +95,5 @@ fn the_larger_renderings_have_the_expected_objects() {
             "StatefulSet likewise-c",
         ]
     );
-    assert_eq!(rendering_names().len(), 16, "a rendering is missing in these tests");
+    assert_eq!(rendering_names().len(), 13, "a rendering is missing in these tests");
 }

@@ -70,7 +70,7 @@ fn helm_test_reads_from_every_node_after_a_like_and_after_the_unlike() {
             assert_eq!(pod["metadata"]["annotations"]["helm.sh/hook"], "test");
         }
     }
-    assert_eq!(tested, 12);
+    assert_eq!(tested, 11);
 }
 
 #[test]

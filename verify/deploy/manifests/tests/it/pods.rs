@@ -210,7 +210,7 @@ fn rendered_secrets_contain_no_key() {
     let comment = "IyBOb3QgYSBrZXk6IG1ha2Ugb25lIHdpdGggYGxpa2V3aXNlIGtleWdlbmAuCg==";
     let renderings = renderings();
     let secrets: Vec<&Value> = renderings.iter().flat_map(|chart| chart.all("Secret")).collect();
-    assert_eq!(secrets.len(), 7);
+    assert_eq!(secrets.len(), 5);
     for secret in secrets {
         assert_eq!(secret["data"], json!({ "cluster.key": comment }));
         assert!(secret["stringData"].is_null());

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::rendering::{Rendering, list, name, protocol, rendering, renderings, text};
+use super::settings::variables;
 
 /// The labels of the pods of nodes.
 pub(crate) fn node_labels(rendering: &Rendering) -> &Value {
@@ -22,15 +23,26 @@ pub(crate) fn matches(selector: &Value, labels: &Value) -> bool {
 }
 
 #[test]
-fn the_stateful_set_selects_and_spreads_its_pods() {
+fn the_stateful_set_selects_its_pods_and_spreads_its_voters() {
     for rendering in renderings() {
         let labels = node_labels(&rendering);
         assert!(matches(&rendering.set()["selector"], labels), "{}", rendering.name);
         let spread = list(&rendering.pod()["topologySpreadConstraints"]);
         let over: Vec<&str> = spread.clone().map(|rule| text(&rule["topologyKey"])).collect();
         assert_eq!(over, ["topology.kubernetes.io/zone", "kubernetes.io/hostname"]);
+        let variables = variables(&rendering);
+        let voters = variables.get("LIKEWISE_VOTERS").into_iter().flat_map(|list| list.split(','));
+        let indexes: Vec<&str> = voters.map(|voter| voter.rsplit_once('-').unwrap().1).collect();
+        // Without several voters, all pods are spread.
+        let only_voters = if indexes.len() > 1 {
+            json!([{ "key": "apps.kubernetes.io/pod-index", "operator": "In", "values": indexes }])
+        } else {
+            Value::Null
+        };
         for spread in spread {
-            assert!(matches(&spread["labelSelector"], labels), "{}", rendering.name);
+            let selector = &spread["labelSelector"];
+            assert!(selects(&selector["matchLabels"], labels), "{}", rendering.name);
+            assert_eq!(selector["matchExpressions"], only_voters, "{}", rendering.name);
         }
     }
 }
@@ -105,6 +117,7 @@ fn minikube_has_a_fixed_port_and_service_name() {
     assert_eq!(rendering.node()["imagePullPolicy"], "Never");
 }
 
+/// Any two pods may be a majority of the voters, so the budget does not grow with the number of pods.
 #[test]
 fn a_disruption_budget_allows_one_unavailable_node() {
     for rendering in renderings() {
@@ -171,7 +184,7 @@ fn network_policies_allow_only_nodes_at_the_cluster_port() {
             assert_eq!(more, expected, "{}", rendering.name);
         }
     }
-    assert_eq!(policies, 18);
+    assert_eq!(policies, 15);
 }
 
 #[test]

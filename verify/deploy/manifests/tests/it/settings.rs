@@ -143,15 +143,13 @@ fn data_is_on_the_volume_or_in_memory() {
 }
 
 #[test]
-fn the_first_nodes_are_voters() {
+fn the_first_three_nodes_of_each_shard_are_its_voters() {
     for rendering in renderings() {
         let voters = config(&rendering, 0).voters.map(|voters| voters.names().to_vec());
         let set = name(rendering.the("StatefulSet"));
         let count = match rendering.name.as_str() {
-            "kustomize-memory" | "helm-memory" | "helm-shards" | "helm-grown"
-            | "kustomize-zones" | "helm-zones" => 0,
+            "kustomize-memory" | "helm-memory" => 0,
             "helm-single" => 1,
-            "helm-everything" => 5,
             _ => 3,
         };
         let first: Vec<String> = (0..count).map(|number| format!("{set}-{number}")).collect();
@@ -161,57 +159,52 @@ fn the_first_nodes_are_voters() {
 }
 
 #[test]
-fn copies_and_zones_are_set_only_on_request_and_then_bind_the_scheduler() {
-    // The next test covers the production files.
-    for rendering in renderings().into_iter().filter(|it| !it.name.ends_with("-production")) {
+fn a_write_has_two_copies_by_default() {
+    for rendering in renderings() {
+        let expected = match rendering.name.as_str() {
+            "kustomize-memory" | "helm-memory" | "helm-single" => 1,
+            "helm-everything" => 3,
+            _ => 2,
+        };
+        for number in 0..rendering.replicas() {
+            let copies = config(&rendering, number).copies.min_copies;
+            assert_eq!(copies, expected, "{}", rendering.name);
+        }
+    }
+}
+
+#[test]
+fn zones_are_set_only_on_request_and_then_bind_the_scheduler() {
+    for rendering in renderings() {
         let expected = match rendering.name.as_str() {
             "kustomize-zones" | "helm-zones" => Some((2, "zone-0", "topology.kubernetes.io/zone")),
             "helm-everything" => Some((3, "machine-0", "kubernetes.io/hostname")),
-            // An upgrade must not change these, and an image of release 0.3.0 knows neither variable.
             _ => None,
         };
         let variables = variables(&rendering);
-        let copies = variables.get("LIKEWISE_MIN_COPIES").map(|it| it.parse::<u64>().unwrap());
-        assert_eq!(copies, expected.map(|it| it.0), "{}", rendering.name);
         let zone = variables.get("LIKEWISE_ZONE").map(String::as_str);
         assert_eq!(zone, expected.map(|it| it.1), "{}", rendering.name);
         let required = list(&rendering.pod()["topologySpreadConstraints"])
             .find(|rule| rule["whenUnsatisfiable"] == "DoNotSchedule");
         let key = required.map(|rule| text(&rule["topologyKey"]));
         assert_eq!(key, expected.map(|it| it.2), "{}", rendering.name);
-        assert_eq!(required.and_then(|it| it["minDomains"].as_u64()), copies, "{}", rendering.name);
-    }
-}
-
-/// Any other change could lock out the clients of a running cluster, or keep its pods from starting.
-#[test]
-fn a_production_file_changes_only_the_number_of_copies() {
-    for (before, after) in [
-        ("helm-default", "helm-production"),
-        ("kustomize-base", "kustomize-production"),
-        ("kustomize-minikube", "kustomize-minikube-production"),
-    ] {
-        let before = rendering(before);
-        let after = rendering(after);
-        let mut expected = variables(&before);
-        expected.insert("LIKEWISE_MIN_COPIES".to_owned(), "2".to_owned());
-        assert_eq!(variables(&after), expected, "{}", after.name);
-        let spread = "topologySpreadConstraints";
-        assert_eq!(after.pod()[spread], before.pod()[spread], "{}", after.name);
-        assert_eq!(after.pod()["volumes"], before.pod()["volumes"], "{}", after.name);
+        let domains = required.and_then(|rule| rule["minDomains"].as_u64());
+        assert_eq!(domains, expected.map(|it| it.0), "{}", rendering.name);
     }
 }
 
 #[test]
-fn an_empty_node_waits_for_other_nodes_of_its_shard() {
+fn an_empty_node_without_voters_waits_for_other_nodes() {
     for rendering in renderings() {
         let expected = match rendering.name.as_str() {
-            "helm-single" => "1",
-            "helm-shards" => "2",
-            "helm-everything" => "4",
-            _ => "3",
+            "kustomize-memory" | "helm-memory" => Some("3"),
+            // The values have every setting.
+            "helm-everything" => Some("4"),
+            _ => None,
         };
-        assert_eq!(variables(&rendering)["LIKEWISE_EXPECT_NODES"], expected, "{}", rendering.name);
+        let variables = variables(&rendering);
+        let found = variables.get("LIKEWISE_EXPECT_NODES").map(String::as_str);
+        assert_eq!(found, expected, "{}", rendering.name);
     }
 }
 

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::rendering::{Rendering, documents, list, name, rendering, text};
-use super::services::{matches, node_labels};
+use super::services::{node_labels, selects};
 use super::settings::config;
 
 #[test]
@@ -57,7 +57,7 @@ fn assert_own_selectors(renderings: &[Rendering]) {
         assert!(selectors.len() >= 3);
         for (other_number, other) in renderings.iter().enumerate() {
             for selector in &selectors {
-                let is_selected = matches(selector, node_labels(other));
+                let is_selected = selects(&selector["matchLabels"], node_labels(other));
                 assert_eq!(is_selected, number == other_number, "{selector}");
             }
         }
