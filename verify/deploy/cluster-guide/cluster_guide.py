@@ -1,4 +1,6 @@
-"""Runs the blocks of the guide to a cluster, each on the machines that the page names. `run` starts this file.
+"""Runs the blocks of the guide to a cluster, each on the machines that the page names.
+
+`run` starts this file once for each scenario: `three-nodes` and `growth`.
 
 The only block that is left out is the one for Let's Encrypt, which is an alternative that needs the internet.
 For the same reason, the nodes back up to the folder that the page offers in place of S3.
@@ -7,6 +9,7 @@ For the same reason, the nodes back up to the folder that the page offers in pla
 import json
 import re
 import subprocess
+import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -58,6 +61,15 @@ def apply(machine: int, language: str, block: str) -> str:
         return run(machine, f"cat >> {SETTINGS_FILE}", block)
     if "certbot" in block:
         return ""
+    if block.startswith("name=likes-2 "):
+        run(machine, f"install -d -o likewise -g likewise -m 700 {TARGET}-likes-{machine}")
+        return run(machine, block.replace("likes-2", f"likes-{machine}").replace("10.0.0.2", f"10.0.0.{machine}"))
+    if "likewise check" in block and machine != GATEWAY:
+        # The page says to repeat this check.
+        restart, check = block.splitlines()
+        run(machine, restart)
+        run(machine, f"for attempt in $(seq 60); do {check} >/dev/null && break; sleep 1; done")
+        return run(machine, check)
     if "likewise check" in block:
         # A person takes longer to get to this block than the services take to start.
         wait_until("Prometheus sees ready nodes and a fresh backup", is_running)
@@ -144,7 +156,47 @@ def lose_disks(nodes: list[int]) -> None:
         run(GATEWAY, f"{CURL} -f --retry 120 --retry-delay 1 --retry-connrefused 10.0.0.{node}:8081/readyz")
 
 
-def main() -> None:
+def section_of_nodes(heading: str) -> str:
+    [section] = [text for text in (PAGES / "nodes.md").read_text().split("\n## ") if text.startswith(heading)]
+    return section
+
+
+def start_blog() -> None:
+    """Installs the package on three machines, and follows blog.md on the first one."""
+    for machine in MACHINES["each node"]:
+        run(machine, "make package && apt install ~/target/package-files/likewise_*.deb")
+    [init] = blocks_under("building/blog.md", "2. Start the node")
+    run(1, f"install -d -o likewise -g likewise -m 700 {TARGET}")
+    run(1, init.replace("s3://backups/likes", TARGET))
+    # Caddy makes its own certificate, because it can't reach Let's Encrypt.
+    caddyfile = "{\nlocal_certs\nskip_install_trust\nstorage file_system /var/lib/caddy\n}\n"
+    run(1, "cat > /etc/caddy/Caddyfile", f"{caddyfile}import /etc/likewise/Caddyfile\n")
+    run(1, "apt install caddy")
+
+
+def call_blog(method: str, path: str, token: str = "", retries: int = 0) -> Any:
+    curl = "curl -fsS --insecure --max-time 60 --resolve likes.example:443:10.0.0.1 --retry-all-errors --retry-delay 1"
+    header = f"-H 'Authorization: Bearer {token}'" if token else ""
+    return json.loads(run(GATEWAY, f"{curl} --retry {retries} -X {method} {header} https://likes.example{path}"))
+
+
+def growth() -> None:
+    start_blog()
+    visitor = call_blog("POST", "/v1/visitors", retries=60)
+    like = f"/v1/posts/blog%2Fbread/likes/{visitor['user']}"
+    assert call_blog("PUT", like, visitor["token"])["likes"] == 1
+    # Earlier packages installed these lines.
+    run(1, f"cat >> {SETTINGS_FILE}", "min-copies = 1\nexpect-nodes = 1\n")
+
+    follow(section_of_nodes("From one node to three"))
+    assert call_blog("GET", "/v1/posts/blog%2Fbread", retries=60)["likes"] == 1
+    run(1, "start-stop-daemon --stop --retry KILL/10 --pidfile /var/likewise.pid")
+    unlike = call_blog("DELETE", like, visitor["token"])
+    assert unlike["changed"] and unlike["likes"] == 0, f"the new nodes don't serve the old visitor: {unlike}"
+    print("a blog grows to three nodes, and its visitor can unlike while the first node is down")
+
+
+def three_nodes() -> None:
     guide = (PAGES / "cluster.md").read_text()
     assert f'`backup = "{TARGET}"`' in guide, "the page no longer offers this folder"
     follow(guide)
@@ -160,9 +212,7 @@ def main() -> None:
     assert call("GET", "/v1/posts/hello")["likes"] == 2, "three new disks lack the likes"
     wait_until("Prometheus sees ready nodes and a fresh backup", is_running)
 
-    sections = (PAGES / "nodes.md").read_text().split("\n## ")
-    [way_back] = [section for section in sections if section.startswith("From three nodes to one")]
-    follow(way_back)
+    follow(section_of_nodes("From three nodes to one"))
     assert targets() == ["up"], "Prometheus must scrape one node"
     lose_disks([1])
     unlike = call("DELETE", like, visitor["token"])
@@ -171,4 +221,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    {"three-nodes": three_nodes, "growth": growth}[sys.argv[1]]()
