@@ -105,7 +105,7 @@ tests:
               summary: "nodes have different settings for copies; nodes that report it: 2"
               description: >-
                 Some acknowledged likes may have fewer copies than you expect. `likewise members` shows the settings
-                of each node. Restart those that differ. See docs/operating/copies.md#turning-it-on-in-a-running-cluster
+                of each node. Restart those that differ. See docs/operating/voters.md#adding-voters-to-a-running-cluster
 
   - name: a cluster with one copy has no alert about copies
     interval: 1m

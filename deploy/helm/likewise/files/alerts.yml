@@ -299,7 +299,7 @@ groups:
           summary: "nodes have different settings for copies; nodes that report it: {{ $value }}"
           description: >-
             Some acknowledged likes may have fewer copies than you expect. `likewise members` shows the settings of
-            each node. Restart those that differ. See docs/operating/copies.md#turning-it-on-in-a-running-cluster
+            each node. Restart those that differ. See docs/operating/voters.md#adding-voters-to-a-running-cluster
 
   - name: likewise-shards
     rules:

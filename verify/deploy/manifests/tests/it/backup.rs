@@ -71,7 +71,7 @@ fn a_backup_to_a_volume_has_the_defaults_of_the_program_and_reaches_only_nodes()
     let [settings, default] =
         [settings, default.settings].map(|of| [of.interval, of.full_every, of.keep, of.patience]);
     assert_eq!(settings, default);
-    assert_eq!(node.url.split(',').count(), 12);
+    assert_eq!(node.url.split(',').count(), 9);
     for set in rendering("helm-shards").all("StatefulSet") {
         assert!(
             node.url.contains(&format!("http://{}-1.likewise-nodes.likes.svc:8080", name(set)))
