@@ -28,9 +28,9 @@ pub(crate) fn start(folder: &Path, size: usize, flags: &[&str]) -> Vec<Node> {
     start_each(folder, size, Durability::Always, |_, setup| setup.with(flags))
 }
 
-/// Starts a cluster in which all nodes are voters, and waits until the voters are active.
+/// Starts a cluster in which all nodes are voters, and waits until the voters are active. A `local` write waits for no other node.
 pub(crate) fn start_voting(folder: &Path, size: usize) -> Vec<Node> {
-    let nodes = start(folder, size, &["--voters", &NAMES[..size].join(",")]);
+    let nodes = start(folder, size, &["--voters", &NAMES[..size].join(","), "--min-copies", "1"]);
     nodes.iter().for_each(|node| node.child.wait_until_voting());
     nodes
 }

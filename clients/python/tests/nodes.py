@@ -81,10 +81,10 @@ class Case(unittest.TestCase):
         return node
 
     def cluster(self) -> tuple[Node, Node]:
-        first = self.node("--name", "a", "--cluster", "127.0.0.1:0")
+        first = self.node("--name", "a", "--cluster", "127.0.0.1:0", "--min-copies", "1")
         client = self.client(first.url)
         address = client.request("GET", "cluster")["members"][0]["address"]
-        second = self.node("--name", "b", "--cluster", "127.0.0.1:0", "--join", address)
+        second = self.node("--name", "b", "--cluster", "127.0.0.1:0", "--min-copies", "1", "--join", address)
         wait_for("a link", lambda: any(one["linked"] for one in client.request("GET", "cluster")["members"][1:]))
         wait_for("readiness", lambda: urllib3.request("GET", f"{second.url}/readyz", retries=False).status == 200)
         return first, second

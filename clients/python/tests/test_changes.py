@@ -106,7 +106,7 @@ class Feed(BothClients):
         self.assertEqual(mirror.likes(), {("p", "like", "bob"), ("p", "like", "carl")})
 
     def test_a_node_that_is_alone_is_left_for_one_that_is_not(self) -> None:
-        alone = self.node("--name", "c", "--cluster", "127.0.0.1:0")
+        alone = self.node("--name", "c", "--cluster", "127.0.0.1:0", "--min-copies", "1")
         linked, _ = self.cluster()
         self.client(linked.url).like("p", "ann")
         broken = self.proxy(linked)
@@ -116,7 +116,7 @@ class Feed(BothClients):
         self.assertEqual(likes.count("p")["likes"], 1)
 
     def test_the_last_node_is_used_although_it_is_alone(self) -> None:
-        alone = self.node("--cluster", "127.0.0.1:0")
+        alone = self.node("--cluster", "127.0.0.1:0", "--min-copies", "1")
         broken = self.proxy(alone)
         broken.faults.extend([503] * 10)
         likes = self.client(alone.url, broken.url)

@@ -173,7 +173,7 @@ test("a feed that can't begin throws", async (t) => {
 });
 
 test("a node that is alone is left for one that is not", async (t) => {
-  const alone = await startNode(t, "--name", "c", "--cluster", "127.0.0.1:0");
+  const alone = await startNode(t, "--name", "c", "--cluster", "127.0.0.1:0", "--min-copies", "1");
   const [, linked] = await startCluster(t);
   // A node can be ready before it has a link.
   await eventually(async () => ok(!(await fetch(`${linked.url}/v1/changes`)).headers.has("Likewise-Alone")));
@@ -186,7 +186,7 @@ test("a node that is alone is left for one that is not", async (t) => {
 });
 
 test("the last node is used although it is alone", async (t) => {
-  const alone = await startNode(t, "--cluster", "127.0.0.1:0");
+  const alone = await startNode(t, "--cluster", "127.0.0.1:0", "--min-copies", "1");
   const broken = await startProxy(t, alone.url);
   broken.faults = Array(10).fill(503);
   const likes = new Likewise([alone.url, broken.url]);

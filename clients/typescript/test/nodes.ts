@@ -58,9 +58,9 @@ export async function startNode(t: TestContext, ...flags: string[]): Promise<Nod
 
 /** Starts two nodes of one cluster, and waits until neither calls itself alone. A client would leave such a node. */
 export async function startCluster(t: TestContext): Promise<[Node, Node]> {
-  const first = await startNode(t, "--name", "a", "--cluster", "127.0.0.1:0");
+  const first = await startNode(t, "--name", "a", "--cluster", "127.0.0.1:0", "--min-copies", "1");
   const { members } = (await (await fetch(`${first.url}/v1/cluster`)).json()) as { members: { address: string }[] };
-  const second = await startNode(t, "--name", "b", "--cluster", "127.0.0.1:0", "--join", members[0].address);
+  const second = await startNode(t, "--name", "b", "--cluster", "127.0.0.1:0", "--min-copies", "1", "--join", members[0].address);
   for (const { url } of [first, second]) {
     await eventually(async () => {
       const { headers } = await fetch(`${url}/v1/changes?after=now`);

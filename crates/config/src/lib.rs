@@ -87,7 +87,7 @@ pub struct Config {
     /// The zone of this node, and how many zones must have a write.
     pub copies: CopySettings,
     /// Whether the operator has set `min-copies`.
-    has_min_copies: bool,
+    pub has_min_copies: bool,
     /// The name of the cluster.
     pub cluster_name: String,
     /// How to reach other nodes, or `None` for a single node.

@@ -43,6 +43,8 @@ pub struct Setup {
     pub joins: Vec<String>,
     /// Additional arguments.
     pub more: Vec<String>,
+    /// Whether a node of a cluster gets `--min-copies 1` if its arguments name neither voters nor copies.
+    pub falls_back_to_one_copy: bool,
     /// The network namespace of the node, if it differs from that of the test.
     pub namespace: Option<String>,
     /// A command that runs the binary, such as a tracer.
@@ -63,6 +65,7 @@ impl Setup {
             cluster: Some(ANY_PORT.to_owned()),
             joins: Vec::new(),
             more: Vec::new(),
+            falls_back_to_one_copy: true,
             namespace: None,
             under: Vec::new(),
             start_timeout: TIMEOUT,
@@ -103,7 +106,13 @@ impl Setup {
     }
 
     fn has(&self, flag: &str) -> bool {
-        self.more.iter().any(|word| word == flag)
+        self.more.iter().any(|word| word.split('=').next() == Some(flag))
+    }
+
+    /// Whether the node would refuse to start, because `--cluster` needs `--voters` or `--min-copies`.
+    fn lacks_voters(&self) -> bool {
+        let is_in_cluster = self.cluster.is_some() || self.has("--cluster");
+        is_in_cluster && !self.has("--voters") && !self.has("--min-copies")
     }
 
     /// Copies the data folder, which has no subfolders. The node must not be running.
@@ -130,6 +139,9 @@ impl Setup {
         command.arg("--data").arg(&self.data);
         command.args(self.joins.iter().flat_map(|address| ["--join", address]));
         command.args(&self.more);
+        if self.falls_back_to_one_copy && self.lacks_voters() {
+            command.args(["--min-copies", "1"]);
+        }
         command.stdin(if self.has(FAULTS) { Stdio::piped() } else { Stdio::null() });
         command.stdout(Stdio::null()).stderr(Stdio::piped());
         let mut command = binary::without_settings(command);

@@ -49,3 +49,45 @@ pub(super) fn remove(folder: &Path) -> io::Result<()> {
     let file = folder.join(NAME);
     if file.try_exists()? { std::fs::remove_file(file) } else { Ok(()) }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Version 1 of the file. Never change this text: every later release must read it.
+    const VERSION_1: &str =
+        r#"{"version": 1, "last": ["a", "b", "d"], "binding": [["a"], ["a", "b", "c"]]}"#;
+
+    fn notes() -> NotedLists {
+        let list = |names: &str| Voters::new(names.split(',').map(str::to_owned)).unwrap();
+        NotedLists { last: list("a,b,d"), binding: vec![list("a"), list("a,b,c")] }
+    }
+
+    fn read_text(text: &str) -> io::Result<Option<NotedLists>> {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join(NAME), text).unwrap();
+        read(folder.path())
+    }
+
+    #[test]
+    fn version_1_is_read() {
+        assert_eq!(read_text(VERSION_1).unwrap(), Some(notes()));
+    }
+
+    #[test]
+    fn version_1_is_written() {
+        let folder = tempfile::tempdir().unwrap();
+        write(folder.path(), &notes()).unwrap();
+        let json = |text: &str| serde_json::from_str::<serde_json::Value>(text).unwrap();
+        let written = std::fs::read_to_string(folder.path().join(NAME)).unwrap();
+        assert_eq!(json(&written), json(VERSION_1));
+    }
+
+    #[test]
+    fn a_newer_or_damaged_file_is_refused() {
+        let newer = read_text(&VERSION_1.replace('1', "2")).unwrap_err();
+        assert_eq!(newer.to_string(), "the file has version 2, not 1");
+        assert!(read_text(&VERSION_1[..20]).is_err());
+        assert!(read_text(r#"{"version": 1, "last": [], "binding": []}"#).is_err());
+    }
+}
