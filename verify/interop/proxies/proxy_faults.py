@@ -57,21 +57,21 @@ def frozen(scene: Scene) -> Iterator[None]:
 def dead(scene: Scene) -> Iterator[None]:
     scene.kill_node(scene.nodes[-1])
     yield
-    scene.start_node(scene.nodes[-1], len(scene.nodes))
+    scene.start_node(scene.nodes[-1])
     scene.wait_until_well()
 
 
 @contextmanager
 def joining(scene: Scene) -> Iterator[None]:
-    """The node is empty and expects more nodes than there are, so it stays in the state `joining`."""
+    """The node is empty and finds no other voter, so it stays in the state `joining`."""
     node = scene.nodes[-1]
     scene.kill_node(node)
-    scene.start_node(node, len(scene.nodes) + 1, data="new")
+    scene.start_node(node, data="cut-off", is_cut_off=True)
     wait_for(node, "/v1/posts/any", 503)
     yield
     assert request(node, "/v1/posts/any")[0] == 503, "the node has joined too early"
     scene.kill_node(node)
-    scene.start_node(node, len(scene.nodes), data="new")
+    scene.start_node(node, data="new")
     scene.wait_until_well()
 
 

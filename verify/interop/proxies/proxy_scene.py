@@ -89,7 +89,7 @@ class Scene:
         self.nodes = [(f"127.0.2.{number + 1}", http_port) for number in range(recipe.nodes)]
         self.processes: dict[Address, subprocess.Popen[bytes]] = {}
         for node in self.nodes:
-            self.start_node(node, recipe.nodes)
+            self.start_node(node)
         settings = re.sub(r"(?:10|127)\.0\.0\.(\d):8080", rf"127.0.2.\1:{http_port}", recipe.settings)
         recipe.start_proxy(self, settings)
         self.wait_until_well()
@@ -111,14 +111,17 @@ class Scene:
         self.stack.callback(process.terminate)
         return process
 
-    def start_node(self, node: Address, expected_nodes: int, data: str = "data") -> None:
+    def start_node(self, node: Address, data: str = "data", is_cut_off: bool = False) -> None:
+        """A node that is cut off has another cluster name, so it finds none of the other voters."""
         host, port = node
         flags = f"--name node-{host} --data {self.folder}/{data}-{host} --connections-max {NODE_CONNECTIONS}"
-        flags += f" --http {host}:{port} --monitoring {host}:{self.monitoring_port}"
-        if expected_nodes > 1:
+        flags += f" --http {host}:{port} --monitoring {host}:{self.monitoring_port} --open"
+        if len(self.nodes) > 1 or is_cut_off:
             peers = ",".join(f"{peer}:{self.cluster_port}" for peer, _ in self.nodes)
             flags += f" --cluster {host}:{self.cluster_port} --join {peers}"
-            flags += f" --min-copies 2 --expect-nodes {expected_nodes}"
+            flags += " --voters node-127.0.2.1,node-127.0.2.2,node-127.0.2.3"
+        if is_cut_off:
+            flags += " --cluster-name cut-off"
         self.processes[node] = self.start(self.binary, "serve", *flags.split())
         # A frozen node would not react to SIGTERM.
         self.stack.callback(self.processes[node].kill)
