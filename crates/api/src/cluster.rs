@@ -46,9 +46,10 @@ pub struct ClusterAnswer<'a> {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub warnings: Vec<String>,
-    /// The voters, sorted by name. Empty if none are configured.
+    /// The voters of this node's shard, sorted by name. Empty if none are configured.
     pub voters: Vec<VoterAnswer<'a>>,
-    /// How many voters must answer a request with consistency `quorum` or `linearizable`.
+    /// How many voters must store each write, unless `min-copies` is 1. As many must answer a request with consistency
+    /// `quorum` or `linearizable`.
     pub majority: Option<usize>,
     /// The status of this node as a voter: `resuming` or `fresh` (it syncs from the other voters), `settling` (it
     /// persists what it has synced) or `active` (it votes). Null if it is not a voter.
@@ -74,6 +75,7 @@ pub struct OutageAnswer {
 #[schema(as = Copies)]
 pub struct CopiesAnswer {
     /// The `min-copies` of this node: so many zones must have a write on disk before the node acknowledges the write.
+    /// Above 1, a majority of the voters must have the write too.
     pub min: usize,
     /// The zones that can store a write of this node now, its own included. Only nodes of its shard count, and only if
     /// they sync each write, are linked, have caught up and have room. So a single node with `--in-memory` reports 0.

@@ -30,7 +30,7 @@ pub struct ShardState {
     pub open: bool,
     /// How many of the 1,024 slots it owns.
     pub slots: usize,
-    /// How many of its nodes must have a slot before another shard drops it.
+    /// How many of its nodes must have a slot before another shard drops it. With voters, a majority of them must have it too.
     pub copies: usize,
     /// Its nodes that answer.
     pub nodes: Vec<ShardNode>,

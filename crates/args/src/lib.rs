@@ -123,7 +123,7 @@ pub struct NodeArgs {
 /// The consistency of a request.
 #[derive(Clone, Debug, clap::Args)]
 pub struct ConsistencyArgs {
-    /// Consistency level: `local` needs no voters. `quorum` (for single likes) and `linearizable` (also for counts and
+    /// Consistency level: `local` reads only the node's own likes. `quorum` (for single likes) and `linearizable` (also for counts and
     /// lists) wait for a majority of the nodes in `serve --voters`. The default is the node's own setting
     #[arg(long, value_name = "LEVEL")]
     pub consistency: Option<String>,

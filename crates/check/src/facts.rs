@@ -41,6 +41,10 @@ pub struct Facts {
 pub struct Setup {
     /// The setting `expect-nodes`.
     pub expect_nodes: usize,
+    /// The sorted names of the voters, which are none without that setting. Release 0.9.0 tells only their digest.
+    pub voters: Option<Vec<String>>,
+    /// Whether the node waits for the operator, because all voters of its shard have returned empty.
+    pub is_shard_lost: bool,
     /// Whether the node has no access control.
     pub is_open: bool,
     /// How strangers can reach the node: its addresses for clients outside loopback, and phrases such as "through the
@@ -109,7 +113,8 @@ pub struct BackupTrouble {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Digests(BTreeMap<String, u64>);
 
-/// A setting that must be the same on all nodes, because a load balancer sends a client to any of them.
+/// A setting that must be the same on all nodes, because a load balancer sends a client to any of them. The voters must be
+/// the same only within a shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "`Shared::key` names the settings")]
 pub enum Shared {

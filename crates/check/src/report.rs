@@ -49,7 +49,7 @@ impl Finding {
         use Name::*;
         match self.name {
             JoinUnanswered | ClocksDiffer | CopiesDiffer | TooManyNodes | FolderNotLasting => true,
-            FilesMissing | OneZone | ZoneMissing | BackupStopped => true,
+            VotersDiffer | FilesMissing | OneZone | ZoneMissing | BackupStopped => true,
             FileNotLoaded => false,
             name => name.question() == Question::Access,
         }
@@ -79,11 +79,22 @@ impl Report {
     #[must_use]
     pub fn copy_warnings(&self) -> Vec<String> {
         use Name::*;
+        // A lost shard lacks zones, and the advice for that would mislead.
+        if self.has(ShardLost) {
+            return self.warnings(&[ShardLost]);
+        }
         // Zones don't matter to writes that wait for no copy.
         if self.has(OneCopy) {
             return Vec::new();
         }
-        self.warnings(&[CopiesDiffer, TooManyNodes, OneZone, NoSpareZone, ZoneMissing])
+        self.warnings(&[
+            CopiesDiffer,
+            VotersDiffer,
+            TooManyNodes,
+            OneZone,
+            NoSpareZone,
+            ZoneMissing,
+        ])
     }
 
     /// The warnings about visitors in the list of members. Any token may read that list, so it does not say who can get in.

@@ -1,5 +1,6 @@
 //! All that one node knows about its cluster. This is the input of the rules.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -56,7 +57,7 @@ pub struct Member {
 
 /// The members of one shard. A cluster without shards counts as one shard.
 pub(crate) struct Shard<'a> {
-    name: Option<&'a str>,
+    pub(crate) name: Option<&'a str>,
     pub(crate) members: Vec<&'a Member>,
 }
 
@@ -81,13 +82,7 @@ impl Survey {
         &'a self,
         value_of: impl Fn(&'a Member) -> Option<T>,
     ) -> BTreeMap<T, Vec<&'a Member>> {
-        let mut groups: BTreeMap<T, Vec<&Member>> = BTreeMap::new();
-        for member in self.running() {
-            if let Some(value) = value_of(member) {
-                groups.entry(value).or_default().push(member);
-            }
-        }
-        groups
+        group(self.running(), value_of)
     }
 
     /// The shards that have members or posts.
@@ -117,8 +112,19 @@ impl Member {
         self.copies.as_ref()?.zone.as_deref()
     }
 
+    /// The setting `expect-nodes`, unless the member ignores it.
     pub(crate) fn expect_nodes(&self) -> Option<usize> {
-        self.facts.as_ref().map(|facts| facts.setup.expect_nodes)
+        self.facts.as_ref().filter(|_| !self.counts_voters()).map(|facts| facts.setup.expect_nodes)
+    }
+
+    /// Its list of voters, if it has told the list. The list is empty if the member has no voters.
+    pub(crate) fn voters(&self) -> Option<&[String]> {
+        self.facts.as_ref()?.setup.voters.as_deref()
+    }
+
+    /// Whether each of its writes is known to wait for a majority of the voters.
+    pub(crate) fn counts_voters(&self) -> bool {
+        self.voters().is_some_and(|voters| !voters.is_empty()) && self.min_copies() > Some(1)
     }
 
     pub(crate) fn digest(&self, setting: Shared) -> Option<u64> {
@@ -143,4 +149,30 @@ impl<'a> Shard<'a> {
     pub(crate) fn min_copies(&self) -> usize {
         self.running().filter_map(Member::min_copies).max().unwrap_or(1)
     }
+
+    /// The list of voters that most running members have. It is empty if no member has told of any voter.
+    pub(crate) fn voters(&self) -> &'a [String] {
+        let lists = group(self.running(), |member| member.voters().filter(|it| !it.is_empty()));
+        let commonest = lists.into_iter().min_by_key(|(_, members)| Reverse(members.len()));
+        commonest.map(|(voters, _)| voters).unwrap_or_default()
+    }
+
+    /// Whether the writes of any running member wait for a majority of the voters.
+    pub(crate) fn counts_voters(&self) -> bool {
+        self.running().any(Member::counts_voters)
+    }
+}
+
+/// The members, grouped by a value. Members without the value are left out.
+pub(crate) fn group<'a, T: Ord>(
+    members: impl Iterator<Item = &'a Member>,
+    value_of: impl Fn(&'a Member) -> Option<T>,
+) -> BTreeMap<T, Vec<&'a Member>> {
+    let mut groups: BTreeMap<T, Vec<&Member>> = BTreeMap::new();
+    for member in members {
+        if let Some(value) = value_of(member) {
+            groups.entry(value).or_default().push(member);
+        }
+    }
+    groups
 }

@@ -1,15 +1,18 @@
 //! The rules at their limits, and in cases that real nodes take too long to reach. `verify/processes` has the table of slips.
 
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::time::Duration;
 
 use likewise_api::check::names::Name::{self, *};
 use likewise_replica::cluster::copies::{CopySettings, Storage};
 
 use crate::check;
-use crate::facts::{BACKUP_AGE_MAX, BackupTrouble, Facts, OwnBackup, Setup};
+use crate::facts::{BACKUP_AGE_MAX, BackupTrouble, Facts, OwnBackup, Shared};
 use crate::survey::{Member, Survey};
 
-/// Nodes with the settings of the production recipe.
+mod voters;
+
+/// Nodes whose first three are the voters.
 fn cluster(nodes: usize) -> Survey {
     let member = |number| Member {
         name: format!("n{number}"),
@@ -18,7 +21,6 @@ fn cluster(nodes: usize) -> Survey {
         copies: Some(CopySettings { zone: None, min_copies: 2, storage: Storage::SyncedDisk }),
         clock_lead: Some(0),
         facts: Some(Facts {
-            setup: Setup { expect_nodes: 3, ..Setup::default() },
             zones: nodes,
             has_served_backup: number == 0,
             memory_percent: Some(10),
@@ -26,7 +28,18 @@ fn cluster(nodes: usize) -> Survey {
         }),
         ..Member::default()
     };
-    Survey { members: (0..nodes).map(member).collect(), ..Survey::default() }
+    let mut survey = Survey { members: (0..nodes).map(member).collect(), ..Survey::default() };
+    set_voters(&mut survey.members, if nodes == 1 { "n0" } else { "n0,n1,n2" });
+    survey
+}
+
+fn set_voters(members: &mut [Member], list: &str) {
+    let digest = BuildHasherDefault::<DefaultHasher>::new().hash_one(list);
+    for member in members {
+        let setup = &mut facts(member).setup;
+        setup.voters = Some(list.split_terminator(',').map(str::to_owned).collect());
+        setup.digests = [(Shared::Voters, digest)].into_iter().collect();
+    }
 }
 
 fn facts(member: &mut Member) -> &mut Facts {
@@ -70,26 +83,8 @@ fn each_limit_is_where_the_manual_says() {
 }
 
 #[test]
-fn the_copies_must_be_a_majority_with_a_zone_to_spare() {
-    for (nodes, copies, expected) in [
-        (3, 1, vec![OneCopy]),
-        (3, 2, vec![]),
-        (3, 3, vec![NoSpareZone]),
-        (4, 2, vec![TooManyNodes]),
-        (5, 3, vec![]),
-        (6, 3, vec![TooManyNodes]),
-    ] {
-        let mut survey = cluster(nodes);
-        for member in &mut survey.members {
-            member.copies.as_mut().unwrap().min_copies = copies;
-        }
-        assert_eq!(found(&survey), expected, "{nodes} nodes with {copies} copies");
-    }
-}
-
-#[test]
 fn a_zone_is_no_spare_if_it_is_stalled_or_cut_off_from_one_node() {
-    assert_eq!(found_after(|node| node.is_stalled = true), [NoSpareZone]);
+    assert_eq!(found_after(|node| node.is_stalled = true), [NoSpareZone, NoSpareVoter]);
     assert_eq!(found_after(|node| facts(node).zones = 2), [NoSpareZone]);
 }
 
@@ -139,15 +134,17 @@ fn the_settings_of_a_node_that_is_down_are_not_compared() {
         member.private_kinds = Some(digest);
     }
     survey.members[2].copies = Some(CopySettings::default());
+    facts(&mut survey.members[2]).setup.expect_nodes = 3;
     assert_eq!(found(&survey), [CopiesDiffer, NoSyncs, NoSpareZone, PrivateKindsDiffer]);
     survey.members[2].is_unreachable = true;
-    assert_eq!(found(&survey), [NodeDown, NoSpareZone]);
+    assert_eq!(found(&survey), [NodeDown, NoSpareZone, NoSpareVoter]);
 }
 
 #[test]
 fn a_name_stays_as_the_operator_wrote_it() {
     let mut survey = cluster(3);
     survey.members[0].name = "NODES".to_owned();
+    set_voters(&mut survey.members, "NODES,n1,n2");
     for (member, digest) in survey.members.iter_mut().zip([1, 1, 2]) {
         member.private_kinds = Some(digest);
     }
@@ -182,26 +179,12 @@ fn a_shard_whose_nodes_have_all_left_is_missed() {
 }
 
 #[test]
-fn the_running_voters_must_be_a_majority_with_one_to_spare() {
-    for (voters, expected) in [
-        ("n0,n1,n2", vec![]),
-        ("n0,n1", vec![NoSpareVoter]),
-        ("n0,n1,n2,n3,n4", vec![NoSpareVoter]),
-        ("a,b,c", vec![NoSpareVoter]),
-    ] {
-        let survey =
-            Survey { voters: voters.split(',').map(str::to_owned).collect(), ..cluster(3) };
-        assert_eq!(found(&survey), expected, "{voters}");
-    }
-}
-
-#[test]
 fn a_node_that_is_down_does_not_hide_the_lack_of_a_backup() {
     let findings = found_after(|node| {
         node.is_unreachable = true;
         node.facts = None;
     });
-    assert_eq!(findings, [NodeDown, NoSpareZone, NoBackup]);
+    assert_eq!(findings, [NodeDown, NoSpareZone, NoSpareVoter, NoBackup]);
 }
 
 /// A backup that has just stored all likes.

@@ -185,7 +185,7 @@ impl Metrics {
         let connections_accepted = register(registry, "http_connections_accepted", help);
         let help = "Idle connections that were closed to make room for new ones";
         let connections_replaced = register(registry, "http_connections_replaced", help);
-        let help = "1 while the node gets more work than it can finish. Give the node more CPU, or add a shard of three nodes";
+        let help = "1 while the node gets more work than it can finish. Give the node more CPU, or add nodes for reads and shards for writes";
         let overloaded = register(registry, "overloaded", help);
         let help = "Clicks that a node of a cluster dropped after it had stood still, because their clients had closed the connection";
         let clicks_dropped = register(registry, "clicks_dropped", help);

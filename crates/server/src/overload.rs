@@ -91,7 +91,7 @@ impl Overload {
             if is_overloaded {
                 tracing::warn!(
                     "this node is overloaded: it serves as many clients as it can, and the others wait or time out; \
-                     give the node more CPU, or add nodes up to three, and beyond that shards of three"
+                     give the node more CPU, or add nodes for reads and shards for writes"
                 );
             } else {
                 tracing::info!("the overload has ended");

@@ -75,6 +75,7 @@ names! {
     Nodes {
         NodeDown "node-down",
         NodesMissing "nodes-missing",
+        ShardLost "shard-lost",
         JoinUnanswered "join-unanswered",
         NotCurrent "not-current",
         NotWritable "not-writable",
@@ -85,6 +86,8 @@ names! {
     Clicks {
         OneCopy "one-copy",
         CopiesDiffer "copies-differ",
+        NoVoters "no-voters",
+        VotersDiffer "voters-differ",
         TooManyNodes "too-many-nodes",
         MoveInProgress "move-in-progress",
         NoSyncs "no-syncs",

@@ -63,13 +63,12 @@ const COMPARISONS: [Comparison<'_>; 5] = [
 ];
 
 /// The settings that need no texts of their own.
-const PLAIN_SETTINGS: [Shared; 6] = [
+const PLAIN_SETTINGS: [Shared; 5] = [
     Shared::Anonymous,
     Shared::Public,
     Shared::VisitorPrefixes,
     Shared::CorsOrigins,
     Shared::Kinds,
-    Shared::Voters,
 ];
 
 pub(crate) fn judge(survey: &Survey, report: &mut Report) {

@@ -3,18 +3,23 @@
 use likewise_api::check::names::{Name, Question};
 use likewise_replica::cluster::copies::Storage;
 
+use self::voters::lines_to_paste;
 use super::{Texts, safe_restart, values_on};
 use crate::facts::Facts;
 use crate::report::Report;
-use crate::survey::{Member, Shard, Survey};
+use crate::survey::{Member, Survey};
+
+mod voters;
 
 pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     find_too_few_copies(survey, report);
     for shard in survey.shards() {
-        find_too_many_nodes(&shard, survey, report);
+        voters::judge(&shard, report);
     }
-    report.find(Name::MoveInProgress, &survey.with(|facts| facts.is_moving), |nodes| Texts {
-        problem: format!("Posts are moving between shards, on {nodes}."),
+    let mut moving = survey.with(|facts| facts.is_moving);
+    moving.retain(|member| !member.counts_voters());
+    report.find(Name::MoveInProgress, &moving, |nodes| Texts {
+        problem: format!("Posts are moving between shards on {nodes}, where writes wait for no voters."),
         harm: "While a post moves, a click without `seen` can lose against the user's previous click.",
         remedy: "Wait until the move is over. `likewise shard list` shows the progress, and what holds the move up.".to_owned(),
     });
@@ -34,46 +39,20 @@ fn find_too_few_copies(survey: &Survey, report: &mut Report) {
         report.find(Name::CopiesDiffer, members, |_| Texts {
             problem: format!("The nodes differ in min-copies: {}.", values_on(&by_copies)),
             harm: "A click may have only the lowest number of copies, and can then be lost.",
-            remedy:
-                "Restart the nodes one by one with the same --min-copies. For three nodes, use 2."
-                    .to_owned(),
+            remedy: "Restart the nodes one by one with three --voters and without --min-copies, or else with the same \
+                     --min-copies.".to_owned(),
         });
     } else if fewest == 1 && !survey.is_single_node() {
         report.find(Name::OneCopy, members, |nodes| Texts {
             problem: format!("A click is acknowledged with only one copy, on {nodes}."),
-            harm: "Unlikes can be lost whenever a node lags, and likes can be lost with a disk.",
-            remedy: "Run three nodes, or three in each shard, with different values of --zone or with none. Then restart them \
-                     one by one with --min-copies 2.".to_owned(),
+            harm: "A quick unlike can be lost at a node that lacks the like, and likes can be lost with a disk.",
+            remedy: format!(
+                "Run at least three nodes, or three in each shard. On one node after the other, set {}, remove min-copies \
+                 and expect-nodes, and restart the node (see docs/operating/voters.md#adding-voters-to-a-running-cluster).",
+                lines_to_paste(&survey.shards())
+            ),
         });
     }
-}
-
-/// A click learns of the previous one only if the two have a node in common. So the copies must be a majority.
-fn find_too_many_nodes(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
-    let copies = shard.min_copies();
-    let nodes_max = copies.saturating_mul(2) - 1;
-    if copies == 1 || shard.members.len() <= nodes_max {
-        return;
-    }
-    let remedy = if survey.voters.is_empty() {
-        "Remove the extra nodes with `likewise leave`. If such a node is down, start it first, and use `likewise forget` \
-         only if its disk is lost. To grow, add shards of three nodes.".to_owned()
-    } else {
-        format!(
-            "Remove the extra nodes from --voters, and then with `likewise leave`. Or set --min-copies {}, if you have more \
-             zones than that. A cluster with voters can't grow by shards of three.",
-            shard.members.len() / 2 + 1
-        )
-    };
-    report.find(Name::TooManyNodes, &shard.members, |nodes| Texts {
-        problem: format!(
-            "{} has {} nodes ({nodes}), but with min-copies {copies}, clicks are safe only with up to {nodes_max} nodes.",
-            shard.subject(),
-            shard.members.len()
-        ),
-        harm: "An unlike can be lost if the nodes that store it have all missed the like.",
-        remedy,
-    });
 }
 
 fn find_unsafe_storage(survey: &Survey, report: &mut Report) {

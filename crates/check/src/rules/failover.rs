@@ -5,9 +5,9 @@ use likewise_replica::cluster::copies::count_zones;
 
 use super::Texts;
 use crate::report::Report;
-use crate::survey::{Member, Shard, Survey};
+use crate::survey::{Member, Shard, Survey, group};
 
-/// The `--expect-nodes` that a larger shard needs at least.
+/// The `--expect-nodes` that a larger shard needs at least, unless its writes wait for voters.
 const EXPECTED_NODES: usize = 3;
 
 pub(crate) fn judge(survey: &Survey, report: &mut Report) {
@@ -17,10 +17,10 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
             Some(zone) => find_one_zone(shard, zone, report),
             None => find_no_spare_zone(shard, report),
         }
+        find_no_spare_voter(shard, report);
         find_too_few_expected(shard, report);
     }
     find_missing_zones(survey, report);
-    find_no_spare_voter(survey, report);
     let weakness = if survey.is_single_node() {
         Some("No, there is only one node.")
     } else {
@@ -46,7 +46,7 @@ fn common_zone<'a>(shard: &Shard<'a>) -> Option<&'a str> {
 fn find_one_zone(shard: &Shard<'_>, zone: &str, report: &mut Report) {
     report.find(Name::OneZone, &shard.members, |nodes| Texts {
         problem: format!("{nodes} have the same zone, {zone}."),
-        harm: "The nodes of one zone count as one copy, so with --min-copies 2 all writes are refused.",
+        harm: "The nodes of one zone count as one copy, so all writes are refused, unless --min-copies is 1.",
         remedy: "Restart the nodes with a different --zone each. If the machines are in one place, leave --zone out.".to_owned(),
     });
 }
@@ -54,6 +54,11 @@ fn find_one_zone(shard: &Shard<'_>, zone: &str, report: &mut Report) {
 fn find_no_spare_zone(shard: &Shard<'_>, report: &mut Report) {
     let wanted = shard.min_copies();
     let zones = usable_zones(shard, wanted);
+    if zones >= wanted
+        && let Some((zone, voters)) = crowded_zone(shard)
+    {
+        return find_crowded_zone(zone, &voters, report);
+    }
     if wanted == 1 || zones > wanted {
         return;
     }
@@ -69,7 +74,24 @@ fn find_no_spare_zone(shard: &Shard<'_>, report: &mut Report) {
         ),
         harm,
         remedy: "Start, reconnect or repair the unhealthy nodes. Three nodes need three different values of \
-                 --zone, or none, and --min-copies 2.".to_owned(),
+                 --zone, or none, and no --min-copies above 2.".to_owned(),
+    });
+}
+
+/// A zone with several voters, without which the other voters are no majority.
+fn crowded_zone<'a>(shard: &Shard<'a>) -> Option<(&'a str, Vec<&'a Member>)> {
+    let names = shard.voters();
+    let voters = shard.running().filter(|member| names.contains(&member.name));
+    let mut zones = group(voters, Member::zone).into_iter().filter(|_| shard.counts_voters());
+    zones.find(|(_, voters)| voters.len() > 1 && voters.len() * 2 >= names.len())
+}
+
+fn find_crowded_zone(zone: &str, voters: &[&Member], report: &mut Report) {
+    report.find(Name::NoSpareZone, voters, |nodes| Texts {
+        problem: format!("The voters {nodes} share the zone {zone}."),
+        harm: "The loss of that zone would stop writes, because the other voters are no majority.",
+        remedy: "Give the voters different values of --zone, and run them in these places. Or name nodes of other zones in \
+                 --voters (see docs/operating/voters.md#zones).".to_owned(),
     });
 }
 
@@ -111,24 +133,31 @@ fn find_missing_zones(survey: &Survey, report: &mut Report) {
     });
 }
 
-fn find_no_spare_voter(survey: &Survey, report: &mut Report) {
-    let is_running = |voter: &&String| survey.running().any(|member| member.name == **voter);
-    let running = survey.voters.iter().filter(is_running).count();
-    let majority = survey.voters.len() / 2 + 1;
-    let is_enough = running > majority || (running == majority && survey.is_single_node());
-    if survey.voters.is_empty() || is_enough {
+fn find_no_spare_voter(shard: &Shard<'_>, report: &mut Report) {
+    let voters = shard.voters();
+    let storing = shard.running().filter(|member| !member.is_stalled);
+    let is_storing = |voter: &&String| storing.clone().any(|member| member.name == **voter);
+    let usable = voters.iter().filter(is_storing).count();
+    let majority = voters.len() / 2 + 1;
+    let is_alone = matches!(shard.members[..], [member] if voters == [member.name.as_str()]);
+    if voters.is_empty() || is_alone || usable > majority {
         return;
     }
-    report.find(Name::NoSpareVoter, &survey.running().collect::<Vec<_>>(), |nodes| Texts {
+    report.find(Name::NoSpareVoter, &shard.running().collect::<Vec<_>>(), |nodes| Texts {
         problem: format!(
-            "The running nodes ({nodes}) include {running} of the voters {}, and a majority is {majority}.",
-            survey.voters.join(",")
+            "{} ({nodes}) can use {usable} of the voters {}, and a majority is {majority}.",
+            shard.subject(),
+            voters.join(",")
         ),
-        harm: if running == majority {
-            "The loss of one more voter would stop the requests with the consistency quorum or linearizable."
-        } else {
-            "Requests with the consistency quorum or linearizable fail."
+        harm: match (shard.counts_voters(), usable == majority) {
+            (true, true) => "The loss of one more voter would stop writes.",
+            (true, false) => "Writes are refused.",
+            (false, true) => {
+                "The loss of one more voter would stop the requests with the consistency quorum or linearizable."
+            }
+            (false, false) => "Requests with the consistency quorum or linearizable fail.",
         },
-        remedy: "Start all voters. --voters must have the names of at least three nodes.".to_owned(),
+        remedy: "Start, reconnect or repair all voters. --voters must have the names of at least three nodes. Other nodes \
+                 can't stand in for a voter.".to_owned(),
     });
 }

@@ -1,7 +1,7 @@
 //! Are all nodes healthy?
 
 use likewise_api::check::names::{Name, Question};
-use likewise_api::wording::counted;
+use likewise_api::wording::{counted, listed};
 
 use super::{Texts, safe_restart, values_on};
 use crate::facts::Facts;
@@ -20,6 +20,7 @@ pub(crate) fn judge(survey: &Survey, report: &mut Report) {
     find_unreachable(survey, report);
     for shard in survey.shards() {
         find_missing(&shard, survey, report);
+        find_lost_shard(&shard, report);
     }
     if !survey.silent_seeds.is_empty() {
         find_silent_seeds(survey, report);
@@ -70,7 +71,7 @@ fn find_unreachable(survey: &Survey, report: &mut Report) {
     }
 }
 
-/// A node that has stopped cleanly is no member any more, so only `--expect-nodes` shows that it is missing.
+/// A node that has stopped cleanly is no member any more, so only `--voters` or `--expect-nodes` shows that it is missing.
 fn find_missing(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
     if shard.members.is_empty() {
         report.findings.push(Finding {
@@ -81,8 +82,14 @@ fn find_missing(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
             remedy: "Start the nodes of the shard with their data folders.".to_owned(),
         });
     }
+    if !survey.silent_seeds.is_empty() {
+        return;
+    }
+    if shard.counts_voters() {
+        return find_missing_voters(shard, survey, report);
+    }
     let expected = shard.running().filter_map(Member::expect_nodes).max().unwrap_or(0);
-    if shard.members.len() >= expected || !survey.silent_seeds.is_empty() {
+    if shard.members.len() >= expected {
         return;
     }
     report.find(Name::NodesMissing, &shard.members, |nodes| Texts {
@@ -95,6 +102,47 @@ fn find_missing(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
         harm: "A new node serves no likes until the missing nodes are there.",
         remedy: format!(
             "Start the missing nodes with --join. If they run, {CHECK_NETWORK}. If you want fewer nodes, lower --expect-nodes."
+        ),
+    });
+}
+
+fn find_missing_voters(shard: &Shard<'_>, survey: &Survey, report: &mut Report) {
+    // A member that is down has its own finding, and may not have told its shard.
+    let unplaced = survey.members.iter().filter(|member| member.shard.is_none());
+    let known = shard.members.iter().copied().chain(unplaced);
+    let is_missing = |voter: &&String| known.clone().all(|member| member.name != **voter);
+    let missing: Vec<String> = shard.voters().iter().filter(is_missing).cloned().collect();
+    if missing.is_empty() {
+        return;
+    }
+    report.find(Name::NodesMissing, &shard.members, |nodes| Texts {
+        problem: format!(
+            "{} ({nodes}) lacks {} of --voters: {}.{}",
+            shard.subject(),
+            counted(missing.len() as u64, "node"),
+            listed(missing.into_iter()),
+            likely_cause(survey)
+        ),
+        harm: "A new cluster, and a voter that has lost its disk, serve no likes until the missing voters are there.",
+        remedy: format!(
+            "Start the missing nodes with these names, and with --join. If they run, compare their --name with --voters, and \
+             {CHECK_NETWORK}."
+        ),
+    });
+}
+
+fn find_lost_shard(shard: &Shard<'_>, report: &mut Report) {
+    let Some(name) = shard.name else { return };
+    let is_waiting =
+        |member: &&Member| member.facts.as_ref().is_some_and(|it| it.setup.is_shard_lost);
+    let waiting: Vec<&Member> = shard.running().filter(is_waiting).collect();
+    report.find(Name::ShardLost, &waiting, |nodes| Texts {
+        problem: format!("Shard {name} waits, because its voters have all returned without likes ({nodes})."),
+        harm: "Clients can't read or like the posts of this shard.",
+        remedy: format!(
+            "Bring back the data folders of the voters. If they are lost, keep clients away, run \
+             `likewise shard open {name} --empty` at a node of another shard, and restore a backup (see \
+             docs/operating/alerts.md#a-shard-cant-be-reached)."
         ),
     });
 }
@@ -130,9 +178,11 @@ fn find_sick(survey: &Survey, report: &mut Report) {
                      have the only copy of some likes.".to_owned(),
         });
     }
-    // A node that can't write falls behind, which is no second finding.
+    // A node that can't write, or whose shard is lost, has a finding with a better remedy.
     let health_of = |member: &Member| {
-        member.facts.as_ref().filter(|facts| facts.not_writable.is_none())?.not_current.clone()
+        let facts = member.facts.as_ref()?;
+        let has_finding = facts.not_writable.is_some() || facts.setup.is_shard_lost;
+        facts.not_current.clone().filter(|_| !has_finding)
     };
     for (health, members) in survey.grouped_by(health_of) {
         report.find(Name::NotCurrent, &members, |nodes| Texts {

@@ -10,6 +10,8 @@ use likewise_check::report::Finding;
 use likewise_keeper::keeper::Report;
 use likewise_node::cluster::Cluster;
 use likewise_node::cluster::keys::secret::Secret;
+use likewise_replica::cluster::health::Wait;
+use likewise_replica::cluster::voters::Voters;
 use likewise_server::api::ApiConfig;
 use likewise_server::http::middleware::cors::CorsOrigins;
 use tokio::task::spawn_blocking;
@@ -111,6 +113,8 @@ impl Checker {
         let certificate_end = self.api.tls.as_ref().and_then(|tls| tls.now().end);
         self.cluster.publish_facts(Setup {
             expect_nodes: config.expect_nodes,
+            voters: Some(config.voters.iter().flat_map(Voters::names).cloned().collect()),
+            is_shard_lost: self.cluster.node().health_report().wait() == Some(Wait::LostShard),
             is_open: config.access.is_open(),
             ways_in: exposure::ways_in(config),
             has_exposed_cluster_port: config
@@ -143,7 +147,7 @@ impl Checker {
             Some(CorsOrigins::Any) => vec![b"*".as_slice()],
             Some(CorsOrigins::Listed(origins)) => origins.iter().map(AsRef::as_ref).collect(),
         };
-        let voters = config.voters.iter().flat_map(|voters| voters.names());
+        let voters = config.voters.iter().flat_map(Voters::names);
         let mut digests = vec![
             (Shared::ClusterKeys, secret.digest_of_keys()),
             (Shared::CorsOrigins, secret.digest_of(origins)),

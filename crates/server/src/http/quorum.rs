@@ -51,7 +51,7 @@ impl<const N: usize> Parameters<'_, N> {
                 timeout: timeout.unwrap_or(QUORUM_TIMEOUT_DEFAULT),
             })),
             // A client that always sends a timeout must also work with nodes whose default is local.
-            (None, Some(_)) if self.text(&CONSISTENCY).is_some() => Err(TIMEOUT.error("can't be used with consistency local, which asks no voters; omit it, or use quorum or linearizable")),
+            (None, Some(_)) if self.text(&CONSISTENCY).is_some() => Err(TIMEOUT.error("can't be used with consistency local, which has no timeout; omit it, or use quorum or linearizable")),
             (None, _) => Ok(None),
         }
     }

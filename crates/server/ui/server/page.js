@@ -279,7 +279,7 @@ const polling = poll(
     showMembers(cluster);
     showNodes(cluster);
     // The module shows its panel, once.
-    if (cluster.shards && !cluster.voters.length) import("./shards.js");
+    if (cluster.shards) import("./shards.js");
     begin(cluster);
   },
   {

@@ -30,7 +30,7 @@ export const isDemo = ({ cluster }) => cluster === "likewise-demo" || cluster ==
 export const isSingle = ({ members, shards }) => members.length === 1 && !shards;
 
 /**
- * Whether fewer voters are online than a request with a stronger consistency needs.
+ * Whether fewer voters are online than a majority.
  * @param {Cluster} cluster
  */
 export const lacksMajority = ({ voters, majority }) => voters.length > 0 && voters.filter(({ state }) => state === "active").length < (majority ?? 0);
@@ -73,6 +73,6 @@ export async function loadMetrics() {
 /** What harms clients right now, in sentences. @type {(cluster: Cluster, metrics: string | null) => string[]} */
 export function warningsOf({ copies, warnings = [] }, metrics) {
   const isOverloaded = metrics?.includes("\nlikewise_overloaded 1\n");
-  const ofLoad = isOverloaded ? ["This node is overloaded, so some clients can’t connect. Add CPU, or a shard of three nodes."] : [];
+  const ofLoad = isOverloaded ? ["This node is overloaded, so some clients can’t connect. Add CPU, nodes or shards."] : [];
   return [...ofLoad, ...copies.warnings, ...warnings];
 }

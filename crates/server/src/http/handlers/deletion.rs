@@ -30,7 +30,7 @@ parameters!(ToChange: POST, CONSISTENCY, TIMEOUT);
 #[utoipa::path(
     delete, path = "/v1/posts/{post}/likes", operation_id = "clearPost", tag = "posts",
     params(ToClear),
-    responses((status = 200, description = "The removal is durable in as many zones as `--min-copies` requires", body = ClearedAnswer<'static>)),
+    responses((status = 200, description = "The removal is durable on a majority of the voters, or as `--min-copies` requires", body = ClearedAnswer<'static>)),
 )]
 pub(crate) async fn clear(mut call: Call<'_>) -> Result<Response, ApiError> {
     call.check_no_body().await?;
@@ -58,7 +58,7 @@ pub(crate) async fn clear(mut call: Call<'_>) -> Result<Response, ApiError> {
 #[utoipa::path(
     delete, path = "/v1/posts/{post}", operation_id = "deletePost", tag = "posts",
     params(ToChange),
-    responses((status = 200, description = "The deletion is durable in as many zones as `--min-copies` requires", body = DeletedAnswer<'static>)),
+    responses((status = 200, description = "The deletion is durable on a majority of the voters, or as `--min-copies` requires", body = DeletedAnswer<'static>)),
 )]
 pub(crate) async fn delete(call: Call<'_>) -> Result<Response, ApiError> {
     open_or_close(call, FloorChange::Close).await

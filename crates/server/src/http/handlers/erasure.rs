@@ -21,7 +21,7 @@ parameters!(ToChange: USER, CONSISTENCY, TIMEOUT);
 #[utoipa::path(
     delete, path = "/v1/users/{user}/likes", operation_id = "clearUser", tag = "users",
     params(ToChange),
-    responses((status = 200, description = "The removal is durable in as many zones as `--min-copies` requires", body = ClearedUserAnswer<'static>)),
+    responses((status = 200, description = "The removal is durable on a majority of the voters, or as `--min-copies` requires", body = ClearedUserAnswer<'static>)),
 )]
 pub(crate) async fn clear(mut call: Call<'_>) -> Result<Response, ApiError> {
     call.check_no_body().await?;
@@ -45,7 +45,7 @@ pub(crate) async fn clear(mut call: Call<'_>) -> Result<Response, ApiError> {
 #[utoipa::path(
     delete, path = "/v1/users/{user}", operation_id = "eraseUser", tag = "users",
     params(ToChange),
-    responses((status = 200, description = "The erasure is durable in as many zones as `--min-copies` requires", body = ErasedAnswer<'static>)),
+    responses((status = 200, description = "The erasure is durable on a majority of the voters, or as `--min-copies` requires", body = ErasedAnswer<'static>)),
 )]
 pub(crate) async fn erase(call: Call<'_>) -> Result<Response, ApiError> {
     open_or_close(call, FloorChange::Close).await

@@ -33,7 +33,7 @@ use crate::http::response::{json, non_default, tagged_json};
 use crate::presence::Presence;
 use crate::timestamp;
 
-const LEVEL: Parameter = CONSISTENCY.about("`local` asks this node only. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting");
+const LEVEL: Parameter = CONSISTENCY.about("`local` reads only this node's copy. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting");
 
 parameters!(ToWrite: POST, LIKER, SEEN, KIND, LEVEL, TIMEOUT);
 parameters!(ToRead: POST, LIKER, SEEN, KIND.about("The kind of like, `like` by default, or a group such as `vote:`"), LEVEL, TIMEOUT, IF_NONE_MATCH);
@@ -52,7 +52,7 @@ parameters!(ToRead: POST, LIKER, SEEN, KIND.about("The kind of like, `like` by d
     put, path = "/v1/posts/{post}/likes/{user}", operation_id = "likePost", tag = "likes",
     params(ToWrite),
     responses(
-        (status = 200, description = "The write is durable in as many zones as `--min-copies` requires. Above the level `local`, it is durable on a majority of the voters", body = WrittenAnswer<'static>),
+        (status = 200, description = "The write is durable on a majority of the voters. At the level `local`, `--min-copies` can require less", body = WrittenAnswer<'static>),
         (status = 410, description = "The post was deleted (`post-deleted`), or the user was erased (`user-erased`)", body = ProblemDocument, content_type = "application/problem+json"),
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
@@ -72,7 +72,7 @@ pub(crate) async fn like(call: Call<'_>) -> Result<Response, ApiError> {
     delete, path = "/v1/posts/{post}/likes/{user}", operation_id = "unlikePost", tag = "likes",
     params(ToWrite),
     responses(
-        (status = 200, description = "The write is durable in as many zones as `--min-copies` requires. Above the level `local`, it is durable on a majority of the voters", body = WrittenAnswer<'static>),
+        (status = 200, description = "The write is durable on a majority of the voters. At the level `local`, `--min-copies` can require less", body = WrittenAnswer<'static>),
         (status = 503, description = "The voters did not agree in time (`no-majority`, `contended`), or the node is unavailable", body = ProblemDocument, content_type = "application/problem+json", headers(("Retry-After" = u32, description = "Seconds"))),
     ),
 )]

@@ -32,8 +32,9 @@ pub(crate) async fn livez(call: Call<'_>) -> Result<Response, ApiError> {
 
 /// Checks whether the node is ready for reads and writes.
 ///
-/// It is not ready for writes while its disk is full, has failed or hangs. With `min-copies` above 1, it is also not ready
-/// while it reaches too few zones, has not caught up with a peer, or has a disk that is too slow for its writes.
+/// It is not ready for writes while its disk is full, has failed or hangs. In a cluster, it is also not ready while it
+/// reaches too few voters or zones, has not caught up with a peer, is a voter that does not vote yet, or has a disk that is too
+/// slow for its writes. `--min-copies 1` turns these conditions off.
 #[utoipa::path(
     get, path = "/readyz", operation_id = "checkReadiness", tag = "operation",
     responses((status = 200, description = "The node is ready", body = StatusAnswer)),

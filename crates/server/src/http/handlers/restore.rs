@@ -3,7 +3,7 @@
 //! A restore needs the permission `admin`. A forged backup can give a like or a deletion the highest version, and
 //! no later write can undo that.
 //!
-//! A restore does not wait for voters. It is safe on a voter, because it only merges, and so the voter forgets nothing.
+//! A restore has no consistency above `local`. It is safe on a voter, because it only merges, and so the voter forgets nothing.
 //!
 //! A request merges its blocks one after the other, and `likewise restore` sends several requests at once. Neighboring blocks
 //! have posts of the same slot, so threads that shared one request would mostly wait for each other.
@@ -51,7 +51,7 @@ parameters!(ToWrite: DRY_RUN);
 /// be repeated, and newer changes stay. But a cluster that has lost its likes counts versions from 0 again, so a restore
 /// can undo the clicks since that loss.
 ///
-/// The response arrives once everything is durable in as many zones as `--min-copies` requires.
+/// The response arrives once everything is durable on a majority of the voters, or as `--min-copies` requires.
 /// A damaged block ends the request after the blocks before it were merged. To avoid that,
 /// check the whole backup first, as `likewise restore` does.
 #[utoipa::path(

@@ -105,7 +105,7 @@ pub(crate) const SINCE: Parameter =
 pub(crate) const CONSISTENCY: Parameter = query(
     "consistency",
     Form::Pattern("^(local|quorum|linearizable)$"),
-    "`local` asks this node only, and `quorum` or `linearizable` also a majority of the voters. Defaults to the node's setting",
+    "`local` reads only this node's copy, and `quorum` or `linearizable` also those of a majority of the voters. Defaults to the node's setting",
 );
 pub(crate) const CONSISTENCY_OF_POSTS: Parameter = query(
     CONSISTENCY.name,

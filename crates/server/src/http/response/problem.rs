@@ -94,11 +94,11 @@ problems! {
     OVERLOADED = "overloaded", SERVICE_UNAVAILABLE, "The node is overloaded", Some(1),
         "The node has reached one of its limits, or it has stood still until the client closed its side of the connection. This request was not processed. Retry after the number of seconds in Retry-After, or use another node.";
     READ_ONLY = "read-only", SERVICE_UNAVAILABLE, "The node is read-only", Some(5),
-        "The node's disk is full or has failed, or the node reaches fewer zones than --min-copies asks for. With shards, the problem can also be on the nodes that hold the post. Reads still work, and acknowledged writes are safe. Retrying a write is safe, on this node later or on another node.";
+        "The node's disk is full or has failed, or the node reaches too few voters or zones. With shards, the problem can also be on the nodes that hold the post. Reads still work, and acknowledged writes are safe. Retrying a write is safe, on this node later or on another node.";
     MEMORY_FULL = "memory-full", SERVICE_UNAVAILABLE, "The memory is full", Some(5),
         "The node that holds the post is near its memory limit, and refuses writes that need more memory. Reads still work. Backups work until the node falls behind its peers. Unlikes and deletions work until the node reaches the limit. Acknowledged writes are safe. Retry after the operator has added memory, raised --memory-max, or erased any spammers who have filled the memory.";
     OUTCOME_UNKNOWN = "outcome-unknown", SERVICE_UNAVAILABLE, "The outcome of the write is unknown", Some(1),
-        "The node could not confirm in time that the write is on disk in as many zones as --min-copies requires, or it learned too late of a click that it had missed. The write may still take effect. Retrying it is safe. If the write had `seen`, send the same value, so that the retry can't undo a newer like or unlike.";
+        "The node could not confirm in time that the write is on the disks of enough voters and zones, or it learned too late of a click that it had missed. The write may still take effect. Retrying it is safe. If the write had `seen`, send the same value, so that the retry can't undo a newer like or unlike.";
     SHARD_UNREACHABLE = "shard-unreachable", SERVICE_UNAVAILABLE, "The shard that holds the post is unreachable", Some(1),
         "The posts of this cluster are divided between shards, and this node can't reach the shard that it needs. Nothing was written there. A bulk write, or a request to clear or erase a user, may have taken effect in other shards; repeat it. Retry, or use another node. /v1/cluster lists the nodes of each shard.";
     SHUTTING_DOWN = "shutting-down", SERVICE_UNAVAILABLE, "The node is shutting down", Some(1),
@@ -116,7 +116,7 @@ problems! {
     MEMBER_ACTIVE = "member-active", CONFLICT, "The member is active", None,
         "Only members that are down or have left can be removed. Stop the member first.";
     SHARDS_UNCHANGED = "shards-unchanged", CONFLICT, "The shards can't be changed", None,
-        "The shard can't be opened or closed, because moving its posts would not finish, or because the cluster has voters. Nothing has changed. The detail says what to do first.";
+        "The shard can't be opened or closed, because moving its posts would not finish, or because the settings of a node rule out a move. Nothing has changed. The detail says what to do first.";
     NOT_READY = "not-ready", SERVICE_UNAVAILABLE, "The node is not ready", Some(1),
         "The node is alive but not ready for requests. The detail says why, if the client is on the node's machine or has a `read` token.";
 }

@@ -1,0 +1,101 @@
+//! Do all nodes of a shard have one list of voters? A click learns of the previous one only if the two have a node in common.
+
+use std::slice;
+
+use likewise_api::check::names::Name;
+
+use crate::facts::Shared;
+use crate::report::Report;
+use crate::rules::{Texts, values_on};
+use crate::survey::{Member, Shard, group};
+
+/// What a proposed list has in place of the nodes that don't exist yet. Its length is that of such a list.
+const PLACEHOLDERS: [&str; 3] = ["FIRST-NODE", "SECOND-NODE", "THIRD-NODE"];
+
+pub(super) fn judge(shard: &Shard<'_>, report: &mut Report) {
+    find_different_lists(shard, report);
+    if shard.voters().is_empty() {
+        find_no_voters(shard, report);
+    }
+}
+
+fn find_different_lists(shard: &Shard<'_>, report: &mut Report) {
+    let by_digest = group(shard.running(), |member| member.digest(Shared::Voters));
+    if by_digest.len() < 2 {
+        return;
+    }
+    let list_of = |member: &Member| match member.voters() {
+        None => "another setting".to_owned(),
+        Some([]) => "none".to_owned(),
+        Some(voters) => voters.join(","),
+    };
+    // Release 0.9.0 tells only a digest, which shows whether it has the list of a newer node.
+    let lists = by_digest.values().map(|members| {
+        let telling = members.iter().find(|member| member.voters().is_some());
+        (list_of(telling.unwrap_or(&members[0])), members)
+    });
+    let members: Vec<&Member> = shard.running().filter(|member| member.facts.is_some()).collect();
+    report.find(Name::VotersDiffer, &members, |_| Texts {
+        problem: format!("{} has different lists of voters: {}.", shard.subject(), values_on(lists)),
+        harm: "A voter confirms no writes of a node with another list, so writes can stop. A node without voters can lose unlikes.",
+        remedy: "Restart the nodes one by one with the same --voters, or with one list for each shard (see \
+                 docs/operating/voters.md#changing-the-list).".to_owned(),
+    });
+}
+
+/// Without voters, two clicks have a node in common only while the copies are a majority of all nodes.
+fn find_no_voters(shard: &Shard<'_>, report: &mut Report) {
+    let lacks_voters =
+        |member: &&Member| member.voters().is_some() && member.min_copies() > Some(1);
+    let members: Vec<&Member> = shard.running().filter(lacks_voters).collect();
+    if members.is_empty() {
+        return;
+    }
+    let remedy = format!(
+        "On one node after the other, add {}, remove min-copies and expect-nodes, and restart the node (see \
+         docs/operating/voters.md#adding-voters-to-a-running-cluster).",
+        lines_to_paste(slice::from_ref(shard))
+    );
+    report.find(Name::NoVoters, &members, |nodes| Texts {
+        problem: format!("Writes wait for copies, but for no voters, on {nodes}."),
+        harm: "An unlike can be lost when nodes are added or replaced, or while posts move between shards.",
+        remedy: remedy.clone(),
+    });
+    let copies = shard.min_copies();
+    let nodes_max = copies.saturating_mul(2) - 1;
+    if shard.members.len() <= nodes_max {
+        return;
+    }
+    report.find(Name::TooManyNodes, &shard.members, |nodes| Texts {
+        problem: format!(
+            "{} has {} nodes ({nodes}), but without voters and with min-copies {copies}, clicks are safe only with up to \
+             {nodes_max} nodes.",
+            shard.subject(),
+            shard.members.len()
+        ),
+        harm: "An unlike can be lost if the nodes that store it have all missed the like.",
+        remedy,
+    });
+}
+
+/// The setting `voters` for each of these shards, as a part of a sentence.
+pub(super) fn lines_to_paste(shards: &[Shard<'_>]) -> String {
+    let lines = shards.iter().map(|shard| {
+        let place = shard.name.map(|name| format!(" in shard {name}")).unwrap_or_default();
+        format!("`voters = {:?}`{place}", proposed_voters(shard))
+    });
+    lines.collect::<Vec<_>>().join(" and ")
+}
+
+/// The present voters, and as many further members as a list needs. Members in other zones come first.
+fn proposed_voters<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
+    let mut names: Vec<&str> = shard.voters().iter().map(String::as_str).collect();
+    while let Some(placeholder) = PLACEHOLDERS.get(names.len()) {
+        let (chosen, others): (Vec<&Member>, Vec<&Member>) =
+            shard.members.iter().partition(|member| names.contains(&member.name.as_str()));
+        let is_taken = |zone| chosen.iter().any(|voter| voter.zone() == Some(zone));
+        let next = others.into_iter().min_by_key(|member| member.zone().is_some_and(is_taken));
+        names.push(next.map_or(placeholder, |member| &member.name));
+    }
+    names
+}
