@@ -24,7 +24,7 @@ use crate::ledger::Ledger;
 use crate::model::Lengths;
 use crate::storage::Storage;
 use crate::world::{
-    CallAttempt, ChoiceRequest, DeletionRequest, Observed, ShardRequests, Versions, Waiting,
+    Ballot, CallAttempt, ChoiceRequest, DeletionRequest, Observed, ShardRequests, Versions, Waiting,
 };
 
 /// A machine, which survives its process.
@@ -64,6 +64,7 @@ pub(crate) struct Machine {
     pub(crate) is_joining: bool,
     /// Whether its data folder has the mark of a node that has not finished its first copy.
     pub(crate) has_joining_mark: bool,
+    pub(crate) ballot: Ballot,
     pub(crate) node: Option<Node>,
     /// Whether it has power. If it has, but no process runs, it refuses connections at once.
     pub(crate) has_power: bool,
@@ -222,6 +223,7 @@ impl Machine {
             never_joins: false,
             is_joining: false,
             has_joining_mark: false,
+            ballot: Ballot::default(),
             node: None,
             has_power: true,
             is_gone: false,

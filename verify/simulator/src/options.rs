@@ -20,14 +20,16 @@ mod copies;
 mod health;
 mod scenes;
 mod quorum;
+mod electorates;
 
 pub use copies::CopyOptions;
+pub use electorates::{ElectorateOptions, Upheaval};
 pub use health::HealthOptions;
 pub use quorum::QuorumOptions;
 pub(crate) use scenes::SCENE_START;
 pub use scenes::{Scene, UNMARKED_LAG_MAX};
 
-/// The nodes of each shard in the production recipe.
+/// The most nodes of a shard at which two copies keep each click without voters.
 pub(crate) const RECIPE_NODES: usize = 3;
 
 /// The fraction of runs with so many users and such long names that snapshots and slot transfers take more than one
@@ -122,6 +124,8 @@ pub struct Options {
     pub scene: Option<Scene>,
     /// Whether users click without `seen`, and their last clicks must stand.
     pub has_stories: bool,
+    /// The voters of each shard, in the runs about a cluster of any size.
+    pub electorates: Option<ElectorateOptions>,
 }
 
 /// Something that can be left out of a run: its name, and the change to the options.
@@ -140,6 +144,7 @@ impl Options {
             Scenario::Clicks => drawn.with_stories(),
             Scenario::Marks => drawn.with_scene(&Scene::OF_MARKS),
             Scenario::Joins => drawn.with_scene(&Scene::OF_JOINS),
+            Scenario::Voters => drawn.with_electorates(),
         }
     }
 
@@ -200,6 +205,7 @@ impl Options {
             health: None,
             scene: None,
             has_stories: false,
+            electorates: None,
         };
         // A batch has room for each request. Else clients would repeat it forever.
         let request_bytes = drawn.writes * (2 * drawn.padding + ENTRY_BYTES_MAX);
@@ -458,6 +464,9 @@ impl fmt::Display for Options {
         )?;
         if let Some(copies) = self.copies {
             writeln!(f, "copies      {copies:?}")?;
+        }
+        if let Some(electorates) = self.electorates {
+            writeln!(f, "voters      {electorates:?}")?;
         }
         if let Some(health) = self.health {
             writeln!(f, "health      {health:?}")?;

@@ -81,8 +81,9 @@ impl RunSpec {
 /// The first violation. A panic of the code under test is one too.
 pub fn run(spec: &RunSpec, trace: Trace) -> (Result<Stats, Failure>, Trace) {
     let options = spec.options();
-    // The faults of a scene may be about machines that the scene adds.
-    let machines = if options.scene.is_some() { usize::MAX } else { options.machines };
+    // The faults of a scene or an upheaval may be about machines that are added in the run.
+    let adds_machines = options.scene.is_some() || options.electorates.is_some();
+    let machines = if adds_machines { usize::MAX } else { options.machines };
     let planned = spec.schedule().into_iter().map(|(_, planned)| planned);
     let planned = planned.filter(|planned| planned.fault.is_about_less_than(machines)).collect();
     let mut world = World::new(options, planned, trace);
@@ -212,6 +213,8 @@ impl Totals {
         sum.answered_bundles += run.answered_bundles;
         sum.failed_bundles += run.failed_bundles;
         sum.likes_due_at_joins += run.likes_due_at_joins;
+        sum.changed_lists += run.changed_lists;
+        sum.refused_lists += run.refused_lists;
         sum.lines += run.lines;
     }
 }

@@ -16,12 +16,14 @@ pub enum Scenario {
     Copies,
     /// Nodes are half alive, and a script replaces a node whenever all are ready. Half of the runs wait for copies
     Health,
-    /// Users click without `seen` at nodes of the production recipe, whose links are cut often
+    /// Users click without `seen` at three nodes with two copies and no voters, whose links are cut often
     Clicks,
     /// A long split, or an operator's routine, tests when nodes mark their answers. Each run has one scene
     Marks,
     /// A node joins while only one old node has some likes, or new nodes can't open links. Each run has one scene
     Joins,
+    /// Users click at 3 to 30 nodes whose writes wait for voters. Nodes come and go, and shards and lists of voters change
+    Voters,
 }
 
 impl Scenario {
@@ -38,6 +40,7 @@ impl Scenario {
             Self::Clicks => 4_000_000_000,
             Self::Marks => 5_000_000_000,
             Self::Joins => 6_000_000_000,
+            Self::Voters => 7_000_000_000,
         })
     }
 }

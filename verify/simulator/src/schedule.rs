@@ -7,10 +7,11 @@ use std::time::Duration;
 use likewise_replica::limits::JOIN_TIMEOUT;
 use likewise_replica::request::memory::Memory;
 
-use crate::options::Options;
+use crate::options::{Options, Upheaval};
 use crate::rng::Rng;
 
 mod gray;
+mod upheavals;
 pub(crate) mod scenes;
 
 /// The first fault happens after this time, when the cluster has formed or is about to.
@@ -97,10 +98,12 @@ pub enum Fault {
     FailedJoin { lasts: Duration },
     /// An operator opens or closes the last shard at the machine.
     ChangeShard { machine: usize },
+    /// An operator restarts the machine with another list of voters, which names the machines whose bit is set.
+    ChangeList { machine: usize, list: u32 },
 }
 
 impl Fault {
-    /// The kind of this fault. A change of the shards is planned like a fault, but is none.
+    /// The kind of this fault. A change of the shards or of a list is planned like a fault, but is none.
     #[must_use]
     pub const fn kind(&self) -> Option<Kind> {
         Some(match self {
@@ -132,7 +135,7 @@ impl Fault {
             Self::MemoryFull { .. } => Kind::MemoryFull,
             Self::HungDisk { .. } => Kind::HungDisk,
             Self::OneWayLinks { .. } => Kind::OneWayLinks,
-            Self::ChangeShard { .. } => return None,
+            Self::ChangeShard { .. } | Self::ChangeList { .. } => return None,
         })
     }
 
@@ -169,6 +172,7 @@ impl Fault {
             | Self::LargeMessageLoss { machine, .. }
             | Self::Sleep { machine, .. }
             | Self::ChangeShard { machine }
+            | Self::ChangeList { machine, .. }
             | Self::Burst { machine, .. } => machine < machines,
         }
     }
@@ -281,6 +285,7 @@ pub fn schedule(options: &Options) -> Vec<Planned> {
     planned.extend(failed_disk(options));
     planned.extend(cut_links(options));
     planned.extend(gray::faults(options));
+    planned.extend(upheavals::faults(options));
     planned.sort_by_key(|planned| planned.at);
     planned
 }
@@ -364,6 +369,7 @@ fn lost_zones(options: &Options) -> Vec<Planned> {
     let mut planned = Vec::new();
     if options.is_gentle
         || options.health.is_some()
+        || options.electorates.is_some()
         || options.copies.is_none_or(|copies| copies.only_fails_disk)
     {
         return planned;
@@ -408,7 +414,9 @@ fn failed_disk(options: &Options) -> Option<Planned> {
 /// the other. Or one node loses all others for just long enough that a proxy gives up on its clicks.
 fn cut_links(options: &Options) -> Vec<Planned> {
     let mut rng = Rng::new(options.seed, "cut links");
-    let count = if options.has_stories { 1 + rng.below(options.machines + 1) } else { 0 };
+    let has_cuts = options.has_stories
+        && options.electorates.is_none_or(|it| it.upheaval != Upheaval::Strangers);
+    let count = if has_cuts { 1 + rng.below(options.machines + 1) } else { 0 };
     let second = Duration::from_secs(1);
     let cut = |_| {
         let one = rng.below(options.machines);

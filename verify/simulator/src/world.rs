@@ -48,10 +48,12 @@ mod returning;
 mod stories;
 mod quorum_calls;
 mod voters;
+mod electorates;
 mod recovery;
 
 pub(crate) use choices::Request as ChoiceRequest;
 pub(crate) use deletions::{Request as DeletionRequest, Versions};
+pub(crate) use electorates::Ballot;
 pub(crate) use following::Waiting;
 pub(crate) use health::Observed;
 pub(crate) use quorum_calls::CallAttempt;
@@ -251,6 +253,10 @@ pub struct Stats {
     pub failed_bundles: u64,
     /// The likes that new nodes had to have when they became ready.
     pub likes_due_at_joins: u64,
+    /// Restarts with another list of voters.
+    pub changed_lists: u64,
+    /// Those of them at which the node refused the list.
+    pub refused_lists: u64,
     /// Lines of the trace.
     pub lines: u64,
     /// The hash of the trace.

@@ -44,6 +44,12 @@ impl Clicks {
         options.copies.map(|_| Self::default())
     }
 
+    /// Each acknowledged version of each like.
+    pub(super) fn all(&self) -> impl Iterator<Item = (Names, CausalLength)> {
+        let recent = self.recent.iter().map(|(_, names, version)| (names, version));
+        recent.chain(&self.earlier).map(|(names, version)| (names.clone(), *version))
+    }
+
     /// The first click from before this time that a state lacks, among those of the slots that the state `holds`.
     fn missing(
         &mut self,
@@ -67,7 +73,8 @@ impl Clicks {
 impl World {
     /// Whether a fault leaves the promise in force, and leaves each shard enough zones to take writes again.
     pub(super) fn copies_tolerate(&self, fault: &Fault) -> bool {
-        let Some(copies) = self.options.copies else { return true };
+        let without_voters = self.options.copies.filter(|_| self.options.electorates.is_none());
+        let Some(copies) = without_voters else { return true };
         match *fault {
             Fault::DiskLoss { machine, .. } | Fault::Rollback { machine, .. } => {
                 self.options.is_doomed(machine)
@@ -112,6 +119,7 @@ impl World {
                 format!("n{machine}: {like:?} at {version} is in {zones} of {wanted} zones");
             return self.fail("an acknowledged click has its copies", detail);
         }
+        self.check_majorities_have(like, version);
         let clicks = self.clicks.as_mut().expect("the run has zones");
         clicks.recent.push_back((self.now, names, version));
     }

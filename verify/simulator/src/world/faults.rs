@@ -11,7 +11,7 @@ use super::{Event, World};
 use crate::machine::Machine;
 use crate::schedule::Fault;
 
-/// The most machines of a run.
+/// The most machines of a run, unless the run is about a cluster of any size.
 const MACHINES_MAX: usize = 10;
 
 /// How long syncs or writes fail. A journal that notices it stays failed.
@@ -200,6 +200,7 @@ impl World {
                 self.change_shard(machine, self.options.shards - 1, self.copies() as u8);
                 true
             }
+            Fault::ChangeList { machine, list } => self.change_list(machine, list),
             Fault::Remove { machine } => {
                 self.may_lose(machine) && {
                     self.leave(machine, None);
@@ -238,7 +239,9 @@ impl World {
     }
 
     fn add(&mut self, paused: bool) -> bool {
-        if self.machines.len() >= MACHINES_MAX {
+        if self.machines.len()
+            >= self.options.electorates.map_or(MACHINES_MAX, |it| it.machines_max)
+        {
             return false;
         }
         let durability = self.options.durability[0];

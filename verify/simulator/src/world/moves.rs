@@ -209,7 +209,7 @@ impl World {
         if node.moves.replace(node.replica.moves()) == Some(node.replica.moves()) {
             return;
         }
-        let status = node.replica.move_status().expect("it has no voters");
+        let status = node.replica.move_status().expect("each node has a shard");
         let before = std::mem::replace(&mut host.serving, status.held | status.outgoing);
         *moves.kept.entry(machine).or_insert(Slots::ALL) &= host.serving;
         let unasked = match status.incoming.is_empty() {
@@ -299,7 +299,7 @@ impl World {
     /// A node has dropped these slots.
     pub(super) fn check_dropped(&mut self, machine: usize, slots: Slots) {
         let Some(node) = &self.machines[machine].node else { return };
-        let status = node.replica.move_status().expect("it has no voters");
+        let status = node.replica.move_status().expect("each node has a shard");
         let peers = node.replica.peers();
         let have_disks = self.machines.iter().all(|host| host.durability.is_some());
         for slot in slots.iter() {
@@ -339,7 +339,7 @@ impl World {
                 .node
                 .as_ref()
                 .ok_or_else(|| format!("n{machine} is down"))?;
-            let status = node.replica.move_status().expect("it has no voters");
+            let status = node.replica.move_status().expect("each node has a shard");
             let layout = node.replica.directory().layout();
             if status.is_moving()
                 || layout.shards != status.owners

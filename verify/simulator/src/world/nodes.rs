@@ -14,6 +14,7 @@ use likewise_replica::cluster::start::Start;
 use likewise_replica::input::Input;
 use likewise_replica::limits::JOIN_TIMEOUT;
 use likewise_replica::membership::{Identity, JoinTimeout, Membership};
+use likewise_replica::quorum::QuorumConfig;
 use likewise_replica::replica::Replica;
 use likewise_replica::shards::moving::placement::Saved;
 use likewise_state::delta::Delta;
@@ -21,7 +22,7 @@ use likewise_state::digest::Digest;
 use likewise_state::state::{Keys, State};
 use likewise_state::table_key::TableKey;
 
-use super::{Event, World};
+use super::{Ballot, Event, World};
 use crate::clock::Clock;
 use crate::consumer::likes_in;
 use crate::machine::{Machine, Node};
@@ -52,6 +53,7 @@ impl World {
             durability,
             rate,
         ));
+        self.machines[number].ballot = Ballot::first(&self.options, number);
         if self.options.copies.is_some() && durability == Some(Durability::Always) {
             self.machines[number].synced = Some(Arc::new(self.empty_state()));
         }
@@ -174,26 +176,30 @@ impl World {
             incarnation: found.incarnation,
             takes_contexts: self.options.takes_contexts(machine),
             shard: self.shard_of(machine),
-            can_move: self.options.quorum.is_none(),
             started_empty: found.was_empty,
             copies: self.options.copy_settings(machine, self.machines[machine].durability),
             ..Peer::named(node, format!("n{machine}"))
         }
     }
 
-    fn new_replica(&mut self, machine: usize, node: NodeId, found: &Found) -> Replica {
-        let quorum_config =
-            self.quorum_config(machine, found.incarnation, found.identities.as_deref());
+    fn new_replica(
+        &self,
+        machine: usize,
+        node: NodeId,
+        found: &Found,
+        voting: Option<QuorumConfig>,
+    ) -> Replica {
         let copies = self.options.copy_settings(machine, self.machines[machine].durability);
         let replica = Replica::with_bounds(node, found.state.clone(), self.options.bounds)
             .with_copies(copies);
         let saved = found.storage.as_ref().and_then(|storage| storage.placement.as_deref());
         let saved =
             saved.map(|bytes| Saved::decode(bytes, &found.state).expect("a node has written it"));
-        match quorum_config {
+        let replica = match voting {
             Some(config) => replica.with_voters(node, config),
-            None => replica.with_shard(node, &self.machines[machine].own, saved),
-        }
+            None => replica,
+        };
+        replica.with_shard(node, &self.machines[machine].own, saved)
     }
 
     pub(super) fn start(&mut self, machine: usize, epoch: u64) {
@@ -220,9 +226,11 @@ impl World {
         let address = host.address;
         let identity = Identity { node, incarnation, address };
         let remembered = host.remembered.clone();
-        let me = self.peer(machine, node, &found);
-        let start = self.facts_of_start(machine, &found);
-        let replica = self.new_replica(machine, node, &found).with_start(start);
+        let voting = self.quorum_config(machine, incarnation, found.identities.as_deref());
+        let voters = voting.as_ref().map(|config| config.voters.clone());
+        let me = Peer { voters, ..self.peer(machine, node, &found) };
+        let start = self.facts_of_start(machine, &found, &me);
+        let replica = self.new_replica(machine, node, &found, voting).with_start(start);
         let seed = self.rng.u64();
         let membership =
             Membership::new(identity, seed, Duration::ZERO).with_remembered(remembered, &me.shard);
@@ -268,19 +276,21 @@ impl World {
     }
 
     /// What a real node reads from its settings and its data folder.
-    fn facts_of_start(&mut self, machine: usize, found: &Found) -> Start {
+    fn facts_of_start(&mut self, machine: usize, found: &Found, me: &Peer) -> Start {
         let host = &mut self.machines[machine];
         let expected =
             if host.never_joins { Some(usize::MAX) } else { self.options.expect_nodes() };
         host.is_joining |= found.was_empty && expected.is_some();
+        let counts_voters = me.voters.is_some() && me.copies.min_copies > 1;
         let start = Start {
             is_new: found.was_empty || host.has_joining_mark,
-            expected_nodes: expected.unwrap_or(1),
+            expected_nodes: expected.filter(|_| !counts_voters).unwrap_or(1),
+            counts_voters,
             was_learner: (!host.remembered.is_empty()).then_some(host.is_learner),
             has_seeds: self.options.machines > 1 || machine > 0 || !host.known_addresses.is_empty(),
             has_met_donor: found.was_empty && found.state.root_digest() != Digest::default(),
         };
-        host.has_joining_mark |= start.needs_mark();
+        host.has_joining_mark |= start.must_copy();
         start
     }
 
@@ -348,6 +358,7 @@ impl World {
         let host = &mut self.machines[machine];
         host.disk = MemoryDisk::default();
         host.has_joining_mark = false;
+        host.ballot.lose_disk();
         host.is_joining = self.options.expect_nodes().is_some();
         host.known_addresses.clear();
         host.remembered.clear();

@@ -86,6 +86,7 @@ impl World {
         self.is_recovering = true;
         self.limit_quorum_calls();
         self.network.heal();
+        self.unify_lists();
         let last = self.now + CLIENT_TIMEOUT;
         self.queue.retain(|&(at, _), event| !matches!(event, Event::Request { .. }) || at <= last);
         for client in &mut self.clients {

@@ -315,8 +315,11 @@ impl World {
         }
     }
 
-    /// Whether a click on a post is beyond the promise at present. These are the limits that the manual names.
+    /// Whether a click on a post is beyond the promise at present. The promise has these limits only without voters.
     fn is_beyond_the_promise(&self, post: usize) -> bool {
+        if self.options.electorates.is_some() {
+            return false;
+        }
         let slot = self.slot_of_story(post);
         let serving = self.machines.iter().filter(|host| host.serving.contains(slot));
         let shards: BTreeSet<_> = serving.map(|host| &host.own.shard).collect();

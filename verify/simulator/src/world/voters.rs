@@ -38,12 +38,20 @@ impl World {
         restarts: u64,
         identities: Option<&[u8]>,
     ) -> Option<QuorumConfig> {
-        self.quorum_clients.as_ref()?;
         let persisted = identities
             .map(|identities| PersistedIdentities::decode(identities).expect("a voter wrote it"));
-        self.voter_tracker.started(machine, persisted.clone());
-        let voters = self.voter_tracker.list().clone();
-        Some(QuorumConfig { voters, name: format!("n{machine}"), restarts, persisted })
+        let voters = match self.quorum_clients {
+            Some(_) => {
+                self.voter_tracker.started(machine, persisted.clone());
+                self.voter_tracker.list().clone()
+            }
+            None => self.list_for_start(machine, persisted.as_ref())?,
+        };
+        Some(QuorumConfig {
+            restarts,
+            persisted,
+            ..QuorumConfig::first(voters, format!("n{machine}"))
+        })
     }
 
     /// A node has stored voter identities.
@@ -53,8 +61,11 @@ impl World {
 
     /// Observes the status of a voter.
     pub(super) fn observe_voter(&mut self, machine: usize) {
+        self.observe_vote(machine);
         let Some(node) = &self.machines[machine].node else { return };
-        if self.voter_tracker.observe_status(machine, node.replica.voter_status()) {
+        if self.quorum_clients.is_some()
+            && self.voter_tracker.observe_status(machine, node.replica.voter_status())
+        {
             self.record(machine, "voter", 1, || "is active after a loss".to_owned());
         }
     }
@@ -62,7 +73,7 @@ impl World {
     /// Whether the voters tolerate a fault. If so, the lost data is recorded.
     pub(super) fn voters_tolerate(&mut self, fault: &Fault) -> bool {
         if self.quorum_clients.is_none() {
-            return true;
+            return self.electorates_tolerate(fault);
         }
         let runs = |machine: &usize| self.machines[*machine].node.is_some();
         let forgets =
@@ -123,7 +134,7 @@ impl World {
             self.after(lasts, Event::FaultEnd(FaultEnd::Cut(pairs)));
             self.network.cut(&[(machine, other), (other, machine)], true);
         }
-        for _ in 0..WAITING {
+        for _ in 0..self.quorum_clients.as_ref().map_or(0, |_| WAITING) {
             let wait = self.rng.duration(Duration::ZERO..alone);
             self.after(wait, Event::QuorumCall(Step::PatientWrite { machine }));
         }
@@ -142,7 +153,8 @@ impl World {
             return;
         }
         self.network.cut(&[(machine, voter), (voter, machine)], true);
-        if self.machines[voter].node.is_some() && self.lose_voters(&[voter], false) {
+        let loss = Fault::DiskLoss { machine: voter, down };
+        if self.machines[voter].node.is_some() && self.voters_tolerate(&loss) {
             self.lose_disk(voter);
             let epoch = self.machines[voter].epoch;
             self.after(down, Event::Start { machine: voter, epoch });
@@ -156,7 +168,7 @@ impl World {
         if self.is_recovering {
             return;
         }
-        if self.now < until && !self.voter_tracker.has_data(voter) {
+        if self.now < until && !self.is_whole(voter) {
             let fault_end = FaultEnd::Apart { machine, voter, until };
             return self.after(VOTER_CHECK_INTERVAL, Event::FaultEnd(fault_end));
         }
@@ -205,6 +217,7 @@ impl World {
 
     /// Checks that all voters are active that can be, and that each node reaches a majority.
     pub(super) fn check_voters(&self) -> Result<(), String> {
+        self.check_votes_settled()?;
         if self.quorum_clients.is_none() || !self.voter_tracker.must_recover() {
             return Ok(());
         }

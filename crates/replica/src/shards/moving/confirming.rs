@@ -103,7 +103,7 @@ impl Moving {
             let peer = vote.link.and_then(|link| self.peer_placements.get(&link));
             peer.map_or(Slots::NONE, |peer| peer.handed_over)
         };
-        let by_shard = |shard| -> Slots {
+        let by_shard = |shard: &Shard| -> Slots {
             mistake!("one handover is enough" => return self.peer_placements.values().filter(|it| it.shard == *shard).map(|it| it.handed_over).collect());
             peers.votes.of_shard(shard).map(|it| it.slots_of_majority(handed_over)).collect()
         };

@@ -1,0 +1,230 @@
+//! A cluster of any size: the lists of voters, which faults the voters must tolerate, and the invariant of the promise.
+//!
+//! A click is acknowledged by a majority of voters that confirm its slot. So the next click of a user meets the last one if
+//! **no such majority lacks an acknowledged click.** The simulator checks that whenever a click is acknowledged, and whenever
+//! a vote changes. It also checks that no two lists have a majority for one slot.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use likewise_replica::cluster::identities::PersistedIdentities;
+use likewise_replica::cluster::noted_lists::NotedLists;
+use likewise_replica::cluster::voters::Voters;
+use likewise_replica::quorum::status::VoterStatus;
+use likewise_state::id::Like;
+use likewise_state::length::CausalLength;
+use likewise_state::slot::Slots;
+
+use super::{Event, World};
+use crate::machine::Machine;
+use crate::options::{Options, Upheaval};
+use crate::schedule::Fault;
+
+/// How long a machine is down when it gets another list.
+const DOWN: Duration = Duration::from_millis(30);
+
+/// What a machine has to do with votes.
+#[derive(Default)]
+pub(crate) struct Ballot {
+    /// The list in its settings. Only the runs about a cluster of any size have one here.
+    list: Option<Voters>,
+    /// The lists that its data folder has noted.
+    noted: Option<NotedLists>,
+    /// Whether it has been an active voter since it got its disk and its list.
+    is_whole: bool,
+    /// The slots that its node confirmed after its last turn.
+    slots: Slots,
+}
+
+impl Ballot {
+    /// The ballot of a new machine.
+    pub(super) fn first(options: &Options, machine: usize) -> Self {
+        let of_shard = (machine % options.shards..).step_by(options.shards);
+        let list = options.electorates.map(|it| list_of(of_shard.take(it.voters)));
+        Self { list, ..Self::default() }
+    }
+
+    pub(super) fn lose_disk(&mut self) {
+        (self.noted, self.is_whole) = (None, false);
+    }
+}
+
+fn list_of(machines: impl Iterator<Item = usize>) -> Voters {
+    Voters::new(machines.map(|machine| format!("n{machine}"))).expect("a run has a few voters")
+}
+
+fn is_on(list: &Voters, machine: usize) -> bool {
+    list.number(&format!("n{machine}")).is_some()
+}
+
+/// The lists.
+impl World {
+    /// The list with which a node starts. If the node refuses its list, the operator gives it the last one again.
+    pub(super) fn list_for_start(
+        &mut self,
+        machine: usize,
+        identities: Option<&PersistedIdentities>,
+    ) -> Option<Voters> {
+        let Machine { ballot, has_joining_mark, .. } = &mut self.machines[machine];
+        let name = format!("n{machine}");
+        let noted = ballot.noted.take().filter(|_| !*has_joining_mark);
+        let note = |list| NotedLists::for_start(noted.clone(), identities, list, &name);
+        let noted = match note(ballot.list.as_ref()?) {
+            Ok(noted) => noted,
+            Err(_) => {
+                self.stats.refused_lists += 1;
+                noted.expect("only a noted list binds")
+            }
+        };
+        let list = noted.last.clone();
+        (ballot.list, ballot.noted, ballot.slots) = (Some(list.clone()), Some(noted), Slots::NONE);
+        Some(list)
+    }
+
+    /// Restarts a machine with the list of the machines whose bit is set.
+    pub(super) fn change_list(&mut self, machine: usize, bits: u32) -> bool {
+        // Empty nodes with a foreign list are outside the promise, if they can't reach the others.
+        let mut hosts = self.machines.iter();
+        let has_strangers =
+            self.options.electorates.is_some_and(|it| it.upheaval == Upheaval::Strangers);
+        let may_change =
+            has_strangers || hosts.all(|host| host.epoch > 0 && !host.has_joining_mark);
+        if may_change {
+            self.give_list(machine, list_of((0..32).filter(|bit| bits >> bit & 1 == 1)));
+        }
+        may_change
+    }
+
+    fn give_list(&mut self, machine: usize, list: Voters) {
+        let ballot = &mut self.machines[machine].ballot;
+        if ballot.list.as_ref() == Some(&list) {
+            return;
+        }
+        (ballot.list, ballot.is_whole) = (Some(list), false);
+        self.stats.changed_lists += 1;
+        if self.machines[machine].node.is_some() {
+            self.kill(machine);
+            let epoch = self.machines[machine].epoch;
+            self.after(DOWN, Event::Start { machine, epoch });
+        }
+    }
+
+    /// Gives all machines of the first shard one list. It has each name that a joined node has noted, so none refuses it.
+    pub(super) fn unify_lists(&mut self) {
+        let machines = self.shard_machines(&self.shard_of(0));
+        let hosts = || machines.iter().map(|&machine| &self.machines[machine]);
+        let first = &self.machines[0].ballot.list;
+        let has_run_with_first = |host: &Machine| {
+            let Ballot { list, noted, .. } = &host.ballot;
+            list == first && noted.as_ref().is_none_or(|noted| Some(&noted.last) == first.as_ref())
+        };
+        if hosts().all(has_run_with_first) {
+            return;
+        }
+        let noted =
+            hosts().filter(|host| !host.has_joining_mark).flat_map(|host| &host.ballot.noted);
+        let lists =
+            Vec::from_iter(noted.flat_map(|noted| noted.binding.iter().chain([&noted.last])));
+        let is_named = |&machine: &usize| lists.iter().any(|list| is_on(list, machine));
+        let list = list_of(machines.iter().copied().filter(is_named));
+        machines.iter().for_each(|&machine| self.give_list(machine, list.clone()));
+    }
+
+    /// Whether a fault leaves the promise in force: no voter goes for good, and no majority lacks its data at one time.
+    pub(super) fn electorates_tolerate(&self, fault: &Fault) -> bool {
+        let list_at = |machine: usize| self.machines[machine].ballot.list.as_ref();
+        match *fault {
+            Fault::DiskLoss { machine, .. } => list_at(machine).is_none_or(|list| {
+                let is_lost =
+                    |other: usize| other == machine || !self.machines[other].ballot.is_whole;
+                let lost = self.running().filter(|&other| is_on(list, other) && is_lost(other));
+                !is_on(list, machine) || lost.count() < list.majority()
+            }),
+            Fault::Remove { machine } | Fault::Destroy { machine } => {
+                list_at(machine).is_none_or(|list| !is_on(list, machine))
+            }
+            _ => true,
+        }
+    }
+
+    /// Whether a voter has been active since it got its disk.
+    pub(super) fn is_whole(&self, machine: usize) -> bool {
+        self.machines[machine].ballot.is_whole || self.voter_tracker.has_data(machine)
+    }
+}
+
+/// The invariant.
+impl World {
+    /// Checks the invariant if the vote of a node has changed in its turn.
+    pub(super) fn observe_vote(&mut self, machine: usize) {
+        let Machine { ballot, node: Some(node), .. } = &mut self.machines[machine] else { return };
+        if ballot.list.is_none() {
+            return;
+        }
+        ballot.is_whole |= node.replica.voter_status() == Some(VoterStatus::Active);
+        let slots = node.replica.confirmed_slots();
+        let before = std::mem::replace(&mut ballot.slots, slots);
+        if before == slots {
+            return;
+        }
+        let count = slots.iter().count();
+        self.record(machine, "vote", count as u64, || format!("confirms {count} slots"));
+        for slot in (slots - before).iter() {
+            let majorities = self.majorities(slot, |_| true);
+            if majorities.len() > 1 {
+                let detail = format!("slot {slot} has the majorities {majorities:?}");
+                return self.fail("a slot has at most one majority", detail);
+            }
+        }
+        for ([post, kind, user], version) in
+            self.clicks.iter().flat_map(|it| it.all()).collect::<Vec<_>>()
+        {
+            let like = Like::new(&post, &kind, &user).expect("a client has sent these ids");
+            self.check_majorities_have(like, version);
+        }
+    }
+
+    /// Checks that each majority that could confirm the next click on a like has this version.
+    pub(super) fn check_majorities_have(&mut self, like: Like<'_>, version: CausalLength) {
+        let Some(state) = &self.machines[0].synced else { return };
+        let lacks = |host: &Machine| {
+            host.node.as_ref().is_some_and(|node| node.state.length(like) < version)
+        };
+        if let Some(lacking) = self.majorities(state.slot(like.post), lacks).first() {
+            let detail = format!("the voters {lacking:?} lack {like:?} at {version}");
+            self.fail("each majority has each acknowledged click", detail);
+        }
+    }
+
+    /// For each list, the running voters that confirm a slot and meet a condition, if they are a majority.
+    fn majorities(&self, slot: usize, counts: impl Fn(&Machine) -> bool) -> Vec<Vec<usize>> {
+        let votes = self.machines.iter().enumerate().filter_map(|(machine, host)| {
+            let confirms = host.ballot.slots.contains(slot) && host.node.is_some() && counts(host);
+            Some((machine, &host.ballot.noted.as_ref().filter(|_| confirms)?.last))
+        });
+        let votes = Vec::from_iter(votes);
+        let majorities = votes.iter().filter_map(|(_, list)| {
+            let same = votes.iter().filter(|(_, other)| other == list);
+            let voters = Vec::from_iter(same.map(|(machine, _)| *machine));
+            (voters.len() >= list.majority()).then_some(voters)
+        });
+        Vec::from_iter(BTreeSet::from_iter(majorities))
+    }
+
+    /// Checks that each voter confirms the slots of its shard and no others, and that each node takes writes.
+    pub(super) fn check_votes_settled(&self) -> Result<(), String> {
+        for machine in self.running() {
+            let Machine { ballot: Ballot { list: Some(list), slots, .. }, own, .. } =
+                &self.machines[machine]
+            else {
+                continue;
+            };
+            let due =
+                if is_on(list, machine) { self.owners.slots(&own.shard) } else { Slots::NONE };
+            if *slots != due {
+                return Err(format!("n{machine} confirms {slots:?}, and not {due:?}"));
+            }
+        }
+        Ok(())
+    }
+}
