@@ -42,7 +42,9 @@ pub(super) fn settle(
     let persisted = identities(&folder, recovery)?;
     let found = voters_file::read(&folder).map_err(failed)?;
     let alone = || Voters::new([name.clone()]).ok().filter(|_| is_single && persisted.is_none());
-    let noted = found.clone().or_else(|| alone().map(NotedLists::of_single_node));
+    // A node that has never joined is as good as an empty one, so a wrong list can be corrected there.
+    let noted = found.clone().filter(|_| !joining::is_marked(&folder));
+    let noted = noted.or_else(|| alone().map(NotedLists::of_single_node));
     let noted = NotedLists::for_start(noted, persisted.as_ref(), &voters, &name).map_err(
         |DroppedMajority(earlier)| StartError::DroppedVoters { voters: voters.clone(), earlier },
     )?;

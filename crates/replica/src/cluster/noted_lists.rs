@@ -6,6 +6,8 @@
 //!
 //! - the list under which the node was last an active voter;
 //! - each later list under which the node has given a copy. The voter that took the copy may have become active.
+//!
+//! A node that becomes a voter is also bound by its last list. Otherwise three further nodes could elect themselves.
 
 use likewise_state::mistake;
 
@@ -42,23 +44,35 @@ impl NotedLists {
         voters: &Voters,
         name: &str,
     ) -> Result<Self, DroppedMajority> {
-        let mut binding = noted.map(|noted| noted.after_run(identities, name)).unwrap_or_default();
+        let is_voter = voters.number(name).is_some();
+        let binding = noted.map(|noted| noted.after_run(identities, name, is_voter));
+        let mut binding = binding.unwrap_or_default();
         let dropped = binding.iter().find(|earlier| voters.drops_majority_of(earlier));
         if let Some(earlier) = dropped.filter(|_| !mistake!("a list may drop a majority")) {
             return Err(DroppedMajority(earlier.clone()));
         }
         // A node that is no voter confirms nothing, and gives no copy.
-        if voters.number(name).is_none() {
+        if !is_voter {
             binding.clear();
         }
         Ok(Self { last: voters.clone(), binding })
     }
 
-    /// The lists that bind after a run that has saved these identities.
-    fn after_run(self, identities: Option<&PersistedIdentities>, name: &str) -> Vec<Voters> {
+    /// The lists that bind after a run that has saved these identities. `is_voter` is about the next run.
+    fn after_run(
+        self,
+        identities: Option<&PersistedIdentities>,
+        name: &str,
+        is_voter: bool,
+    ) -> Vec<Voters> {
         let Self { last, mut binding } = self;
-        let saved = identities.filter(|saved| saved.voters_hash == last.hash());
-        let (Some(saved), Some(own)) = (saved, last.number(name)) else { return binding };
+        let Some(own) = last.number(name) else {
+            mistake!("no list binds a new voter" => return binding);
+            return Vec::from_iter(is_voter.then_some(last));
+        };
+        let Some(saved) = identities.filter(|saved| saved.voters_hash == last.hash()) else {
+            return binding;
+        };
         if saved.is_complete {
             return vec![last];
         }
@@ -69,7 +83,7 @@ impl NotedLists {
             binding.push(last);
         }
         mistake!("only the list of the last activity binds" => binding.truncate(1));
-        mistake!("only the last list binds" => binding.drain(..binding.len().saturating_sub(1)));
+        mistake!("only the last list binds" => binding = Vec::from_iter(binding.pop()));
         binding
     }
 }
