@@ -20,8 +20,6 @@ pub struct Survey {
     pub silent_seeds: Vec<String>,
     /// The address of a peer that the node has just refused or could not link to, and the cause.
     pub failed_contact: Option<(SocketAddr, String)>,
-    /// The names in `--voters`.
-    pub voters: Vec<String>,
     /// The clock of the node that makes the survey, in seconds since 1970.
     pub now: i64,
 }

@@ -4,7 +4,6 @@
 use std::fs;
 
 use likewise_harness::node::Node;
-use likewise_harness::wait::TIMEOUT;
 
 use crate::hanging_disk::HangingDisk;
 use site::{Site, set};
@@ -23,22 +22,16 @@ struct Slip {
 
 const SETTINGS: &[Slip] = &[
     Slip {
-        findings: &["one-copy"],
-        remedy: "one by one with --min-copies 2",
-        make: |site| site.restart_all("--min-copies", None),
-        mend: |site| site.restart_all("--min-copies", Some("2")),
+        findings: &["one-copy", "no-expect-nodes"],
+        remedy: "remove min-copies",
+        make: |site| site.restart_all("--min-copies", Some("1")),
+        mend: |site| site.restart_all("--min-copies", None),
     },
     Slip {
-        findings: &["copies-differ"],
-        remedy: "with the same --min-copies",
-        make: |site| site.restart_last("--min-copies", None),
-        mend: |site| site.restart_last("--min-copies", Some("2")),
-    },
-    Slip {
-        findings: &["no-expect-nodes"],
-        remedy: "Restart last with --expect-nodes 3",
-        make: |site| site.restart_last("--expect-nodes", None),
-        mend: |site| site.restart_last("--expect-nodes", Some("3")),
+        findings: &["copies-differ", "no-expect-nodes"],
+        remedy: "without --min-copies",
+        make: |site| site.restart_last("--min-copies", Some("1")),
+        mend: |site| site.restart_last("--min-copies", None),
     },
     Slip {
         findings: &["zone-missing"],
@@ -48,7 +41,7 @@ const SETTINGS: &[Slip] = &[
     },
     Slip {
         findings: &["no-spare-zone"],
-        remedy: "three different values of --zone",
+        remedy: "Give the voters different values of --zone",
         make: |site| site.restart_last("--zone", Some("z1")),
         mend: |site| site.restart_last("--zone", Some("z2")),
     },
@@ -129,20 +122,21 @@ const ACCESS: &[Slip] = &[
 
 const MACHINES: &[Slip] = &[
     Slip {
-        findings: &["node-down", "no-spare-zone"],
+        findings: &["node-down", "no-spare-zone", "no-spare-voter"],
         remedy: "Start last.",
         make: |site| site.last().kill(),
         mend: |site| site.last().restart(),
     },
     Slip {
-        findings: &["nodes-missing", "no-spare-zone"],
+        findings: &["nodes-missing", "no-spare-zone", "no-spare-voter"],
         remedy: "Start the missing nodes",
         make: |site| assert!(site.last().stop().success()),
         mend: |site| site.last().restart(),
     },
     Slip {
-        findings: &["too-many-nodes"],
-        remedy: "Remove the extra nodes with `likewise leave`",
+        // A further node is no slip.
+        findings: &[],
+        remedy: "",
         make: |site| site.add("extra", site.last_shard()),
         mend: |site| {
             let mut extra = site.nodes.pop().unwrap();
@@ -245,33 +239,36 @@ fn a_disk_that_hangs_is_found_at_every_node() {
     site.expect_none();
     disk.hang();
     site.succeed(&["like", "p", "ann"]);
-    site.expect(&["not-writable", "no-spare-zone"], "save its likes");
+    site.expect(&["not-writable", "no-spare-zone", "no-spare-voter"], "save its likes");
     disk.resume();
     site.expect_none();
 }
 
 #[test]
-fn a_move_is_a_finding_until_it_is_over() {
-    let mut site = Site::start(&["a", "b"]);
-    // Some of these posts are in the shard of `last`, which must keep them until two receiving nodes confirm.
-    for number in 0..8 {
-        let last = site.nodes.last().unwrap();
-        let liked = site.run(last, &["like", &format!("post-{number}"), "ann"]);
-        assert_eq!(liked.code, Some(0), "{liked:?}");
+fn a_cluster_without_voters_is_told_the_line_to_paste() {
+    let mut site = Site::start(&[]);
+    for node in &mut site.nodes {
+        set(&mut node.setup, "--min-copies", Some("2"));
+        set(&mut node.setup, "--expect-nodes", Some("3"));
     }
-    // Such a small move ends within milliseconds, so `last` must learn of the move only after the pause.
-    site.last().kill();
-    let closed = site.run(&site.nodes[0], &["shard", "close", "b"]);
-    // The move can't end at `last` while the receiving shard has too few zones.
-    site.nodes[1].pause();
-    site.nodes[2].pause();
-    site.last().restart();
-    assert!(closed.stdout.contains("the last click stands pauses"), "{closed:?}");
-    let metric = r#"likewise_check_finding{finding="move-in-progress"}"#;
-    site.last().wait_for_metric(metric, TIMEOUT, |value| value == 1.0);
-    site.nodes[1].resume();
-    site.nodes[2].resume();
-    site.succeed(&["shard", "close", "b", "--wait"]);
+    site.restart_last("--voters", None);
+    site.expect(&["voters-differ"], "with the same --voters");
+    site.restart_all("--voters", None);
+    site.expect(&["no-voters"], r#"`voters = ["last", "n0", "n1"]`"#);
+    site.restart_all("--voters", Some(site.last_voters()));
+    site.expect_none();
+}
+
+#[test]
+fn a_shard_whose_voters_return_empty_is_a_finding_until_it_is_opened() {
+    let mut site = Site::start(&["a", "b"]);
+    site.nodes[3..].iter_mut().for_each(Node::kill);
+    for node in &mut site.nodes[3..] {
+        fs::remove_dir_all(&node.setup.data).unwrap();
+        node.restart();
+    }
+    site.expect(&["shard-lost", "no-spare-zone"], "`likewise shard open b --empty`");
+    site.succeed(&["shard", "open", "b", "--empty"]);
     site.expect_none();
 }
 
@@ -289,7 +286,7 @@ fn a_node_with_another_key_is_told_why_it_finds_no_peer() {
         warning.contains(&site.nodes[0].address) && warning.contains("the same cluster key"),
         "{warning}"
     );
-    site.expect(&["nodes-missing", "no-spare-zone"], "the same cluster key");
+    site.expect(&["nodes-missing", "no-spare-zone", "no-spare-voter"], "the same cluster key");
     site.nodes.push(last);
     site.restart_last("--cluster-key-file", Some(&site.file("key")));
     site.expect_none();

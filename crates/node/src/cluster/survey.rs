@@ -48,14 +48,12 @@ impl Cluster {
         let contacts = &self.0.contacts;
         let silent_seeds =
             if has_searched_in_vain { contacts.other_seeds.lock().clone() } else { Vec::new() };
-        let voters = self.0.node.quorum().into_iter().flat_map(|quorum| quorum.voters);
         likewise_check::check(&Survey {
             members,
             open_shards: open_shards.map(|shard| shard.name).collect(),
             silent_seeds,
             failed_contact: contacts.recent_failure(),
             now: since_1970().as_secs().cast_signed(),
-            voters: voters.map(|(name, _)| name).collect(),
         })
     }
 
