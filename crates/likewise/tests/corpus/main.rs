@@ -16,5 +16,6 @@ mod recording;
 mod release;
 mod deletions;
 mod members;
+mod voters;
 mod own_backup;
 mod release_recording;

@@ -17,6 +17,7 @@ use super::release::{
     send, start_cluster, with_key,
 };
 use super::version::Version;
+use super::voters::{LIKE, VOTER, with_voters};
 
 /// The posts with a plain like in each round of writes. They are enough for each shard to get some.
 const PLAIN_POSTS: usize = 12;
@@ -32,6 +33,7 @@ fn a_release_is_recorded_on_request() {
     let scratch = tempfile::tempdir().unwrap();
     record_cluster(&release, scratch.path());
     record_members(&release, scratch.path());
+    record_voter(&release, scratch.path());
     record_own_backup(&release, scratch.path());
     record_tokens(&release, scratch.path());
 }
@@ -135,6 +137,20 @@ fn record_members(release: &Version, scratch: &Path) {
         pack(release, name, &node.setup.data);
     }
     peer.kill();
+}
+
+/// Records the folder of an active voter, which has noted its list.
+pub(crate) fn record_voter(release: &Version, scratch: &Path) {
+    let mut node = with_voters(scratch, VOTER).start();
+    node.wait_until_voting();
+    let (status, body) = send(&node, "PUT", &format!("{LIKE}?consistency=quorum"), None);
+    assert_eq!(status, 200, "{body}");
+    node.kill();
+    // These files have the port of this run. A node without peers may lack them.
+    let files = ["peers", "members"].map(|name| node.setup.data.join(name));
+    files.iter().filter(|file| file.exists()).for_each(|file| std::fs::remove_file(file).unwrap());
+    assert!(node.setup.data.join("voters").exists());
+    pack(release, VOTER, &node.setup.data);
 }
 
 fn wait_for_text(file: &Path, wanted: &str) {
