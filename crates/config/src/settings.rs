@@ -239,8 +239,8 @@ pub struct Settings {
     pub public: Option<String>,
 
     /// Let readers like posts without an account. A browser gets a user id and a token from POST /v1/visitors. This
-    /// setting turns access control on, so your back end then needs a token too. If a single node grows into a cluster,
-    /// copy the file anonymous.key from its data folder into those of the new nodes
+    /// setting turns access control on, so your back end then needs a token too. Before a single node grows into a
+    /// cluster, give all nodes the file anonymous.key from its data folder as --anonymous-secret-file
     #[arg(
         long,
         env = "LIKEWISE_ANONYMOUS",

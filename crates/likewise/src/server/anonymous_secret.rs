@@ -53,8 +53,10 @@ fn warn_of_time_in_cluster(folder: &Path) {
     if members.exists() {
         tracing::warn!(
             "this node was in a cluster, and now lacks that cluster's secret for anonymous visitors, so they can't unlike \
-             and can like again. To keep their ids, restart with --cluster 127.0.0.1:9293 and the cluster's \
-             --cluster-key-file. To end this warning without that, delete {}",
+             and can like again. To keep their ids, move {} out of the data folder, and restart with --cluster \
+             127.0.0.1:9293, the cluster's --cluster-key-file, and its last --voters or --min-copies. To end this warning \
+             without that, delete {}",
+            folder.join(NAME).display(),
             members.display()
         );
     }

@@ -74,18 +74,23 @@ fn tokens_outlive_the_growth_into_a_cluster_and_a_node_without_their_secret_is_n
         |name| Setup::new(name, folder.path()).with(&["--anonymous", "--cluster-key-file", &key]);
     let alone = Setup { cluster: None, ..Setup::new("a", folder.path()) };
     let early = Caller::anonymous(&alone.with(&["--anonymous"]).start());
-    let a = setup("a").start();
+    let own = folder.path().join("a/anonymous.key").display().to_string();
+    let refusal = setup("a").node().try_start().unwrap_err();
+    assert!(refusal.contains(&own) && refusal.contains("--anonymous-secret-file"), "{refusal}");
+    let shared = folder.path().join("shared.key").display().to_string();
+    std::fs::copy(own, &shared).unwrap();
+    let shared = ["--anonymous-secret-file", &shared];
+    let a = setup("a").with(&shared).start();
     early.expect(&a, 200, &[OWN_LIKE]);
     let mut b = setup("b").join(&a.address).start();
-    Caller::anonymous(&a).expect(&b, 200, &[OWN_LIKE]);
     b.wait_for_log("differ in their secrets for anonymous visitors: compare b with a");
     b.kill();
-    std::fs::copy(folder.path().join("a/anonymous.key"), folder.path().join("b/anonymous.key"))
-        .unwrap();
+    b.setup = b.setup.clone().with(&shared);
     b.restart();
     b.wait_until_ready();
     early.expect(&b, 200, &[OWN_LIKE]);
-    // After a leak, a secret file replaces both secrets.
+    Caller::anonymous(&a).expect(&b, 200, &[OWN_LIKE]);
+    // After a leak, another secret file replaces the secret in the data folder too.
     drop((a, b));
     let (_, secret) = written(folder.path(), "secret", &key_file::generate().unwrap());
     let a = setup("a").with(&["--anonymous-secret-file", &secret]).start();
@@ -170,6 +175,9 @@ fn the_last_node_of_a_cluster_warns_without_the_key_and_keeps_its_visitors_with_
 
     let alone = Setup { cluster: None, ..Setup::new("a", folder.path()) };
     let warning = alone.with(&["--anonymous"]).start().expect_log("this node was in a cluster");
-    assert!(warning.contains("--cluster-key-file"), "{warning}");
+    let own = a.setup.data.join("anonymous.key");
+    let step = format!("move {} out of the data folder", own.display());
+    assert!(warning.contains(&step) && warning.contains("--cluster-key-file"), "{warning}");
+    std::fs::remove_file(own).unwrap();
     visitor.expect(&setup("a").start(), 200, &[OWN_LIKE]);
 }
