@@ -66,6 +66,7 @@ mod tests {
             let settings = Settings {
                 cluster: Some("127.0.0.1:9293".to_owned()),
                 advertise: Some(advertise.to_owned()),
+                min_copies: Some(1),
                 ..Settings::default()
             };
             let cluster = Config::new(settings).unwrap().cluster.unwrap();

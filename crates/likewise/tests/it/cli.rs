@@ -359,7 +359,9 @@ fn a_waiting_erasure_says_that_a_disk_has_the_id() {
 
 #[test]
 fn a_waiting_erasure_names_a_voter_that_is_no_member() {
-    let cluster = Cluster::start_with(2, &["--erase-within", "1s", "--voters", "a,b,c"]);
+    // With two copies, no node would be ready before it has met all voters.
+    let flags = ["--erase-within", "1s", "--voters", "a,b,c", "--min-copies", "1"];
+    let cluster = Cluster::start_with(2, &flags);
     assert_erasure_waits(&cluster.nodes[0], "waiting for c (a voter");
 }
 

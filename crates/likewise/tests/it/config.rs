@@ -168,7 +168,8 @@ fn a_port_that_is_in_use_is_reported_with_its_flag() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let taken = listener.local_addr().unwrap().to_string();
     for flag in ["--http", "--redis", "--cluster"] {
-        let output = serve(&["--in-memory", flag, &taken], &[("LIKEWISE_HTTP", "127.0.0.1:0")]);
+        let flags = ["--in-memory", "--min-copies", "1", flag, &taken];
+        let output = serve(&flags, &[("LIKEWISE_HTTP", "127.0.0.1:0")]);
         let message = String::from_utf8(output.stderr).unwrap();
         assert!(message.ends_with(&format!("choose another port with {flag}\n")), "{message}");
     }
@@ -287,7 +288,8 @@ fn cluster_settings_are_valid_with_a_cluster_address() {
         "cluster = '0.0.0.0:9293'\nadvertise = '10.0.0.1:9293'\ncluster-key-file = 'key'\njoin = ['10.0.0.2:1']",
         "cluster = '10.0.0.1:9293'\ninsecure = true",
     ] {
-        let config = Config::load(&Settings::default(), Some(file(text).path())).unwrap();
+        let file = file(&format!("{text}\nvoters = ['a', 'b', 'c']"));
+        let config = Config::load(&Settings::default(), Some(file.path())).unwrap();
         assert!(config.cluster.is_some(), "{text}");
     }
     assert_eq!(Config::new(Settings::default()).unwrap().cluster, None);
@@ -299,7 +301,7 @@ fn quorum_settings_are_valid_with_voters() {
         ("name = 'a'\nvoters = ['a']\nconsistency = 'quorum'", &["a"][..], Consistency::Quorum),
         ("name = 'a'\nvoters = ['a']\ndurability = 'never'\nin-memory = true", &["a"], LOCAL),
         (
-            "name = 'd'\nvoters = ['c', 'a', 'b']\ncluster = 'localhost:0'\ndurability = 'interval'",
+            "name = 'd'\nvoters = ['c', 'a', 'b']\ncluster = 'localhost:0'\ndurability = 'interval'\nmin-copies = 1",
             &["a", "b", "c"],
             LOCAL,
         ),
@@ -421,7 +423,9 @@ fn the_example_file_is_valid_and_contains_the_defaults() {
     let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/likewise.example.toml");
     let mut settings = Settings::from_file(&example).unwrap();
     assert_eq!(settings.name, None, "the default depends on the host");
-    settings.name = Settings::defaults().name;
+    assert_eq!(settings.expect_nodes, None, "a cluster with voters ignores this setting");
+    let Settings { name, expect_nodes, .. } = Settings::defaults();
+    (settings.name, settings.expect_nodes) = (name, expect_nodes);
     assert_eq!(settings, Settings::defaults());
 }
 

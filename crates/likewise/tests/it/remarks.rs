@@ -158,12 +158,12 @@ fn a_node_of_a_cluster_says_that_it_waits_for_no_copy() {
     let folder = tempfile::tempdir().unwrap();
     let names_flag = |mut node: Node| {
         node.wait_for_log("ready in");
-        node.find_log(|line| {
-            line.contains("unlikes can be lost") && line.contains("--min-copies 2")
-        })
-        .is_some()
+        node.find_log(|line| line.contains("unlikes can be lost") && line.contains("--voters"))
+            .is_some()
     };
-    assert!(names_flag(Setup::new("default", folder.path()).start()));
+    let start = |name, flags| Setup::new(name, folder.path()).with(flags).start();
+    assert!(names_flag(start("one", &["--min-copies", "1"])));
+    assert!(!names_flag(start("a", &["--voters", "a,b,c"])));
     assert!(!names_flag(copies::setup("a1", folder.path()).start()));
     assert!(!names_flag(Setup::single(&folder.path().join("single")).start()));
 }

@@ -87,7 +87,7 @@ fn the_error_for_an_invalid_voter_file_says_what_to_do() {
 #[test]
 fn a_node_stops_while_a_request_waits_for_voters() {
     let folder = tempfile::tempdir().unwrap();
-    let cluster = ["--voters", "tested,zoe", "--cluster", "127.0.0.1:0"];
+    let cluster = ["--voters", "tested,zoe", "--cluster", "127.0.0.1:0", "--min-copies", "1"];
     let mut node = Node::start(folder.path(), &cluster);
     let url = format!("{}/v1/posts/p?consistency=linearizable&timeout=30s", node.url);
     let began = Instant::now();
@@ -111,7 +111,9 @@ fn a_node_stops_while_a_request_waits_for_voters() {
 fn the_probe_for_likes_fails_while_a_like_needs_missing_voters() {
     for (consistency, expected) in [("local", 200), ("quorum", 503)] {
         let folder = tempfile::tempdir().unwrap();
-        let voters = ["--voters", "tested,second,third", "--consistency", consistency];
+        // With one copy, only the level of consistency makes a like wait for voters.
+        let voters =
+            ["--voters", "tested,second,third", "--min-copies", "1", "--consistency", consistency];
         let node = Setup::new("tested", folder.path()).with(&voters).start();
         node.wait_until_ready();
         let (status, body) = fetch(&format!("{}/readyz/likes", node.url)).unwrap();

@@ -88,6 +88,8 @@ pub(crate) struct TestNode {
     /// The node's id, if that differs from its number, and the number of the node whose name this node uses.
     id: Option<NodeId>,
     namesake: usize,
+    /// The list of voters with which the node has started.
+    voters: Option<Voters>,
     /// The persisted voter identities.
     pub(crate) identities: Option<Vec<u8>>,
     /// The placement that the node has saved last.
@@ -153,6 +155,7 @@ impl Cluster {
             QuorumConfig { restarts, persisted: identities, ..QuorumConfig::first(voters, name) };
         let started = &mut self.nodes[node];
         started.id = Some(me);
+        started.voters.clone_from(&self.voters);
         started.replica =
             Replica::with_bounds(me, started.state.clone(), self.bounds).with_voters(me, voting);
         started.unpersisted.clear();
@@ -322,6 +325,7 @@ impl Cluster {
             shard: described.shard.clone(),
             copies: described.copies.clone(),
             round_trip: described.round_trip,
+            voters: described.voters.clone(),
             ..peer(described.namesake)
         }
     }
@@ -573,6 +577,7 @@ impl TestNode {
             has_recovered: false,
             id: None,
             namesake: number,
+            voters: None,
             identities: None,
             placement: None,
             takes_contexts: false,

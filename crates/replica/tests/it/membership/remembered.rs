@@ -34,11 +34,14 @@ fn a_remembered_member_is_down_until_it_returns() {
 }
 
 #[test]
-fn a_restart_does_not_prolong_the_time_for_which_a_member_is_remembered() {
+fn a_restart_does_not_prolong_the_time_for_which_a_member_counts() {
     let mut world = after_restart(Duration::from_secs(120));
     let later = world.now + LOST_AFTER - Duration::from_secs(60);
     world.nodes.get_mut(&1).unwrap().membership.tick(later);
-    assert_eq!([2, 3].map(|of| world.state(1, of)), [Some(MemberState::Down), None]);
+    let counted = world.nodes[&1].membership.counted_members(&Default::default());
+    assert_eq!(counted.of_own_shard, [NodeId(2)].into());
+    // A member with a disk stays listed.
+    assert_eq!([2, 3].map(|of| world.state(1, of)), [Some(MemberState::Down); 2]);
 }
 
 #[test]
