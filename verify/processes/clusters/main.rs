@@ -29,6 +29,7 @@ mod slow_line;
 mod cut_links;
 mod choices;
 mod clicks;
+mod any_size;
 #[cfg(target_os = "linux")]
 mod network;
 mod voters;

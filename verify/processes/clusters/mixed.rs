@@ -23,6 +23,8 @@ mod deletions;
 mod update;
 #[cfg(feature = "update")]
 mod update_with_two_copies;
+#[cfg(feature = "update")]
+mod update_to_voters;
 
 use likewise_harness::binary;
 
@@ -40,6 +42,11 @@ fn run(shape: Shape) {
 #[test]
 fn one_node_follows_the_model() {
     run(Shape::Single);
+}
+
+#[test]
+fn three_nodes_with_one_copy_follow_the_model() {
+    run(Shape::Plain);
 }
 
 #[test]
