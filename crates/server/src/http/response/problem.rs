@@ -108,7 +108,7 @@ problems! {
     NO_VOTERS = "no-voters", BAD_REQUEST, "No voters configured", None,
         "The consistency levels `quorum` and `linearizable` need voters. Use `local`, or start all nodes with the same --voters. A cluster that has ever had shards offers only `local`.";
     NO_MAJORITY = "no-majority", SERVICE_UNAVAILABLE, "No majority of the voters answered in time", Some(1),
-        "Too few voters answered within the timeout; `voters` says what each of them did. Retrying a read is safe. If the detail says that a write may still take effect, retry it with the same `seen`. If it had no `seen`, read the version first and send it as `seen`. Consistency local still works.";
+        "Too few voters answered within the timeout; `voters` says what each of them did. Retrying a read is safe. If the detail says that a write may still take effect, retry it with the same `seen`. If it had no `seen`, read the version first and send it as `seen`. Reads with consistency local still work.";
     CONTENDED = "contended", SERVICE_UNAVAILABLE, "Too many concurrent writes to the post", Some(1),
         "Enough voters answered, but concurrent writes kept a majority from agreeing on the likes of the post. Nothing was changed. Retry.";
     NO_MEMBER = "no-member", NOT_FOUND, "Unknown member", None,
