@@ -6,7 +6,7 @@ use likewise_harness::binary::run;
 use likewise_harness::client::{agent, metric, send};
 use likewise_harness::cluster::Cluster;
 use likewise_harness::node::Node;
-use likewise_harness::wait::TIMEOUT;
+use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
 
 const VOTERS: [&str; 2] = ["--voters", "a,b,c"];
@@ -44,7 +44,11 @@ fn wait_until_voters_online(node: &Node, voters: u64) {
 
 /// A cluster of three voters with links between all of them.
 pub(crate) fn cluster() -> Cluster {
-    let cluster = Cluster::start_with(3, &VOTERS);
+    cluster_with(&[])
+}
+
+fn cluster_with(more: &[&str]) -> Cluster {
+    let cluster = Cluster::start_with(3, &[&VOTERS, more].concat());
     cluster.running().for_each(|node| wait_until_voters_online(node, 3));
     cluster
 }
@@ -79,7 +83,8 @@ fn a_linearizable_write_is_visible_at_every_node_at_once() {
 
 #[test]
 fn one_voter_may_fail_and_the_error_names_the_missing_voters_if_two_fail() {
-    let mut cluster = cluster();
+    // With two copies, a node that reaches too few voters refuses each write at once.
+    let mut cluster = cluster_with(&["--min-copies", "1"]);
     like(&cluster.nodes[0], "ann");
     cluster.nodes[2].kill();
     // The request succeeds before and after the others mark the node as down.
@@ -124,6 +129,24 @@ fn one_voter_may_fail_and_the_error_names_the_missing_voters_if_two_fail() {
     assert_eq!(request("PUT", &cluster.nodes[1], &path.replace("900ms", "30s")).1["version"], 1);
     let (likes, users) = self::linearizable(&cluster.nodes[1], "p");
     assert_eq!((likes, users), (4, json!(["ann", "bob", "cid", "dan"])));
+}
+
+#[test]
+fn by_default_only_local_reads_outlast_the_loss_of_two_voters() {
+    let mut cluster = cluster();
+    assert_eq!(like(&cluster.nodes[0], "ann").0, 200);
+    cluster.nodes[1..].iter_mut().for_each(Node::kill);
+    let node = &cluster.nodes[0];
+    wait_until("the node is not ready", TIMEOUT, || {
+        check(node.readiness() == Ok(503), String::new)
+    });
+    for parameters in ["consistency=local", LINEARIZABLE] {
+        let (status, problem) =
+            request("PUT", node, &format!("/v1/posts/p/likes/bob?{parameters}"));
+        let detail = problem["detail"].as_str().unwrap_or_default();
+        assert!(status == 503 && detail.contains("1 of the 2 voters"), "{status}: {problem}");
+    }
+    assert_eq!(request("GET", node, "/v1/posts/p").1["likes"], 1);
 }
 
 #[test]

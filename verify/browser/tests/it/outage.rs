@@ -87,7 +87,9 @@ fn a_finding_has_a_short_headline_above_its_raw_error() {
 
 #[test]
 fn a_node_that_is_down_is_an_outage_only_if_too_few_are_left() {
-    let voters = ["--voters", "node-1,node-2,node-3", "--consistency", "quorum"];
+    // With two copies, the lack of a copy would be the cause.
+    let voters =
+        ["--voters", "node-1,node-2,node-3", "--min-copies", "1", "--consistency", "quorum"];
     for (flags, cause) in [
         (&["--min-copies", "2"][..], "too few nodes can store a copy"),
         (&voters[..], "too few voters are online"),

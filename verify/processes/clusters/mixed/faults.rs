@@ -130,6 +130,8 @@ fn write_apart(world: &mut World, before_healing: fn(&mut World)) {
     let pairs = match world.nodes.shape {
         // Links between shards stay, so that each write has a known outcome.
         Shape::Shards => vec![[0, 1], [2, 3]],
+        // A voter without any link refuses writes, so only one link is cut.
+        Shape::Voters => vec![world.pick(&[[0, 1], [1, 2], [2, 0]])],
         _ => {
             let mut pairs = vec![[0, 1], [1, 2], [2, 0]];
             pairs.rotate_left(world.random.below(3));

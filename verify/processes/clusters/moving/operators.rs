@@ -1,4 +1,4 @@
-//! What operators are told: what would move, why a move is stuck, and how to go without voters.
+//! What operators are told: what would move, why a move is stuck, and that each shard needs its voters.
 
 use likewise_harness::client::{fetch, metric};
 use likewise_harness::growing::Growing;
@@ -109,7 +109,7 @@ fn a_stuck_move_shows_its_reason_and_goes_on_when_that_is_gone() {
 }
 
 #[test]
-fn a_cluster_with_voters_is_refused_and_grows_after_restarts_without_them() {
+fn a_cluster_with_voters_grows_once_the_new_shard_has_voters_too() {
     let mut cluster = Growing::temporary();
     cluster.add("0", 3, &["--voters", "0-1,0-2,0-3"]);
     cluster.running().for_each(Node::wait_until_voting);
@@ -117,16 +117,17 @@ fn a_cluster_with_voters_is_refused_and_grows_after_restarts_without_them() {
     let users = fill_and_toggle(&cluster);
     let path = "/v1/posts/agreed/likes/ann";
     assert_eq!(request("PUT", &cluster.nodes[0], &format!("{path}?{LINEARIZABLE}")).0, 200);
-    for name in ["0-1", "0-2", "0-3"] {
-        let refusal = cluster.refusal(&["open", "b"]);
-        assert!(refusal.contains("voters") && refusal.contains("without --voters"), "{refusal}");
-        assert!(cluster.node_mut(name).stop().success());
-        cluster.node_mut(name).setup.more.clear();
+    cluster.add("b", 3, &["--min-copies", "2"]);
+    let refusal = cluster.refusal(&["open", "b"]);
+    assert!(refusal.contains("has no voters") && refusal.contains("own --voters"), "{refusal}");
+    for name in ["b-1", "b-2", "b-3"] {
+        let node = cluster.node_mut(name);
+        assert!(node.stop().success());
+        node.setup = node.setup.clone().with(&["--voters", "b-1,b-2,b-3"]);
         cluster.restart(name);
-        cluster.wait_until_formed();
-        users.wait_for_writes(CLICKS);
     }
-    cluster.add("b", 2, &[]);
+    cluster.wait_until_formed();
+    cluster.of("b").for_each(Node::wait_until_voting);
     cluster.shard(&["open", "b"]);
     cluster.wait_until_settled(&["0", "b"]);
     users.wait_for_writes(CLICKS);
@@ -136,5 +137,7 @@ fn a_cluster_with_voters_is_refused_and_grows_after_restarts_without_them() {
     for node in cluster.running() {
         clicks.assert_standing(STOCK, &STOCK.export(&node.url));
         assert_eq!(request("GET", node, path).1["liked"], json!(true));
+        let (status, problem) = request("GET", node, &format!("{path}?{LINEARIZABLE}"));
+        assert!(status == 400 && problem.to_string().contains("shards"), "{status}: {problem}");
     }
 }
