@@ -12,7 +12,7 @@ use likewise_state::state::Totals;
 
 use crate::{Config, Server};
 
-/// What a node of a cluster says about its default.
+/// What a node of a cluster says about `--min-copies 1`.
 const ONE_COPY: &str =
     "one copy: unlikes can be lost, and likes with a disk; use --voters without --min-copies";
 
@@ -88,7 +88,7 @@ impl fmt::Display for Banner<'_> {
             writeln!(f, "  zone     {zone}")?;
         }
         if self.copies.min_copies > 1 {
-            writeln!(f, "  copies   each write waits for {} zones", self.copies.min_copies)?;
+            writeln!(f, "  copies   each write waits for {} copies", self.copies.min_copies)?;
         }
         if self.acknowledges_one_copy() {
             writeln!(f, "  copies   {ONE_COPY}")?;

@@ -24,7 +24,8 @@ use crate::ledger::Ledger;
 use crate::model::Lengths;
 use crate::storage::Storage;
 use crate::world::{
-    Ballot, CallAttempt, ChoiceRequest, DeletionRequest, Observed, ShardRequests, Versions, Waiting,
+    Ballot, CallAttempt, ChoiceRequest, Confirmations, DeletionRequest, Observed, ShardRequests,
+    Versions, Waiting,
 };
 
 /// A machine, which survives its process.
@@ -65,6 +66,7 @@ pub(crate) struct Machine {
     /// Whether its data folder has the mark of a node that has not finished its first copy.
     pub(crate) has_joining_mark: bool,
     pub(crate) ballot: Ballot,
+    pub(crate) confirmations: Confirmations,
     pub(crate) node: Option<Node>,
     /// Whether it has power. If it has, but no process runs, it refuses connections at once.
     pub(crate) has_power: bool,
@@ -224,6 +226,7 @@ impl Machine {
             is_joining: false,
             has_joining_mark: false,
             ballot: Ballot::default(),
+            confirmations: Confirmations::default(),
             node: None,
             has_power: true,
             is_gone: false,

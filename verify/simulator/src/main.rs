@@ -249,6 +249,10 @@ fn print_totals(totals: &Totals) {
         stats.plain_clicks, stats.exempt_clicks, stats.abandoned_clicks
     ));
     print(&format!(
+        "lists of voters: {} changed, {} refused",
+        stats.changed_lists, stats.refused_lists
+    ));
+    print(&format!(
         "marks: {} checks found a marked node that lacked a due like",
         stats.marked_lags
     ));

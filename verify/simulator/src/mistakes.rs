@@ -7,6 +7,7 @@ mod clicks;
 mod joins;
 mod marks;
 mod variants;
+mod voters;
 
 pub use variants::VARIANTS;
 
@@ -63,6 +64,7 @@ pub fn all() -> impl Iterator<Item = &'static Mistake> {
         .chain(clicks::OF_CLICKS)
         .chain(marks::OF_MARKS)
         .chain(joins::OF_JOINS)
+        .chain(voters::OF_VOTERS)
         .chain(asserted::ASSERTED)
 }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use likewise_replica::cluster::member::NodeId;
 use likewise_replica::cluster::shard::Shards;
+use likewise_replica::cluster::voters::Voters;
 use likewise_replica::replication::shared_batch::Merged;
 use likewise_replica::request::id::RequestId;
 
@@ -49,9 +50,11 @@ mod stories;
 mod quorum_calls;
 mod voters;
 mod electorates;
+mod confirmations;
 mod recovery;
 
 pub(crate) use choices::Request as ChoiceRequest;
+pub(crate) use confirmations::Confirmations;
 pub(crate) use deletions::{Request as DeletionRequest, Versions};
 pub(crate) use electorates::Ballot;
 pub(crate) use following::Waiting;
@@ -151,6 +154,7 @@ enum Event {
     ReadElsewhere,
     ReadBack { machine: usize, key: Key },
     ChangeShards,
+    GiveList { machine: usize, list: Voters },
     CheckComplete,
     CheckHealth,
     CheckMarks,
@@ -445,6 +449,7 @@ impl World {
             Event::ReadElsewhere => self.read_elsewhere(),
             Event::ReadBack { machine, key } => self.read_like(machine, key),
             Event::ChangeShards => self.change_any_shard(),
+            Event::GiveList { machine, list } => self.give_list(machine, list),
             Event::Routine { step } => self.continue_routine(step),
             Event::CheckMarks => self.check_marks(),
             Event::CheckComplete => self.check_complete(),

@@ -5,7 +5,6 @@
 //! client then has its effect.
 
 use likewise_state::floor::{Floor, FloorChange, is_closed};
-use likewise_state::mistake;
 use likewise_state::state::State;
 
 use super::Replication;
@@ -15,7 +14,7 @@ use crate::request::write::{Outcome, Refusal, Write, Written};
 impl Replication {
     /// Refuses each change of a floor whose wish the state does not meet, unless a later write at this node explains that.
     pub(super) fn refuse_missed_floors(&self, first_run: &FirstRun, outcomes: &mut [Outcome]) {
-        if !first_run.writes.concerns_floors() || mistake!("a missed floor refuses nothing") {
+        if !first_run.writes.concerns_floors() {
             return;
         }
         for (position, (write, outcome)) in first_run.writes.iter().zip(outcomes).enumerate() {

@@ -237,7 +237,7 @@ impl Replication {
     pub(crate) fn answer_copied(&mut self, answered: impl Fn() -> Slots) {
         // This node may have got newer clicks since it merged the waiting requests. Now that it counts as a voter, it must
         // check the requests against those clicks, as it does with the report of any other voter.
-        if self.peers.votes.take_own_growth() && !mistake!("a writer's new vote checks nothing") {
+        if self.peers.votes.take_own_growth() {
             self.pending_copies.mark_all_as_reported();
         }
         while let Some(first) = self.pending_copies.first() {

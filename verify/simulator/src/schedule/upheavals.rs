@@ -15,6 +15,7 @@ pub(super) fn faults(options: &Options) -> Vec<Planned> {
     let mut planned = match electorates.upheaval {
         Upheaval::Scaling => scaling(options, electorates, rng),
         Upheaval::Replacing => replacing(options, electorates, rng),
+        Upheaval::Lists if rng.chance(0.4) => secession(options, electorates, rng),
         Upheaval::Lists => changing_lists(options, rng),
         Upheaval::Strangers => return strangers(options, electorates),
     };
@@ -23,8 +24,28 @@ pub(super) fn faults(options: &Options) -> Vec<Planned> {
         let fault = Fault::Partition { side: rng.u64() as u32, one_way: false, lasts };
         planned.push(Planned { at: rng.duration(fault_times(options)), fault });
     }
+    if options.moves > 0 {
+        planned.extend(hard_moves(options, electorates, rng));
+    }
     planned.retain(|planned| planned.at < options.fault_phase);
     planned
+}
+
+/// The last shard is opened and closed in turn. Or its slots move while most of its voters are cut off.
+fn hard_moves(options: &Options, electorates: ElectorateOptions, rng: &mut Rng) -> Vec<Planned> {
+    let at = fault_times(options).start + SECOND;
+    let change = |at| Planned { at, fault: Fault::ChangeShard { machine: 0 } };
+    match rng.below(4) {
+        0 => (0..3).map(|number| change(at + SECOND * 2 * number)).collect(),
+        1 => {
+            let of_last_shard = (options.shards - 1..).step_by(options.shards);
+            let side =
+                of_last_shard.take(electorates.voters / 2 + 1).map(|machine| 1 << machine).sum();
+            let fault = Fault::Partition { side, one_way: false, lasts: SECOND * 10 };
+            vec![Planned { at, fault }, change(at)]
+        }
+        _ => Vec::new(),
+    }
 }
 
 /// The cluster grows at once, and most of the further machines go again, with or without a farewell.
@@ -53,13 +74,14 @@ fn replacing(options: &Options, electorates: ElectorateOptions, rng: &mut Rng) -
     let count = 1 + rng.below(4);
     let replace = |_| {
         let voter = rng.below(electorates.voters * options.shards);
-        let down = rng.duration(SECOND / 20..SECOND / 2);
+        let down = rng.duration(SECOND / 100..SECOND / 5);
         let fault = match rng.chance(0.5) {
             true => Fault::DiskLoss { machine: voter, down },
             false => Fault::ReplacedVoter {
-                machine: rng.below(options.machines),
+                // The last machine of the voter's shard, which is no voter if the shard has further nodes.
+                machine: options.machines - options.shards + voter % options.shards,
                 voter,
-                alone: rng.duration(SECOND / 20..SECOND / 2),
+                alone: rng.duration(SECOND / 20..SECOND / 5),
                 down,
                 apart: rng.duration(SECOND..SECOND * 4),
             },
@@ -76,7 +98,8 @@ fn changing_lists(options: &Options, rng: &mut Rng) -> Vec<Planned> {
     let mut list: u32 = first.map(|machine| 1 << machine).sum();
     let mut at = fault_times(options).start;
     let mut planned = Vec::new();
-    let reach = *rng.choose(&[0.6, 0.8, 1.0]);
+    // The chances that a node gets a new list, if that list names the node and if it does not.
+    let (reach_of_voters, reach_of_others) = *rng.choose(&[(0.7, 0.7), (1.0, 0.0), (1.0, 1.0)]);
     for _ in 0..1 + rng.below(6) {
         let last = list;
         while list == last || !(2..=5).contains(&list.count_ones()) {
@@ -87,9 +110,29 @@ fn changing_lists(options: &Options, rng: &mut Rng) -> Vec<Planned> {
         for &machine in &machines {
             let at = at + rng.duration(Duration::ZERO..pace);
             let planned_here = Planned { at, fault: Fault::ChangeList { machine, list } };
+            let reach = if list >> machine & 1 == 1 { reach_of_voters } else { reach_of_others };
             planned.extend(rng.chance(reach).then_some(planned_here));
         }
         at += pace + rng.duration(Duration::ZERO..SECOND * 2);
+    }
+    planned
+}
+
+/// Some machines of the first shard go through lists that drop one voter after the other, and the dropped voters keep theirs.
+fn secession(options: &Options, electorates: ElectorateOptions, rng: &mut Rng) -> Vec<Planned> {
+    let machines = Vec::from_iter((0..options.machines).step_by(options.shards));
+    let (voters, further) = machines.split_at(electorates.voters);
+    let steps = further.len().min(voters.len());
+    let mut list: u32 = voters.iter().map(|machine| 1 << machine).sum();
+    let mut at = fault_times(options).start;
+    let mut planned = Vec::new();
+    for step in 0..steps {
+        list ^= 1 << voters[step] | 1 << further[step];
+        if step + 1 == steps || rng.chance(0.5) {
+            at += rng.duration(SECOND / 2..SECOND * 2);
+            let change = |&machine| Planned { at, fault: Fault::ChangeList { machine, list } };
+            planned.extend(machines[steps..].iter().map(change));
+        }
     }
     planned
 }

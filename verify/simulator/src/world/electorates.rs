@@ -27,7 +27,7 @@ const DOWN: Duration = Duration::from_millis(30);
 #[derive(Default)]
 pub(crate) struct Ballot {
     /// The list in its settings. Only the runs about a cluster of any size have one here.
-    list: Option<Voters>,
+    pub(super) list: Option<Voters>,
     /// The lists that its data folder has noted.
     noted: Option<NotedLists>,
     /// Whether it has been an active voter since it got its disk and its list.
@@ -53,7 +53,7 @@ fn list_of(machines: impl Iterator<Item = usize>) -> Voters {
     Voters::new(machines.map(|machine| format!("n{machine}"))).expect("a run has a few voters")
 }
 
-fn is_on(list: &Voters, machine: usize) -> bool {
+pub(super) fn is_on(list: &Voters, machine: usize) -> bool {
     list.number(&format!("n{machine}")).is_some()
 }
 
@@ -95,7 +95,7 @@ impl World {
         may_change
     }
 
-    fn give_list(&mut self, machine: usize, list: Voters) {
+    pub(super) fn give_list(&mut self, machine: usize, list: Voters) {
         let ballot = &mut self.machines[machine].ballot;
         if ballot.list.as_ref() == Some(&list) {
             return;
@@ -106,6 +106,35 @@ impl World {
             self.kill(machine);
             let epoch = self.machines[machine].epoch;
             self.after(DOWN, Event::Start { machine, epoch });
+        }
+    }
+
+    /// A machine has just become active. If that completes a majority of a new list, the operator takes a voter that is
+    /// not active yet, and gives it a rival list that keeps a majority of its earlier list.
+    fn desert_new_list(&mut self, machine: usize) {
+        let changes_lists =
+            self.options.electorates.is_some_and(|it| it.upheaval == Upheaval::Lists);
+        if !changes_lists
+            || self.is_recovering
+            || self.machines.iter().any(|host| host.has_joining_mark)
+        {
+            return;
+        }
+        let list = self.machines[machine].ballot.list.clone().expect("the run has lists");
+        let machines = self.shard_machines(&self.shard_of(machine));
+        let (voters, others): (Vec<usize>, Vec<usize>) =
+            machines.iter().partition(|&&it| is_on(&list, it));
+        let waiting =
+            Vec::from_iter(voters.iter().filter(|&&it| !self.machines[it].ballot.is_whole));
+        if let [&deserter] = waiting[..]
+            && others.len() > 1
+            && self.rng.chance(0.5)
+        {
+            let rivals = Vec::from_iter(others.into_iter().take(2).chain([deserter]));
+            let list = list_of(rivals.iter().copied());
+            rivals.into_iter().for_each(|rival| {
+                self.after(Duration::ZERO, Event::GiveList { machine: rival, list: list.clone() })
+            });
         }
     }
 
@@ -167,6 +196,8 @@ impl World {
         if before == slots {
             return;
         }
+        self.meet_own_writes(machine);
+        self.desert_new_list(machine);
         let count = slots.iter().count();
         self.record(machine, "vote", count as u64, || format!("confirms {count} slots"));
         for slot in (slots - before).iter() {

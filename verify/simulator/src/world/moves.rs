@@ -273,7 +273,7 @@ impl World {
     }
 
     /// The map in the file of a machine, and the slots that it serves by the file. `None` if it has no disk.
-    fn saved(&self, machine: usize) -> Option<Saved> {
+    pub(super) fn saved(&self, machine: usize) -> Option<Saved> {
         let host = &self.machines[machine];
         let node = host.node.as_ref()?;
         let decode = |bytes| Saved::decode(bytes, &node.state).expect("the node has written it");
@@ -325,6 +325,7 @@ impl World {
             self.record(machine, "drop", slot as u64, || format!("slot {slot}: {entries:?}"));
             self.check("what is dropped is on the disks of its owner", machine, checked);
             self.check_zones_of_dropped(machine, &entries, &owners);
+            self.check_voters_of_dropped(machine, &entries, &owners);
         }
         self.machines[machine].node.iter_mut().for_each(|node| node.versions.clear());
         self.choices.iter_mut().for_each(|choices| choices.forget_shown(machine));

@@ -359,6 +359,7 @@ impl World {
         host.disk = MemoryDisk::default();
         host.has_joining_mark = false;
         host.ballot.lose_disk();
+        host.confirmations.lose_disk();
         host.is_joining = self.options.expect_nodes().is_some();
         host.known_addresses.clear();
         host.remembered.clear();

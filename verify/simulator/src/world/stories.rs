@@ -202,6 +202,7 @@ impl World {
         };
         let story = post.story;
         let proxy = Proxy::draw(rng, now);
+        self.machines.iter_mut().for_each(|host| host.confirmations.begin_step(number));
         let mut requests = BTreeSet::new();
         for writes in step.writes(story, now) {
             let node = self.machines[machine].node.as_mut().expect("the node is ready");
@@ -282,8 +283,9 @@ impl World {
                 self.fail("the answer to a plain click shows its wish", detail);
             }
             if !click.is_of_group() {
-                let like = story.with_like(click.kind, names);
-                self.click_acknowledged(machine, like, written.value.length());
+                let version = written.value.length();
+                story.with_like(click.kind, |like| self.check_confirmed(post, like, version));
+                self.click_acknowledged(machine, story.with_like(click.kind, names), version);
             }
         }
         if is_last {

@@ -119,7 +119,11 @@ impl World {
         let occupied = node.state.occupied();
         let is_closing = matches!(input, Input::LinkClosed { .. });
         node.replica.handle(input, local);
+        let has_voters = node.me.voters.is_some();
         let dropped = occupied - node.state.occupied();
+        if has_voters {
+            self.meet_own_writes(machine);
+        }
         if is_closing {
             self.disturb(false);
         }
@@ -249,6 +253,7 @@ impl World {
             }
         };
         self.check_questions(machine, &decoded, false);
+        self.note_write_set(machine, &decoded, false);
         if matches!(decoded, Message::Heartbeat { .. }) {
             self.note_status(machine, link);
         }
@@ -296,6 +301,8 @@ impl World {
         let Ok(decoded) = Message::decode(message) else { return };
         self.check_questions(machine, &decoded, true);
         self.check_told(machine, &decoded);
+        self.check_handover(machine, &decoded);
+        self.note_write_set(machine, &decoded, true);
         self.trouble_handover(end, &decoded);
         let Message::Ack { frame } = decoded else { return };
         let Some(node) = &mut self.machines[machine].node else { return };

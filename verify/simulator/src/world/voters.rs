@@ -175,6 +175,10 @@ impl World {
         for other in (0..self.machines.len()).filter(|&number| number != machine) {
             let pairs = vec![(machine, other), (other, machine)];
             let wait = self.rng.duration(Duration::ZERO..RECONNECT_TIME);
+            // A plain click waits for its voters for so short a time that one of them must be back at once.
+            let is_urgent = self.options.has_stories
+                && other == (voter + self.options.shards) % (3 * self.options.shards);
+            let wait = if is_urgent { Duration::ZERO } else { wait };
             self.after(wait, Event::FaultEnd(FaultEnd::Cut(pairs)));
         }
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use likewise_sim::options::{Options, Scene};
 use likewise_sim::run::Totals;
 use likewise_sim::scenario::Scenario::{
-    self, Clicks, Copies, Default, Health, Joins, Marks, Moving,
+    self, Clicks, Copies, Default, Health, Joins, Marks, Moving, Voters,
 };
 use likewise_sim::schedule::{Fault, Kind, Planned};
 use likewise_sim::world::World;
@@ -17,6 +17,7 @@ use super::*;
 /// Seeds that once found a bug, with a description. A change of the simulator changes the run of a seed, so each bug
 /// also has its own test.
 const FOUND: &[(Scenario, u64, &str)] = &[
+    (Voters, 875, "a new node was ready after a copy from one voter, which was behind"),
     (Health, 1_798_583_635, "the check took a peer for silent that had just opened a new link"),
     (Health, 1_799_302_340, "a node took other changes for the entries that repair had announced"),
     (Copies, 1_799_604_006, "a consumer of an empty node missed the image that the node then got"),
@@ -129,6 +130,17 @@ fn runs_with_plain_clicks_pass_and_check_most_clicks() {
     let Totals { runs, stats, .. } = totals_of(Clicks, 0..RUNS / 4);
     assert!(stats.plain_clicks > 50 * runs && stats.abandoned_clicks > runs, "{stats:?}");
     assert!(stats.exempt_clicks < stats.plain_clicks / 5, "{stats:?}");
+}
+
+#[test]
+fn runs_of_any_size_pass_and_check_every_click() {
+    let Totals { runs, stats, .. } = totals_of(Voters, 1..21);
+    assert!(stats.plain_clicks > 50 * runs && stats.exempt_clicks == 0, "{stats:?}");
+    assert!(stats.refused_lists > 0 && stats.refused_lists < stats.changed_lists, "{stats:?}");
+    for kind in [Kind::Add, Kind::Remove, Kind::Destroy, Kind::DiskLoss] {
+        assert!(stats.faults_by_kind[kind as usize] > 0, "no {kind:?}");
+    }
+    assert!(stats.dropped_slots > 0, "{stats:?}");
 }
 
 #[test]

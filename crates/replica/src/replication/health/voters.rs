@@ -3,7 +3,7 @@
 //! | question | answer |
 //! |---|---|
 //! | When has an empty voter joined? | When it is active, which means that it has copied from the other voters. |
-//! | When has another empty node joined? | When it has copied from an active voter. |
+//! | When has another empty node joined? | When it has copied from a majority of active voters. One voter may lack acknowledged likes. |
 //! | When is a node current? | While it is in touch with a majority of the voters. |
 //!
 //! No answer depends on a timeout, or on which other members have come, left or been forgotten.
@@ -32,7 +32,7 @@ impl Peers {
         let voters = &self.votes.electorates()[0];
         let has_joined = match self.votes.own_number() {
             Some(_) => self.votes.is_active(),
-            None => voters.count(|vote| sources.contains(&vote.node)) > 0,
+            None => voters.count(|vote| sources.contains(&vote.node)) >= voters.majority(),
         };
         if !has_joined {
             let is_voter = |node: &&NodeId| self.contacts.by_node[node].voter.is_some();

@@ -6,7 +6,6 @@
 //!
 //! The operator releases the shard by closing and opening it in one change of the map. That makes the saved voters outdated.
 
-use likewise_state::mistake;
 
 use super::{Moving, send};
 use crate::cluster::health::Wait;
@@ -59,7 +58,7 @@ impl Moving {
         let mut has_heard = false;
         for (link, peer) in others {
             match &peer.predecessors {
-                Some(Some(seen)) if is_lost(seen) && !mistake!("a lost shard begins anew") => {
+                Some(Some(seen)) if is_lost(seen) => {
                     return Some(Wait::LostShard);
                 }
                 None if peers.links[link].peer.voters.is_some() => return Some(Wait::Slots),
