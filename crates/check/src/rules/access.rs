@@ -50,8 +50,8 @@ const COMPARISONS: [Comparison<'_>; 5] = [
         name: Name::AnonymousSecretsDiffer,
         what: "their secrets for anonymous visitors",
         harm: "A visitor whose token a node rejects gets a new id.",
-        remedy: "Give all nodes the same --anonymous-secret-file. If you don't use that setting, copy the file \
-                 anonymous.key from the data folder of the oldest node into all data folders, and restart the nodes.",
+        remedy: "Give all nodes the same --anonymous-secret-file. If the data folder of the oldest node has a file \
+                 anonymous.key, use a copy of that file, so that the visitors keep their ids.",
     },
     Comparison {
         setting: Shared::PrivateKinds,

@@ -1,4 +1,4 @@
-//! A cluster with the settings of the production recipe, and its operator's commands.
+//! A cluster with three voters in each shard, and its operator's commands.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -53,7 +53,10 @@ impl Site {
     pub(super) fn add(&mut self, name: &str, shard: Option<&str>) {
         let tokens = self.file(if name == "last" { "last.tokens" } else { "tokens" });
         let mut setup = Setup::new(name, self.folder.path())
-            .with(&["--min-copies", "2", "--expect-nodes", "3"])
+            .with(&[
+                "--voters",
+                if shard == self.last_shard() { self.last_voters() } else { "n0,n1,n2" },
+            ])
             .with(&["--zone", &format!("z{}", self.nodes.len() % 3)])
             .with(&["--cluster-key-file", &self.file("key"), "--tokens-file", &tokens]);
         setup.joins.extend(self.nodes.first().map(|first| first.address.clone()));
@@ -69,6 +72,11 @@ impl Site {
 
     pub(super) fn last_shard(&self) -> Option<&'static str> {
         self.shards.last().copied()
+    }
+
+    /// The voters of the shard that `last` is in.
+    pub(super) fn last_voters(&self) -> &'static str {
+        if self.shards.is_empty() { "n0,n1,last" } else { "n3,n4,last" }
     }
 
     pub(super) fn file(&self, name: &str) -> String {
