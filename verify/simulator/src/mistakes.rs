@@ -108,7 +108,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "suspicion is not refuted",
-        run: (Default, 3),
+        run: (Default, 7),
         found_by: &["a live suspect", "all nodes converge"],
     },
     Mistake {
@@ -191,7 +191,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "the floor of a like is the highest floor",
-        run: (Default, 29),
+        run: (Default, 49),
         found_by: &[DELETED, ERASED, REMOVED],
     },
     Mistake {
@@ -223,7 +223,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "the floor of a user leaves earlier likes",
-        run: (Default, 34),
+        run: (Default, 39),
         found_by: &[DELETED, ERASED, AGREE, REMOVED],
     },
     Mistake {
@@ -255,7 +255,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "voters compare a choice without its group",
-        run: (Default, 33),
+        run: (Default, 780),
         found_by: &["a choice is linearizable", "a switch leaves a choice"],
     },
     Mistake {
@@ -464,7 +464,7 @@ const CHECKED: &[Mistake] = &[
         run: (Copies, 6),
         found_by: &[CLICK],
     },
-    Mistake { name: "a write set lacks the floors", run: (Copies, 1), found_by: &[CLICK] },
+    Mistake { name: "a write set lacks the floors", run: (Copies, 4), found_by: &[CLICK] },
     Mistake { name: "a write set counts when it is sent", run: (Copies, 0), found_by: &[CLICK] },
     Mistake {
         name: "a write set counts one piece too early",

@@ -10,8 +10,6 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "a scan goes on in another process",
         "--only 0,1,2,3,4,5,6,8,9,10,11,12,13,14,15,16,17,19 --without all-but-one-post,bounds,padding",
     ),
-    ("replication follows the map only", "--without tail,loss,merged,padding,all-but-two-users"),
-    ("a node that is cut off calls itself current", "--without duplicates"),
     ("the floors of a user differ between shards", "--without tail,duplicates,snapshots"),
     (
         "a node answers for a slot that it has stopped serving",
@@ -22,28 +20,13 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "--only 0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,16,17,18,19 --without all-but-one-post,batches,drift",
     ),
     ("the feed sends the values in the journal", "--without link-spare,merged,posts-at-once"),
-    ("a node that has missed a reopening drops an unlike", "--without loss,clients-of-votes"),
-    ("the first page of a replay has items", "--without all-but-one-post,duplicates"),
     (
         "a confirmation counts although something came since",
         "--only 2,3,4,5,7,8,9,10,12,13,14,15,16,17,18,19 --without link-spare,padding,posts-at-once,snapshots,tail,votes",
     ),
-    ("the floor of a user stays in one shard", "--without all-but-one-client,batches,link-spare"),
-    (
-        "a node stops serving before its outbox has arrived",
-        "--without all-but-ten-requests,last-move,loss,padding,snapshots,tail,weak-disks",
-    ),
-    ("replies of replaced voters count", "--without clients-of-votes,duplicates,loss,merged"),
     ("an entry does not prove its generations", "--without loss,padding"),
-    (
-        "readers join a round that has started",
-        "--without all-but-two-users,bounds,link-spare,padding,weak-disks",
-    ),
     ("the feed skips a void unlike", "--without drift,all-but-one-post,bounds,all-but-one-client"),
-    ("a displaced choice is not journaled", "--without all-but-ten-requests"),
     ("a removal takes likes of any version", "--without all-but-ten-requests,votes,troubles"),
-    ("a read returns the merged state", "--without all-but-ten-requests"),
-    ("the own disk counts before its sync", "--without duplicates"),
     (
         "a learner counts before it has met a majority",
         "--only 0,2,3,4,5,6,8,9,10,11,12,14,15,16,17,18,19 --without padding,votes",
@@ -64,13 +47,7 @@ pub const VARIANTS: &[(&str, &str)] = &[
         "a reader is accepted if its position exists",
         "--without all-but-one-post,last-move,all-but-two-users,batches,duplicates,merged",
     ),
-    ("a wiped voter is active at once", "--only 1,2"),
-    ("runs are counted", "--without drift,machines-without-a-vote,padding,troubles"),
     ("a floor is forgotten by a snapshot", "--without duplicates"),
-    (
-        "retained segments don't count as files",
-        "--only 0,1,2,4,5,6,8,9,10,11,12,13,14,15,16,17,18,19 --without duplicates,all-but-one-post,posts-at-once,clients-of-votes,clears",
-    ),
     ("a list is not the agreed one", "--without link-spare,clients-of-votes,drift"),
     ("a write that changes nothing needs no copies", "--without clears,drift"),
     (
@@ -83,4 +60,53 @@ pub const VARIANTS: &[(&str, &str)] = &[
     ),
     ("an untouched like is confirmed alone", "--without all-but-one-client"),
     ("a slot is served after its first chunk", "--without snapshots"),
+    ("retained segments don't count as files", "--without clears,clients-of-votes,duplicates"),
+    ("a read returns the merged state", "--without link-spare,quorum-posts,weak-disks"),
+    ("a wiped voter is active at once", "--only 1,2 --without all-but-one-post,loss"),
+    (
+        "readers join a round that has started",
+        "--only 0,2,3,4,5,6,7,8,10,13,14,15,16,18,19 --without snapshots",
+    ),
+    (
+        "a confirmation is given before the sync",
+        "--without all-but-one-client,quorum-posts,snapshots",
+    ),
+    (
+        "the floor of a user stays in one shard",
+        "--only 0,1,3,4,5,6,7,9,11,12,13,15,16,18,19 --without batches",
+    ),
+    (
+        "replication follows the map only",
+        "--only 1,2,3,4,5,7,8,9,10,11,13,14,15,16,17,18,19 --without link-spare,quorum-posts,troubles",
+    ),
+    (
+        "a node that has missed a reopening drops an unlike",
+        "--without all-but-one-post,clients-of-votes,loss",
+    ),
+    ("the own disk counts before its sync", "--without duplicates,loss"),
+    ("a node that is cut off calls itself current", "--without merged"),
+    (
+        "a node that returns takes writes at once",
+        "--without all-but-two-users,local-writes,posts-at-once",
+    ),
+    ("a list may drop a majority", "--without all-but-ten-requests"),
+    ("only the list of the last activity binds", "--without all-but-ten-requests"),
+    ("the first page of a replay has items", "--without all-but-two-users,batches"),
+    (
+        "replies of replaced voters count",
+        "--only 0,1,2,3,4,5,6,7,8,9,10,12,13,14,17,18,19 --without drift,duplicates,loss,merged,snapshots",
+    ),
+    (
+        "a node stops serving before its outbox has arrived",
+        "--without last-move,loss,padding,snapshots,weak-disks",
+    ),
+    (
+        "a node that does not sync counts as a copy",
+        "--only 0,2,3,4,5,8,9,10,11,12,13,14,15,16,19 --without batches,bounds,padding",
+    ),
+    ("runs are counted", "--without all-but-one-client,batches,padding"),
+    (
+        "a move does not count voters",
+        "--only 2,3,5,6,8,9,10,11,12,13,14,15,16,18 --without weak-disks",
+    ),
 ];
