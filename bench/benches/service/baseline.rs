@@ -33,8 +33,10 @@ const RUNS_FACTOR: usize = 3;
 /// A row of the table.
 struct Row {
     name: &'static str,
-    /// The nodes of each cluster. All requests go to the first one.
-    nodes: usize,
+    /// The nodes of the baseline's cluster, and of the tested one. All requests go to the first node.
+    nodes: [usize; 2],
+    /// The flags of the nodes of each cluster.
+    flags: [&'static [&'static str]; 2],
     durability: Durability,
     clients: usize,
     request: fn(&mut Random) -> Request,
@@ -42,7 +44,8 @@ struct Row {
 
 const LIKES: Row = Row {
     name: "likes, not synced",
-    nodes: 1,
+    nodes: [1, 1],
+    flags: [&[], &[]],
     durability: Durability::Never,
     clients: 64,
     request: |random| Request::Like(random_like(random)),
@@ -51,7 +54,7 @@ const LIKES: Row = Row {
 const ROWS: [Row; 6] = [
     LIKES,
     Row { name: "likes, synced", durability: Durability::Always, ..LIKES },
-    Row { name: "likes, not synced, two nodes", nodes: 2, ..LIKES },
+    Row { name: "likes, not synced, two nodes", nodes: [2, 2], ..LIKES },
     Row {
         name: "1,000 likes in bulk, not synced",
         clients: 4,
@@ -62,6 +65,30 @@ const ROWS: [Row; 6] = [
     Row { name: "top of the day", request: |_| Request::TopOfDay, ..LIKES },
 ];
 
+/// Voters next to three nodes with two copies and no voters.
+const VOTED_LIKES: Row = Row {
+    name: "likes, 3 nodes",
+    nodes: [3, 3],
+    flags: [&["--min-copies", "2"], &["--voters", "a,b,c"]],
+    durability: Durability::Always,
+    ..LIKES
+};
+
+const VOTED_COUNTS: Row = Row {
+    name: "counts, 3 nodes",
+    request: |random| Request::Count { post: random.below(POSTS) },
+    ..VOTED_LIKES
+};
+
+const ROWS_WITH_VOTERS: [Row; 6] = [
+    VOTED_LIKES,
+    Row { name: "likes, 6 nodes", nodes: [3, 6], ..VOTED_LIKES },
+    Row { name: "likes, 10 nodes", nodes: [3, 10], ..VOTED_LIKES },
+    VOTED_COUNTS,
+    Row { name: "counts, 6 nodes", nodes: [3, 6], ..VOTED_COUNTS },
+    Row { name: "counts, 10 nodes", nodes: [3, 10], ..VOTED_COUNTS },
+];
+
 /// The requests that a cluster answers in a second of time, and for a second of CPU time of its nodes.
 #[derive(Clone, Copy)]
 struct Rates {
@@ -70,6 +97,14 @@ struct Rates {
 }
 
 pub(crate) fn run(folder: &Path, scale: Scale) {
+    compare(&ROWS, folder, scale);
+}
+
+pub(crate) fn run_with_voters(folder: &Path, scale: Scale) {
+    compare(&ROWS_WITH_VOTERS, folder, scale);
+}
+
+fn compare(rows: &[Row], folder: &Path, scale: Scale) {
     let cores = Cores::divide();
     let (name, baseline) = match std::env::var_os("LIKEWISE_BENCH_BASELINE") {
         Some(path) => ("baseline", PathBuf::from(path)),
@@ -78,12 +113,12 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     let binaries = [baseline, binary::path()];
     let columns = ["", name, "this binary", "median of the ratios", "for a second of CPU"];
     print_head(&format!("Requests a second: {cores}"), &columns);
-    for row in &ROWS {
+    for row in rows {
         let runs = Vec::from_iter((0..RUNS_FACTOR * scale.runs).map(|run| {
             // Each run has new nodes, so that no snapshot of an earlier run falls into it. The binaries swap their folders.
             let mut clusters = [0, 1].map(|which| {
                 let folder = folder.join(((which + run) % 2).to_string());
-                start(&binaries[which], &folder, row, &cores, scale)
+                start(&binaries[which], &folder, row, which, &cores, scale)
             });
             let rates = in_turns(&clusters, row, scale.time);
             clusters.iter_mut().flatten().for_each(|node| node.child.wipe());
@@ -100,11 +135,18 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     }
 }
 
-/// Starts the nodes of a row, gives them the likes of a year, and waits until they are idle.
-fn start(binary: &Path, folder: &Path, row: &Row, cores: &Cores, scale: Scale) -> Vec<Node> {
-    let setup = |_, setup| Setup { binary: binary.to_owned(), ..setup };
+/// Starts one of the two clusters of a row, gives it the likes of a year, and waits until its nodes are idle.
+fn start(
+    binary: &Path,
+    folder: &Path,
+    row: &Row,
+    which: usize,
+    cores: &Cores,
+    scale: Scale,
+) -> Vec<Node> {
+    let setup = |_, setup| Setup { binary: binary.to_owned(), ..setup }.with(row.flags[which]);
     let nodes =
-        cores.start_server(|| cluster::start_each(folder, row.nodes, row.durability, setup));
+        cores.start_server(|| cluster::start_each(folder, row.nodes[which], row.durability, setup));
     let likes = scale.likes / 10;
     write_all(nodes[0].http(), Ids::Short, 0..likes, move |number| Like {
         at: arrival(number, likes),

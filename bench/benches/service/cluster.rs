@@ -12,7 +12,7 @@ use crate::node::Node;
 use crate::service::Durability;
 
 /// The names of the nodes.
-const NAMES: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
+const NAMES: [&str; 10] = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"];
 
 /// How long nodes may take to become equal after a load.
 const EQUAL_TIMEOUT: Duration = Duration::from_secs(600);

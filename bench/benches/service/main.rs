@@ -20,6 +20,7 @@
 //! - `mix`: clicks in a mix of requests beside each long job, with a huge post; see [`mix`].
 //! - `regions`: clicks and joins with nodes in three regions.
 //! - `baseline`: likes and counts next to the binary in `LIKEWISE_BENCH_BASELINE`.
+//! - `voters`: 3, 6 and 10 nodes with voters, next to three nodes of that binary with `--min-copies 2`.
 //!
 //! `LIKEWISE_BINARY` names another binary to measure. `LIKEWISE_BENCH_LIKES` is the size of the data, a million by
 //! default. `-- --quick` only checks that everything works. The files need about 15 GB in the target folder, or in the
@@ -130,7 +131,7 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Benchmark); 18] = [
+const PARTS: [(&str, Benchmark); 19] = [
     ("comparison", comparison::run),
     ("more_nodes", more_nodes::run),
     ("scaling", scaling::run),
@@ -149,6 +150,7 @@ const PARTS: [(&str, Benchmark); 18] = [
     ("mix", mix::run),
     ("regions", regions::run),
     ("baseline", baseline::run),
+    ("voters", baseline::run_with_voters),
 ];
 
 fn main() {
