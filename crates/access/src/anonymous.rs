@@ -109,6 +109,13 @@ impl Secrets {
         Ok(Self(keys))
     }
 
+    /// These secrets, and also the `earlier` ones, which only verify.
+    #[must_use]
+    pub fn with_earlier(mut self, earlier: Self) -> Self {
+        self.0.extend(earlier.0);
+        self
+    }
+
     /// A number that is the same for nodes that accept the same tokens. It reveals no more than a token does. The number
     /// is a sum, so the order of the secrets does not matter.
     #[must_use]

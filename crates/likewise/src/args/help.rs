@@ -29,8 +29,8 @@ Examples:
   likewise serve --http 10.0.0.1:8080 --data /var/lib/likewise --tokens-file tokens \\
     --backup s3://backups/likes --backup-claim 2026-03-01
 
-  # One of three nodes; on the other two machines, change --http, --cluster and --backup
-  likewise serve --http 10.0.0.1:8080 --data /var/lib/likewise --tokens-file tokens \\
+  # One of three nodes; on the other two machines, change --name, --http, --cluster and --backup
+  likewise serve --name likes-1 --http 10.0.0.1:8080 --data /var/lib/likewise --tokens-file tokens \\
     --cluster 10.0.0.1:9293 --join 10.0.0.1:9293,10.0.0.2:9293,10.0.0.3:9293 \\
     --cluster-key-file cluster.key --voters likes-1,likes-2,likes-3 --backup s3://backups/likes-1";
 

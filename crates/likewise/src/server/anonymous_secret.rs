@@ -2,7 +2,8 @@
 //!
 //! | node | secret |
 //! |---|---|
-//! | in a cluster | derived from the cluster key file, so that all nodes have the same secret. A node that has a secret from its time alone refuses to start |
+//! | in a cluster | derived from the cluster key file, so that all nodes have the same secret. A secret in the data folder still verifies |
+//! | joining a cluster with the likes and the secret of its time alone | none: the node refuses to start, because the other nodes would reject its visitors |
 //! | alone | in a file of the data folder, which the first start creates |
 //! | alone and in memory | random: a restart loses the likes of the visitors too |
 
@@ -24,17 +25,23 @@ pub(super) fn provide(
     access: &mut Access,
     config: &Config,
     cluster_secret: &Secret,
+    has_likes: bool,
 ) -> Result<(), StartError> {
     if !config.access.anonymous || config.access.anonymous_secret_file.is_some() {
         return Ok(());
     }
     let secrets = if config.cluster.is_some() {
-        let own = config.data.as_ref().map(|folder| folder.join(NAME));
-        if let Some(file) = own.filter(|file| file.exists()) {
-            return Err(StartError::OwnAnonymousSecret(file));
-        }
         let key = cluster_secret.anonymous_key();
-        Secrets::new(key.expect("the configuration requires a key file or a secret file"))
+        let shared =
+            Secrets::new(key.expect("the configuration requires a key file or a secret file"));
+        match config.data.as_deref().filter(|folder| folder.join(NAME).exists()) {
+            Some(folder) if has_likes && !folder.join(MEMBERS_NAME).exists() => {
+                return Err(StartError::OwnAnonymousSecret(folder.join(NAME)));
+            }
+            // The visitors of this cluster may have tokens of both secrets.
+            Some(folder) => shared.with_earlier(of_folder(folder)?),
+            None => shared,
+        }
     } else if let Some(folder) = &config.data {
         warn_of_time_in_cluster(folder);
         of_folder(folder)?
@@ -53,10 +60,8 @@ fn warn_of_time_in_cluster(folder: &Path) {
     if members.exists() {
         tracing::warn!(
             "this node was in a cluster, and now lacks that cluster's secret for anonymous visitors, so they can't unlike \
-             and can like again. To keep their ids, move {} out of the data folder, and restart with --cluster \
-             127.0.0.1:9293, the cluster's --cluster-key-file, and its last --voters or --min-copies. To end this warning \
-             without that, delete {}",
-            folder.join(NAME).display(),
+             and can like again. To keep their ids, restart with --cluster 127.0.0.1:9293, the cluster's \
+             --cluster-key-file, and its last --voters or --min-copies. To end this warning without that, delete {}",
             members.display()
         );
     }

@@ -136,8 +136,8 @@ pub enum StartError {
     },
     /// The file with the earlier lists of voters can't be read or written.
     #[error(
-        "can't use {file}: {source}; check the permissions and free space of the data folder, or remove the file if it is \
-         damaged"
+        "can't use {file}: {source}; if a later release has written the file, start that release; otherwise check the \
+         permissions and free space of the data folder, or remove the file if it is damaged"
     )]
     VotersFile {
         /// The file.

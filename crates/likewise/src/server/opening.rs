@@ -82,7 +82,8 @@ pub(super) async fn open(mut config: Config, faults: Option<Faults>) -> Result<O
         None => None,
     };
     let (data, recovery) = open_data(&config, &secret)?;
-    anonymous_secret::provide(&mut access, &config, &secret)?;
+    let has_likes = !data.is_unused(recovery.as_ref());
+    anonymous_secret::provide(&mut access, &config, &secret, has_likes)?;
     let voting = voting::settle(&mut config, recovery.as_ref(), &data.state)?;
     let me = identity::me(&config, recovery.as_ref(), &data.state, ports.http_address)?;
     let role = identity::role(&config, recovery.as_ref(), voting, &data.state)?;

@@ -73,7 +73,10 @@ fn tokens_outlive_the_growth_into_a_cluster_and_a_node_without_their_secret_is_n
     let setup =
         |name| Setup::new(name, folder.path()).with(&["--anonymous", "--cluster-key-file", &key]);
     let alone = Setup { cluster: None, ..Setup::new("a", folder.path()) };
-    let early = Caller::anonymous(&alone.with(&["--anonymous"]).start());
+    let alone = alone.with(&["--anonymous"]).start();
+    let early = Caller::anonymous(&alone);
+    early.expect(&alone, 200, &[OWN_LIKE]);
+    drop(alone);
     let own = folder.path().join("a/anonymous.key").display().to_string();
     let refusal = setup("a").node().try_start().unwrap_err();
     assert!(refusal.contains(&own) && refusal.contains("--anonymous-secret-file"), "{refusal}");
@@ -175,9 +178,6 @@ fn the_last_node_of_a_cluster_warns_without_the_key_and_keeps_its_visitors_with_
 
     let alone = Setup { cluster: None, ..Setup::new("a", folder.path()) };
     let warning = alone.with(&["--anonymous"]).start().expect_log("this node was in a cluster");
-    let own = a.setup.data.join("anonymous.key");
-    let step = format!("move {} out of the data folder", own.display());
-    assert!(warning.contains(&step) && warning.contains("--cluster-key-file"), "{warning}");
-    std::fs::remove_file(own).unwrap();
+    assert!(warning.contains("--cluster-key-file"), "{warning}");
     visitor.expect(&setup("a").start(), 200, &[OWN_LIKE]);
 }

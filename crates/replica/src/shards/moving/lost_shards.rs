@@ -6,7 +6,6 @@
 //!
 //! The operator releases the shard by closing and opening it in one change of the map. That makes the saved voters outdated.
 
-
 use super::{Moving, send};
 use crate::cluster::health::Wait;
 use crate::cluster::member::{LinkId, NodeId};
