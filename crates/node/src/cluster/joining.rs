@@ -68,11 +68,15 @@ impl Beginning {
         let Kept { members, is_learner, address } =
             folder.map(members_file::read).unwrap_or_default();
         let seeds = Seeds::new(join, folder);
+        let counts_voters = me.voters.is_some() && me.copies.min_copies > 1;
+        let was_learner = (!members.is_empty()).then_some(is_learner);
+        // A shard may have no likes yet. Its nodes must not join anew at each start, because a new node accepts any list.
+        let has_joined = counts_voters && was_learner == Some(false) && me.incarnation > 1;
         let start = Start {
-            is_new: me.started_empty || folder.is_some_and(is_marked),
+            is_new: me.started_empty && !has_joined || folder.is_some_and(is_marked),
             expected_nodes,
-            counts_voters: me.voters.is_some() && me.copies.min_copies > 1,
-            was_learner: (!members.is_empty()).then_some(is_learner),
+            counts_voters,
+            was_learner,
             has_seeds: !seeds.is_empty(),
             has_met_donor,
         };

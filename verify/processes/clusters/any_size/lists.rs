@@ -39,6 +39,18 @@ fn an_old_voter_and_a_new_voter_refuse_a_list_that_drops_a_majority() {
     }
 }
 
+/// The first step never completes, so the voters of the first list may still confirm clicks.
+#[test]
+fn a_voter_without_likes_serves_reads_during_a_change_and_stays_bound_by_its_list() {
+    let mut cluster = start(4);
+    restart_with(&mut cluster, "0-1", "0-1,0-2,0-4");
+    let node = cluster.node_mut("0-1");
+    insist(node, "GET", "/readyz/reads");
+    assert!(node.stop().success());
+    set_flag(node, "--voters", Some("0-1,0-4,0-5"));
+    assert!(node.try_start().unwrap_err().contains("drops most"));
+}
+
 #[test]
 fn empty_nodes_with_a_list_of_their_own_wait_and_can_be_corrected() {
     let mut cluster = start(3);

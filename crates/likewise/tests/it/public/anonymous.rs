@@ -75,7 +75,7 @@ fn tokens_outlive_the_growth_into_a_cluster_and_a_node_without_their_secret_is_n
     let alone = Setup { cluster: None, ..Setup::new("a", folder.path()) };
     let alone = alone.with(&["--anonymous"]).start();
     let early = Caller::anonymous(&alone);
-    early.expect(&alone, 200, &[OWN_LIKE]);
+    early.expect(&alone, 200, &["PUT /v1/posts/earlier/likes/<ME>"]);
     drop(alone);
     let own = folder.path().join("a/anonymous.key").display().to_string();
     let refusal = setup("a").node().try_start().unwrap_err();

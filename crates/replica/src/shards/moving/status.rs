@@ -52,7 +52,8 @@ pub enum Obstacle {
     NotReady { shard: Shard, node: String },
     #[error(
         "no node that it reaches serves {slots} of its slots; start the members that `likewise members` shows as down at this \
-         node, or forget them there if their disks are lost, and restore a backup"
+         node, or forget them there if their disks are lost, and restore a backup; if all voters of this shard have returned \
+         empty, `likewise shard open NAME --empty` ends the wait"
     )]
     Unserved { slots: usize },
     #[error(
