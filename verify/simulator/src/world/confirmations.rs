@@ -85,7 +85,9 @@ impl World {
                     && node.state.length(like) < version
             });
             let Confirmations { met, met_before_loss, .. } = &host.confirmations;
-            met.get(&post).or(met_before_loss.get(&post).filter(|_| !successor_lacks)).cloned()
+            met.get(&post)
+                .or_else(|| met_before_loss.get(&post).filter(|_| !successor_lacks))
+                .cloned()
         };
         let lists = Vec::from_iter(self.machines.iter().filter_map(list_of));
         let is_majority =

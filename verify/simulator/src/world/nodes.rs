@@ -231,9 +231,8 @@ impl World {
         let me = Peer { voters, ..self.peer(machine, node, &found) };
         let start = self.facts_of_start(machine, &found, &me);
         let replica = self.new_replica(machine, node, &found, voting).with_start(start);
-        let seed = self.rng.u64();
-        let membership =
-            Membership::new(identity, seed, Duration::ZERO).with_remembered(remembered, &me.shard);
+        let membership = Membership::new(identity, self.rng.u64(), Duration::ZERO);
+        let membership = membership.with_remembered(remembered, &me.shard);
         let mark = self.model.digest(&found.state);
         let node = Node {
             me,

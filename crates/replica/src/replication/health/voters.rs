@@ -68,9 +68,9 @@ impl Peers {
         let mut with_likes = self.links.values().filter(may_have_likes).map(|link| link.peer.node);
         let uncopied = with_likes.find(|&node| !self.has_copied_from(node));
         self.other_list()
-            .or(self.contacts.members.has_stranger.then_some(Wait::Stranger))
+            .or_else(|| self.contacts.members.has_stranger.then_some(Wait::Stranger))
             .or(self.readiness.wait_for_shards)
-            .or(uncopied.map(Wait::Likes))
+            .or_else(|| uncopied.map(Wait::Likes))
     }
 
     /// A peer of this shard whose list has a majority that the list of this node lacks.
