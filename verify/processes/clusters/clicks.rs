@@ -15,7 +15,7 @@ use likewise_harness::growing::Growing;
 use likewise_harness::node::{ANY_PORT, FAULTS, Node};
 use serde_json::Value;
 
-/// The flags of the production recipe, with links that can be cut, and without the ten seconds that a new cluster waits.
+/// The flags for two copies without voters, with links that can be cut, and without the ten seconds that a new cluster waits.
 pub(crate) const RECIPE: [&str; 6] =
     ["--min-copies", "2", "--expect-nodes", "3", FAULTS, "--test-join-timeout=1s"];
 
@@ -24,7 +24,7 @@ const REDIS: [&str; 2] = ["--redis", ANY_PORT];
 /// The user of all clicks. Each story has a post of its own.
 const USER: &str = "ann";
 
-/// Three nodes of the production recipe, each with a zone and a Redis port.
+/// Three nodes with two copies, each with a zone and a Redis port.
 fn start_cluster() -> Growing {
     let mut cluster = Growing::temporary();
     cluster.add_in_zones("0", 3, &[&RECIPE[..], &REDIS].concat());

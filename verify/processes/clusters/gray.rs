@@ -1,4 +1,4 @@
-//! Gray failures under load: in each round one node of the production recipe gets a hung disk, a freeze or a one-way cut.
+//! Gray failures under load: in each round one of three nodes with two copies gets a hung disk, a freeze or a one-way cut.
 //! Meanwhile a script empties one of the other nodes whenever all nodes are ready. `LIKEWISE_DRILL_ROUNDS` sets the rounds.
 
 use std::io::Write;

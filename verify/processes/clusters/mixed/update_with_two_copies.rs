@@ -1,4 +1,4 @@
-//! A rolling update of the production recipe and its way back, while clients like and unlike without `seen`.
+//! A rolling update of three nodes with two copies and its way back, while clients like and unlike without `seen`.
 //!
 //! All clicks on a post go to one node, and whichever release runs there must get its copies from peers of either release.
 

@@ -18,7 +18,7 @@ pub struct HealthOptions {
 }
 
 impl Options {
-    /// Makes this a run about health. Most such runs have the three nodes of the production recipe.
+    /// Makes this a run about health. Most such runs have three nodes with two copies.
     pub(super) fn with_health(mut self) -> Self {
         let mut rng = Rng::new(self.seed, "health");
         let (millis, seconds) = (Duration::from_millis, Duration::from_secs);

@@ -28,7 +28,7 @@ pub(super) fn faults(options: &Options) -> Vec<Planned> {
     vec![Planned { at: rng.duration(fault_times(options)), fault }]
 }
 
-/// One sick machine at a time, as the production recipe promises to survive. Sometimes the storage of all machines hangs.
+/// One sick machine at a time, as three nodes with two copies must survive. Sometimes the storage of all machines hangs.
 fn one_after_another(rng: &mut Rng, options: &Options) -> Vec<Planned> {
     let mut planned = Vec::new();
     let mut at = JOIN_TIMEOUT + rng.duration(SECOND..SECOND * 5);
