@@ -358,7 +358,7 @@ const CHECKED: &[Mistake] = &[
     },
     Mistake {
         name: "a write without a target starts with a guess",
-        run: (Default, 2),
+        run: (Default, 4),
         found_by: &[POST, LIKE],
     },
     Mistake { name: "a list is not the agreed one", run: (Default, 14_950), found_by: &[POST] },
