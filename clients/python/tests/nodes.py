@@ -14,9 +14,9 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, TypeVar, cast
 
-import urllib3
 from blocking import BlockingClient, loop_in_thread
 from likewise import AsyncLikewise, Likewise
+from plain_http import plain_request
 from proxy import Proxy
 
 T = TypeVar("T")
@@ -86,7 +86,7 @@ class Case(unittest.TestCase):
         address = client.request("GET", "cluster")["members"][0]["address"]
         second = self.node("--name", "b", "--cluster", "127.0.0.1:0", "--min-copies", "1", "--join", address)
         wait_for("a link", lambda: any(one["linked"] for one in client.request("GET", "cluster")["members"][1:]))
-        wait_for("readiness", lambda: urllib3.request("GET", f"{second.url}/readyz", retries=False).status == 200)
+        wait_for("readiness", lambda: plain_request("GET", f"{second.url}/readyz", TIMEOUT).status == 200)
         return first, second
 
     def proxy(self, node: Node, tls: ssl.SSLContext | None = None) -> Proxy:

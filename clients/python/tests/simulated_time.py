@@ -5,9 +5,9 @@ from concurrent.futures import Future
 from typing import TypeVar
 from unittest.mock import patch
 
-import urllib3
 from likewise.steps import Response, Start, Steps, Wait
 from nodes import TIMEOUT
+from plain_http import plain_request
 
 T = TypeVar("T")
 
@@ -30,10 +30,9 @@ def in_simulated_time(call: Callable[[], Steps[T]], delays: list[float]) -> tupl
                 assert len(arrivals) == len(delays), "the call has made too few requests"
                 return end.value, now
             if isinstance(effect, Start):
-                answer = urllib3.request(effect.request.method, effect.url, retries=False, timeout=TIMEOUT)
                 started = Future()
                 arrivals[started] = now + delays[len(arrivals)]
-                responses[started] = Response(answer.status, answer.headers, answer.data)
+                responses[started] = plain_request(effect.request.method, effect.url, TIMEOUT)
             else:
                 assert isinstance(effect, Wait), f"the simulation does not support {effect}"
                 started = None

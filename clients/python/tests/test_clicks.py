@@ -7,9 +7,9 @@ import time
 from typing import Any
 from unittest.mock import patch
 
-import urllib3
 from likewise import AsyncLikewise, Unavailable
-from nodes import AsyncCase, BothClients, Case, wait_for
+from nodes import TIMEOUT, AsyncCase, BothClients, Case, wait_for
+from plain_http import plain_request
 from proxy import Fault
 from simulated_time import in_simulated_time
 
@@ -129,7 +129,7 @@ class Clicks(BothClients):
 
     def test_a_click_with_voters_needs_no_permission_to_read(self) -> None:
         node = self.node("--name", "a", "--cluster", "127.0.0.1:0", "--voters", "a")
-        wait_for("readiness", lambda: urllib3.request("GET", f"{node.url}/readyz", retries=False).status == 200)
+        wait_for("readiness", lambda: plain_request("GET", f"{node.url}/readyz", TIMEOUT).status == 200)
         proxy = self.proxy(node)
         proxy.faults.extend([None, 403])
         self.assertTrue(self.client(proxy.url).like("p", "ann", consistency="quorum")["liked"])

@@ -2,9 +2,9 @@
 
 import os
 import ssl
-import subprocess
 from unittest.mock import patch
 
+from certificates import make_certificate
 from likewise import Unavailable
 from nodes import BothClients, wait_for
 from proxy import Proxy
@@ -14,13 +14,7 @@ from sockets import connections_to
 class Connections(BothClients):
     def proxy_with_tls(self) -> tuple[Proxy, str]:
         """Returns a proxy in front of a new node, and the file of the proxy's certificate."""
-        folder = self.folder()
-        command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -out certificate"
-        names = ["-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1"]
-        subprocess.run([*command.split(), *names], cwd=folder, capture_output=True, check=True)
-        certificate = str(folder / "certificate")
-        server = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        server.load_cert_chain(certificate, folder / "key")
+        server, certificate = make_certificate(self.folder())
         return self.proxy(self.node(), server), certificate
 
     def test_a_private_authority_is_trusted_only_if_it_is_named(self) -> None:

@@ -1,5 +1,6 @@
 """A client that was used before a fork."""
 
+import json
 import multiprocessing
 import os
 import socket
@@ -11,8 +12,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-import urllib3
 from nodes import TIMEOUT, Case, wait_for
+from plain_http import plain_request
 
 
 class Forks(Case):
@@ -44,9 +45,9 @@ class Forks(Case):
         users = ["first"]
 
         def like(user: str, timeout: float = TIMEOUT) -> Any:
-            response = urllib3.PoolManager().request("POST", f"{url}/{user}", retries=False, timeout=timeout)
+            response = plain_request("POST", f"{url}/{user}", timeout)
             self.assertEqual(response.status, 200)
-            return response.json()
+            return json.loads(response.data)
 
         def have_all_workers_answered() -> bool:
             batch = [f"user{len(users) + number}" for number in range(100)]

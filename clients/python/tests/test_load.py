@@ -80,11 +80,11 @@ class Load(AsyncCase):
             self.now += 0.1
 
         proxy.before_response = take_time
-        await asyncio.gather(*(likes.count("p") for _ in range(8)))
+        await asyncio.gather(*(likes.total() for _ in range(8)))
         proxy.before_response = lambda: None
         proxy.requests.clear()
         proxy.faults.extend(["hang"] * 8)
-        calls = [asyncio.create_task(likes.count("p")) for _ in range(8)]
+        calls = [asyncio.create_task(likes.total()) for _ in range(8)]
         await until(lambda: len(proxy.requests) == 1)
         self.now += 0.6
         await until(lambda: all(call.done() for call in calls))

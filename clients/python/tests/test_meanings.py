@@ -10,25 +10,33 @@ from typing import Any
 from unittest.mock import patch
 
 from likewise import Refused, Unavailable
-from likewise.attempts import meaning_of
+from likewise.attempts import Unconnected, meaning_of
+from likewise.connections import Connections
 from likewise.deadline import Deadline
 from likewise.steps import Request, Response
 from simulation import DEAD, HEALTHY, HUNG, Outcome, Simulation, in_turn, problem
-from urllib3 import HTTPConnectionPool, exceptions
-from urllib3.connection import HTTPConnection
 
 CLIENTS = Path(os.environ.get("CLIENTS") or Path(__file__).parents[2])
 TABLE = json.loads((CLIENTS / "failures.json").read_text())
 ROWS = TABLE["failures"]
-# These objects never connect. The exceptions only name them.
-CONNECTION = HTTPConnection("127.0.0.1")
-POOL = HTTPConnectionPool("127.0.0.1")
+
+
+def failure_to_connect(error: OSError) -> Exception:
+    """What the client makes of an error of the system."""
+    with patch("socket.create_connection", side_effect=error):
+        try:
+            Connections("http://127.0.0.1", None).open(1)
+        except Unconnected as failure:
+            return failure
+    raise AssertionError("the error was lost")
+
+
 NETWORK: dict[str, Exception] = {
-    "refused": exceptions.NewConnectionError(CONNECTION, ""),
-    "unresolved": exceptions.NameResolutionError("", CONNECTION, socket.gaierror()),
-    "connect-timeout": exceptions.ConnectTimeoutError(),
-    "reset": exceptions.ProtocolError(),
-    "timeout": exceptions.ReadTimeoutError(POOL, "", ""),
+    "refused": failure_to_connect(ConnectionRefusedError()),
+    "unresolved": failure_to_connect(socket.gaierror()),
+    "connect-timeout": failure_to_connect(TimeoutError()),
+    "reset": ConnectionResetError(),
+    "timeout": TimeoutError(),
 }
 
 

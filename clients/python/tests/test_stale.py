@@ -143,7 +143,8 @@ class Stale(BothClients):
         likes = self.start("stale", "current", "current")
         self.nodes[0].barrier = threading.Barrier(3)
         with ThreadPoolExecutor(3) as pool:
-            self.assertEqual("".join(pool.map(lambda _: self.read(likes, 1), range(3))), "aaa")
+            # With an option, each count has a request of its own.
+            self.assertEqual("".join(pool.map(lambda _: likes.count("p", kind="like")["post"], range(3))), "aaa")
         self.assertEqual(self.read(likes, 2), "bb")
 
     def test_one_url_is_used_as_before(self) -> None:

@@ -9,12 +9,14 @@ from collections.abc import (
     Iterable,
     Sequence,
 )
-from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, Self, TypeVar, cast
 
 from . import answers
 from .async_iterators import AsyncListing, AsyncReader, AsyncStream
+from .ids import Id
+from .joined import JoinedCounts
 from .listing import Pages
-from .methods import described_as
+from .methods import described_as, is_original
 from .routes import Routes
 from .steps import Steps
 from .transport import AsyncToken
@@ -34,6 +36,18 @@ def _call(
         return await self._driver.run(route(self._routes.of(self), *arguments, **options))
 
     return described_as(method, route, "AsyncLikewise")
+
+
+def _joined(alone: T) -> T:
+    """Makes `count`, whose type is that of the method `alone`."""
+
+    async def method(self: "AsyncLikewise", /, post: Id, **options: Any) -> answers.Count:
+        # An override of `request` must see each count.
+        if options or self._joined_counts is None or not is_original(self.request, self):
+            return await self._driver.run(self._routes.of(self).count(post, **options))
+        return await self._joined_counts.count(post)
+
+    return cast(T, described_as(method, Routes.count, "AsyncLikewise"))
 
 
 def _iterator(
@@ -57,6 +71,7 @@ class AsyncLikewise:
     Await each call. Lists, `events`, `changes` and `export` are async iterators. `token` may be an async function.
     The client can be created before an event loop exists. It works in any number of loops, and after a fork.
     A cancelled write may still take effect. Repeating a like or an unlike is safe.
+    Calls of `count` without options that begin in the same turn of the loop share one request.
     """
 
     def __init__(
@@ -77,12 +92,13 @@ class AsyncLikewise:
                 f"AsyncLikewise needs aiohttp 3.13 or later ({error}); install this package with its extra, "
                 "as in `pip install 'likewise[async]'` or `pip install './clients/python[async]'`"
             ) from error
-        urls = [urls] if isinstance(urls, str) else urls
         self._routes = Routes(urls, timeout, retry_for, deadline, versions_max, has_token=bool(token))
-        if tls is None and any(url.lower().startswith("https:") for url in urls):
+        if tls is None and any(url.lower().startswith("https:") for url in self._routes.urls):
             # The default context of aiohttp would ignore an SSL_CERT_FILE that was set after aiohttp's import.
             tls = ssl.create_default_context()
         self._driver = AsyncDriver(token, tls)
+        # A function may give each caller another token.
+        self._joined_counts = None if callable(token) else JoinedCounts(self._routes, self._driver)
 
     async def __aenter__(self) -> Self:
         return self
@@ -109,7 +125,7 @@ class AsyncLikewise:
     unlike = _call(Routes.unlike)
     dual_write = _call(Routes.dual_write)
     state = _call(Routes.state)
-    count = _call(Routes.count)
+    count = _joined(_call(Routes.count))
     query = _call(Routes.query)
     user = _call(Routes.user)
     total = _call(Routes.total)

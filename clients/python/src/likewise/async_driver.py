@@ -5,24 +5,15 @@ import inspect
 import os
 import ssl
 from collections.abc import Awaitable, Mapping
-from contextlib import closing, nullcontext, suppress
-from typing import TypeVar, cast
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import lru_cache
+from typing import TypeVar
 
-from aiohttp import (
-    ClientConnectorError,
-    ClientError,
-    ClientHandlerType,
-    ClientRequest,
-    ClientResponse,
-    ClientSession,
-    ClientTimeout,
-    ConnectionTimeoutError,
-    DummyCookieJar,
-)
+from aiohttp import ClientError, ClientResponse, ClientSession, ClientTimeout
 from aiohttp.http import HttpProcessingError
 from yarl import URL
 
-from .attempts import Unconnected
 from .pools import Pool, Pools
 from .steps import Call, Effect, Pause, Read, Response, Start, Steps, Wait
 from .transport import AsyncToken, headers_with_token
@@ -34,8 +25,17 @@ Task = asyncio.Task[Response | Exception]
 NETWORK_FAILURES = (ClientError, HttpProcessingError, OSError)
 
 
-class _Unconnected(ClientError, Unconnected):
-    pass
+@dataclass(slots=True, eq=False)
+class _Done:
+    """An `Attempt` that has needed no task."""
+
+    outcome: Response | Exception
+
+    def done(self) -> bool:
+        return True
+
+    def result(self) -> Response | Exception:
+        return self.outcome
 
 
 class AsyncDriver:
@@ -53,15 +53,17 @@ class AsyncDriver:
         tasks: list[Task] = []
         result: object = None
         try:
-            with closing(steps):
-                while True:
-                    try:
-                        effect = steps.send(result)
-                    except StopIteration as end:
-                        return cast(T, end.value)
-                    result = await self._perform(effect, tasks)
+            while True:
+                try:
+                    effect = steps.send(result)
+                except StopIteration as end:
+                    value: T = end.value
+                    return value
+                result = await self._perform(effect, tasks)
         finally:
-            await _cancel(tasks)
+            steps.close()
+            if tasks:
+                await _cancel(tasks)
 
     async def _perform(self, effect: Effect, tasks: list[Task]) -> object:
         match effect:
@@ -69,10 +71,7 @@ class AsyncDriver:
                 tasks.append(asyncio.create_task(self._attempt(effect), name="likewise call"))
                 return tasks[-1]
             case Start():
-                outcome = await self._attempt(effect)
-                attempt = asyncio.get_running_loop().create_future()
-                attempt.set_result(outcome)
-                return attempt
+                return _Done(await self._attempt(effect))
             case Wait():
                 return await asyncio.wait(effect.attempts, timeout=effect.seconds, return_when=asyncio.FIRST_COMPLETED)
             case Pause():
@@ -85,70 +84,76 @@ class AsyncDriver:
 
     async def _attempt(self, start: Start) -> Response | Exception:
         request = start.request
-        token = self._token() if callable(self._token) else self._token
-        if inspect.isawaitable(token):
-            token = await token
+        token = self._token
+        if callable(token):
+            made = token()
+            token = await made if inspect.isawaitable(made) else made
         headers = headers_with_token(request, token)
-        url = URL(start.url, encoded=True)
-        pools = self._streams if request.idle else self._calls
+        pool = await (self._streams if request.idle else self._calls).current()
+        pool.users += 1
         try:
-            async with pools.use() as pool:
-                # A stream or a long poll would keep its turn for long, and likes would have to wait.
-                is_long = request.idle or request.held
-                async with nullcontext() if is_long else pool.turns[url.raw_authority].take(start.timeout):
-                    if request.deadline and not request.deadline.left():
-                        raise TimeoutError(f"the wait for a token or for a connection has used up {request.deadline}")
-                    response = await _send(pool, start, url, headers)
-                    if request.idle and response.status < 300:
-                        return Response(response.status, response.headers, unread=_Body(response, request.idle))
-                    return Response(response.status, response.headers, await _read_all(response, start.read_timeout))
+            # A stream or a long poll would keep its turn for long, and likes would have to wait.
+            if request.idle or request.held:
+                return await _exchange(pool.session, start, headers)
+            return await _exchange_in_turn(pool, start, headers)
         except NETWORK_FAILURES as error:
             return error
+        finally:
+            pool.users -= 1
+            if pool.is_retired:
+                await pool.close_if_unused()
 
 
 async def _cancel(tasks: list[Task]) -> None:
+    # A call that has succeeded needs no further turn of the loop.
+    if all(task.done() and not task.cancelled() and task.exception() is None for task in tasks):
+        return
     for task in tasks:
         task.cancel()
-    if tasks:
-        await asyncio.gather(*tasks, return_exceptions=True)
+    await asyncio.gather(*tasks, return_exceptions=True)
 
 
-async def _send(pool: Pool, start: Start, url: URL, headers: Mapping[str, str]) -> ClientResponse:
-    """Returns when the headers of the response have arrived."""
-    # The session holds only settings. Like urllib3, it ignores cookies, .netrc and the variables for proxies.
-    async with ClientSession(
-        connector=pool.connector,
-        connector_owner=False,
-        cookie_jar=DummyCookieJar(),
-        trust_env=False,
-        timeout=ClientTimeout(connect=start.timeout),
-        middlewares=[_send_once],
-        # A proxy that compresses a stream holds its events back.
-        headers={"Accept-Encoding": "identity"},
-        skip_auto_headers=["Accept", "Content-Type"],
-    ) as session:
-        sending = session.request(
-            start.request.method, url, data=start.request.body, headers=headers, allow_redirects=False
-        )
-        return await _within(start.read_timeout, sending)
-
-
-async def _send_once(request: ClientRequest, send: ClientHandlerType) -> ClientResponse:
-    """aiohttp repeats a request at the same node after some of its own exceptions. Retries are up to the steps."""
+async def _exchange_in_turn(pool: Pool, start: Start, headers: Mapping[str, str]) -> Response:
+    turns = pool.turns[start.node_url]
+    await turns.take(start.timeout)
     try:
-        return await send(request)
-    except ClientError as error:
-        wrapper = _Unconnected if isinstance(error, (ClientConnectorError, ConnectionTimeoutError)) else ClientError
-        raise wrapper(f"{type(error).__name__}: {error}") from error
+        deadline = start.request.deadline
+        if deadline and not deadline.left():
+            raise TimeoutError(f"the wait for a token or for a connection has used up {deadline}")
+        response = await _exchange(pool.session, start, headers)
+        turns.note_answer()
+        return response
+    finally:
+        turns.give_back()
 
 
-async def _read_all(response: ClientResponse, timeout: float) -> bytes:
-    chunks = []
-    # A complete response has already returned its connection to the pool. Any other response loses its connection.
-    with closing(response):
-        while chunk := await _within(timeout, response.content.readany()):
-            chunks.append(chunk)
-    return b"".join(chunks)
+async def _exchange(session: ClientSession, start: Start, headers: Mapping[str, str]) -> Response:
+    request = start.request
+    sending = session.request(
+        request.method,
+        URL(start.url, encoded=True),
+        data=request.body,
+        headers=headers,
+        allow_redirects=False,
+        timeout=_connect_timeout(start.timeout),
+    )
+    response = await _within(start.read_timeout, sending)
+    if request.idle and response.status < 300:
+        return Response(response.status, response.headers, unread=_Body(response, request.idle))
+    try:
+        # Most bodies arrive with their headers, and so need no timer.
+        chunks = [response.content.read_nowait()]
+        while not response.content.at_eof():
+            chunks.append(await _within(start.read_timeout, response.content.readany()))
+    finally:
+        # A complete response has already returned its connection to the pool. Any other response loses its connection.
+        response.close()
+    return Response(response.status, response.headers, b"".join(chunks))
+
+
+@lru_cache(maxsize=16)
+def _connect_timeout(seconds: float) -> ClientTimeout:
+    return ClientTimeout(connect=seconds)
 
 
 async def _within(seconds: float, waiting: Awaitable[T]) -> T:

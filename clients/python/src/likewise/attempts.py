@@ -2,9 +2,6 @@
 
 from typing import NamedTuple
 
-from urllib3.exceptions import ConnectTimeoutError, NewConnectionError
-from urllib3.exceptions import TimeoutError as AttemptTimeout
-
 from .errors import Refused
 
 # The temporary problems with which a node refuses a click before it writes anything.
@@ -26,12 +23,9 @@ class Meaning(NamedTuple):
 def meaning_of(failure: Exception) -> Meaning:
     """The TypeScript package has the same rules, and clients/failures.json tests both."""
     if not isinstance(failure, Refused):
-        # In urllib3, every failure to resolve a name or to connect is a `ConnectTimeoutError`, even a refusal.
-        is_unconnected = isinstance(failure, (Unconnected, ConnectTimeoutError))
-        # The async driver wraps the timeout of a connect.
-        is_timeout = isinstance(failure, (TimeoutError, AttemptTimeout)) or isinstance(failure.__cause__, TimeoutError)
-        overloaded = True if is_timeout and not isinstance(failure, NewConnectionError) else None
-        return Meaning(may_have_written=not is_unconnected, overloaded=overloaded)
+        # The drivers wrap the timeout of a connect.
+        is_timeout = isinstance(failure, TimeoutError) or isinstance(failure.__cause__, TimeoutError)
+        return Meaning(may_have_written=not isinstance(failure, Unconnected), overloaded=True if is_timeout else None)
     if failure.status < 500 and failure.status != 408:
         # Each node has its own rate limits, so a change of node after a 429 would evade them.
         return Meaning(retry=failure.status == 429, change_node=False, may_have_written=False, overloaded=False)

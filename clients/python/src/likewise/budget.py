@@ -29,6 +29,9 @@ class Budget:
 
     def note(self, is_overloaded: bool | None) -> None:
         """Notes what an attempt says about the node, if anything."""
+        # A further answer of a healthy node changes nothing, and so needs no lock.
+        if not is_overloaded and self._answers_in_a_row >= RECOVERY_ANSWERS and self._retries >= RETRIES_MAX:
+            return
         with self._lock.get():
             if is_overloaded:
                 self._overloaded_until = monotonic() + OVERLOADED_FOR

@@ -9,7 +9,8 @@ from typing import Self
 from .answers import ChangesPage
 from .driver import Driver
 from .steps import Pause, Request, Steps
-from .transport import Transport, json_of, target
+from .targets import target
+from .transport import Transport, json_of
 
 # The longest `wait` that a node allows, in seconds.
 WAIT_MAX = 30
@@ -102,7 +103,7 @@ class Changes:
 
     def _read(self) -> Iterator[ChangesPage]:
         while not self._closed.is_set():
-            # Nothing can interrupt urllib3 before the headers arrive, so `close` abandons the request to its thread.
+            # Only the body of a stream can be interrupted, so `close` abandons the request to its thread.
             threading.Thread(target=self._request, name="likewise changes", daemon=True).start()
             page = self._outcomes.get()
             if page is None or self._closed.is_set():

@@ -32,7 +32,7 @@ Peek = Callable[[], Steps[Written | None]]
 _Key = tuple[str, str, str]
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Wish:
     # For an unlike, this may be a group.
     kind: str
@@ -128,7 +128,7 @@ class Clicks:
             self._idle.popitem(last=False)
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class _Write:
     """One write of a click, with what the client knew when it chose `seen`."""
 

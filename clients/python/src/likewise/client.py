@@ -100,7 +100,7 @@ class Likewise:
         tls: ssl.SSLContext | None = None,
     ) -> None:
         self._routes = Routes(urls, timeout, retry_for, deadline, versions_max, has_token=bool(token))
-        self._driver = Driver(1 if isinstance(urls, str) else len(urls), token, tls)
+        self._driver = Driver(self._routes.urls, token, tls)
 
     def __enter__(self) -> Self:
         return self

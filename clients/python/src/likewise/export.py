@@ -7,7 +7,8 @@ from .answers import Line
 from .errors import Unavailable
 from .lines import IDLE_TIMEOUT, Lines
 from .steps import Request, Steps
-from .transport import Transport, target
+from .targets import target
+from .transport import Transport
 
 # A proxy can hide that an export was cut off. With this media type, the node marks the end with a last line.
 EXPORT_WITH_END_MARK = "application/x-ndjson;end-mark=true"

@@ -22,6 +22,8 @@ _reported_types: set[type] = set()
 
 def id_text(value: Any) -> str:
     """The id as a node stores it. 42 and "42" are the same id, and a UUID is written in lower case with hyphens."""
+    if type(value) is str:
+        return value
     # `isinstance` would also be true for a lazy proxy of a string, which `str.__str__` refuses.
     if issubclass(type(value), str):
         # For a member of an enumeration, `str` would return the name instead of the value.

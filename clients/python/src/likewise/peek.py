@@ -1,4 +1,4 @@
-"""An optional read, which must leave most of a call's time to the write that follows."""
+"""An optional read, which must leave most of a call's time to the request that follows."""
 
 from contextlib import closing
 from dataclasses import replace
@@ -13,9 +13,10 @@ from .transport import Transport, json_of
 PEEK_SHARE = 0.25
 
 
-def peek(transport: Transport, target: str, deadline: Deadline | None) -> Steps[Any]:
+def peek(transport: Transport, request: Request) -> Steps[Any]:
     """Makes one short attempt, and returns its JSON, or None if it fails. The next request avoids a silent node."""
-    request = Request("GET", target, deadline=Deadline(PEEK_SHARE * deadline.left()) if deadline else None)
+    if request.deadline:
+        request = replace(request, deadline=Deadline(PEEK_SHARE * request.deadline.left()))
     try:
         with closing(transport.send(request)) as steps:
             response = yield from _first_attempt(steps)

@@ -4,14 +4,27 @@ import asyncio
 import ssl
 import sys
 import time
+import weakref
 from collections import defaultdict
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable
-from contextlib import asynccontextmanager
+from collections.abc import AsyncGenerator, Awaitable
+from contextlib import suppress
 from typing import Any
 
-from aiohttp import TCPConnector, ThreadedResolver
+from aiohttp import (
+    ClientConnectorError,
+    ClientError,
+    ClientHandlerType,
+    ClientRequest,
+    ClientResponse,
+    ClientSession,
+    ConnectionTimeoutError,
+    DummyCookieJar,
+    TCPConnector,
+    ThreadedResolver,
+)
 from aiohttp.connector import Connection
 
+from .attempts import Unconnected
 from .forks import PerProcess
 
 # Calls that one event loop sends to one node at once, each on its own connection. Further calls wait for their turn.
@@ -31,32 +44,47 @@ class Turns:
         self._free = asyncio.Semaphore(CALLS_MAX)
         self._last_answer = time.monotonic()
 
-    @asynccontextmanager
-    async def take(self, timeout: float) -> AsyncIterator[None]:
-        while not await self._wait(timeout):
+    async def take(self, timeout: float) -> None:
+        """Waits for a turn, which the caller must give back."""
+        while self._free.locked():
+            with suppress(TimeoutError):
+                async with asyncio.timeout(timeout):
+                    await self._free.acquire()
+                    return
             if time.monotonic() - self._last_answer >= timeout:
                 raise TimeoutError(f"the node has answered no call for {timeout} s")
-        try:
-            yield
-            self._last_answer = time.monotonic()
-        finally:
-            self._free.release()
+        await self._free.acquire()
 
-    async def _wait(self, seconds: float) -> bool:
-        try:
-            async with asyncio.timeout(seconds):
-                return await self._free.acquire()
-        except TimeoutError:
-            return False
+    def note_answer(self) -> None:
+        self._last_answer = time.monotonic()
+
+    def give_back(self) -> None:
+        self._free.release()
+
+
+class _Unconnected(ClientError, Unconnected):
+    pass
+
+
+async def _send_once(request: ClientRequest, send: ClientHandlerType) -> ClientResponse:
+    """aiohttp repeats a request at the same node after some of its own exceptions. Retries are up to the steps."""
+    try:
+        return await send(request)
+    except ClientError as error:
+        wrapper = _Unconnected if isinstance(error, (ClientConnectorError, ConnectionTimeoutError)) else ClientError
+        raise wrapper(f"{type(error).__name__}: {error}") from error
 
 
 class _Connector(TCPConnector):
-    async def connect(self, *arguments: Any, **options: Any) -> Connection:
+    async def connect(self, req: ClientRequest, *arguments: Any, **options: Any) -> Connection:
         """Returns a connection whose socket closes at once if aiohttp does not keep the connection after the request.
 
         With TLS, asyncio would wait 30 s for a silent node to confirm the end, and cancelled calls would pile up.
+        Without TLS, asyncio would wait only for the rest of a body to be sent.
         """
-        connection = await super().connect(*arguments, **options)
+        connection = await super().connect(req, *arguments, **options)
+        if not req.is_ssl() and not req.body:
+            return connection
         transport = connection.transport
         loop = asyncio.get_running_loop()
 
@@ -90,6 +118,19 @@ class Pool:
             resolver=ThreadedResolver(),
             ssl=tls or True,
         )
+        # Like the sync client, the session ignores cookies, .netrc and the variables for proxies.
+        self.session = ClientSession(
+            connector=self.connector,
+            connector_owner=False,
+            cookie_jar=DummyCookieJar(),
+            trust_env=False,
+            middlewares=[_send_once],
+            # A proxy that compresses a stream holds its events back.
+            headers={"Accept-Encoding": "identity"},
+            skip_auto_headers=["Accept", "Content-Type"],
+        )
+        # A client need not be closed, but a session that still has its connector would log an error at its end.
+        weakref.finalize(self, self.session.detach)
         self.turns: defaultdict[str, Turns] = defaultdict(Turns)
         self.users = 0
         self.is_retired = False
@@ -139,23 +180,14 @@ class Pools:
         self._keeps_connections = keeps_connections
         self._pools: PerProcess[dict[asyncio.AbstractEventLoop, Pool]] = PerProcess(dict)
 
-    @asynccontextmanager
-    async def use(self) -> AsyncIterator[Pool]:
-        pool = await self._current()
-        pool.users += 1
-        try:
-            yield pool
-        finally:
-            pool.users -= 1
-            await pool.close_if_unused()
-
     async def close(self) -> None:
         """Closes the pool of the running loop when its requests have ended. A later request creates a new pool."""
         if pool := self._pools.get().pop(asyncio.get_running_loop(), None):
             pool.is_retired = True
             await pool.close_if_unused()
 
-    async def _current(self) -> Pool:
+    async def current(self) -> Pool:
+        """The pool of the running loop. A request counts itself in `users`, so that the pool stays open."""
         pools = self._pools.get()
         running = asyncio.get_running_loop()
         pool = pools.get(running)

@@ -41,6 +41,8 @@ class Rotation:
 
     def succeeded(self, node: int) -> None:
         """Notes a success without a mark. It does not end a search at once, because some routes never have a mark."""
+        if self._origin is None:
+            return
         with self._lock.get():
             if node == self.in_use and time.monotonic() >= self._next_search:
                 self._origin = None

@@ -1,10 +1,12 @@
-"""The routes of the HTTP API as steps. Both clients make their methods from these, with the same parameters."""
+"""The routes of the HTTP API as steps. Both clients make their methods from these, with the same parameters.
+
+The types of some inner functions are in quotes, because Python would otherwise build them anew for each call.
+"""
 
 import json
 import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from copy import copy
-from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
 from typing import Any, Literal, Protocol, cast
@@ -20,10 +22,12 @@ from .export import ExportReader
 from .forks import PerProcess
 from .ids import Id, id_text, id_texts
 from .listing import Page, Pages
+from .methods import is_original
 from .peek import peek
 from .steps import Call, Request, Response, Steps
 from .stream import EventReader
-from .transport import Transport, json_of, target
+from .targets import target
+from .transport import Transport, json_of
 from .versions import end_of_round, group
 
 # A time, or how long ago. As text: "2026-03-01T00:00:00Z" or "24h".
@@ -35,6 +39,9 @@ Consistency = Literal["local", "quorum", "linearizable"] | None
 # Seconds of silence after which an attempt fails, unless the caller sets another time.
 TIMEOUT = 5
 
+JSON_HEADERS = {"Content-Type": "application/json"}
+_to_json = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
+
 
 class Client(Protocol):
     """A client, whose public method `request` a subclass may have overridden."""
@@ -44,8 +51,8 @@ class Client(Protocol):
 
 
 class Routes:
-    # Only the result of `of` has a client.
-    _client: Client
+    # The client whose `request` is overridden. Only the result of `of` can have one.
+    _client: Client | None = None
 
     def __init__(
         self,
@@ -64,29 +71,37 @@ class Routes:
         self._transport = Transport(urls, TIMEOUT if timeout is None else timeout, retry_for, has_token)
         self._clicks = PerProcess(lambda: Clicks(versions_max))
 
+    @property
+    def urls(self) -> Sequence[str]:
+        return self._transport.urls
+
     def of(self, client: Client) -> "Routes":
         """These routes for one call of a client, with the same nodes and the same memory of clicks.
 
         A lasting reference to the client would be a cycle, which keeps the connections of a dropped client open.
         """
+        if is_original(client.request, client):
+            return self
         routes = copy(self)
         routes._client = client
         return routes
 
     def request(self, /, method: str, *path: Id, body: object = None, **query: object) -> Steps[Any]:
         """Calls any JSON route below /v1, such as `request("GET", "cluster")`. The request may be sent repeatedly."""
-        deadline = self._begin_call(stays_with_node=method.upper() != "GET")
+        deadline = self.begin_call(stays_with_node=method.upper() != "GET")
         return self._request(deadline, method, *path, body=body, **query)
 
-    def _client_request(self, /, *arguments: Id, **options: object) -> Steps[Any]:
+    def _client_request(self, method: str, /, *path: Id, **options: object) -> Steps[Any]:
         """For calls that consist of one request. Subclasses rely on which methods come here, and with which arguments.
 
         Clicks, `query` and `write` don't, because all their requests share one deadline. A click must also learn what
         has become of each attempt.
         """
-        return (yield Call(partial(self._client.request, *arguments, **options)))
+        if self._client is None:
+            return self.request(method, *path, **options)
+        return _call(partial(self._client.request, method, *path, **options))
 
-    def _begin_call(self, *, stays_with_node: bool = False) -> Deadline | None:
+    def begin_call(self, *, stays_with_node: bool = False) -> Deadline | None:
         """Starts the deadline that all requests of one call share.
 
         With `stays_with_node`, a request goes to the next node only after a failure. A bulk write is too costly to send
@@ -100,13 +115,9 @@ class Routes:
     def _request(
         self, deadline: Deadline | None, method: str, /, *path: Id, body: object = None, **query: object
     ) -> Steps[Any]:
-        request = Request(method, target(path, query), deadline=deadline)
-        return (yield from self._send_json(request, body))
+        return self._send_json(_json_request(method, target(path, query), body, deadline))
 
-    def _send_json(self, request: Request, body: object, attempts: Attempts | None = None) -> Steps[Any]:
-        if body is not None:
-            data = json.dumps(body, ensure_ascii=False, separators=(",", ":")).encode()
-            request = replace(request, body=data, headers={"Content-Type": "application/json"})
+    def _send_json(self, request: Request, attempts: Attempts | None = None) -> Steps[Any]:
         response = yield from self._transport.send(request, attempts=attempts)
         return json_of(response)
 
@@ -127,7 +138,7 @@ class Routes:
         clear, or against the choice that has this version, it is sent again. `replay` prevents that, for a request
         that may be old.
         """
-        return self._click(self._begin_call(), post, user, kind, True, seen, replay, consistency)
+        return self._click(self.begin_call(), post, user, kind, True, seen, replay, consistency)
 
     def unlike(
         self,
@@ -140,7 +151,7 @@ class Routes:
         consistency: Consistency = None,
     ) -> Steps[answers.Written]:
         """Removes a like, or with a group such as "vote:" the user's choice. The options are those of `like`."""
-        return self._click(self._begin_call(), post, user, kind, False, seen, replay, consistency)
+        return self._click(self.begin_call(), post, user, kind, False, seen, replay, consistency)
 
     def dual_write(self, post: Id, user: Id, *, liked: bool, kind: str = "like") -> Steps[answers.Written]:
         """Likes or unlikes while you move your likes to Likewise, so that an import of older rows can't undo the click.
@@ -149,7 +160,7 @@ class Routes:
         """
         if kind == group(kind):
             raise ValueError(f"{kind!r} is a group; name the choice that the old table had, such as '{kind}up'")
-        deadline = self._begin_call()
+        deadline = self.begin_call()
         # An import writes version 1. A like outside a group agrees with that row, and needs no protection from it.
         if liked and not group(kind):
             return (yield from self._click(deadline, post, user, kind, liked, None, False, None))
@@ -207,14 +218,15 @@ class Routes:
         post, user = id_text(post), id_text(user)
         send = self._sender(deadline, post, user, consistency)
 
-        def peek_like() -> Steps[answers.Written | None]:
+        def peek_like() -> "Steps[answers.Written | None]":
             query = {"kind": kind, "consistency": consistency}
-            return peek(self._transport, target(["posts", post, "likes", user], query), deadline)
+            request = Request("GET", target(["posts", post, "likes", user], query), deadline=deadline)
+            return peek(self._transport, request)
 
         return (yield from self._clicks.get().save(post, user, Wish(kind, liked, seen, replay), send, peek_like))
 
     def _sender(self, deadline: Deadline | None, post: str, user: str, consistency: Consistency) -> Sender:
-        def send(method: str, kind: str, seen: int | None, attempts: Attempts) -> Steps[answers.Written]:
+        def send(method: str, kind: str, seen: "int | None", attempts: Attempts) -> "Steps[answers.Written]":
             def is_repetition(response: Response) -> bool:
                 written = json_of(response)
                 return written.get("changed") is False and written["liked"] == (method == "PUT")
@@ -227,7 +239,7 @@ class Routes:
         return send
 
     def begin_write(self) -> BulkWrite:
-        return BulkWrite(partial(self._write_batch, self._begin_call(stays_with_node=True)))
+        return BulkWrite(partial(self._write_batch, self.begin_call(stays_with_node=True)))
 
     def _write_batch(
         self,
@@ -237,9 +249,9 @@ class Routes:
         attempts: Attempts | None = None,
     ) -> Steps[Any]:
         """Returns the node's report, also if the node has rejected every line."""
-        request = Request("POST", target(["likes"], {"anew": anew}), deadline=deadline)
+        request = _json_request("POST", target(["likes"], {"anew": anew}), lines, deadline)
         try:
-            return (yield from self._send_json(request, lines, attempts))
+            return (yield from self._send_json(request, attempts))
         except Refused as error:
             if error.type != "/problems/nothing-accepted":
                 raise
@@ -264,6 +276,16 @@ class Routes:
         level = _level(consistency, is_local=kind == "*")
         return self._client_request("GET", "posts", post, kind=kind, consistency=level)
 
+    def plain_count(self, post: str, deadline: Deadline | None) -> Steps[answers.Count]:
+        """`count` without options, for a call that has already begun."""
+        return self._request(deadline, "GET", "posts", post, kind="like")
+
+    def peek_counts(self, posts: list[str], deadline: Deadline | None) -> Steps[dict[str, answers.Count]]:
+        """The answers of `plain_count` for many posts, from one short attempt. Any post may be missing."""
+        request = _json_request("POST", target(["query"], {}), {"posts": posts}, deadline)
+        feed = yield from peek(self._transport, request)
+        return {count["post"]: count for count in feed["posts"]} if feed else {}
+
     def query(
         self,
         posts: Iterable[Id],
@@ -280,7 +302,7 @@ class Routes:
         body = {name: value for name, value in options.items() if value is not None}
         level = _level(consistency, is_local=kind == "*" or newest is not None or among is not None)
         feed: list[answers.FeedPost] = []
-        deadline = self._begin_call()
+        deadline = self.begin_call()
         ids = id_texts(posts)
         for start in range(0, len(ids), BATCH_MAX):
             batch = {"posts": ids[start : start + BATCH_MAX], **body}
@@ -354,7 +376,7 @@ class Routes:
         return self._listing(["top"], "posts", page_size, options)
 
     def _listing(self, path: list[Id], field: str, limit: int, options: Mapping[str, object]) -> Pages[Any]:
-        def load(cursor: str | None) -> Steps[Page[Any]]:
+        def load(cursor: "str | None") -> "Steps[Page[Any]]":
             page = yield from self._client_request("GET", *path, limit=limit, cursor=cursor, **options)
             return Page(page[field], page.get("next"))
 
@@ -442,6 +464,16 @@ class Routes:
     def reopen_user(self, user: Id, *, consistency: Consistency = None) -> Steps[None]:
         """Lets an erased user like posts again."""
         yield from self._client_request("PUT", "users", user, consistency=consistency)
+
+
+def _call(method: Callable[[], Any]) -> Steps[Any]:
+    return (yield Call(method))
+
+
+def _json_request(method: str, path_and_query: str, body: object, deadline: Deadline | None) -> Request:
+    if body is None:
+        return Request(method, path_and_query, deadline=deadline)
+    return Request(method, path_and_query, _to_json(body).encode(), JSON_HEADERS, deadline)
 
 
 def _versions_in(feed: list[answers.FeedPost], selector: str) -> Iterator[tuple[str, str, int]]:

@@ -2,6 +2,7 @@
 
 The logic consists of generators, called steps. Steps never touch the network and never sleep. They yield an effect,
 and a driver performs the effect and sends the result back. So the same steps serve a thread and an event loop.
+No code changes an effect, a request or a response. Their classes are not frozen, because that would slow each call.
 """
 
 from collections.abc import Callable, Collection, Generator, Mapping
@@ -14,7 +15,7 @@ T = TypeVar("T")
 T_co = TypeVar("T_co", covariant=True)
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Request:
     """A request that any node can answer."""
 
@@ -35,7 +36,7 @@ class Body(Protocol):
     def close(self) -> None: ...
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Response:
     status: int
     headers: Mapping[str, str]
@@ -45,7 +46,7 @@ class Response:
 
 
 class Attempt(Protocol):
-    """One request to one node. The futures of threads and the tasks of asyncio both have these methods."""
+    """One request to one node. The tasks of asyncio have these methods."""
 
     def done(self) -> bool: ...
 
@@ -53,20 +54,27 @@ class Attempt(Protocol):
         """Returns a failure of the network, which is worth a retry. Raises every other exception."""
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Start:
-    """Sends a request to `url`. The result is an `Attempt`, which is already done if the request has no deadline."""
+    """Sends a request to a node. The result is an `Attempt`, which is already done if the request has no deadline.
 
-    url: str
+    With a deadline, a `Wait` for the attempt must follow, because a driver may put off the work until then.
+    """
+
+    node_url: str
     request: Request
     timeout: float
+
+    @property
+    def url(self) -> str:
+        return self.node_url + self.request.target
 
     @property
     def read_timeout(self) -> float:
         return self.request.idle or self.timeout + self.request.held
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Wait:
     """Waits until one of the attempts is done, or for `seconds` at most."""
 
@@ -74,19 +82,19 @@ class Wait:
     seconds: float
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Pause:
     seconds: float
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Read:
     """Waits for the next bytes of a body. The result is empty at the end, or an exception if the network has failed."""
 
     body: Any
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Call:
     """Calls a method of the client. The result is what the method returns, which an event loop awaits first."""
 

@@ -2,24 +2,20 @@
 
 import json
 import random
-import re
 import time
 from collections import deque
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
-from datetime import UTC, datetime, timedelta
+from email.utils import mktime_tz, parsedate_tz
 from typing import Any, NoReturn
-from urllib.parse import quote, urlencode, urlsplit
-
-from urllib3 import Retry, exceptions
+from urllib.parse import urlsplit
 
 from .attempts import Attempts, VersionLost, is_seen_too_new, meaning_of
 from .budget import FEW_REQUESTS, Budget
 from .deadline import Deadline
 from .errors import Refused, Unavailable
 from .forks import PerProcess
-from .ids import Id, id_text
 from .rotation import Rotation
 from .steps import Attempt, Pause, Request, Response, Start, Steps, Wait
 
@@ -37,6 +33,8 @@ TEMPORARY = (408, 429, 502, 503, 504)
 # Seconds between two rounds of attempts. The wait doubles with each round.
 BACKOFF_MIN = 0.1
 BACKOFF_MAX = 2.0
+# A longer Retry-After counts as this many seconds.
+RETRY_AFTER_MAX = 6 * 3600
 # Seconds that a call waits for a slow node that may have made a change, after another node has answered.
 ORIGINAL_WAIT = 1.0
 # A version is lost if each node has refused it this often. The seconds between the rounds let a node catch up.
@@ -50,21 +48,20 @@ ALONE = "Likewise-Alone"
 
 @dataclass(eq=False)
 class _Progress:
-    """What the attempts of one request have found out so far."""
+    """What the attempts of one request have found out so far. A request that succeeds at once needs none."""
 
     request: Request
     attempts: Attempts
     is_repetition: Callable[[Response], bool] | None
     # Whether the retries of the request need the budget of their node.
     is_budgeted: bool
-    has_begun: bool = False
+    # The node of the last outcome, and before that the node of the first attempt.
+    node: int
     failure: Exception = field(default_factory=lambda: TimeoutError("the earlier requests have used up the time"))
     # The last refusal with each status.
     refusals: dict[int, Refused] = field(default_factory=dict)
     # The nodes that have responded with a 5xx outside of `TEMPORARY`, each with that refusal.
     broken: dict[int, Refused] = field(default_factory=dict)
-    # The node of the last outcome.
-    node: int = 0
     # The time until which each node has asked to be left alone.
     due_at: dict[int, float] = field(default_factory=dict)
     # The nodes that the current round has skipped for that reason.
@@ -98,10 +95,11 @@ class Transport:
                 raise ValueError(f"the URL of {parts.hostname} has a user or a password; use `token` instead")
             if parts.scheme not in ("http", "https") or not parts.hostname or parts.query or parts.fragment:
                 raise ValueError(f"{url!r} is not the URL of a node; write it like 'http://127.0.0.1:8080'")
-        self._urls = [url.rstrip("/") for url in urls]
+        self.urls = [url.rstrip("/") for url in urls]
         self._rotation = Rotation(len(urls))
         self._budgets = [Budget() for _ in urls]
-        self._in_progress: PerProcess[set[_Progress]] = PerProcess(set)
+        # One object for each request in progress.
+        self._in_progress: PerProcess[set[object]] = PerProcess(set)
         self._timeout = timeout
         self._retry_for = retry_for
         self._has_token = has_token
@@ -118,27 +116,43 @@ class Transport:
 
         `attempts` and `is_repetition` are for clicks: see `_prefer_original`.
         """
-        # Streams, exports and the change feed are few, and a busy client must not use up their retries.
-        is_long_running = prefers_linked or request.idle is not None
-        progress = _Progress(request, attempts or Attempts(), is_repetition, is_budgeted=not is_long_running)
+        deadline = request.deadline
+        began = time.monotonic()
+        node = self._rotation.in_use
+        ticket = object()
         in_progress = self._in_progress.get()
-        in_progress.add(progress)
+        in_progress.add(ticket)
         try:
-            response = yield from self._retry(progress)
+            first: Attempt | None = None
+            if not deadline or deadline.left():
+                if attempts:
+                    attempts.unrefused += 1
+                first = yield self._start(request, node)
+                if deadline:
+                    yield _wait([first], deadline, has_next_node=len(self.urls) > 1)
+                outcome = first.result() if first.done() else None
+                if isinstance(outcome, Response) and outcome.status < 300 and not prefers_linked:
+                    self._note_response(outcome, node)
+                    return outcome
+            # Streams, exports and the change feed are few, and a busy client must not use up their retries.
+            is_budgeted = not prefers_linked and request.idle is None
+            progress = _Progress(request, attempts or Attempts(), is_repetition, is_budgeted, node)
+            response = yield from self._retry(progress, first, began)
         finally:
-            in_progress.discard(progress)
+            in_progress.discard(ticket)
         if prefers_linked and ALONE in response.headers:
             return (yield from self._prefer_linked(response, progress))
         return response
 
-    def _retry(self, progress: _Progress) -> Steps[Response]:
-        """Makes rounds of attempts until one succeeds, or the time is over."""
+    def _retry(self, progress: _Progress, first: Attempt | None, began: float) -> Steps[Response]:
+        """Makes rounds of attempts until one succeeds, or the time is over. `first` has begun the first round."""
         deadline = progress.request.deadline
         # The time for which a node has held the request must not use up the time for retries.
-        retry_until = None if progress.request.held else time.monotonic() + self._retry_for
+        retry_until = None if progress.request.held else began + self._retry_for
         backoff = BACKOFF_MIN
-        while (response := (yield from self._try_each_node(progress))) is None:
-            if len(progress.lacking) == len(self._urls):
+        while (response := (yield from self._try_each_node(progress, first))) is None:
+            first = None
+            if len(progress.lacking) == len(self.urls):
                 yield from _let_nodes_catch_up(progress)
                 continue
             now = time.monotonic()
@@ -146,7 +160,7 @@ class Transport:
             wait = next_round_at - now
             retry_until = retry_until or now + self._retry_for
             if next_round_at > retry_until or (deadline and wait >= deadline.left()):
-                progress.give_up(f"{self._urls[progress.node]}{progress.request.target} failed")
+                progress.give_up(f"{self.urls[progress.node]}{progress.request.target} failed")
             yield Pause(wait)
             progress.waited_until = next_round_at
             backoff = min(2 * backoff, BACKOFF_MAX)
@@ -154,57 +168,62 @@ class Transport:
 
     def _next_round_at(self, progress: _Progress, backoff: float) -> float:
         """A `Retry-After` delays the next round only if all nodes have asked for a wait."""
-        first_due_at = min(progress.due_at.get(node, 0) for node in range(len(self._urls)))
+        first_due_at = min(progress.due_at.get(node, 0) for node in range(len(self.urls)))
         next_round_at = max(time.monotonic() + backoff * random.uniform(0.5, 1), first_due_at)
         # A skipped node has had its pause. The backoff of the other nodes could make the call end without that node.
         for node in progress.skipped:
             next_round_at = min(next_round_at, progress.due_at[node])
         return next_round_at
 
-    def _try_each_node(self, progress: _Progress) -> Steps[Response | None]:
+    def _try_each_node(self, progress: _Progress, first: Attempt | None) -> Steps[Response | None]:
         """One round of attempts. Returns None if the round has failed, and a later round may succeed."""
         deadline = progress.request.deadline
-        first = self._rotation.in_use
-        order = [(first + offset) % len(self._urls) for offset in range(len(self._urls))]
+        first_node = progress.node if first else self._rotation.in_use
+        order = [(first_node + offset) % len(self.urls) for offset in range(len(self.urls))]
         untried = deque(order)
         progress.skipped.clear()
         # The attempts without an outcome, and their nodes. See `_wait` for why there can be several.
-        running: dict[Attempt, int] = {}
-        while untried or running:
-            if untried:
-                if deadline and not deadline.left():
-                    self._miss_deadline(running, progress)
-                node = untried.popleft()
-                if progress.must_wait(node):
-                    progress.skipped.add(node)
-                    self._rotation.failed(node)
-                    continue
-                if progress.has_begun and not self._may_retry(progress, node):
-                    # The request goes on, because the node may recover before a later round.
-                    continue
-                progress.has_begun = True
-                progress.attempts.unrefused += 1
-                started: Attempt = yield self._start(progress.request, node)
-                running[started] = node
-            attempt = yield from self._wait(running, progress, has_next_node=bool(untried))
-            if attempt is None:
+        running = {first: untried.popleft()} if first else {}
+        while True:
+            if running and (attempt := self._find_done(running, progress, has_next_node=bool(untried))):
+                progress.node = running.pop(attempt)
+                outcome = attempt.result()
+                if isinstance(outcome, Response):
+                    if running:
+                        # The next request avoids the nodes that this one has overtaken.
+                        for overtaken in order[: order.index(progress.node)]:
+                            self._rotation.failed(overtaken)
+                    self._note_response(outcome, progress.node)
+                    if outcome.status < 300:
+                        return (yield from _prefer_original(outcome, list(running), progress))
+                if self._note_failure(outcome, progress):
+                    self._rotation.failed(progress.node)
+                else:
+                    untried.clear()
+            yield from self._start_next(untried, running, progress)
+            if not running:
+                return None
+            if deadline:
+                yield _wait(list(running), deadline, has_next_node=bool(untried))
+
+    def _start_next(self, untried: deque[int], running: dict[Attempt, int], progress: _Progress) -> Steps[None]:
+        """Starts an attempt at the next node that may be asked now, if there is one."""
+        deadline = progress.request.deadline
+        while untried:
+            if deadline and not deadline.left():
+                self._miss_deadline(running, progress)
+            node = untried.popleft()
+            if progress.must_wait(node):
+                progress.skipped.add(node)
+                self._rotation.failed(node)
                 continue
-            progress.node = running.pop(attempt)
-            outcome = attempt.result()
-            if isinstance(outcome, Response):
-                if running:
-                    # The next request avoids the nodes that this one has overtaken.
-                    for overtaken in order[: order.index(progress.node)]:
-                        self._rotation.failed(overtaken)
-                self._note_marks(outcome, progress.node)
-                if outcome.status < 300:
-                    self._budgets[progress.node].note(is_overloaded=False)
-                    return (yield from _prefer_original(outcome, list(running), progress))
-            if self._note_failure(outcome, progress):
-                self._rotation.failed(progress.node)
-            else:
-                untried.clear()
-        return None
+            if not self._may_retry(progress, node):
+                # The request goes on, because the node may recover before a later round.
+                continue
+            progress.attempts.unrefused += 1
+            started: Attempt = yield self._start(progress.request, node)
+            running[started] = node
+            return
 
     def _note_failure(self, outcome: Response | Exception, progress: _Progress) -> bool:
         """Returns whether to ask the next node. Raises a refusal that is final, or if all nodes are broken."""
@@ -222,7 +241,7 @@ class Transport:
         if isinstance(outcome, Response) and (retry_after := _retry_after(outcome)):
             due_at = time.monotonic() + retry_after
             # If the request must not change its node, the wait holds for all nodes.
-            for node in [progress.node] if meaning.change_node else range(len(self._urls)):
+            for node in [progress.node] if meaning.change_node else range(len(self.urls)):
                 progress.due_at[node] = max(due_at, progress.due_at.get(node, 0))
         if not meaning.may_have_written:
             progress.attempts.unrefused -= 1
@@ -231,7 +250,7 @@ class Transport:
             return True
         progress.lacking.clear()
         progress.lost_rounds = 0
-        if not meaning.retry or len(progress.broken) == len(self._urls):
+        if not meaning.retry or len(progress.broken) == len(self.urls):
             raise progress.failure
         return meaning.change_node
 
@@ -239,21 +258,14 @@ class Transport:
         is_free = not progress.is_budgeted or len(self._in_progress.get()) <= FEW_REQUESTS
         return is_free or self._budgets[node].take_retry()
 
-    def _wait(self, running: dict[Attempt, int], progress: _Progress, *, has_next_node: bool) -> Steps[Attempt | None]:
-        """Returns an attempt that is done, or None if the next node should be asked too.
-
-        If the deadline reserves time, the next node is asked when an attempt has used half of the time left. That
-        attempt keeps running, because its node may only be slow, and the other nodes may be just as slow.
-        """
-        deadline = progress.request.deadline
-        keeps_reserve = deadline is not None and deadline.reserves_time and has_next_node
-        if deadline:
-            yield Wait(list(running), deadline.left() / 2 if keeps_reserve else deadline.left())
+    def _find_done(self, running: dict[Attempt, int], progress: _Progress, *, has_next_node: bool) -> Attempt | None:
+        """After `_wait`, returns an attempt that is done, or None if the next node should be asked too."""
         for attempt in running:
             if attempt.done():
                 return attempt
-        progress.failure = exceptions.TimeoutError(f"no answer within {deadline}")
-        if not keeps_reserve:
+        deadline = progress.request.deadline
+        progress.failure = TimeoutError(f"no answer within {deadline}")
+        if not (deadline and deadline.reserves_time and has_next_node):
             self._miss_deadline(running, progress)
         return None
 
@@ -289,7 +301,12 @@ class Transport:
         return pages[other]
 
     def _start(self, request: Request, node: int) -> Start:
-        return Start(self._urls[node] + request.target, request, self._timeout)
+        return Start(self.urls[node], request, self._timeout)
+
+    def _note_response(self, response: Response, node: int) -> None:
+        self._note_marks(response, node)
+        if response.status < 300:
+            self._budgets[node].note(is_overloaded=False)
 
     def _note_marks(self, response: Response, node: int) -> None:
         if STALE in response.headers or ALONE in response.headers:
@@ -298,11 +315,24 @@ class Transport:
             self._rotation.succeeded(node)
 
 
+def _wait(running: list[Attempt], deadline: Deadline, *, has_next_node: bool) -> Wait:
+    """If the deadline reserves time, the next node is asked when an attempt has used half of the time left.
+
+    That attempt keeps running, because its node may only be slow, and the other nodes may be just as slow.
+    """
+    return Wait(running, deadline.left() / 2 if deadline.reserves_time and has_next_node else deadline.left())
+
+
 def _retry_after(response: Response) -> float:
     """The seconds that a response asks the client to wait. An invalid header asks for none."""
-    with suppress(KeyError, ValueError, OverflowError, exceptions.InvalidHeader):
-        return Retry().parse_retry_after(response.headers["Retry-After"])
-    return 0
+    value = response.headers.get("Retry-After", "").strip()
+    seconds = 0.0
+    with suppress(ValueError, OverflowError):
+        if value.isdecimal():
+            seconds = float(value)
+        elif date := parsedate_tz(value):
+            seconds = mktime_tz(date) - time.time()
+    return min(max(seconds, 0), RETRY_AFTER_MAX)
 
 
 def _let_nodes_catch_up(progress: _Progress) -> Steps[None]:
@@ -343,7 +373,7 @@ def _prefer_original(response: Response, running: list[Attempt], progress: _Prog
 
 def json_of(response: Response) -> Any:
     try:
-        return json.loads(response.data)
+        return json.loads(response.data.decode())
     except ValueError:
         raise Refused(response.status, response.data) from None
 
@@ -351,37 +381,8 @@ def json_of(response: Response) -> Any:
 def headers_with_token(request: Request, token: str | None) -> Mapping[str, str]:
     if not token:
         return request.headers
+    token = token.strip()
     # Checked here, because the error of the HTTP library would show the token.
-    if not re.fullmatch(r"[!-~]+", token.strip()):
+    if not (token and token.isascii() and token.isprintable()) or " " in token:
         raise ValueError("the token has spaces or characters beyond ASCII; pass it without 'Bearer'")
-    return {**request.headers, "Authorization": f"Bearer {token.strip()}"}
-
-
-def target(path: Sequence[Id], query: Mapping[str, object]) -> str:
-    """The path below /v1 and the query of a request. Parameters that are None are left out."""
-    parts = [id_text(part) for part in path]
-    for part in parts:
-        # URLs lose such parts, so an unlike could become the deletion of a post.
-        if part in ("", ".", ".."):
-            raise ValueError(f"{part!r} can't be an id in a URL; use another id")
-    pairs = [
-        (name, _text(one))
-        for name, value in query.items()
-        for one in (value if isinstance(value, list) else [value])
-        if one is not None
-    ]
-    joined = "/v1/" + "/".join(quote(part, safe="") for part in parts)
-    return f"{joined}?{urlencode(pairs, quote_via=quote)}" if pairs else joined
-
-
-def _text(value: object) -> str:
-    match value:
-        case bool():
-            return str(value).lower()
-        case timedelta():
-            return f"{int(value.total_seconds())}s"
-        case datetime() if value.tzinfo is None:
-            raise ValueError(f"the time {value} has no time zone; give it one, such as datetime.UTC")
-        case datetime():
-            return value.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-    return str(value)
+    return {**request.headers, "Authorization": f"Bearer {token}"}

@@ -6,7 +6,6 @@ knowledge.js in the TypeScript package is the same in JavaScript.
 import re
 import time
 from collections.abc import Callable
-from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -54,8 +53,7 @@ def _result_of(kind: str, liked: bool, seen: int) -> Version:
     return Version(kind, seen + 1 if liked else end_of_round(seen))
 
 
-@dataclass(frozen=True)
-class _Sent:
+class _Sent(NamedTuple):
     """What the writes of this client produce if they arrive, which they may do at any later time."""
 
     newest: Version
@@ -69,6 +67,8 @@ _NOTHING_SENT = _Sent(_NO_VERSION)
 
 class Knowledge:
     """The caller must keep other threads away."""
+
+    __slots__ = ("_confirmed", "_confirmed_at", "_sent", "was_read")
 
     def __init__(self) -> None:
         # The newest version that a node has reported.
@@ -139,10 +139,10 @@ class Knowledge:
         self.was_read = False
         before = self._sent
         if kind == group(kind):
-            after = replace(before, group_seen=max(before.group_seen, seen))
+            after = _Sent(before.newest, max(before.group_seen, seen))
         else:
             produced = _result_of(kind, liked, seen)
-            after = replace(before, newest=produced if produced.beats(before.newest) else before.newest)
+            after = _Sent(produced if produced.beats(before.newest) else before.newest, before.group_seen)
         self._sent = after
 
         def retract() -> None:
@@ -156,6 +156,6 @@ class Knowledge:
         """Reacts to nodes that keep refusing a `seen` as too new, as a restored or emptied cluster would do forever."""
         # Nodes that only lack a choice still accept the unlike of that choice by name, so the choice becomes pending.
         lacks_only_choice = kind == group(kind) and seen <= CLICKS_VERSION_MAX and self.possible_choice is not None
-        self._sent = replace(self._sent, newest=self.newest) if lacks_only_choice else _NOTHING_SENT
+        self._sent = _Sent(self.newest, self._sent.group_seen) if lacks_only_choice else _NOTHING_SENT
         self._confirmed = _NO_VERSION
         self._confirmed_at = None
