@@ -15,10 +15,10 @@ import textwrap
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, closing, contextmanager
+from http.client import HTTPConnection
 from pathlib import Path
 
-import urllib3
 from guide_blocks import blocks_in
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -103,10 +103,13 @@ class Users:
 
     def request(self, stage: str, user: int, method: str, path: str) -> str:
         headers = {"Cookie": f"sessionid={self.sessions[user]}; csrftoken={CSRF}", "X-CSRFToken": CSRF}
-        response = urllib3.request(method, self.urls[stage] + path, headers=headers, retries=False, timeout=TIMEOUT)
+        with closing(HTTPConnection(self.urls[stage].removeprefix("http://"), timeout=TIMEOUT)) as connection:
+            connection.request(method, path, headers=headers)
+            response = connection.getresponse()
+            body = response.read()
         expected = (200, None) if method == "GET" else (302, "/")
-        assert (response.status, response.headers.get("Location")) == expected, f"{path}: {response.data[:2000]!r}"
-        return response.data.decode()
+        assert (response.status, response.headers.get("Location")) == expected, f"{path}: {body[:2000]!r}"
+        return body.decode()
 
     def page(self, stage: str, user: int) -> dict[int, tuple[int, bool]]:
         """The count of each article, and whether the user likes it."""
