@@ -1,8 +1,9 @@
 // One call of a method. All its requests and their retries share the client's deadline.
 
 import { VersionLost, isSeenTooNew } from "./embedded/clicks.js";
-import { type Connection, Deadline, LikewiseError, type Request, isTemporary, pause } from "./embedded/connection.js";
+import { type Connection, Deadline, LikewiseError, type Request, isTemporary, pause, throwIfAborted } from "./embedded/connection.js";
 import { Refusals } from "./embedded/nodes.js";
+import { newLightController } from "./light-signal.js";
 
 /** How long a call waits for a slow node that may have made a change, after another node has answered. */
 const ORIGINAL_WAIT_MS = 1000;
@@ -25,45 +26,81 @@ export interface Hooks<T> {
   mayBeLost?: boolean;
 }
 
+/** A first attempt that has failed. */
+export interface Failure {
+  node: number;
+  error: unknown;
+}
+
 export class Call {
   readonly #connection: Connection;
   readonly #milliseconds: number | undefined;
   readonly #nodesAtOnce: number;
-  readonly #began = performance.now();
+  /** The time of the deadline. */
+  readonly #end: number;
   /** For each node, its last failure of a click, and the end of the wait that the node has asked for. */
-  readonly #busy = new Map<number, { error: LikewiseError; until: number }>();
+  #busy: Map<number, { error: LikewiseError; until: number }> | undefined;
 
   /** @param nodesAtOnce up to this many, a request also goes to the next node if a node is silent for half of the time left */
   constructor(connection: Connection, milliseconds: number | undefined, nodesAtOnce: number) {
     this.#connection = connection;
     this.#milliseconds = milliseconds;
-    this.#nodesAtOnce = nodesAtOnce;
+    this.#end = milliseconds === undefined ? Infinity : performance.now() + milliseconds;
+    this.#nodesAtOnce = milliseconds === undefined ? 1 : nodesAtOnce;
+  }
+
+  /** The milliseconds for which an attempt may last if it begins now. */
+  get timeForAttempt() {
+    return Math.min(this.#connection.timeout, this.#timeLeft());
   }
 
   /** Sends a request with retries, and returns the JSON of the response. */
-  async request<T>(request: Request, { watch = (attempt) => attempt, isRepetition, mayBeLost }: Hooks<T> = {}): Promise<T> {
+  async request<T>(request: Request, hooks: Hooks<T> = {}): Promise<T> {
+    if (this.#nodesAtOnce > 1 || request.signal?.aborted || this.#timeLeft() <= 0) return this.retry(request, hooks);
+    // Nearly every request ends with its first attempt, and needs none of the records of retries.
+    const connection = this.#connection;
+    const node = connection.rotation.inUse;
+    const deadline = this.#startDeadline(request.signal);
+    connection.inProgress++;
+    try {
+      const attempt = connection.attempt<T>(request, (deadline ?? request).signal);
+      return await (hooks.watch?.(attempt) ?? attempt);
+    } catch (error) {
+      if (deadline?.signal.aborted && !request.signal?.aborted) throw this.#missedDeadline(request, error);
+      return this.retry(request, hooks, { node, error });
+    } finally {
+      connection.inProgress--;
+      deadline?.release();
+    }
+  }
+
+  /** Makes all attempts of a request, or those that follow a `failure`. */
+  async retry<T>(request: Request, { watch = (attempt) => attempt, isRepetition, mayBeLost }: Hooks<T>, failure?: Failure): Promise<T> {
     const connection = this.#connection;
     const refusals = new Refusals(connection);
     // This signal ends the attempts that have lost. As the request's own signal, it does not count against their nodes.
-    // Signals take CPU time, and a call without a deadline needs neither of the two.
-    const own = this.#milliseconds === undefined ? null : new Deadline(request.signal);
-    const deadline = own && new Deadline(own.signal);
-    const { signal } = deadline ?? request;
-    const ask = (node: number) => watch(connection.attempt<T>({ ...request, node, signal: (own ?? request).signal }, signal));
+    const own = new Deadline(request.signal, newLightController());
+    const deadline = this.#startDeadline(own.signal);
+    const { signal } = deadline ?? own;
+    let asked = 0;
+    const ask = (node: number) => {
+      // The failed attempt takes the place of the first one, so that the same rules judge every failure.
+      if (asked++ === 0 && failure) return Promise.reject(failure.error);
+      return watch(connection.attempt<T>({ ...request, node, signal: own.signal }, signal));
+    };
     const attempt = mayBeLost ? (node: number) => this.#askAround(node, ask, refusals, signal) : ask;
     const begun: Promise<T>[] = [];
-    if (this.#timeLeft() <= 0) deadline?.abort();
-    else deadline?.start(this.#timeLeft());
     try {
       const settle = (latest: Promise<T>, node: number) => this.#race(begun, latest, node);
-      const answer = await connection.retry(attempt, signal, { refusals, settle, timeLeft: () => this.#timeLeft() });
+      const answer = await connection.retry(attempt, signal, { refusals, firstNode: failure?.node, settle, timeLeft: () => this.#timeLeft() });
       if (begun.length < 2 || !isRepetition?.(answer)) return answer;
       // The caller may have a timeout of its own that equals the deadline, so half of the time stays unused.
       deadline?.start(Math.min(ORIGINAL_WAIT_MS, this.#timeLeft() / 2));
       const originals = begun.map(async (other) => (isRepetition(await other) ? Promise.reject() : other));
       return await Promise.any(originals).catch(() => answer);
     } catch (thrown) {
-      const error = signal?.aborted && !request.signal?.aborted ? this.#missedDeadline(request, refusals.latest) : thrown;
+      throwIfAborted(request.signal);
+      const error = signal.aborted ? this.#missedDeadline(request, refusals.latest ?? failure?.error) : thrown;
       // A rate limit names a remedy, which the failure of a retry must not hide.
       const { rateLimit } = refusals;
       if (rateLimit && isTemporary(error) && !error.message.includes(rateLimit.message)) {
@@ -72,15 +109,15 @@ export class Call {
       throw error;
     } finally {
       // An abort takes CPU time, and a single attempt has ended by now.
-      if (begun.length > 1) own?.abort();
-      own?.release();
+      if (begun.length > 1) own.abort();
+      own.release();
       deadline?.release();
     }
   }
 
   /** Makes one short attempt at an optional read, and returns null if it fails. The next request avoids a silent node. */
   peek<T>(request: Request): Promise<T | null> {
-    const timeout = PEEK_SHARE * Math.min(this.#connection.timeout, this.#timeLeft());
+    const timeout = PEEK_SHARE * this.timeForAttempt;
     const answer = this.#connection.attempt<T>(request, request.signal, { timeout });
     return answer.catch((error) => (error instanceof LikewiseError ? null : Promise.reject(error)));
   }
@@ -90,7 +127,7 @@ export class Call {
    * Throws a temporary error when the next attempt should begin.
    */
   #race<T>(begun: Promise<T>[], latest: Promise<T>, node: number): Promise<T> {
-    if (this.#milliseconds === undefined) return latest;
+    if (this.#nodesAtOnce === 1) return latest;
     begun.push(latest);
     let timer: ReturnType<typeof setTimeout> | undefined;
     return new Promise<T>((done, fail) => {
@@ -112,6 +149,7 @@ export class Call {
    */
   async #askAround<T>(first: number, ask: (node: number) => Promise<T>, refusals: Refusals, signal?: AbortSignal): Promise<T> {
     const { size } = this.#connection;
+    this.#busy ??= new Map();
     for (let asked = 1; ; asked++) {
       const node = (first + asked - 1) % size;
       // `refusals` lets the earliest node be asked, because a pause usually comes first. Here none comes first.
@@ -133,13 +171,23 @@ export class Call {
     }
   }
 
-  #missedDeadline(request: Request, cause: Error | undefined) {
-    const reason = cause?.message ?? "its earlier requests have used up the time";
+  /** Returns null for a call without a deadline. */
+  #startDeadline(parent: AbortSignal | undefined) {
+    if (this.#milliseconds === undefined) return null;
+    const deadline = new Deadline(parent, newLightController());
+    const timeLeft = this.#timeLeft();
+    if (timeLeft <= 0) deadline.abort();
+    else deadline.start(timeLeft);
+    return deadline;
+  }
+
+  #missedDeadline(request: Request, cause: unknown) {
+    const reason = (cause as Error | undefined)?.message ?? "its earlier requests have used up the time";
     const hint = request.path === "v1/query" && !this.#connection.sendsToken ? `; ${WITHOUT_TOKEN}` : "";
     return new LikewiseError(`the call has missed the deadline of ${this.#milliseconds} ms: ${reason}${hint}`, { cause });
   }
 
   #timeLeft() {
-    return Math.ceil(this.#began + (this.#milliseconds ?? Infinity) - performance.now());
+    return this.#end === Infinity ? Infinity : Math.ceil(this.#end - performance.now());
   }
 }

@@ -7,12 +7,14 @@ import { Call } from "./call.js";
 import { readChanges } from "./changes.js";
 import { resolveUrl } from "./embedded/address.js";
 import { Clicks, type Sender } from "./embedded/clicks.js";
-import { Connection, LikewiseError } from "./embedded/connection.js";
+import { Connection, LikewiseError, type Transport } from "./embedded/connection.js";
 import { streamEvents } from "./embedded/events.js";
 import { endOfRound, groupOf } from "./embedded/kind.js";
 import { dotIdIn, segment } from "./embedded/urls.js";
 import { readExport } from "./export.js";
+import { fetchTransport } from "./fetch-transport.js";
 import { idText } from "./ids.js";
+import { JoinedCounts } from "./joined-counts.js";
 import type * as options from "./options.js";
 import { Pages } from "./pages.js";
 
@@ -20,7 +22,12 @@ type Query = options.Abortable & { kind?: string; consistency?: api.Consistency 
 
 /** A client of a Likewise cluster. Every request is retried, at the next URL if there are several. */
 export class Likewise {
+  /** For a client without the option `fetch`. The global `fetch` is looked up late, because frameworks replace that function. */
+  protected static readonly transport: Transport = fetchTransport((url, outgoing) => fetch(url, outgoing));
+
   readonly #connection: Connection;
+  /** Null with a token function, which may give each caller another token. */
+  readonly #joinedCounts: JoinedCounts | null;
   readonly #clicks = new Clicks();
   readonly #deadline: number | undefined;
   /** How many nodes may work on one request at the same time. */
@@ -36,7 +43,10 @@ export class Likewise {
         throw new RangeError(`invalid ${name} ${value}; use an integer from 1 to ${2 ** 31 - 1}`);
       }
     }
-    this.#connection = new Connection(bases, settings);
+    const { token, timeout, attempts } = settings;
+    const transport = settings.fetch ? fetchTransport(settings.fetch) : new.target.transport;
+    this.#connection = new Connection(bases, { token, timeout, attempts, transport });
+    this.#joinedCounts = typeof token === "function" ? null : new JoinedCounts(this.#connection, () => this.#beginCall());
     this.#deadline = settings.deadline;
     this.#nodesAtOnce = settings.timeout === undefined ? Math.min(bases.length, this.#connection.attempts) : 1;
   }
@@ -118,8 +128,12 @@ export class Likewise {
     return like;
   }
 
+  /** Counts without options that begin together, as in `Promise.all`, share one request. */
   async count(post: Id, options: options.ReadOptions = {}): Promise<api.Count> {
-    return this.#request("GET", postPath(post), localIfAll(options));
+    const id = idText(post);
+    const path = postPath(id);
+    const joined = Object.keys(options).length === 0 ? this.#joinedCounts : null;
+    return await (joined?.count(id, path) ?? this.#request<api.Count>("GET", path, localIfAll(options)));
   }
 
   /** The counts of up to 1,000 posts, in the order of `posts`. */
@@ -135,7 +149,7 @@ export class Likewise {
 
   /** The users who like a post, the newest like first. */
   likers(post: Id, options: options.ListOptions = {}): Pages<api.Liker> {
-    return this.#list(`${postPath(post)}/likes`, "likes", { ...localIfAll(options), order: options.order ?? "newest" });
+    return this.#list(`${postPath(post)}/likes`, "likes", withFields(localIfAll(options), { order: options.order ?? "newest" }));
   }
 
   /** The posts that a user likes, the newest like first. */
@@ -250,7 +264,7 @@ export class Likewise {
     // A replay is never sent again. Its version may be that of the previous choice, which only a later round is sure to beat.
     if (replay && liked && seen !== undefined && groupOf(kind)) seen = endOfRound(seen);
     const peek = () => call.peek<api.Written>({ method: "GET", path, query, signal });
-    return this.#clicks.save([idText(post), idText(user)], { kind, liked, seen, replay }, send, peek);
+    return await this.#clicks.save([idText(post), idText(user)], { kind, liked, seen, replay }, send, peek);
   }
 
   /** Saves the next click a request. Untouched likes are left out, because they would push the others out of the memory. */
@@ -270,7 +284,7 @@ export class Likewise {
   #list<Item>(path: string, field: "likes" | "posts", parameters: Query & { order?: string }): Pages<Item> {
     return new Pages(async (cursor) => {
       type Body = { [name in typeof field]?: Item[] } & { next?: string | null };
-      const body = await this.#request<Body>("GET", path, { ...parameters, cursor });
+      const body = await this.#request<Body>("GET", path, withFields(parameters, { cursor }));
       return { items: body[field] ?? [], next: body.next ?? null };
     });
   }
@@ -294,13 +308,16 @@ const postPath = (post: Id) => `v1/posts/${segment(idText(post))}`;
 const userPath = (user: Id) => `v1/users/${segment(idText(user))}`;
 const likePath = (post: Id, user: Id) => `${postPath(post)}/likes/${segment(idText(user))}`;
 
+/** Like `{ ...given, ...fields }`, which takes Node.js several times as long if it adds a field. */
+const withFields = <Given extends object, Fields extends object>(given: Given, fields: Fields) => Object.assign({}, given, fields);
+
 /** Sends the requests of a click to the route of its like. */
-function sender(call: Call, path: string, parameters: Query, signal: AbortSignal | undefined): Sender {
+function sender(call: Call, path: string, parameters: Omit<Query, "signal">, signal: AbortSignal | undefined): Sender {
   return ({ method, kind, seen, mayBeLost, watch }) => {
     // If two nodes work on a write, only the node that was first can report `changed` and `replaced`.
     const isRepetition = (written: api.Written) => written.changed === false && written.liked === (method === "PUT");
     // A request without a kind is about `like`.
-    const query = { ...parameters, kind: parameters.kind && kind, seen };
+    const query = withFields(parameters, { kind: parameters.kind && kind, seen });
     return call.request<api.Written>({ method, path, query, signal }, { watch, isRepetition, mayBeLost });
   };
 }

@@ -5,6 +5,11 @@ import type { LikewiseError } from "./embedded/connection.js";
 
 export interface ClientOptions {
   token?: Token;
+  /**
+   * Sends the requests, as in `{ fetch }`. By default, Node.js uses `node:http`, which takes far less CPU time.
+   * Other runtimes, and server components of React, use the global `fetch`.
+   */
+  fetch?: (url: URL, options: RequestInit) => Promise<Response>;
   /** Milliseconds for one attempt; 10,000 by default. */
   timeout?: number;
   /**

@@ -4,7 +4,7 @@
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import type { Readable } from "node:stream";
 
-import { Likewise } from "./client.js";
+import { Likewise } from "./node.js";
 
 /** The time that a node may take to start. A start takes a few milliseconds. */
 const START_MS_MAX = 30_000;

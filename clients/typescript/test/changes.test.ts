@@ -5,6 +5,7 @@ import { test } from "node:test";
 
 import { type ChangesPage, type LikeChange, Likewise } from "likewise";
 
+import { FetchClient } from "./fetch-client.js";
 import { collect, eventually, serve, startCluster, startNode, startProxy } from "./nodes.js";
 import { inSimulatedTime } from "./simulated-time.js";
 
@@ -119,7 +120,7 @@ test("a follower waits for longer than the timeout, and outlasts failures", asyn
   const proxy = await startProxy(t, node.url);
   const [stop, failures] = [new AbortController(), [] as number[]];
   t.after(() => stop.abort());
-  const likes = new Likewise(proxy.url, { timeout: 2000, attempts: 1 });
+  const likes = new FetchClient(proxy.url, { timeout: 2000, attempts: 1 });
   const pages = likes.changes({ after: "now", follow: true, wait: 3000, signal: stop.signal, onError: (it) => failures.push(it.status) });
   const follow = async () => {
     await take(pages, 1);
@@ -131,7 +132,7 @@ test("a follower waits for longer than the timeout, and outlasts failures", asyn
   const delayOf = () => {
     // The start, the 503, a poll that ends without a change, and the next one.
     requests++;
-    if (requests === 4) void new Likewise(node.url).like("p", "ann");
+    if (requests === 4) void new FetchClient(node.url).like("p", "ann");
     return requests === 3 ? 3000 : 0;
   };
   const { result } = await inSimulatedTime(t, follow, delayOf);

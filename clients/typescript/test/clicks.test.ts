@@ -5,6 +5,7 @@ import { test, type TestContext } from "node:test";
 
 import { Likewise } from "likewise";
 
+import { FetchClient } from "./fetch-client.js";
 import { send } from "./gate.js";
 import { serve, startNode, startProxy } from "./nodes.js";
 import { inSimulatedTime } from "./simulated-time.js";
@@ -42,8 +43,8 @@ test("the read before a switch has one attempt, and may fail", async (t) => {
 test("a click reports its change, although a second node has answered first", async (t) => {
   const { url } = await startNode(t);
   const second = await startProxy(t, url);
-  await new Likewise(url).like("p", "ann", { kind: "vote:down" });
-  const likes = new Likewise([url, second.url], { deadline: 3000 });
+  await new FetchClient(url).like("p", "ann", { kind: "vote:down" });
+  const likes = new FetchClient([url, second.url], { deadline: 3000 });
   // The client asks the second node after 1,500 ms.
   const delayOf = (asked: string) => (asked.startsWith(second.url) ? 0 : 1700);
   const { result } = await inSimulatedTime(t, () => likes.like("p", "ann", { kind: "vote:up" }), delayOf);
@@ -53,7 +54,7 @@ test("a click reports its change, although a second node has answered first", as
 
 test("a click that changes nothing succeeds well before the deadline, although the first node never answers", async (t) => {
   const { url } = await startNode(t);
-  const likes = new Likewise([`${url}/silent`, url], { deadline: 4000 });
+  const likes = new FetchClient([`${url}/silent`, url], { deadline: 4000 });
   const delayOf = (asked: string) => (asked.includes("/silent/") ? Infinity : 0);
   const { result, took } = await inSimulatedTime(t, () => likes.unlike("p", "ann"), delayOf);
   equal(result.changed, false);
@@ -74,7 +75,7 @@ test("a version that a node has reported long ago is a guess", async (t) => {
 
 test("a name that can't be resolved is no reason to give up a click", async (t) => {
   const { url } = await startNode(t);
-  const likes = new Likewise([url, url]);
+  const likes = new FetchClient([url, url]);
   await likes.state("p", "ann");
   await send(url, { method: "DELETE", path: "/v1/posts/p/likes/ann?seen=1" });
   const cause = Object.assign(new Error("no such name"), { code: "ENOTFOUND", syscall: "getaddrinfo" });
@@ -119,14 +120,14 @@ test("a failed read after a write with voters fails the click only if an earlier
     if (method === "GET" && readsLeft-- <= 0) response.writeHead(502).end();
     else response.end((await send(url, { method, path })).body);
   });
-  await rejects(new Likewise(proxy, { attempts: 1 }).like("p", "ann"), { status: 502 });
+  await rejects(new FetchClient(proxy, { attempts: 1 }).like("p", "ann"), { status: 502 });
   readsLeft = 1;
-  equal((await new Likewise(proxy, { attempts: 1 }).like("p", "ann")).version, 3);
+  equal((await new FetchClient(proxy, { attempts: 1 }).like("p", "ann")).version, 3);
 });
 
 async function replaceCluster(t: TestContext, settings: { deadline?: number }) {
   const proxy = await startProxy(t, (await startNode(t, "--in-memory")).url);
-  const likes = new Likewise(proxy.url, settings);
+  const likes = new FetchClient(proxy.url, settings);
   const replacement = await startNode(t, "--in-memory");
   await inSimulatedTime(t, async () => {
     await likes.clearPost("cleared");

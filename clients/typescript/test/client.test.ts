@@ -5,6 +5,7 @@ import { type TestContext, test } from "node:test";
 
 import { type Id, Likewise, type StreamEvent } from "likewise";
 
+import { FetchClient } from "./fetch-client.js";
 import { collect, eventually, serve, startCluster, startNode, startProxy } from "./nodes.js";
 import { inSimulatedTime } from "./simulated-time.js";
 
@@ -248,7 +249,7 @@ test("a write that lacks copies goes to the next node at once", async (t) => {
       refused.push(`${method} ${url}`);
       response.writeHead(503, { "Retry-After": "5" }).end(JSON.stringify({ type: `/problems/${type}` }));
     });
-  const likes = new Likewise([await refusing("read-only"), await refusing("outcome-unknown"), proxy.url]);
+  const likes = new FetchClient([await refusing("read-only"), await refusing("outcome-unknown"), proxy.url]);
   const { result, took } = await inSimulatedTime(t, () => likes.like("p", "ann", { seen: 0 }));
   equal(result.likes, 1);
   ok(took < 5000, "the client has waited for Retry-After");
@@ -265,11 +266,11 @@ test("a rate limit is waited for", async (t) => {
 test("requests and streams fail over, and stay with the node that answers", async (t) => {
   const [first, second] = await startCluster(t);
   const silent = await startProxy(t, first.url);
-  const likes = new Likewise([silent.url, first.url, second.url], { timeout: 20_000 });
+  const likes = new FetchClient([silent.url, first.url, second.url], { timeout: 20_000 });
   const delayOf = (url: string) => (url.startsWith(silent.url) ? Infinity : 0);
   const { took } = await inSimulatedTime(t, () => likes.like("p", "ann"), delayOf);
   equal(Math.round(took / 1000), 20, "the client waits once for the silent node");
-  await eventually(async () => equal((await new Likewise(second.url).count("p")).likes, 1));
+  await eventually(async () => equal((await new FetchClient(second.url).count("p")).likes, 1));
   const events = likes.events({ posts: ["p"] });
   t.after(() => events.return());
   equal((await next(events, "count")).likes, 1);
@@ -279,7 +280,7 @@ test("requests and streams fail over, and stay with the node that answers", asyn
   equal((await likes.like("p", "bob")).likes, 2);
   equal((await next(events, "change")).user, "bob");
   deepEqual(silent.requests, [], "the client has returned to the silent node");
-  await rejects(new Likewise(first.url, { attempts: 2 }).events().next(), /no answer from .*ECONNREFUSED/);
+  await rejects(new FetchClient(first.url, { attempts: 2 }).events().next(), /no answer from .*ECONNREFUSED/);
 });
 
 test("a stream resumes without losing or repeating a change", async (t) => {

@@ -5,6 +5,7 @@ import { test } from "node:test";
 
 import { Likewise } from "likewise";
 
+import { FetchClient } from "./fetch-client.js";
 import { collect, serve, startNode, startProxy } from "./nodes.js";
 import { type Behavior, URLS, dead, healthy, hung, json, proxyError, simulate } from "./simulation.js";
 
@@ -17,7 +18,7 @@ const givesUp = (call: Promise<unknown>) => rejects(call, { name: "LikewiseError
 for (const [name, node] of Object.entries({ hung, dead, limited: proxyError(429), unavailable: proxyError(503) })) {
   test(`the deadline ends every kind of waiting: ${name}`, async (t) => {
     const world = simulate(t, node);
-    await givesUp(world.finish(new Likewise(URLS[0], { ...PATIENT, deadline: 200 }).likers("p").page()));
+    await givesUp(world.finish(new FetchClient(URLS[0], { ...PATIENT, deadline: 200 }).likers("p").page()));
     equal(world.now, 200);
   });
 }
@@ -30,7 +31,7 @@ test("the deadline ends a response that never ends", { timeout: 60_000 }, async 
 test("the requests of a call share the deadline", async (t) => {
   const world = simulate(t, () => json({ liked: false, version: 2, changed: false }));
   // Each of these calls takes a second request, for which the deadline has no room.
-  const likes = new Likewise(URLS[0], { deadline: 350, token: () => sleep(200).then(() => "") });
+  const likes = new FetchClient(URLS[0], { deadline: 350, token: () => sleep(200).then(() => "") });
   await givesUp(world.finish(likes.like("unliked", "ann")));
   await givesUp(world.finish(likes.dualWrite("p", "ann", { liked: false })));
   deepEqual([world.requests, world.now], [2, 700]);
@@ -38,15 +39,15 @@ test("the requests of a call share the deadline", async (t) => {
 
 test("the next call has a new deadline, and avoids the silent node", async (t) => {
   const world = simulate(t, hung, healthy);
-  const likes = new Likewise(TWO_URLS, { ...PATIENT, deadline: 2000 });
+  const likes = new FetchClient(TWO_URLS, { ...PATIENT, deadline: 2000 });
   await givesUp(world.finish(likes.count("p")));
   equal((await world.finish(likes.count("p"))).likes, 1);
 });
 
 test("a deadline without a timeout leaves time for a second node", async (t) => {
   const world = simulate(t, hung, healthy);
-  equal((await world.finish(new Likewise(TWO_URLS, { deadline: 4000 }).count("p"))).likes, 1);
-  await givesUp(world.finish(new Likewise(TWO_URLS, { deadline: 1000 }).write([{ post: "p", user: "ann" }])));
+  equal((await world.finish(new FetchClient(TWO_URLS, { deadline: 4000 }).count("p"))).likes, 1);
+  await givesUp(world.finish(new FetchClient(TWO_URLS, { deadline: 1000 }).write([{ post: "p", user: "ann" }])));
 });
 
 test("a node that needs more than half of the deadline is still heard", async (t) => {
@@ -54,7 +55,7 @@ test("a node that needs more than half of the deadline is still heard", async (t
   const world = simulate(t);
   for (const second of [hung, dead, proxyError(429)]) {
     world.nodes = [slow, second];
-    equal((await world.finish(new Likewise(TWO_URLS, { deadline: 4000 }).count("p"))).likes, 7);
+    equal((await world.finish(new FetchClient(TWO_URLS, { deadline: 4000 }).count("p"))).likes, 7);
   }
 });
 
@@ -62,13 +63,13 @@ test("a call gets past silent and broken nodes in any order", async (t) => {
   const world = simulate(t);
   for (const nodes of [[hung, dead], [dead, hung], [hung, hung]]) {
     world.nodes = [...nodes, healthy];
-    equal(await world.call(new Likewise(URLS, { deadline: 4000 }), 1), 1);
+    equal(await world.call(new FetchClient(URLS, { deadline: 4000 }), 1), 1);
   }
 });
 
 test("a request that can do harm when it runs late waits for its first node", async (t) => {
   const world = simulate(t, hung, healthy);
-  const client = () => new Likewise(TWO_URLS, { deadline: 1000 });
+  const client = () => new FetchClient(TWO_URLS, { deadline: 1000 });
   const methods = ["clearPost", "deletePost", "reopenPost", "clearUser", "eraseUser", "reopenUser"] as const;
   const calls = [...methods.map((method) => client()[method]("a")), client().request("POST", "v1/likes")];
   await world.finish(Promise.all(calls.map(givesUp)));

@@ -5,8 +5,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 
-import { Likewise, type LikewiseError } from "likewise";
+import type { Likewise, LikewiseError } from "likewise";
 
+import { FetchClient } from "./fetch-client.js";
 import { collect } from "./nodes.js";
 import { type Behavior, STEP_MS, URLS, dead, healthy, json, problem, proxyError, simulate } from "./simulation.js";
 
@@ -43,10 +44,10 @@ for (const row of ROWS) {
   test(`the client follows the table: ${row.name}`, async (t) => {
     const { meaning } = row;
     const world = simulate(t, behaviorOf(row), behaviorOf(row));
-    await rejects(world.finish(new Likewise(TWO_URLS, { attempts: 2 }).count("p")), { meaning, isTemporary: meaning.retry });
+    await rejects(world.finish(new FetchClient(TWO_URLS, { attempts: 2 }).count("p")), { meaning, isTemporary: meaning.retry });
     const retries = world.log.slice(1).map(({ node, at }) => ({ node, isAtOnce: at <= STEP_MS }));
     deepEqual(retries, meaning.retry ? [{ node: meaning.changeNode ? 1 : 0, isAtOnce: meaning.changeNode }] : []);
-    await world.call(new Likewise(URLS[0], { attempts: 2 }), 50);
+    await world.call(new FetchClient(URLS[0], { attempts: 2 }), 50);
     equal(world.requests === 100, meaning.retry && !meaning.overloaded);
   });
 }
@@ -77,7 +78,7 @@ for (const [name, call] of Object.entries(CALLS)) {
             return problem("read-only", answer);
           };
         });
-        await rejects(world.finish(call(new Likewise(URLS.slice(0, row.nodes.length), { deadline }))), { status: 410 });
+        await rejects(world.finish(call(new FetchClient(URLS.slice(0, row.nodes.length), { deadline }))), { status: 410 });
         ok(world.now <= 1000 * row.seconds, `${world.now} ms`);
         deepEqual(early, []);
       }
@@ -92,7 +93,7 @@ for (const [name, call] of Object.entries(CALLS)) {
       const busy = () => (world.now < troubleMs ? problem("read-only", retryAfter) : json({}, { status: 410 }));
       for (world.nodes of [[dead, busy, busy], [busy, dead, busy], [busy, busy, dead], [dead, busy, dead], [dead, busy]]) {
         world.now = 0;
-        await rejects(world.finish(call(new Likewise(URLS.slice(0, world.nodes.length)))), { status: 410 });
+        await rejects(world.finish(call(new FetchClient(URLS.slice(0, world.nodes.length)))), { status: 410 });
       }
     }
   });
@@ -100,17 +101,17 @@ for (const [name, call] of Object.entries(CALLS)) {
   test(`the further rounds reach a node that has come back, and they end: ${name}`, async (t) => {
     const busy = () => problem("read-only", 5);
     const world = simulate(t, dead, busy, busy);
-    await rejects(world.finish(call(new Likewise(URLS))), { type: "read-only" });
+    await rejects(world.finish(call(new FetchClient(URLS))), { type: "read-only" });
     ok(world.now < 25_000 && world.requests <= 14, `${world.requests} requests in ${world.now} ms`);
     world.now = 0;
     world.nodes[0] = (request, url) => (world.now < 12_000 ? dead : proxyError(410))(request, url);
-    await rejects(world.finish(call(new Likewise(URLS))), { status: 410 });
+    await rejects(world.finish(call(new FetchClient(URLS))), { status: 410 });
   });
 
   test(`each skipped node gets only one further attempt after a long wait: ${name}`, async (t) => {
     const busy = () => problem("overloaded", 25);
     const world = simulate(t, busy, busy, dead);
-    await rejects(world.finish(call(new Likewise(URLS))), { isTemporary: true });
+    await rejects(world.finish(call(new FetchClient(URLS))), { isTemporary: true });
     deepEqual(world.log.map(({ node }) => node), [0, 1, 2, 2, 2, 2, 0, 1]);
   });
 
@@ -120,7 +121,7 @@ for (const [name, call] of Object.entries(CALLS)) {
       for (const others of [[], [dead], [() => problem("behind")], [() => problem("behind", 15)]]) {
         world.nodes = [proxyError(status, { "Retry-After": "25" }), ...others];
         world.log = [];
-        await rejects(world.finish(call(new Likewise(URLS.slice(0, world.nodes.length), { attempts: 12 }))), { isTemporary: true });
+        await rejects(world.finish(call(new FetchClient(URLS.slice(0, world.nodes.length), { attempts: 12 }))), { isTemporary: true });
         const times = world.log.filter(({ node }) => node === 0).map(({ at }) => at);
         ok(times.length > 1 && times.slice(1).every((at, place) => at - times[place] >= 25_000), `${status}: ${times}`);
       }
@@ -133,7 +134,7 @@ for (const [name, call] of Object.entries(CALLS)) {
     const busy = () => (world.now < 20_000 ? problem("overloaded", 20) : json({}, { status: 410 }));
     for (world.nodes of [[busy, dead], [dead, busy], [busy, dead, dead], [dead, busy, dead]]) {
       world.now = 0;
-      await rejects(world.finish(call(new Likewise(URLS.slice(0, world.nodes.length), { deadline: 25_000 }))), { status: 410 });
+      await rejects(world.finish(call(new FetchClient(URLS.slice(0, world.nodes.length), { deadline: 25_000 }))), { status: 410 });
     }
   });
 }
@@ -142,7 +143,7 @@ for (const [name, call] of Object.entries(CALLS).filter(([name]) => name !== "ev
   test(`a call asks each node once, and fails, if all ask for an hour: ${name}`, async (t) => {
     const closed = proxyError(503, { "Retry-After": "3600" });
     const world = simulate(t, closed, closed);
-    await rejects(world.finish(call(new Likewise(TWO_URLS))), { status: 503 });
+    await rejects(world.finish(call(new FetchClient(TWO_URLS))), { status: 503 });
     deepEqual(world.log, [{ node: 0, at: 0 }, { node: 1, at: STEP_MS }]);
   });
 }
@@ -160,26 +161,26 @@ for (const [name, follow] of Object.entries(FOLLOWERS)) {
     if (name === "changes") answers.unshift(() => json({ changes: [], next: "1", unavailable: [] }));
     const world = simulate(t);
     world.nodes = [(request, url) => answers[world.requests - 1](request, url)];
-    await rejects(world.finish(collect(follow(new Likewise(URLS[0])))), { status: 410 });
+    await rejects(world.finish(collect(follow(new FetchClient(URLS[0])))), { status: 410 });
     deepEqual(world.log.slice(-3).map(({ at }) => at), [0, 165_000, 330_000]);
   });
 }
 
 test("a call does not wait for a node whose wait ends after the deadline", async (t) => {
   const world = simulate(t, () => problem("read-only", 25), dead);
-  await rejects(world.finish(new Likewise(TWO_URLS, { deadline: 20_000 }).count("p")), /no answer from/);
+  await rejects(world.finish(new FetchClient(TWO_URLS, { deadline: 20_000 }).count("p")), /no answer from/);
   ok(world.now < 8000, `${world.now} ms`);
 });
 
 test("a call beside a dead node uses its deadline to ask a busy node again", async (t) => {
   const world = simulate(t, dead, (request, url) => (world.now < 9000 ? problem("read-only", 5) : healthy(request, url)));
-  equal((await world.finish(new Likewise(TWO_URLS, { deadline: 12_000 }).count("p"))).likes, 1);
+  equal((await world.finish(new FetchClient(TWO_URLS, { deadline: 12_000 }).count("p"))).likes, 1);
 });
 
 test("a follower keeps asking a dead node while another node asks for a wait", async (t) => {
   const page = () => json({ changes: [], next: "1", unavailable: [] });
   const world = simulate(t, page, () => problem("read-only", 30));
-  const feed = new Likewise(TWO_URLS).changes({ follow: true });
+  const feed = new FetchClient(TWO_URLS).changes({ follow: true });
   await world.finish(feed.next());
   world.nodes[0] = (request, url) => (world.now < 8000 ? dead : proxyError(410))(request, url);
   await rejects(world.finish(feed.next()), { status: 410 });
@@ -189,7 +190,7 @@ test("a follower keeps asking a dead node while another node asks for a wait", a
 test("a click returns to a node that was behind, although the next node has asked for a long wait", async (t) => {
   const written = (version: number) => () => json({ liked: version === 1, version, changed: true });
   const world = simulate(t, written(1), () => problem("read-only", 20));
-  const likes = new Likewise(TWO_URLS);
+  const likes = new FetchClient(TWO_URLS);
   await world.finish(likes.like("p", "ann"));
   world.nodes[0] = () => (world.now < 1000 ? problem("behind") : written(2)());
   await world.finish(likes.unlike("p", "ann"));
@@ -198,18 +199,18 @@ test("a click returns to a node that was behind, although the next node has aske
 
 test("a click waits for a node that is behind", async (t) => {
   const world = simulate(t, (): Promise<Response> => (world.now ? json({ liked: true, version: 1, changed: true }) : problem("behind")));
-  await world.finish(new Likewise(URLS[0]).like("p", "ann"));
+  await world.finish(new FetchClient(URLS[0]).like("p", "ann"));
   deepEqual(world.log.map(({ at }) => at), [0, 1000]);
 });
 
 test("the search of the feed skips a node that has asked for a wait", async (t) => {
   const alone = () => json({ changes: [], next: "1", unavailable: [] }, { headers: { "Likewise-Alone": "true" } });
   const world = simulate(t, () => problem("overloaded"), alone);
-  await world.finish(collect(new Likewise(TWO_URLS).changes()));
+  await world.finish(collect(new FetchClient(TWO_URLS).changes()));
   deepEqual(world.log.map(({ node }) => node), [0, 1]);
 });
 
 test("a network failure of Expo, which has only a text, leads to the next node", async (t) => {
   const world = simulate(t, () => Promise.reject(new Error("fetch failed: Could not connect to the server.")), healthy);
-  equal(await world.call(new Likewise(TWO_URLS), 1), 1);
+  equal(await world.call(new FetchClient(TWO_URLS), 1), 1);
 });

@@ -6,7 +6,8 @@ import { createRequire } from "node:module";
 import { test } from "node:test";
 
 import { build } from "esbuild";
-import { Likewise } from "likewise";
+
+import { FetchClient } from "./fetch-client.js";
 
 /** No request reaches this URL, because each test replaces `fetch` or has none. */
 const NODE = "http://127.0.0.1:1";
@@ -17,19 +18,19 @@ test("an exception that is no network failure is passed on unchanged, without a 
   const bailout = Object.assign(new Error("the route can't be static"), { code: "NEXT_STATIC_GEN_BAILOUT" });
   for (const exception of [DYNAMIC, bailout, new RangeError("a mock has no such route")]) {
     const { mock } = t.mock.method(globalThis, "fetch", () => Promise.reject(exception));
-    await rejects(new Likewise(NODE).count("p"), (error) => error === exception);
-    await rejects(new Likewise(NODE, { deadline: 60_000 }).query(["p"]), (error) => error === exception);
+    await rejects(new FetchClient(NODE).count("p"), (error) => error === exception);
+    await rejects(new FetchClient(NODE, { deadline: 60_000 }).query(["p"]), (error) => error === exception);
     equal(mock.callCount(), 2);
     mock.restore();
   }
-  await rejects(new Likewise(NODE, { token: () => Promise.reject(DYNAMIC) }).count("p"), (error) => error === DYNAMIC);
+  await rejects(new FetchClient(NODE, { token: () => Promise.reject(DYNAMIC) }).count("p"), (error) => error === DYNAMIC);
 });
 
 test("the network failures of all runtimes lead to the next node", async (t) => {
   const ofBun = Object.assign(new Error("Unable to connect"), { code: "FailedToOpenSocket" });
   for (const failure of [new TypeError("fetch failed"), ofBun, new Error("Network connection lost.")]) {
     const { mock } = t.mock.method(globalThis, "fetch", () => Promise.reject(failure));
-    await rejects(new Likewise([NODE, `${NODE}/other`], { attempts: 2 }).count("p"), { name: "LikewiseError", isTemporary: true });
+    await rejects(new FetchClient([NODE, `${NODE}/other`], { attempts: 2 }).count("p"), { name: "LikewiseError", isTemporary: true });
     equal(mock.callCount(), 2);
     mock.restore();
   }

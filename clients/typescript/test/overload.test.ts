@@ -5,14 +5,14 @@ import { createRequire } from "node:module";
 import { type TestContext, test } from "node:test";
 
 import { build } from "esbuild";
-import { Likewise } from "likewise";
 
+import { FetchClient } from "./fetch-client.js";
 import { type Behavior, URLS, badGateway, dead, dropping, gatewayTimeout, healthy, hung, json, overloaded, problem, proxyError, shuttingDown, simulate } from "./simulation.js";
 
 for (const [name, node] of Object.entries({ overloaded, gatewayTimeout, dropping, hung })) {
   test(`a busy client has few retries, and a quiet one has all: ${name}`, async (t) => {
     const world = simulate(t, node);
-    const likes = new Likewise(URLS[0]);
+    const likes = new FetchClient(URLS[0]);
     await world.call(likes, 300, 50);
     ok(world.requests < 400, `${world.requests} requests`);
     await world.call(likes, 4);
@@ -22,7 +22,7 @@ for (const [name, node] of Object.entries({ overloaded, gatewayTimeout, dropping
 
 test("an empty budget refills with time", async (t) => {
   const world = simulate(t, overloaded);
-  const likes = new Likewise(URLS[0], { attempts: 2 });
+  const likes = new FetchClient(URLS[0], { attempts: 2 });
   await world.call(likes, 100);
   await world.pass(10_000);
   await world.call(likes, 100);
@@ -33,28 +33,28 @@ test("an empty budget refills with time", async (t) => {
 for (const [name, node] of Object.entries({ overloaded, dead, hung })) {
   test(`any number of calls fail over to a healthy node: ${name}`, async (t) => {
     const world = simulate(t, node, node, healthy);
-    equal(await world.call(new Likewise(URLS), 200), 200);
-    equal(await world.call(new Likewise(URLS, { deadline: 2000 }), 200), 200);
+    equal(await world.call(new FetchClient(URLS), 200), 200);
+    equal(await world.call(new FetchClient(URLS, { deadline: 2000 }), 200), 200);
   });
 }
 
 for (const [name, node] of Object.entries({ dead, shuttingDown, badGateway, gatewayTimeout })) {
   test(`a burst of calls outlasts a restart of the only node: ${name}`, async (t) => {
     const world = simulate(t, (...request) => (world.now < 4000 ? node : healthy)(...request));
-    equal(await world.call(new Likewise(URLS[0]), 200), 200);
+    equal(await world.call(new FetchClient(URLS[0]), 200), 200);
   });
 }
 
 for (const status of [502, 503, 521]) {
   test(`a batch with few attempts outlasts a short restart behind a proxy: ${status}`, async (t) => {
     const world = simulate(t, (...request) => (world.now < 600 ? proxyError(status) : healthy)(...request));
-    equal(await world.call(new Likewise(URLS[0], { attempts: 3 }), 100), 100);
+    equal(await world.call(new FetchClient(URLS[0], { attempts: 3 }), 100), 100);
   });
 }
 
 test("a refused connection needs no budget", async (t) => {
   const world = simulate(t, dead);
-  await world.call(new Likewise(URLS[0]), 50);
+  await world.call(new FetchClient(URLS[0]), 50);
   equal(world.requests, 50 * 6);
 });
 
@@ -65,13 +65,13 @@ test("answers pay for the retries behind a load balancer with a dead node", asyn
     seen.add(url.pathname);
     return (isFirst && seen.size % 3 === 0 ? gatewayTimeout : healthy)(request, url);
   });
-  const likes = new Likewise(URLS[0], { attempts: 2 });
+  const likes = new FetchClient(URLS[0], { attempts: 2 });
   equal(await world.call(likes, 600, 10), 600);
 });
 
 test("a call without budget still takes the answer of a slow node", async (t) => {
   const world = simulate(t, overloaded, overloaded);
-  const likes = new Likewise(URLS.slice(0, 2), { deadline: 2000 });
+  const likes = new FetchClient(URLS.slice(0, 2), { deadline: 2000 });
   await world.call(likes, 100);
   const slow: Behavior = (...request) => new Promise((done) => setTimeout(() => done(healthy(...request)), 1500));
   world.nodes = [slow, slow];
@@ -81,7 +81,7 @@ test("a call without budget still takes the answer of a slow node", async (t) =>
 
 test("the change feed needs no budget", async (t) => {
   const world = simulate(t, overloaded);
-  const likes = new Likewise(URLS[0]);
+  const likes = new FetchClient(URLS[0]);
   for (let feed = 0; feed < 20; feed++) likes.changes({ after: null }).next().catch(() => {});
   await world.pass(60_000);
   equal(world.requests, 20 * 6);
@@ -102,7 +102,7 @@ for (const [name, [options, ...behaviors]] of Object.entries(ENDS_AFTER_A_RATE_L
   test(`the error names the remedy for a rate limit once: ${name}`, async (t) => {
     const node: Behavior = (...request) => behaviors[Math.min(world.requests, behaviors.length) - 1](...request);
     const world: ReturnType<typeof simulate> = simulate(t, node, node);
-    const outcome = new Likewise(URLS.slice(0, 2), options).count("p").then(() => "no error", (error: Error) => error.message);
+    const outcome = new FetchClient(URLS.slice(0, 2), options).count("p").then(() => "no error", (error: Error) => error.message);
     await world.pass(60_000);
     const message = await outcome;
     equal(message.split(REMEDY).length, 2, message);
@@ -112,7 +112,7 @@ for (const [name, [options, ...behaviors]] of Object.entries(ENDS_AFTER_A_RATE_L
 test("a query that misses its deadline without a token names the remedy", async (t) => {
   const world = simulate(t, hung);
   const outcomes = [undefined, "secret"].map((token) =>
-    new Likewise(URLS[0], { token, deadline: 500 }).query(["p"]).then(() => false, (error: Error) => error.message.includes("pass a `token`")),
+    new FetchClient(URLS[0], { token, deadline: 500 }).query(["p"]).then(() => false, (error: Error) => error.message.includes("pass a `token`")),
   );
   await world.pass(1000);
   deepEqual(await Promise.all(outcomes), [true, false]);

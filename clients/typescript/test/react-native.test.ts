@@ -27,7 +27,7 @@ const { fetch, Headers, Request, Response } = require("whatwg-fetch");
 const { AbortController, AbortSignal } = require("abort-controller");
 Object.assign(globalThis, { XMLHttpRequest: require("xhr2"), fetch, Headers, Request, Response, AbortController, AbortSignal });
 // The package examines its runtime when it is loaded.
-const { Likewise } = await import("likewise");
+const { FetchClient: Likewise } = await import("./fetch-client.js");
 
 for (const deadline of [undefined, 60_000]) {
   test(`an app writes, reads and retries: deadline ${deadline}`, async (t) => {

@@ -1,5 +1,5 @@
 // Runs calls against real nodes with a simulated clock. The clock stands still while a node works, so the speed of the
-// machine can't make a call miss its deadline.
+// machine can't make a call miss its deadline. The calls must be those of a `FetchClient`.
 
 import { ok } from "node:assert/strict";
 import type { TestContext } from "node:test";

@@ -4,7 +4,7 @@ import type { TestContext } from "node:test";
 
 import type { Likewise } from "likewise";
 
-/** No request reaches these URLs, because each test replaces `fetch`. */
+/** No request reaches these URLs, because each test replaces `fetch`, and uses a `FetchClient`. */
 export const URLS = [1, 2, 3].map((port) => `http://127.0.0.1:${port}`);
 export const STEP_MS = 50;
 const CALL_MS_MAX = 600_000;
@@ -54,7 +54,8 @@ export function simulate(t: TestContext, ...nodes: Behavior[]) {
       const began = world.now;
       world.requests = 0;
       for (let call = 0; call < calls; call++) {
-        void likes.count(call).then(() => outcomes.push(true), () => outcomes.push(false));
+        // With an option, each count has its own request.
+        void likes.count(call, { kind: "like" }).then(() => outcomes.push(true), () => outcomes.push(false));
         const due = began + (call + 1) * gap;
         if (due - world.now >= STEP_MS) await world.pass(due - world.now);
       }

@@ -36,8 +36,8 @@ async function start(t: TestContext, ...states: State[]) {
   return {
     likes,
     nodes,
-    // These two return the names of the nodes whose answers the caller gets.
-    read: repeat(async () => (await likes.count("p")).post),
+    // These two return the names of the nodes whose answers the caller gets. With an option, each count has its own request.
+    read: repeat(async () => (await likes.count("p", { kind: "like" })).post),
     follow: repeat(async () => (await collect(likes.changes())).map(({ next }) => next).join("")),
     asked: () => log.join(""),
     skip: (seconds: number) => void (skipped += 1000 * seconds),

@@ -1,7 +1,8 @@
 // All clients play the same stories against real nodes: those of clients/stories.json, and random ones.
 // STORY_SEEDS, such as "1000-2999", chooses other random stories. Each failure names its seed.
+// STORY_PLAYER, such as "the TypeScript client", chooses one of the clients.
 
-import { deepEqual } from "node:assert/strict";
+import { deepEqual, ok } from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -28,7 +29,9 @@ test("the last click stands", { timeout: process.env.STORY_SEEDS ? Infinity : 90
   const voters = ["--name", "a", "--cluster", "127.0.0.1:0", "--voters", "a", "--consistency", "quorum"];
   const [usual, lagging, withVoters] = await Promise.all([start("--in-memory"), start("--in-memory"), start(...voters)]);
   const nodes = { usual, lagging, withVoters };
-  const tests = PLAYERS.map(({ name, isPackage, prepare }) =>
+  const players = PLAYERS.filter(({ name }) => name === (process.env.STORY_PLAYER ?? name));
+  ok(players.length > 0, `STORY_PLAYER names no client of players.ts: ${process.env.STORY_PLAYER}`);
+  const tests = players.map(({ name, isPackage, prepare }) =>
     t.test(`with ${name}`, async (t) => {
       const { atOnce, seeds } = isPackage ? PACKAGE : PAGE;
       const table = TABLE.filter((story) => isPackage || !story.needsPackage);

@@ -47,6 +47,11 @@ export class Clicks {
    * @type {Map<string, Knowledge>}
    */
   #idle = new Map();
+  /**
+   * Points to the first key of `#idle`. To find that key anew, a map steps over thousands of deleted entries.
+   * @type {Iterator<string, undefined> | null}
+   */
+  #oldest = null;
   /** @type {Map<string, { knowledge: Knowledge, running: Set<Click> }>} */
   #busy = new Map();
 
@@ -125,12 +130,12 @@ export class Clicks {
     return knowledge;
   }
 
-  /** To find its first key, a map steps over thousands of deleted entries. So call this once for all likes of a response. */
   #dropOldest() {
-    if (this.#idle.size <= REMEMBERED_MAX) return;
-    for (const key of this.#idle.keys()) {
-      this.#idle.delete(key);
-      if (this.#idle.size === REMEMBERED_MAX) return;
+    // An iterator that rests would keep each earlier table of the map in memory.
+    if (this.#idle.size <= REMEMBERED_MAX) this.#oldest = null;
+    while (this.#idle.size > REMEMBERED_MAX) {
+      this.#oldest ??= this.#idle.keys();
+      this.#idle.delete(this.#oldest.next().value ?? "");
     }
   }
 }

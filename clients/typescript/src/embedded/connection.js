@@ -15,16 +15,6 @@ export const RETRY_AFTER_MS_MAX = 30_000;
 const FEW_REQUESTS = 4;
 /** A timer with a longer delay fires at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
-const REDIRECTS_MAX = 10;
-/** Some servers have one of these two names. For example, Cloudflare Workers have `origin`. */
-const IS_BROWSER = "origin" in globalThis && "location" in globalThis;
-/**
- * Browsers reuse a CORS preflight only in the default mode, and the headers of a node keep their caches current.
- * Servers have no preflights, and there frameworks such as Next.js cache in spite of the headers.
- */
-const CACHE_MODE = IS_BROWSER ? undefined : "no-store";
-/** The `fetch` of React Native imitates "no-store" with a parameter in the URL, which a node refuses. */
-const HAS_CACHE_MODES = globalThis.navigator?.product !== "ReactNative";
 
 /**
  * @typedef {object} Request
@@ -39,6 +29,21 @@ const HAS_CACHE_MODES = globalThis.navigator?.product !== "ReactNative";
  * @property {number} [node] the place of a node in the list of URLs; by default, the node in use
  * @property {AbortSignal} [signal]
  */
+
+/**
+ * The part of the options of `fetch` that a connection uses.
+ * @typedef {Pick<Request, "method" | "keepalive" | "cache"> & { headers: Record<string, string>, body?: string, signal: AbortSignal }} Outgoing
+ */
+
+/**
+ * The means by which requests reach a node.
+ * @typedef {object} Transport
+ * @property {(url: URL, outgoing: Outgoing, path: string) => Promise<Response>} send follows redirects. `path` names the route
+ * @property {() => AbortController} newController makes a signal that `send` accepts
+ */
+
+/** @type {Transport} */
+const PAGE_TRANSPORT = { send: (url, outgoing) => fetch(url, outgoing), newController: () => new AbortController() };
 
 /** A request that a node refused or did not answer. */
 export class LikewiseError extends Error {
@@ -89,16 +94,19 @@ export function withJitter(milliseconds) {
 export class Connection {
   #urls;
   #token;
+  #transport;
   #budgets;
-  #inProgress = 0;
+  /** The requests that are making an attempt, or are waiting for their next one. */
+  inProgress = 0;
 
   /**
    * @param {string[]} urls absolute, each with a slash at the end
-   * @param {{ token?: Token, timeout?: number, attempts?: number }} [options]
+   * @param {{ token?: Token, timeout?: number, attempts?: number, transport?: Transport }} [options]
    */
-  constructor(urls, { token, timeout = TIMEOUT_MS, attempts = Math.max(ATTEMPTS, urls.length) } = {}) {
+  constructor(urls, { token, timeout = TIMEOUT_MS, attempts = Math.max(ATTEMPTS, urls.length), transport = PAGE_TRANSPORT } = {}) {
     this.#urls = urls;
     this.#token = token;
+    this.#transport = transport;
     this.#budgets = urls.map(() => new Budget());
     this.sendsToken = Boolean(token);
     this.size = urls.length;
@@ -126,17 +134,18 @@ export class Connection {
    * @param {object} [options]
    * @param {boolean} [options.needsBudget]
    * @param {Refusals} [options.refusals]
+   * @param {number} [options.firstNode] the node of the first attempt, if the caller has already made that attempt
    * @param {(latest: Promise<T>, node: number) => Promise<T>} [options.settle] waits for the outcome of each attempt
    * @param {() => number} [options.timeLeft] the milliseconds for which the last round may wait for a busy node
    * @returns {Promise<T>}
    */
-  async retry(attempt, signal, { needsBudget = true, refusals = new Refusals(this), settle = (latest) => latest, timeLeft = () => Infinity } = {}) {
+  async retry(attempt, signal, { needsBudget = true, refusals = new Refusals(this), firstNode, settle = (latest) => latest, timeLeft = () => Infinity } = {}) {
     for (let failures = 1; ; failures++) {
       throwIfAborted(signal);
-      this.#inProgress++;
+      this.inProgress++;
       try {
-        const node = refusals.nextNode();
-        const maySend = failures === 1 || !needsBudget || this.#inProgress <= FEW_REQUESTS || this.#budgets[node]?.take();
+        const node = (failures === 1 ? firstNode : null) ?? refusals.nextNode();
+        const maySend = failures === 1 || !needsBudget || this.inProgress <= FEW_REQUESTS || this.#budgets[node]?.take();
         return await settle(maySend ? refusals.ask(node, attempt) : Promise.reject(refusals.latest ?? new LikewiseError("no budget for a retry")), node);
       } catch (error) {
         throwIfAborted(signal);
@@ -148,7 +157,7 @@ export class Connection {
         if (delay === null) throw error;
         await pause(delay, signal);
       } finally {
-        this.#inProgress--;
+        this.inProgress--;
       }
     }
   }
@@ -205,7 +214,7 @@ export class Connection {
    * @returns {Promise<T>}
    */
   async attempt(request, signal = request.signal, { timeout = this.timeout, read = (response) => response.json() } = {}) {
-    const deadline = new Deadline(signal);
+    const deadline = new Deadline(signal, this.#transport.newController());
     deadline.start(timeout);
     try {
       const { response, failed } = await this.send(request, deadline.signal);
@@ -222,16 +231,15 @@ export class Connection {
    * @param {AbortSignal} signal
    */
   async send(request, signal) {
-    const { method, path, query, keepalive, cache = CACHE_MODE } = request;
-    const headers = new Headers(request.headers);
+    const { method, path, query, keepalive, cache, node = this.rotation.inUse } = request;
+    const headers = { ...request.headers };
     const token = await resolveToken(this.#token, signal);
-    if (token) headers.set("Authorization", `Bearer ${token}`);
+    if (token) headers.Authorization = authorizationOf(token);
     // A node accepts a POST from any origin only with the type of JSON, because a browser then sends a preflight first.
     // A gateway that parses JSON refuses that type without a body.
-    const lacksType = method.toUpperCase() === "POST" && !headers.has("Content-Type");
+    const lacksType = method.toUpperCase() === "POST" && !headers["Content-Type"];
     const body = request.body === undefined && lacksType ? emptyBodyOf(path) : request.body;
-    if (body !== undefined) headers.set("Content-Type", "application/json");
-    const node = request.node ?? this.rotation.inUse;
+    if (body !== undefined) headers["Content-Type"] = "application/json";
     // The `URL` of React Native refuses many hosts in a base that is a string.
     const base = new URL(this.#urls[node] ?? "");
     const url = new URL(path + queryString(query), base);
@@ -244,9 +252,8 @@ export class Connection {
     };
     const failed = (/** @type {unknown} */ cause) =>
       noted(new LikewiseError(`no answer from ${url.origin}: ${rootCause(cause).message}; check the URL and the node`, { cause }));
-    /** @type {RequestInit} */
-    const options = { method, headers, body: JSON.stringify(body), keepalive, signal, cache: HAS_CACHE_MODES ? cache : undefined };
-    const response = await fetchWithSameMethod(url, path, options).catch((cause) => {
+    const outgoing = { method, headers, body: JSON.stringify(body), keepalive, signal, cache };
+    const response = await this.#transport.send(url, outgoing, path).catch((cause) => {
       throw signal.aborted || this.isNetworkFailure(cause) ? failed(cause) : cause;
     });
     // Only pages of the change feed have the second header.
@@ -289,15 +296,16 @@ export class Connection {
 
 /** A signal that aborts with its parent, or after a time. Safari has `AbortSignal.any` only since version 17.4. */
 export class Deadline {
-  #controller = new AbortController();
+  #controller;
   #parent;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
   #follow = () => this.#controller.abort(this.#parent?.reason);
-  signal = this.#controller.signal;
 
   /** @param {AbortSignal} [parent] */
-  constructor(parent) {
+  constructor(parent, controller = new AbortController()) {
+    this.#controller = controller;
+    this.signal = controller.signal;
     this.#parent = parent;
     if (parent?.aborted) this.#follow();
     parent?.addEventListener("abort", this.#follow);
@@ -330,6 +338,16 @@ export class Deadline {
  */
 export function throwIfAborted(signal) {
   if (signal?.aborted) throw signal.reason ?? Object.assign(new Error("the call was aborted"), { name: "AbortError" });
+}
+
+/**
+ * A token from a file may end in a line break. A transport would report any other invalid character like a network failure.
+ * @param {string} token
+ */
+function authorizationOf(token) {
+  const value = `Bearer ${token}`.trimEnd();
+  if (/[^ -\xff]/.test(value)) throw new TypeError("the token has an invalid character, such as a line break; pass only the token");
+  return value;
 }
 
 /**
@@ -381,34 +399,11 @@ function isSignalOfNext(exception) {
 }
 
 /**
- * Fetches, and follows redirects. `fetch` itself turns a write into a GET after a 303, and a POST also after a 301 or 302.
- * So on a server, this function repeats a write at the new address, if that address has the same route.
- * A browser hides the new address from scripts, so there `fetch` has to follow the redirect.
- * @param {URL} url
- * @param {string} path The end of the URL's path, which names the route.
- * @param {RequestInit} options
- */
-async function fetchWithSameMethod(url, path, options) {
-  if (options.method === "GET" || IS_BROWSER) return fetch(url, options);
-  const headers = new Headers(options.headers);
-  for (let redirects = 0; ; redirects++) {
-    const response = await fetch(url, { ...options, headers, redirect: "manual" });
-    const location = response.status >= 300 && response.status < 400 ? response.headers.get("Location") : null;
-    if (location === null || redirects === REDIRECTS_MAX) return response;
-    const target = new URL(location, url);
-    if (!hasRoute(target, path) || !keepsParameters(target, url)) return response;
-    response.body?.cancel().catch(() => {});
-    if (target.origin !== url.origin) headers.delete("Authorization");
-    url = target;
-  }
-}
-
-/**
  * Whether the path of a URL ends with a route. A proxy may change which characters are percent-encoded.
  * @param {URL} url
  * @param {string} path
  */
-function hasRoute(url, path) {
+export function hasRoute(url, path) {
   // `unescape` gives one character for each byte. Unlike `decodeURIComponent`, it accepts any input.
   const segmentsOf = (/** @type {URL} */ { pathname }) => pathname.split("/").slice(1).map(unescape);
   const route = segmentsOf(new URL(`${url.origin}/${path}`));
@@ -421,7 +416,7 @@ function hasRoute(url, path) {
  * @param {URL} target
  * @param {URL} url
  */
-function keepsParameters(target, url) {
+export function keepsParameters(target, url) {
   return [...url.searchParams].every(([name, value]) => target.searchParams.getAll(name).includes(value));
 }
 

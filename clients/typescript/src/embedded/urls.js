@@ -24,8 +24,10 @@ export function dotIdIn(path) {
 /** @param {Record<string, unknown>} [query] */
 export function queryString(query = {}) {
   const parameters = new URLSearchParams();
-  for (const [name, values] of Object.entries(query)) {
-    for (const value of [values ?? []].flat()) {
+  for (const name of Object.keys(query)) {
+    const values = query[name] ?? [];
+    // `flat` would take more time than the rest of this function.
+    for (const value of Array.isArray(values) ? values : [values]) {
       parameters.append(name, value instanceof Date ? value.toISOString() : String(value));
     }
   }
