@@ -274,8 +274,10 @@ pub fn caller(
 
 /// Whether a string has the syntax of a token, `b64token` in RFC 6750.
 pub fn is_token(text: &str) -> bool {
-    let may_be = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~+/=".contains(&byte);
-    !text.is_empty() && text.bytes().all(may_be)
+    // A JWT can have kilobytes. Without branches, the processor checks many bytes at once.
+    let is_sign = |byte| b"-._~+/=".iter().fold(false, |found, &sign| found | (sign == byte));
+    let may_be = |byte: u8| byte.is_ascii_alphanumeric() | is_sign(byte);
+    !text.is_empty() && text.bytes().fold(true, |is_valid, byte| is_valid & may_be(byte))
 }
 
 fn read(kind: FileKind, file: &Path) -> Result<Vec<u8>, AccessFileError> {

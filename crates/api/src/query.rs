@@ -1,5 +1,6 @@
 //! The response to a query about many posts.
 
+use compact_str::CompactString;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -46,7 +47,7 @@ pub struct QueriedPost<'a> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(with = "by_name")]
     #[schema(value_type = Option<BTreeMap<String, QueriedKind>>)]
-    pub kinds: Option<Vec<(String, QueriedKind)>>,
+    pub kinds: Option<Vec<(CompactString, QueriedKind)>>,
     /// Whether the post is deleted, and so takes no likes. Absent if it is not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deleted: bool,

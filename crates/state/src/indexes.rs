@@ -9,7 +9,8 @@
 //! | `leaderboards` | the posts with the most likes of all times | at the first read |
 //! | `ladders` | where a scope has posts with many likes in a period | at the first read |
 //! | `tallies` | what the posts of a large scope add up to | at the first read |
-//! | `cache` | which leaderboards, ladders and tallies are kept | |
+//! | `timelines` | the likes of a large scope by time | at the first history or later page |
+//! | `cache` | which leaderboards, ladders, tallies and timelines are kept | |
 //!
 //! The [writer](crate::store::writer) updates the first three with each change, and logs the change for the orders. A
 //! [cut](crate::store::cut) does that for the likes of a deleted post. The cached indexes find their changes through the bounds.
@@ -22,4 +23,5 @@ pub(crate) mod orders;
 pub(crate) mod leaderboards;
 pub(crate) mod ladders;
 pub(crate) mod tallies;
+pub(crate) mod timelines;
 pub(crate) mod cache;

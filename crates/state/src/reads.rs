@@ -7,7 +7,10 @@
 //! | [`page`] | what the lists of a post, a user and a scope have in common |
 //! | [`like_list`] | the likes of such a page |
 //! | [`kinds`] | several kinds of a post at once |
-//! | [`scope`] | the posts with a prefix: their total, and their likes |
+//! | `post_pages` | the likes of a post as one list |
+//! | [`scope`] | the posts with a prefix, and their total |
+//! | `scope_pages` | the likes of these posts as one list |
+//! | `timeline` | the index by time that the pages and the history of a large scope share |
 //! | `history` | the likes of a post or a scope in steps of time |
 //! | `liked_posts` | the posts of a user |
 //! | [`posts`] | the kinds of a post, and all posts page by page |
@@ -21,7 +24,10 @@ pub mod by_time;
 pub mod page;
 pub mod like_list;
 pub mod kinds;
+mod post_pages;
 pub mod scope;
+mod scope_pages;
+mod timeline;
 pub(crate) mod history;
 mod liked_posts;
 pub mod posts;

@@ -18,6 +18,7 @@ use crate::indexes::leaderboards::{Board, BoardKey};
 use crate::indexes::orders::{OrderKey, Orders};
 use crate::indexes::scopes::Scopes;
 use crate::indexes::tallies::Tally;
+use crate::indexes::timelines::Timeline;
 use crate::indexes::totals::SlotTotals;
 use crate::storage::ids::Ids;
 use crate::storage::kinds::{Selected, own_floors};
@@ -53,6 +54,7 @@ pub(crate) struct Store {
     /// By scope, and by the seconds of the longest period that they serve.
     pub(crate) ladders: Cache<(ScopeKey, u64), Mutex<Ladders>>,
     pub(crate) tallies: Cache<ScopeKey, Mutex<Tally>>,
+    pub(crate) timelines: Cache<ScopeKey, Mutex<Timeline>>,
 }
 
 /// The posts of one slot, and what is derived from them alone.
@@ -110,6 +112,7 @@ impl Store {
             leaderboards: Cache::default(),
             ladders: Cache::default(),
             tallies: Cache::default(),
+            timelines: Cache::default(),
         }
     }
 

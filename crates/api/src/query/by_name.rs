@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use compact_str::CompactString;
 use serde::{Deserialize, Deserializer, Serializer};
 
 use super::QueriedKind;
 
-type Kinds = Option<Vec<(String, QueriedKind)>>;
+type Kinds = Option<Vec<(CompactString, QueriedKind)>>;
 
 pub(super) fn serialize<S: Serializer>(kinds: &Kinds, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_map(kinds.iter().flatten().map(|(name, kind)| (name, kind)))

@@ -257,9 +257,9 @@ fn timed(times: &TimeArgs, at: Option<At>, ids: &str, kind: Option<&String>) -> 
 }
 
 /// The counts of several kinds, to follow their sum.
-fn by_kind<'a>(kinds: impl Iterator<Item = (&'a String, u64)>) -> String {
+fn by_kind(kinds: impl Iterator<Item = (impl AsRef<str>, u64)>) -> String {
     let counts: Vec<_> =
-        kinds.map(|(kind, likes)| format!("{} {likes}", sanitized(kind))).collect();
+        kinds.map(|(kind, likes)| format!("{} {likes}", sanitized(kind.as_ref()))).collect();
     if counts.is_empty() { String::new() } else { format!("  ({})", counts.join(", ")) }
 }
 

@@ -1,4 +1,4 @@
-//! Keeps the boards, ladders and tallies of scopes from one query to the next, within limits of number and memory.
+//! Keeps the boards, ladders, tallies and timelines of scopes from one query to the next, within limits of number and memory.
 //!
 //! A writer never touches a cache, so a cached index adds nothing to the cost of a like. Each index remembers the
 //! [epoch](super::bounds::Epoch) of its last read, and the next reader brings the index up to date. So dropping an index
@@ -68,6 +68,10 @@ impl<K: Clone + Ord, I> Cache<K, I> {
         self.bytes_max.store(bytes, Ordering::Relaxed);
     }
 
+    pub(crate) fn bytes_max(&self) -> usize {
+        self.bytes_max.load(Ordering::Relaxed)
+    }
+
     /// About how much memory all indexes take. O(1).
     pub(crate) fn bytes(&self) -> usize {
         self.bytes.load(Ordering::Relaxed)
@@ -96,7 +100,7 @@ impl<K: Clone + Ord, I> Cache<K, I> {
         let bytes = EMPTY_INDEX_BYTES + bytes;
         let mut kept = self.kept.lock();
         let mut dropped = Vec::from_iter(kept.remove(&key));
-        let room_for_others = self.bytes_max.load(Ordering::Relaxed).saturating_sub(bytes);
+        let room_for_others = self.bytes_max().saturating_sub(bytes);
         let mut bytes_of_others: usize = kept.values().map(|other| other.bytes).sum();
         while (kept.len() >= INDEXES_MAX || bytes_of_others > room_for_others)
             && let Some((oldest_key, oldest)) = kept.iter().min_by_key(|(_, other)| other.epoch)

@@ -32,15 +32,20 @@ pub(crate) struct Sorted<'a, N> {
     is_lost: Cell<bool>,
 }
 
+/// Sorts those likes by id that have the same time. The likes must be sorted by time.
+pub(crate) fn sort_ties<N: Copy>(likes: &mut [Timed<N>], id_of: IdOf<'_, N>) {
+    let mut sorter = IdSorter::new(id_of);
+    for tied in likes.chunk_by_mut(|one, other| one.0 == other.0).filter(|run| run.len() > 1) {
+        sorter.sort(tied);
+    }
+}
+
 impl<N: Copy + Ord> List<N> {
-    /// Sorts likes. O(n log n).
+    /// Sorts likes, and keeps each once. O(n log n).
     pub(crate) fn new(mut likes: Vec<Timed<N>>, id_of: IdOf<'_, N>) -> Self {
         likes.sort_unstable();
         likes.dedup();
-        let mut sorter = IdSorter::new(id_of);
-        for tied in likes.chunk_by_mut(|one, other| one.0 == other.0).filter(|run| run.len() > 1) {
-            sorter.sort(tied);
-        }
+        sort_ties(&mut likes, id_of);
         Self(RankedList::new(&likes))
     }
 

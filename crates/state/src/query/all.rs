@@ -66,7 +66,7 @@ impl Query for PageOfScope<'_> {
         let before = match self.user {
             Some(user) => state.work_of_user(user, self.scope),
             // Any post of the scope may have to be sorted.
-            None => state.work_of_scope(self.scope) + SHORT_WORK_MAX + 1,
+            None => state.work_of_scope_page(self.scope, &self.page) + SHORT_WORK_MAX + 1,
         };
         before.saturating_add(self.page.limit as u64 / 2)
     }
@@ -74,7 +74,7 @@ impl Query for PageOfScope<'_> {
     fn answer(&self, state: &State) -> LikeList {
         match self.user {
             Some(user) => state.likes_of_user(user, self.scope, &self.page),
-            None => state.likes_of_scope(self.scope, &self.page).into(),
+            None => state.likes_of_scope(self.scope, &self.page),
         }
     }
 

@@ -12,6 +12,7 @@ use crate::reads::kinds::{KindLikes, PostKinds};
 use crate::reads::like_list::LikeList;
 use crate::reads::page::{Order, PageRequest};
 use crate::state::State;
+use crate::storage::prefetch::GROUP_LEN;
 
 /// About the most bytes in the answer to a batch of [`PostBatchKinds`], or in a page of [`Reactions`], so that the answer
 /// fits a frame.
@@ -28,7 +29,7 @@ impl Query for SummaryOfKinds<'_> {
     type Answer = (PostKinds, Digest);
 
     fn work(&self, state: &State) -> u64 {
-        state.work_to_select(self.0, self.1)
+        state.work_to_select(&[self.0], self.1)
     }
 
     fn answer(&self, state: &State) -> Self::Answer {
@@ -66,7 +67,7 @@ impl Query for Reactions<'_> {
     type Answer = ReactionsPage;
 
     fn work(&self, state: &State) -> u64 {
-        state.work_to_select(self.post, self.kinds)
+        state.work_to_select(&[self.post], self.kinds)
     }
 
     fn answer(&self, state: &State) -> ReactionsPage {
@@ -105,23 +106,32 @@ impl Query for PostBatch<'_, PostBatchKinds<'_>> {
 
     fn work(&self, state: &State) -> u64 {
         let lookups = 1 + self.among.as_ref().map_or(0, Vec::len) as u64 / LOOKUPS;
-        let mut posts = self.posts.iter();
+        let PostBatchKinds { kinds, newest } = self.kind;
+        let work_of_newest = |&post: &_| state.work_of_kinds(post, kinds, Order::Newest, newest);
         let mut work = 0;
-        // The rest is estimated once the query is known to be long.
-        while let Some(&post) = posts.next().filter(|_| work <= SHORT_WORK_MAX) {
-            work += state.work_of_kinds(post, self.kind.kinds, Order::Newest, self.kind.newest)
-                * lookups;
+        let mut posts = 0;
+        for group in self.posts.chunks(GROUP_LEN) {
+            // The rest is estimated once the query is known to be long.
+            if work * lookups > SHORT_WORK_MAX {
+                break;
+            }
+            work += match newest {
+                0 => state.work_to_select(group, kinds),
+                _ => group.iter().map(work_of_newest).sum(),
+            };
+            posts += group.len() as u64;
         }
-        work * self.posts.len() as u64 / (self.posts.len() - posts.len()).max(1) as u64
+        work * lookups * self.posts.len() as u64 / posts.max(1)
     }
 
     fn answer(&self, state: &State) -> Self::Answer {
         let PostBatch { ref posts, user, ref among, names_max, .. } = *self;
         let friends = among.as_ref().map(|among| state.friends(among.iter().copied()));
+        let mut items = Vec::with_capacity(posts.len());
         let mut bytes = 0;
-        let mut read = |post| {
-            let mut item =
-                (bytes <= ANSWER_BYTES_MAX).then(|| state.kinds_of(post, self.kind.kinds, user))?;
+        let groups = posts.chunks(GROUP_LEN);
+        let counted = groups.flat_map(|group| state.kinds_of_each(group, self.kind.kinds, user));
+        'posts: for (&post, mut item) in posts.iter().zip(counted) {
             for likes in &mut item.kinds {
                 let kind = Kind::stored(&likes.kind);
                 if self.kind.newest > 0 {
@@ -131,19 +141,20 @@ impl Query for PostBatch<'_, PostBatchKinds<'_>> {
                     friends.as_ref().map(|all| state.liked_by(post, kind, all, names_max));
                 bytes += bytes_of(likes);
                 if bytes > ANSWER_BYTES_MAX {
-                    return None;
+                    break 'posts;
                 }
             }
-            Some(item)
-        };
-        posts.iter().map(|&post| read(post)).collect()
+            items.push(Some(item));
+        }
+        items.resize(posts.len(), None);
+        items
     }
 }
 
 fn bytes_of(item: &KindLikes) -> usize {
     let among = item.among.iter().flat_map(|(_, users)| users);
-    let names = item.newest.iter().map(|(user, _)| user).chain(among).chain([&item.kind]);
-    names.map(|name| name.len() + ITEM_BYTES).sum()
+    let names = item.newest.iter().map(|(user, _)| user).chain(among);
+    item.kind.len() + ITEM_BYTES + names.map(|name| name.len() + ITEM_BYTES).sum::<usize>()
 }
 
 /// A page of the likes of a post.
@@ -193,7 +204,7 @@ impl Query for Steps<'_> {
 
     fn work(&self, state: &State) -> u64 {
         let likes = state.kinds_of(self.post, self.kinds, None).likes;
-        state.work_to_select(self.post, self.kinds) + likes / TIMES
+        state.work_to_select(&[self.post], self.kinds) + likes / TIMES
     }
 
     fn answer(&self, state: &State) -> Vec<u64> {

@@ -238,11 +238,22 @@ impl State {
     }
 
     /// Calls `read` with the sorted likes of a post. The ids of their users can be read as long as the second result exists.
-    pub(super) fn sorted<T>(
+    fn sorted<T>(
         &self,
         post: PostId<'_>,
         kind: Kind<'_>,
         by: SortedBy,
+        read: impl FnOnce(&Sorted<'_, u32>) -> T,
+    ) -> (T, OpenList) {
+        self.sorted_within(post, kind, (by, &PageRequest::ALL_TIMES), read)
+    }
+
+    /// The same for a reader who needs only the likes at some times. A post without an order then sorts only these likes.
+    pub(super) fn sorted_within<T>(
+        &self,
+        post: PostId<'_>,
+        kind: Kind<'_>,
+        (by, times): (SortedBy, &Times),
         read: impl FnOnce(&Sorted<'_, u32>) -> T,
     ) -> (T, OpenList) {
         let store = &self.store;
@@ -252,8 +263,9 @@ impl State {
         let locked = store.slots[slot].read();
         let found = locked.posts.find(&store.ids, post, kind);
         let Some(number) = found.number.filter(|_| found.likers.are_many()) else {
-            let likes = likes_by(found.likers, by);
+            let mut likes = likes_by(found.likers, by);
             drop(locked);
+            likes.retain(|(at, _)| times.contains(at));
             return (read(&List::new(likes, id_of).with_ids(id_of)), open);
         };
         let key = by.key(PostRef::new(slot, number));

@@ -5,11 +5,11 @@
 
 use crate::algebra::id::{Kinds, PostId};
 use crate::algebra::value::Time;
-use crate::indexes::bounds::{Bound, FAN_OUT};
+use crate::indexes::timelines::Part;
 use crate::reads::scope::{FEW_POSTS, POST_WORK, Scope};
 use crate::state::State;
-use crate::storage::likers::{Likers, Taken};
-use crate::storage::slot::SLOTS;
+use crate::storage::likers::{Likers, SomeTimes, Taken};
+use crate::storage::slot::PostRef;
 
 /// Reading this many times is the work of reading one like.
 pub(crate) const TIMES: u64 = 16;
@@ -45,20 +45,52 @@ impl<'a> Counts<'a> {
     }
 
     fn count(&mut self, likers: Likers<'_>) {
-        let Some((&first, later)) = self.starts.split_first() else { return };
-        likers.for_each_time(&(first..=self.end), |time| {
-            self.likes[later.partition_point(|&start| start <= time)] += 1;
+        let Some(&first) = self.starts.first() else { return };
+        likers.visit_times(&(first..=self.end), |times| match times {
+            SomeTimes::One(time) => self.count_one(time),
+            SomeTimes::Sorted(times) => {
+                let start = times.partition_point(|time| time < first);
+                let end = times.partition_point(|time| time <= self.end).max(start);
+                let before = |step| times.partition_point(|time| time < step).min(end) - start;
+                self.count_sorted(end - start, times.range(start..end), before);
+            }
         });
+    }
+
+    /// Adds the likes of one part of a timeline.
+    fn count_part(&mut self, part: &Part) {
+        let likes = part.within(&(self.starts.first().copied()..=Some(self.end)));
+        let before = |step| likes.partition_point(|&(at, _)| at < Some(step));
+        self.count_sorted(likes.len(), likes.iter().filter_map(|&(at, _)| at), before);
+    }
+
+    /// Adds a time that is in a step.
+    fn count_one(&mut self, time: Time) {
+        self.likes[self.starts[1..].partition_point(|&start| start <= time)] += 1;
+    }
+
+    /// Adds `len` sorted times that are all in steps. `before` returns how many of them are before the start of a step.
+    /// It takes one search for each time or for each step, whichever are fewer.
+    fn count_sorted(
+        &mut self,
+        len: usize,
+        times: impl Iterator<Item = Time>,
+        before: impl Fn(Time) -> usize,
+    ) {
+        if len < self.starts.len() {
+            return times.for_each(|time| self.count_one(time));
+        }
+        let ends = self.starts.iter().skip(1).map(|&next| before(next)).chain([len]);
+        let mut start = 0;
+        for (likes, end) in self.likes.iter_mut().zip(ends) {
+            *likes += (end - start) as u64;
+            start = end;
+        }
     }
 }
 
-/// What the bound of a post has to reach if the post has likes in the steps.
-fn least(scope: Scope<'_>, starts: &[Time]) -> Bound {
-    Bound { newest: starts.first().copied(), ..scope.changed_since(0) }
-}
-
 impl State {
-    /// The history of a post. O(likes since the first step began).
+    /// The history of a post. O(likes since the first step began), until a very popular post has sorted its times.
     #[must_use]
     pub fn history(
         &self,
@@ -72,36 +104,27 @@ impl State {
         counts.finish()
     }
 
-    /// The history of all posts of a scope together. It skips most posts that got no like since the first step began.
-    ///
-    /// It locks a slot for at most sixteen posts at a time, so a write never waits for the whole slot to be read.
+    /// The history of all posts of a scope together. A large scope takes one search for each slot and step.
     #[must_use]
     pub fn history_of_scope(&self, scope: Scope<'_>, starts: &[Time], end: Time) -> Vec<u64> {
         let mut counts = Counts::new(starts, end);
         let mut id = Vec::new();
-        let mut read = |slot: usize, numbers: &[u32]| {
-            let posts = &self.store.slots[slot].read().posts;
+        let mut add_post = |counts: &mut Counts<'_>, post: PostRef| {
+            let posts = &self.store.slots[post.slot()].read().posts;
             let ids = &self.store.ids;
-            for &number in numbers {
-                let post = scope.has(posts, ids, number, &mut id).then_some(number);
-                posts.select(ids, post, scope.kinds).for_each(|kind| counts.add(kind.likers));
-            }
+            let number = scope.has(posts, ids, post.number, &mut id).then_some(post.number);
+            posts.select(ids, number, scope.kinds).for_each(|kind| counts.add(kind.likers));
         };
-        let mut least = least(scope, starts);
-        // A list of the scope's posts is the shorter way if the scope is small, or if most other posts were liked too.
-        let listed_max = FEW_POSTS.max(self.work_to_reach(least) as usize / 2);
-        if let Some(posts) = self.posts_in(scope.prefix, listed_max) {
-            for post in posts.iter().filter(|post| scope.reaches(post.slot())) {
-                read(post.slot(), &[post.number]);
-            }
-        } else {
-            let mut numbers = Vec::new();
-            for slot in (0..SLOTS).filter(|&slot| scope.reaches(slot)) {
-                numbers.clear();
-                let mut collect = |run, _: &mut Bound| numbers.extend(run);
-                self.store.slots[slot].read().bounds.search(&mut least, &mut collect);
-                numbers.chunks(FAN_OUT).for_each(|run| read(slot, run));
-            }
+        if let Some(posts) = self.posts_in(scope.prefix, FEW_POSTS) {
+            let posts = posts.into_iter().filter(|post| scope.reaches(post.slot()));
+            posts.for_each(|post| add_post(&mut counts, post));
+        } else if let Some(&first) = starts.first() {
+            self.visit_timeline(scope, Some(first), |slot, part| {
+                counts.count_part(part);
+                for &number in &part.popular {
+                    add_post(&mut counts, PostRef::new(slot, number));
+                }
+            });
         }
         counts.finish()
     }
@@ -109,11 +132,10 @@ impl State {
     /// The work of [`Self::history_of_scope`]. Even a small scope may have a post with most likes of the state.
     #[must_use]
     pub fn work_of_history(&self, scope: Scope<'_>, starts: &[Time]) -> u64 {
-        let posts = match self.posts_in(scope.prefix, FEW_POSTS) {
-            Some(posts) => posts.len() as u64,
-            // Even the shortest search locks each slot.
-            None => SLOTS as u64 + self.work_to_reach(least(scope, starts)),
+        let of_posts = match self.posts_in(scope.prefix, FEW_POSTS) {
+            Some(posts) => posts.len() as u64 * POST_WORK,
+            None => self.work_of_timeline(scope, starts.first().copied()),
         };
-        posts * POST_WORK + self.totals().likes / TIMES
+        of_posts + self.totals().likes / TIMES
     }
 }

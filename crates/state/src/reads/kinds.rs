@@ -1,21 +1,21 @@
-//! Several kinds of one post at once: their counts with the likes of one user, and their likes as one list.
+//! Several kinds of one post at once: their counts, with the likes of one user.
 
 use std::cmp::Reverse;
 
+use compact_str::CompactString;
 use serde::{Deserialize, Serialize};
 
 use crate::algebra::exclusive;
 use crate::algebra::floor::Floors;
-use crate::algebra::id::{Kind, Kinds, Like, PostId, UserId};
+use crate::algebra::id::{Kind, Kinds, PostId, UserId};
 use crate::algebra::length::CausalLength;
 use crate::algebra::value::Value;
-use crate::reads::by_time::{TimedUser, Times};
-use crate::reads::like_list::LikeList;
-use crate::reads::page::{Listed, Merger, Order, PageRequest};
+use crate::reads::by_time::TimedUser;
 use crate::state::State;
+use crate::state::lookups::{LookedUp, Lookup};
+use crate::storage::ids::Ids;
 use crate::storage::kinds::Selected;
-use crate::storage::slot::PostRef;
-use crate::store::SortedBy;
+use crate::storage::posts::{Found, Posts};
 
 /// The kinds that a post shows besides those of the user: the ones with the most likes.
 pub const SHOWN_KINDS_MAX: usize = 200;
@@ -35,8 +35,8 @@ pub struct PostKinds {
 /// One kind of a post.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KindLikes {
-    /// Its name.
-    pub kind: String,
+    /// Its name. A short name takes no allocation, of which a feed would need hundreds.
+    pub kind: CompactString,
     /// How many users like the post so.
     pub likes: u64,
     /// The like of the user.
@@ -45,6 +45,63 @@ pub struct KindLikes {
     pub newest: Vec<TimedUser>,
     /// How many of some users like it, and the names of a few, if the query names any.
     pub among: Option<(u64, Vec<String>)>,
+}
+
+/// The user whose likes a read of several kinds shows. Without a user, all fields are empty.
+struct Reader {
+    /// `None` if the user has no entry in any post.
+    number: Option<u32>,
+    floor: CausalLength,
+    /// Whether the answer has the kinds that were cleared.
+    sees_cleared: bool,
+}
+
+impl Reader {
+    /// Reads a group or all kinds of a post. `found` is the record of the group, or else of the default kind.
+    fn several_kinds(
+        &self,
+        ids: &Ids,
+        found: Found<'_>,
+        posts: &Posts,
+        kinds: Kinds<'_>,
+    ) -> PostKinds {
+        let floor = self.floor;
+        let entry = |kind: Selected<'_>| self.number.and_then(|user| kind.likers.get(user));
+        found.post.into_iter().for_each(|post| posts.prefetch_kinds(post));
+        let mut all = Vec::with_capacity(8);
+        all.extend(posts.select(ids, found.post, kinds).map(|kind| (kind, entry(kind))));
+        let likes = all.iter().map(|(kind, _)| kind.likers.count()).sum();
+        all.retain(|(kind, entry)| kind.likers.count() > 0 || entry.is_some());
+        if all.len() > SHOWN_KINDS_MAX {
+            all.sort_unstable_by_key(|(one, _)| (Reverse(one.likers.count()), one.kind));
+            let others = all.split_off(SHOWN_KINDS_MAX).into_iter();
+            all.extend(others.filter(|(_, entry)| entry.is_some()));
+        }
+        if let Some(post) = found.post.filter(|_| self.sees_cleared) {
+            all.extend(posts.cleared(post).map(|kind| (kind, entry(kind))));
+        }
+        all.sort_unstable_by_key(|(one, _)| one.kind);
+        all.dedup_by_key(|(kind, _)| kind.number);
+        let chosen = all.iter().filter_map(|&(one, entry)| Some((one.kind, entry?)));
+        let chosen = Vec::from_iter(chosen.filter(|(kind, _)| kind.is_choice()));
+        let value = |kind: Kind<'_>, entry: Option<Value>, floors| {
+            let rival = chosen.iter().find(|(other, _)| other.group() == kind.group());
+            let held =
+                entry.or_else(|| rival.map(|&(other, won)| exclusive::value(kind, other, won)));
+            held.unwrap_or_default().max(Floors { user: floor, ..floors }.length().into())
+        };
+        let length = match kinds.named() {
+            Some(group) => value(group, None, found.floors).length(),
+            None => Floors { post: found.floors.post, user: floor, ..Floors::default() }.length(),
+        };
+        let shown = all.iter().map(|&(Selected { kind, likers, .. }, entry)| KindLikes {
+            kind: kind.as_str().into(),
+            likes: likers.count(),
+            value: value(kind, entry, likers.floors()),
+            ..KindLikes::default()
+        });
+        PostKinds { likes, length, kinds: shown.collect() }
+    }
 }
 
 impl State {
@@ -56,167 +113,62 @@ impl State {
         kinds: Kinds<'_>,
         user: Option<UserId<'_>>,
     ) -> PostKinds {
+        self.kinds_of_each(&[post], kinds, user).remove(0)
+    }
+
+    /// The same for several posts, whose lookups overlap.
+    #[must_use]
+    pub fn kinds_of_each(
+        &self,
+        posts: &[PostId<'_>],
+        kinds: Kinds<'_>,
+        user: Option<UserId<'_>>,
+    ) -> Vec<PostKinds> {
+        let mut answers = Vec::with_capacity(posts.len());
         if let Some(kind) = kinds.one() {
-            let value = user.map(|user| self.value(Like { post, kind, user })).unwrap_or_default();
-            let (kind, likes) = (kind.as_str().to_owned(), self.count(post, kind));
-            let kinds = vec![KindLikes { kind, likes, value, ..KindLikes::default() }];
-            return PostKinds { likes, length: value.length(), kinds };
-        }
-        let (ids, floor) =
-            (&self.store.ids, user.map(|user| self.user_floor(user)).unwrap_or_default());
-        let shows_cleared = user.is_some() && kinds.named().is_none() && self.has_floors();
-        let user = user.and_then(|user| ids.find_user(user));
-        self.store.read(post, kinds.named().unwrap_or(Kind::LIKE), |found, posts| {
-            let entry = |kind: Selected<'_>| user.and_then(|user| kind.likers.get(user.number));
-            found.post.into_iter().for_each(|post| posts.prefetch_kinds(post));
-            let mut all = Vec::with_capacity(8);
-            all.extend(posts.select(ids, found.post, kinds).map(|kind| (kind, entry(kind))));
-            let likes = all.iter().map(|(kind, _)| kind.likers.count()).sum();
-            all.retain(|(kind, entry)| kind.likers.count() > 0 || entry.is_some());
-            if all.len() > SHOWN_KINDS_MAX {
-                all.sort_unstable_by_key(|(one, _)| (Reverse(one.likers.count()), one.kind));
-                let others = all.split_off(SHOWN_KINDS_MAX).into_iter();
-                all.extend(others.filter(|(_, entry)| entry.is_some()));
-            }
-            if let Some(post) = found.post.filter(|_| shows_cleared) {
-                all.extend(posts.cleared(post).map(|kind| (kind, entry(kind))));
-            }
-            all.sort_unstable_by_key(|(one, _)| one.kind);
-            all.dedup_by_key(|(kind, _)| kind.number);
-            let chosen = all.iter().filter_map(|&(one, entry)| Some((one.kind, entry?)));
-            let chosen = Vec::from_iter(chosen.filter(|(kind, _)| kind.is_choice()));
-            let value = |kind: Kind<'_>, entry: Option<Value>, floors| {
-                let rival = chosen.iter().find(|(other, _)| other.group() == kind.group());
-                let held =
-                    entry.or_else(|| rival.map(|&(other, won)| exclusive::value(kind, other, won)));
-                held.unwrap_or_default().max(Floors { user: floor, ..floors }.length().into())
-            };
-            let length = match kinds.named() {
-                Some(group) => value(group, None, found.floors).length(),
-                None => {
-                    Floors { post: found.floors.post, user: floor, ..Floors::default() }.length()
-                }
-            };
-            let shown = all.iter().map(|&(Selected { kind, likers, .. }, entry)| KindLikes {
-                kind: kind.as_str().to_owned(),
-                likes: likers.count(),
-                value: value(kind, entry, likers.floors()),
-                ..KindLikes::default()
+            let lookup_of = |&post: &_| Lookup { post, user, needs_time: true };
+            self.look_up(posts, lookup_of, kind, |_, LookedUp { likes, value }| {
+                let kind =
+                    KindLikes { kind: kind.as_str().into(), likes, value, ..KindLikes::default() };
+                answers.push(PostKinds { likes, length: value.length(), kinds: vec![kind] });
             });
-            PostKinds { likes, length, kinds: shown.collect() }
-        })
-    }
-
-    /// The work to find the selected kinds of a post.
-    #[must_use]
-    pub fn work_to_select(&self, post: PostId<'_>, kinds: Kinds<'_>) -> u64 {
-        if kinds.one().is_some() {
-            return 1;
+            return answers;
         }
-        self.store.read(post, Kind::LIKE, |found, posts| {
-            found.post.map_or(0, |post| 1 + posts.other_kinds(post).count() as u64)
-        })
-    }
-
-    /// The work to find the selected kinds of a post, and to read `limit` likes of each in an order.
-    #[must_use]
-    pub fn work_of_kinds(
-        &self,
-        post: PostId<'_>,
-        kinds: Kinds<'_>,
-        order: Order,
-        limit: usize,
-    ) -> u64 {
-        if limit == 0 {
-            return self.work_to_select(post, kinds);
-        }
-        let (slot, by) = (self.slot(post), SortedBy::of(order));
-        let work = |Selected { number, likers, .. }: Selected<'_>| {
-            let read = likers.count().min(limit as u64) / 2;
-            1 + self.work_to_sort(PostRef::new(slot, number), likers, by) + read
+        let ids = &self.store.ids;
+        let mut reader = Reader {
+            number: None,
+            floor: user.map(|user| self.user_floor(user)).unwrap_or_default(),
+            sees_cleared: user.is_some() && kinds.named().is_none() && self.has_floors(),
         };
-        self.store.select(post, kinds, |all| all.map(work).sum())
+        let named = kinds.named().unwrap_or(Kind::LIKE);
+        self.store.read_each(
+            posts,
+            |&post| (post, None),
+            named,
+            |_, found, posts| {
+                // An unknown user is searched again, because that user may like a later post meanwhile.
+                reader.number = reader.number.or_else(|| Some(ids.find_user(user?)?.number));
+                answers.push(reader.several_kinds(ids, found, posts, kinds));
+            },
+        );
+        answers
     }
 
-    /// A page of the likes of a post. O(kinds of the post), plus the page.
-    ///
-    /// The list of one kind by id has no times: looking them up would cost several times as much as the list.
+    /// The work to find the selected kinds of some posts.
     #[must_use]
-    pub fn likes_of_post(
-        &self,
-        post: PostId<'_>,
-        kinds: Kinds<'_>,
-        page: &PageRequest,
-    ) -> LikeList {
-        let mut merger = Merger::new(page);
-        if let Some(kind) = kinds.one() {
-            // The likes of one kind are in order already.
-            return self.likes_of_kind((post, ""), (kind, ""), page, &merger.times());
+    pub fn work_to_select(&self, posts: &[PostId<'_>], kinds: Kinds<'_>) -> u64 {
+        if kinds.one().is_some() {
+            return posts.len() as u64;
         }
-        self.merge_likes(&mut merger, page, (post, ""), kinds);
-        let mut likes = merger.finish();
-        if page.order == Order::ById {
-            for like in &mut likes {
-                let user = UserId::new(&like.user).expect("only valid ids are stored");
-                like.at = self.value(Like { post, kind: Kind::stored(&like.kind), user }).at();
-            }
-        }
-        likes.into()
-    }
-
-    /// Offers a page of each selected kind of a post. `name` stands for the post in the list.
-    pub(super) fn merge_likes(
-        &self,
-        merger: &mut Merger<'_>,
-        page: &PageRequest,
-        (post, name): (PostId<'_>, &str),
-        kinds: Kinds<'_>,
-    ) {
-        let liked: Vec<(String, _)> = self.store.select(post, kinds, |all| {
-            let liked = all.filter(|one| one.likers.count() > 0);
-            liked.map(|one| (one.kind.as_str().to_owned(), one.likers.times())).collect()
-        });
-        for (kind, times) in &liked {
-            if !merger.wants(name, times) {
-                continue;
-            }
-            let kind_name = if kinds.one().is_some() { "" } else { kind };
-            let kind = (Kind::stored(kind), kind_name);
-            merger.offer(&self.likes_of_kind((post, name), kind, page, &merger.times()));
-        }
-    }
-
-    /// A page of the likes that one kind of a post got at these times. The names stand for the post and the kind in the list.
-    fn likes_of_kind(
-        &self,
-        (post, post_name): (PostId<'_>, &str),
-        (kind, kind_name): (Kind<'_>, &str),
-        page: &PageRequest,
-        times: &Times,
-    ) -> LikeList {
-        if times.is_empty() {
-            return LikeList::default();
-        }
-        let by = SortedBy::of(page.order);
-        let after = page.after.as_ref().map(|last| {
-            let is_passed = move |user: &[u8]| {
-                (post_name, user, kind_name) <= (&last.post, last.user.as_bytes(), &last.kind)
-            };
-            (if by == SortedBy::Time { last.at } else { None }, is_passed)
-        });
-        let (found, _open) = self.sorted(post, kind, by, |sorted| {
-            sorted.page(page.order == Order::Newest, times, after, page.limit)
-        });
-        let mut likes = LikeList::with_capacity(found.len());
-        self.for_each_liker(&found, |user, at| {
-            likes.push(Listed { post: post_name, user, kind: kind_name, at });
-        });
-        likes
-    }
-}
-
-impl SortedBy {
-    fn of(order: Order) -> Self {
-        if order == Order::ById { Self::Id } else { Self::Time }
+        let mut work = 0;
+        self.store.read_each(
+            posts,
+            |&post| (post, None),
+            Kind::LIKE,
+            |_, found, posts| {
+                work += found.post.map_or(0, |post| 1 + posts.other_kinds(post).count() as u64);
+            },
+        );
+        work
     }
 }

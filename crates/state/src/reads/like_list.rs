@@ -70,10 +70,19 @@ impl LikeList {
     #[inline]
     #[must_use]
     pub fn likes(&self) -> impl ExactSizeIterator<Item = Listed<&str>> + DoubleEndedIterator {
-        self.likes.iter().map(|&Item { bounds, at }| {
-            let id = |index: usize| &self.ids[bounds[index] as usize..bounds[index + 1] as usize];
-            Listed { post: id(0), user: id(1), kind: id(2), at }
-        })
+        self.likes.iter().map(|item| self.like(item))
+    }
+
+    /// The like at an index.
+    #[inline]
+    pub(super) fn get(&self, index: usize) -> Option<Listed<&str>> {
+        self.likes.get(index).map(|item| self.like(item))
+    }
+
+    #[inline]
+    fn like(&self, &Item { bounds, at }: &Item) -> Listed<&str> {
+        let id = |index: usize| &self.ids[bounds[index] as usize..bounds[index + 1] as usize];
+        Listed { post: id(0), user: id(1), kind: id(2), at }
     }
 
     /// Copies of the likes that own their ids.
@@ -83,11 +92,18 @@ impl LikeList {
     }
 }
 
+impl<'a> FromIterator<Listed<&'a str>> for LikeList {
+    fn from_iter<I: IntoIterator<Item = Listed<&'a str>>>(likes: I) -> Self {
+        let likes = likes.into_iter();
+        let mut list = Self::with_capacity(likes.size_hint().0);
+        likes.for_each(|like| list.push(like));
+        list
+    }
+}
+
 impl From<Vec<Listed>> for LikeList {
     fn from(likes: Vec<Listed>) -> Self {
-        let mut list = Self::with_capacity(likes.len());
-        likes.iter().for_each(|like| list.push(like.borrowed()));
-        list
+        likes.iter().map(Listed::borrowed).collect()
     }
 }
 

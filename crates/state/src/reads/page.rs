@@ -1,6 +1,6 @@
 //! Pages of lists of likes. The lists of a post, a user and a scope share their items, their orders and their cursors.
 
-use std::collections::BinaryHeap;
+use std::cmp::Ordering;
 
 use serde::{Deserialize, Serialize};
 
@@ -49,8 +49,10 @@ pub struct PageRequest {
 /// Selects a page from the likes of several lists.
 pub(super) struct Merger<'a> {
     page: &'a PageRequest,
-    /// Each after its [rank](Order::rank). The last one of the page is on top.
-    likes: BinaryHeap<(u32, Listed)>,
+    /// The page as it was at the last sort, and then the likes that have come since.
+    likes: LikeList,
+    /// Whether the page was full at the last sort.
+    is_full: bool,
 }
 
 impl Listed {
@@ -72,12 +74,17 @@ impl Listed<&str> {
 
 impl Order {
     /// Likes with a lower rank come first.
-    fn rank(self, at: Option<Time>) -> u32 {
+    pub(super) fn rank(self, at: Option<Time>) -> u32 {
         match self {
             Self::Newest => u32::MAX - at.map_or(0, Time::seconds),
             Self::Oldest => at.map_or(0, Time::seconds),
             Self::ById => 0,
         }
+    }
+
+    #[inline]
+    fn compare(self, one: &Listed<&str>, other: &Listed<&str>) -> Ordering {
+        self.rank(one.at).cmp(&self.rank(other.at)).then_with(|| one.cmp(other))
     }
 }
 
@@ -96,32 +103,35 @@ impl PageRequest {
     pub fn combine(&self, parts: &[LikeList]) -> LikeList {
         let mut merger = Merger::new(self);
         parts.iter().for_each(|part| merger.offer(part));
-        merger.finish().into()
+        merger.finish()
+    }
+
+    /// The times of the page from its cursor on, and up to the time of its last like if that like is known.
+    pub(super) fn times_until(&self, end: Option<Option<Time>>) -> Times {
+        let (first, last) = self.times.clone().into_inner();
+        let cursor = self.after.as_ref().map(|like| like.at);
+        let [earliest, latest] = match self.order {
+            Order::Newest => [end, cursor],
+            Order::Oldest => [cursor, end],
+            Order::ById => [None, None],
+        };
+        first.max(earliest.flatten())..=last.min(latest.unwrap_or(last))
     }
 }
 
 impl<'a> Merger<'a> {
-    pub(super) const fn new(page: &'a PageRequest) -> Self {
-        Self { page, likes: BinaryHeap::new() }
+    pub(super) fn new(page: &'a PageRequest) -> Self {
+        Self { page, likes: LikeList::default(), is_full: false }
     }
 
-    /// The last like so far, if the page is full.
-    fn last(&self) -> Option<&Listed> {
-        self.likes.peek().filter(|_| self.likes.len() >= self.page.limit).map(|(_, like)| like)
+    /// A like that no like of the page comes after, if one is known.
+    fn last(&self) -> Option<Listed<&str>> {
+        self.likes.get(self.page.limit.checked_sub(1).filter(|_| self.is_full)?)
     }
 
     /// The times of the likes that can still get onto the page.
     pub(super) fn times(&self) -> Times {
-        let (mut first, mut last) = self.page.times.clone().into_inner();
-        let ends = [self.page.after.as_ref(), self.last()].map(|end| end.map(|like| like.at));
-        let [earliest, latest] = match self.page.order {
-            Order::Newest => [ends[1], ends[0]],
-            Order::Oldest => ends,
-            Order::ById => [None, None],
-        };
-        first = first.max(earliest.flatten());
-        last = last.min(latest.unwrap_or(last));
-        first..=last
+        self.page.times_until(self.last().map(|last| last.at))
     }
 
     /// Whether a post whose likes are within these times can have one for the page.
@@ -129,27 +139,37 @@ impl<'a> Merger<'a> {
         let order = self.page.order;
         let best = order.rank(*times.start()).min(order.rank(*times.end()));
         overlap(times, &self.times())
-            && self.last().is_none_or(|last| (best, post) <= (order.rank(last.at), &last.post))
+            && self.last().is_none_or(|last| (best, post) <= (order.rank(last.at), last.post))
     }
 
-    /// Adds the likes of a list that begins after the page before. It copies only those that get onto the page.
+    /// Adds the likes of a sorted list that begins after the page before. It copies only those that can get onto the page.
     pub(super) fn offer(&mut self, list: &LikeList) {
-        let order = self.page.order;
+        let PageRequest { order, limit, .. } = *self.page;
         for like in list.likes() {
-            let rank = order.rank(like.at);
-            let is_after = |last: &Listed| (rank, &like) > (order.rank(last.at), &last.borrowed());
-            if self.last().is_some_and(is_after) {
-                continue;
+            if self.last().is_some_and(|last| order.compare(&like, &last).is_gt()) {
+                break;
             }
-            self.likes.push((rank, like.owned()));
-            if self.likes.len() > self.page.limit {
-                self.likes.pop();
-            }
+            self.likes.push(like);
+        }
+        // A sort reads the whole page, so a full page first collects a quarter of further likes.
+        let surplus = if self.is_full { 1 + limit / 4 } else { 0 };
+        if self.likes.len() >= limit.saturating_add(surplus) {
+            self.likes = self.sorted();
+            self.is_full = true;
         }
     }
 
-    pub(super) fn finish(self) -> Vec<Listed> {
-        self.likes.into_sorted_vec().into_iter().map(|(_, like)| like).collect()
+    pub(super) fn finish(self) -> LikeList {
+        let is_sorted = self.is_full && self.likes.len() == self.page.limit;
+        if is_sorted { self.likes } else { self.sorted() }
+    }
+
+    /// The page so far.
+    fn sorted(&self) -> LikeList {
+        let mut likes = Vec::from_iter(self.likes.likes());
+        // This sort merges the parts that are in order already.
+        likes.sort_by(|one, other| self.page.order.compare(one, other));
+        likes.into_iter().take(self.page.limit).collect()
     }
 }
 

@@ -73,7 +73,7 @@ impl State {
         if self.has_kind(like.post, like.kind) {
             return 0;
         }
-        self.work_to_select(like.post, Kinds::ALL)
+        self.work_to_select(&[like.post], Kinds::ALL)
     }
 
     fn has_kind(&self, post: PostId<'_>, kind: Kind<'_>) -> bool {

@@ -1,4 +1,4 @@
-//! The posts whose ids begin with a prefix, such as those of an author: their total, and their likes as one list.
+//! The posts whose ids begin with a prefix, such as those of an author, and what these posts add up to.
 //!
 //! A scope of a few posts is counted for each read. A larger one keeps a [tally](crate::indexes::tallies), so a read costs
 //! what has changed since the last one, or what the scope holds if that is less.
@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use crate::algebra::id::{Kind, Kinds, PostId};
 use crate::indexes::bounds::{Bound, FAN_OUT, kind_bits};
 use crate::indexes::cache::ScopeKey;
-use crate::indexes::tallies::{Run, Tally};
-use crate::reads::page::{Listed, Merger, Order, PageRequest, overlap};
+use crate::indexes::tallies::Tally;
+use crate::reads::page::PageRequest;
 use crate::state::State;
 use crate::storage::ids::Ids;
 use crate::storage::kinds::Selected;
@@ -24,9 +24,6 @@ pub(super) const FEW_POSTS: usize = 256;
 
 /// Counting a post is the work of reading this many likes.
 pub(super) const POST_WORK: u64 = 8;
-
-/// The most likes of a post that are sorted while the tally is locked.
-const LOCKED_SORT_MAX: u64 = 2_000;
 
 /// The work of a search is estimated from one of this many slots.
 const SAMPLED: usize = 64;
@@ -122,50 +119,6 @@ impl State {
         })
     }
 
-    /// A page of the likes of a scope. For the newest likes it reads little more than their posts. Other pages read the posts
-    /// that have likes before and after them.
-    #[must_use]
-    pub fn likes_of_scope(&self, scope: Scope<'_>, page: &PageRequest) -> Vec<Listed> {
-        let mut merger = Merger::new(page);
-        let mut buffer = Vec::new();
-        // Posts that take long to sort are read last, when other readers no longer wait for the tally.
-        let mut unsorted = Vec::new();
-        let mut read = |(first, run): (PostRef, &Run)| {
-            if page.order == Order::Newest && run.times.end() < merger.times().start() {
-                return None;
-            }
-            let numbers = (0..FAN_OUT as u32).filter(|bit| run.posts >> bit & 1 == 1);
-            for number in numbers.map(|bit| first.number + bit) {
-                if !overlap(&run.times, &merger.times()) {
-                    break;
-                }
-                let slot = self.store.slots[first.slot()].read();
-                let post = slot.posts.ids(&self.store.ids, number, &mut buffer).map(|(id, _)| id);
-                drop(slot);
-                let Some(post) = post.filter(|post| merger.wants(post.as_str(), &run.times)) else {
-                    continue;
-                };
-                if run.count() > LOCKED_SORT_MAX
-                    && self.work_of_kinds(post, scope.kinds, page.order, 1) > LOCKED_SORT_MAX
-                {
-                    unsorted.push(post.as_str().to_owned());
-                } else {
-                    self.merge_likes(&mut merger, page, (post, post.as_str()), scope.kinds);
-                }
-            }
-            Some(())
-        };
-        self.tally(scope, |tally| match page.order {
-            Order::Newest => tally.runs().rev().try_for_each(&mut read),
-            Order::Oldest | Order::ById => tally.runs().try_for_each(&mut read),
-        });
-        for name in &unsorted {
-            let post = PostId::new(name).expect("only valid ids are stored");
-            self.merge_likes(&mut merger, page, (post, name), scope.kinds);
-        }
-        merger.finish()
-    }
-
     /// The work before a scope can be read.
     #[must_use]
     pub fn work_of_scope(&self, scope: Scope<'_>) -> u64 {
@@ -203,7 +156,7 @@ impl State {
     }
 
     /// Calls `read` with the current tally of a scope.
-    fn tally<T>(&self, scope: Scope<'_>, read: impl FnOnce(&Tally) -> T) -> T {
+    pub(super) fn tally<T>(&self, scope: Scope<'_>, read: impl FnOnce(&Tally) -> T) -> T {
         if let Some(posts) = self.posts_in(scope.prefix, FEW_POSTS) {
             return read(&self.tally_of(scope, posts));
         }

@@ -1,6 +1,6 @@
 //! The *caches* of a state: all that a read builds and keeps to make later reads faster.
 //!
-//! These are the orders, leaderboards, ladders and tallies among the [indexes](crate::indexes), and the
+//! These are the orders, leaderboards, ladders, tallies and timelines among the [indexes](crate::indexes), and the
 //! [sorted times](crate::storage::recent_times) of very popular posts. Dropping a cache changes no answer.
 
 use crate::state::State;
@@ -13,8 +13,9 @@ impl State {
     pub fn limit_caches(&self, bytes: usize) {
         self.store.likers.set_bytes_max(bytes / 4);
         self.store.liked_posts.set_bytes_max(bytes / 4);
-        self.store.ladders.set_bytes_max(bytes / 4);
-        self.store.tallies.set_bytes_max(bytes / 4);
+        self.store.timelines.set_bytes_max(bytes / 4);
+        self.store.ladders.set_bytes_max(bytes / 8);
+        self.store.tallies.set_bytes_max(bytes / 8);
     }
 
     /// An estimate of the memory that the caches take. It includes the sorted times of other states in this process. O(1).
@@ -26,6 +27,7 @@ impl State {
             + store.leaderboards.bytes()
             + store.ladders.bytes()
             + store.tallies.bytes()
+            + store.timelines.bytes()
             + recent_times::bytes_in_process()
     }
 
@@ -37,6 +39,7 @@ impl State {
         store.leaderboards.clear();
         store.ladders.clear();
         store.tallies.clear();
+        store.timelines.clear();
         for slot in &store.slots {
             slot.read().posts.clear_recent_times();
         }

@@ -17,6 +17,7 @@ use crate::algebra::value::{Time, Value};
 use crate::encoding::digest::Digests;
 use crate::storage::gaps::{self, UserEntry};
 use crate::storage::large::Large;
+use crate::storage::ranked_list::RankedList;
 use crate::storage::section::{Section, one_if_within};
 
 pub(super) const HAS_POST_FLOOR: u8 = 1;
@@ -35,6 +36,13 @@ pub(crate) type Liker = (Option<Time>, u32);
 pub(crate) struct Likers<'a> {
     body: &'a [u8],
     large: Option<&'a Large>,
+}
+
+/// Times of some likes of a post.
+pub(crate) enum SomeTimes<'a> {
+    One(Time),
+    /// In ascending order. The list can also have times that nobody has asked for.
+    Sorted(&'a RankedList<Time>),
 }
 
 /// Entries that were taken or copied out of a post, with the floors that it had.
@@ -320,18 +328,30 @@ impl<'a> Likers<'a> {
     /// Calls `visit` with the time of each like within these times. It reads little more than the likes since the first.
     #[inline]
     pub(crate) fn for_each_time(self, times: &RangeInclusive<Time>, mut visit: impl FnMut(Time)) {
-        let mut visit =
-            |time: Option<Time>| time.filter(|time| times.contains(time)).map(&mut visit);
+        match self.large {
+            Some(large) => {
+                large.sections().for_each(|section| section.for_each_time(times, &mut visit))
+            }
+            None => gaps::entries(self.list())
+                .filter_map(|(_, value)| value.at().filter(|time| times.contains(time)))
+                .for_each(visit),
+        }
+    }
+
+    /// The same, but a very popular post hands over whole lists of sorted times.
+    pub(crate) fn visit_times(
+        self,
+        times: &RangeInclusive<Time>,
+        mut visit: impl FnMut(SomeTimes<'_>),
+    ) {
         let Some(large) = self.large else {
-            return gaps::entries(self.list()).for_each(|(_, value)| _ = visit(value.at()));
+            return self.for_each_time(times, |time| visit(SomeTimes::One(time)));
         };
         for section in large.sections() {
-            section.times.visit_since(*times.start(), |block| {
-                // The first test takes few instructions for many times.
-                let is_recent = |any, time: &Option<Time>| any | (*time >= Some(*times.start()));
-                let recent = block.chunks(16).filter(|some| some.iter().fold(false, is_recent));
-                recent.flatten().for_each(|&time| _ = visit(time));
-            });
+            match section.sorted_since(*times.start()) {
+                Some(sorted) => visit(SomeTimes::Sorted(sorted.times())),
+                None => section.for_each_time(times, |time| visit(SomeTimes::One(time))),
+            }
         }
     }
 }

@@ -89,6 +89,10 @@ impl SortedTimes {
         }
     }
 
+    pub(super) const fn times(&self) -> &RankedList<Time> {
+        &self.times
+    }
+
     /// O(log n).
     pub(super) fn count_within(&self, times: &RangeInclusive<Time>) -> u64 {
         let end = self.times.partition_point(|time| time <= *times.end());

@@ -133,6 +133,18 @@ impl Section {
         likes.into()
     }
 
+    /// Calls `visit` with the time of each like within these times. It reads little more than the likes since the first.
+    #[inline]
+    pub(super) fn for_each_time(&self, times: &RangeInclusive<Time>, mut visit: impl FnMut(Time)) {
+        self.times.visit_since(*times.start(), |block| {
+            // The first test takes few instructions for many times.
+            let is_recent = |any, time: &Option<Time>| any | (*time >= Some(*times.start()));
+            let recent = block.chunks(16).filter(|some| some.iter().fold(false, is_recent));
+            let within = recent.flatten().flatten().filter(|time| times.contains(time));
+            within.for_each(|&time| visit(time));
+        });
+    }
+
     /// The entries from the user `first` on, in order.
     pub(super) fn entries_from(&self, first: u32) -> impl Iterator<Item = UserEntry> {
         let times = self.times.iter_from(&self.users, first);

@@ -25,4 +25,5 @@ mod laws;
 mod lists;
 mod reference;
 mod timed_lists;
+mod timelines;
 mod transfer;

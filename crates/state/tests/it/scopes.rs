@@ -25,7 +25,9 @@ pub(crate) fn check(state: &State, likes: &[Listed], posts: [&str; 2], users: [&
         check_total_and_top(state, scope, &in_scope);
         check_history(state, scope, &in_scope);
         let received = in_scope.iter().map(|&like| Listed { kind: kind(like), ..like.clone() });
-        check_pages(received.collect(), &ORDERS[..2], |page| state.likes_of_scope(scope, page));
+        check_pages(received.collect(), &ORDERS[..2], |page| {
+            state.likes_of_scope(scope, page).to_vec()
+        });
         for id in users {
             let (user, own) =
                 (UserId::new(id).unwrap(), in_scope.iter().filter(|like| like.user == id));

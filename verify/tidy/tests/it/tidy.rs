@@ -8,8 +8,9 @@ const FUNCTION_LINES_MAX: usize = 70;
 
 /// The allowed dependencies of the pure crates. Before you add one, check that it reads no clock, opens no files or
 /// sockets, and uses no random source.
-const PURE_DEPENDENCIES: [&str; 11] = [
+const PURE_DEPENDENCIES: [&str; 12] = [
     "bytes",
+    "compact_str",
     "foca",
     "likewise-state",
     "parking_lot",

@@ -67,7 +67,7 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
                 }
             };
             let (all, digest) = Box::pin(in_turn(visitor, read)).await?;
-            let counts = all.kinds.into_iter().map(|shown| (shown.kind, shown.likes));
+            let counts = all.kinds.into_iter().map(|shown| (shown.kind.into(), shown.likes));
             (all.likes, Some(counts.collect()), digest)
         }
     };
