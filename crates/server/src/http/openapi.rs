@@ -15,11 +15,13 @@ use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement
 use utoipa::openapi::{ContentBuilder, Ref, RefOr};
 use utoipa::{Modify, OpenApi};
 
+use self::discriminators::Discriminators;
 use crate::http::handlers::{Operations, routes};
 use crate::http::request::call::Call;
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::{ApiError, PROBLEM_JSON};
 
+mod discriminators;
 mod problems;
 
 #[derive(OpenApi)]
@@ -35,7 +37,7 @@ mod problems;
         (name = "pages", description = "These routes serve the web pages and the like button."),
     ),
     components(schemas(ProblemDocument)),
-    modifiers(&Routes),
+    modifiers(&Routes, &Discriminators),
 )]
 struct Document;
 

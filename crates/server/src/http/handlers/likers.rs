@@ -28,15 +28,19 @@ const ORDER: Parameter = page::ORDER.about(
     "Which like comes first. By default the list is sorted by id, or with `since` or `until` the newest comes first",
 );
 
-parameters!(ToList: POST, ORDER, LIMIT, CURSOR, KINDS, CONSISTENCY_OF_POSTS, TIMEOUT, LIKED_SINCE, UNTIL);
+const LEVEL: Parameter = CONSISTENCY_OF_POSTS.about(
+    "`local` asks this node only, `linearizable` a majority of the voters. Each page is then consistent by itself, and \
+     several pages together are not a snapshot. Lists by time and lists of several kinds need `local`. Defaults to the \
+     node's setting",
+);
+
+parameters!(ToList: POST, ORDER, LIMIT, CURSOR, KINDS, LEVEL, TIMEOUT, LIKED_SINCE, UNTIL);
 
 /// Lists the users who like a post.
 ///
 /// Users are sorted by the bytes of their ids, in the same order on all nodes, so concurrent likes
-/// neither repeat nor hide a user on another page. With consistency `linearizable`, each page is
-/// consistent by itself; several pages together are not a snapshot.
-///
-/// Lists by time and lists of several kinds need consistency `local`. An unknown time counts as the oldest.
+/// neither repeat nor hide a user on another page.
+/// In a list by time, an unknown time counts as the oldest.
 #[utoipa::path(
     get, path = "/v1/posts/{post}/likes", operation_id = "listLikesOfPost", tag = "posts",
     params(ToList),

@@ -33,10 +33,19 @@ use crate::http::response::{json, non_default, tagged_json};
 use crate::presence::Presence;
 use crate::timestamp;
 
-const LEVEL: Parameter = CONSISTENCY.about("`local` reads only this node's copy. `quorum` and `linearizable` ask a majority of the voters: `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting");
+const WRITE_LEVEL: Parameter = CONSISTENCY.about(
+    "`local` decides by this node's copy. `quorum` is linearizable per like, and `linearizable` per post. With these two, \
+     the response arrives once the write is durable on a majority of the voters. It has `liked` and `version` as of this \
+     write, but no count. A late retry with `seen` gets the same response, even if the user has clicked again since. \
+     Defaults to the node's setting",
+);
+const READ_LEVEL: Parameter = CONSISTENCY.about(
+    "`local` reads only this node's copy. `quorum` and `linearizable` ask a majority of the voters, and ignore `seen`: \
+     `quorum` is linearizable per like, `linearizable` per post. Defaults to the node's setting",
+);
 
-parameters!(ToWrite: POST, LIKER, SEEN, KIND, LEVEL, TIMEOUT);
-parameters!(ToRead: POST, LIKER, SEEN, KIND.about("The kind of like, `like` by default, or a group such as `vote:`"), LEVEL, TIMEOUT, IF_NONE_MATCH);
+parameters!(ToWrite: POST, LIKER, SEEN, KIND, WRITE_LEVEL, TIMEOUT);
+parameters!(ToRead: POST, LIKER, SEEN, KIND.about("The kind of like, `like` by default, or a group such as `vote:`"), READ_LEVEL, TIMEOUT, IF_NONE_MATCH);
 
 /// Likes a post.
 ///
@@ -44,10 +53,6 @@ parameters!(ToRead: POST, LIKER, SEEN, KIND.about("The kind of like, `like` by d
 /// [the right `seen`](#versions-and-safe-clicks), a request that arrives late can't undo a newer click.
 ///
 /// If `kind` is a choice such as `vote:down`, the like replaces the user's other choice in that group.
-///
-/// With consistency `quorum` or `linearizable`, the response arrives once the like is durable on a
-/// majority of the voters. It contains `liked` and `version` as of this write, but no count. A late
-/// retry with `seen` gets the same response, even if the user has unliked the post since.
 #[utoipa::path(
     put, path = "/v1/posts/{post}/likes/{user}", operation_id = "likePost", tag = "likes",
     params(ToWrite),
@@ -64,7 +69,6 @@ pub(crate) async fn like(call: Call<'_>) -> Result<Response, ApiError> {
 /// Unlikes a post.
 ///
 /// Retrying is as safe as for a like. Unliking a post that the user does not like is not an error.
-/// `consistency` works as for a like.
 ///
 /// With a group such as `vote:` as `kind`, it removes whichever choice the user has. The response then has the `version`
 /// and the `likes` of the whole group, and names the removed choice as `replaced`.
@@ -259,7 +263,7 @@ fn value_of(api: &Api, like: Like<'_>, agreed: &Agreed) -> Value {
 /// Returns whether a user likes a post.
 ///
 /// With `seen`, the response is at least as new as that version: clients see their own writes even on nodes that have
-/// not received them yet. With consistency `quorum` or `linearizable` this is always so, and `seen` is ignored.
+/// not received them yet.
 ///
 /// For a group, the response has the user's `choice`, and an even `version` that is the `seen` to switch or to unlike it.
 /// It ignores `seen`, which does not tell the choice.

@@ -21,19 +21,23 @@ use crate::budgets::visitor::in_turn;
 use crate::http::handlers::deletion;
 use crate::http::request::call::Call;
 use crate::http::request::parameter::{
-    CONSISTENCY_OF_POSTS, IF_NONE_MATCH, KIND, KINDS, POST, TIMEOUT, parameters,
+    CONSISTENCY_OF_POSTS, IF_NONE_MATCH, KIND, KINDS, POST, Parameter, TIMEOUT, parameters,
 };
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default, tagged_json};
 
-parameters!(ToCount: POST, KINDS, CONSISTENCY_OF_POSTS, TIMEOUT, IF_NONE_MATCH);
+const LEVEL: Parameter = CONSISTENCY_OF_POSTS.about(
+    "`local` asks this node only. With `linearizable`, the count and the ETag are those of a majority of the voters, and \
+     `kind=*` is not offered. Defaults to the node's setting",
+);
+
+parameters!(ToCount: POST, KINDS, LEVEL, TIMEOUT, IF_NONE_MATCH);
 parameters!(ToCountKinds: POST, KIND.about("Count only this kind or group; all kinds by default"));
 
 /// Counts the likes of a post.
 ///
 /// A post without likes has the count 0. Two nodes return the same ETag exactly if they have the same likes of the
-/// post. With consistency `linearizable`, count and ETag are those of a majority of the voters. That is not offered
-/// for `kind=*`. For a visitor, the ETag depends only on the counts.
+/// post. For a visitor, the ETag depends only on the counts.
 #[utoipa::path(
     get, path = "/v1/posts/{post}", operation_id = "getPost", tag = "posts",
     params(ToCount),

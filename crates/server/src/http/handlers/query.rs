@@ -28,7 +28,7 @@ use crate::http::quorum::only_local;
 use crate::http::request::body::{check_json, object, read};
 use crate::http::request::call::Call;
 use crate::http::request::id::Id;
-use crate::http::request::parameter::{CONSISTENCY_OF_POSTS, KIND, TIMEOUT, parameters};
+use crate::http::request::parameter::{CONSISTENCY_OF_POSTS, KIND, Parameter, TIMEOUT, parameters};
 use crate::http::response::error::ApiError;
 use crate::http::response::non_default;
 
@@ -64,7 +64,13 @@ pub(crate) struct Query<'a> {
     newest: usize,
 }
 
-parameters!(ToQuery: KIND.about("The kind of like if the body has none, `like` by default"), CONSISTENCY_OF_POSTS, TIMEOUT);
+const LEVEL: Parameter = CONSISTENCY_OF_POSTS.about(
+    "`local` asks this node only, `linearizable` a majority of the voters. Each post is then consistent by itself, and \
+     the posts together are not a snapshot. If the voters don't agree on one post, the whole query fails. Defaults to \
+     the node's setting",
+);
+
+parameters!(ToQuery: KIND.about("The kind of like if the body has none, `like` by default"), LEVEL, TIMEOUT);
 
 /// Counts the likes of many posts, and returns which of them a user likes.
 ///
@@ -76,9 +82,6 @@ parameters!(ToQuery: KIND.about("The kind of like if the body has none, `like` b
 /// vote, take the highest version of all choices in the group, and round it up to an even number.
 ///
 /// With `--jwt-posts`, the response leaves out each post about which the caller's JWT must not learn that much.
-///
-/// With consistency `linearizable`, the posts are read concurrently and each is consistent by itself; together they are
-/// not a snapshot. If the voters don't agree on one post, the whole query fails.
 #[utoipa::path(
     post, path = "/v1/query", operation_id = "queryPosts", tag = "posts",
     params(ToQuery),

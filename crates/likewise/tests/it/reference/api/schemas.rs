@@ -113,7 +113,9 @@ impl<'a> Objects<'a> {
             if variants.is_empty() {
                 page += &fields(object);
             }
-            for variant in variants {
+            for name in variants.into_iter().filter_map(referred) {
+                self.described.insert(name);
+                let variant = &schemas[name];
                 let tag = type_of(&variant["properties"]["type"]);
                 page +=
                     &format!("\n**The type {tag}.** {}\n{}", sentence(variant), fields(variant));
