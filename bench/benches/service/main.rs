@@ -13,6 +13,7 @@
 //! - `backup_baseline`: a full backup, a restart and two restores next to the binary in `LIKEWISE_BENCH_BASELINE`.
 //! - `import`: the time and the memory of `likewise import`.
 //! - `merge`: the time and the memory of `likewise merge`, next to an import of the same likes.
+//! - `remove`: the CPU time of `likewise remove` for 1,000 likes.
 //! - `moving`: latency and bytes while shards are opened and closed.
 //! - `copies`: likes with `--min-copies 2`, next to one copy and to `consistency=quorum`.
 //! - `overload`: what servers answer in time during a peak, next to nginx and Valkey; see [`overload`].
@@ -60,6 +61,7 @@ mod growth;
 mod recovery;
 mod import;
 mod merge;
+mod remove;
 mod moving;
 mod copies;
 mod overload;
@@ -131,7 +133,7 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Benchmark); 19] = [
+const PARTS: [(&str, Benchmark); 20] = [
     ("comparison", comparison::run),
     ("more_nodes", more_nodes::run),
     ("scaling", scaling::run),
@@ -143,6 +145,7 @@ const PARTS: [(&str, Benchmark); 19] = [
     ("backup_baseline", recovery::backup_baseline::run),
     ("import", import::run),
     ("merge", merge::run),
+    ("remove", remove::run),
     ("moving", moving::run),
     ("copies", copies::run),
     ("overload", overload::run),

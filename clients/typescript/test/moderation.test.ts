@@ -1,6 +1,6 @@
 // The recipes of docs/building/moderation.md as they are written, on a node with tokens.
 
-import { deepEqual, equal, match, rejects, throws } from "node:assert/strict";
+import { deepEqual, equal, rejects, throws } from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
@@ -32,7 +32,7 @@ const LIKES_OF_ANN = [
 
 async function start(t: TestContext, settings = "") {
   const { folder, bash } = openShell(t);
-  const token = bash("likewise token write --add-to tokens | tee admin.token").trim();
+  const token = bash("likewise token admin --add-to tokens | tee admin.token").trim();
   const config = join(folder, "likewise.toml");
   writeFileSync(config, settings);
   const { url } = await startNode(t, ...FLAGS, "--config", config, "--tokens-file", join(folder, "tokens"), "--jwks-file", writeKeys(folder));
@@ -51,23 +51,43 @@ async function likeAndWait(page: Page, count: number) {
   await page.getByRole("status").getByText(`Likes: ${count}`).waitFor();
 }
 
-test("a wave of bots is removed, and a reader who was taken for a bot gets her likes back", async (t) => {
+const [LIST_SPAMMERS, ERASE_SPAMMERS] = codeOf("operating/memory.md")("Erasing spammers");
+const likesOf = (user: string, posts: number, hours: number) => postsUpTo(posts).map((post) => ({ post, user, at: hoursAgo(hours) }));
+
+test("the likes of test users and old likes are counted, and stay", async (t) => {
   const { shell, stored, owner } = await start(t);
-  const likesOf = (user: string, posts: number, hours: number) => postsUpTo(posts).map((post) => ({ post, user, at: hoursAgo(hours) }));
-  await owner.write([...likesOf("bob", 100, 51), ...likesOf("early", 120, 53), ...likesOf("late", 120, 49)]);
+  await owner.write([...likesOf("test-1", 3, 1), ...likesOf("tester", 2, 6 * 365 * 24), ...LIKES_OF_ANN]);
+  const before = stored();
+  deepEqual(shell(blocksOf("Remove likes")[0]).match(/would remove \d+/g), ["would remove 3", "would remove 2"]);
+  deepEqual(stored(), before);
+});
+
+test("a wave of anonymous bots is removed, and the printed command brings the likes back", async (t) => {
+  const { shell, stored, owner } = await start(t);
+  await owner.write([...likesOf("bob", 3, 51), ...likesOf("anon:early", 3, 53), ...likesOf("anon:late", 3, 49)]);
+  const real = stored();
+  await owner.write(["anon:1", "anon:2"].flatMap((bot) => likesOf(bot, 3, 51)));
+  const withBots = stored();
+  const output = shell(blocksOf("Find and remove")[0]);
+  deepEqual(stored(), real);
+  shell(output.match(/likewise import .*/)![0]);
+  deepEqual(stored(), withBots);
+});
+
+test("spammers are erased, and a reader who was taken for one gets her likes back", async (t) => {
+  const { shell, stored, owner } = await start(t);
+  await owner.write(likesOf("bob", 1000, 51));
   const withoutAnn = stored();
-  await owner.write([...LIKES_OF_ANN, ...likesOf("ann", 110, 51)]);
+  await owner.write([...LIKES_OF_ANN, ...likesOf("ann", 1001, 51)]);
   await owner.unlike("blog/0", "ann");
   const real = stored();
   const bots = ["anon:bot", "--likes", "not bob", "it's \"a\" \\ bot", "bot\nbob"];
-  equal((await owner.write(bots.flatMap((bot) => likesOf(bot, 120, 51)))).rejected, 0);
+  equal((await owner.write(bots.flatMap((bot) => likesOf(bot, 1001, 51)))).rejected, 0);
 
-  const [list, choose, erase, rescue] = blocksOf("Find and remove");
-  match(shell(list), /^( +120 .*\n){5} +109 "ann"\n +100 "bob"\n$/);
-  shell(choose + erase + erase);
+  shell(LIST_SPAMMERS + ERASE_SPAMMERS + ERASE_SPAMMERS);
   deepEqual(stored(), withoutAnn);
   for (const bot of bots) await rejects(owner.like("blog/0", bot), { status: 410 });
-  shell(rescue.replace(/before-\S+/, "before-*") + blocksOf("Restore")[0]);
+  shell(blocksOf("Find and remove")[1] + blocksOf("Restore")[0]);
   deepEqual(stored(), real);
 });
 
@@ -75,9 +95,8 @@ test("a bot can't get a reader erased by ending its id with a NUL and the reader
   const { shell, stored, owner } = await start(t);
   await owner.write(LIKES_OF_ANN);
   const real = stored();
-  await owner.write(postsUpTo(120).map((post) => ({ post, user: "bot\0ann", at: hoursAgo(51) })));
-  const [list, choose, erase] = blocksOf("Find and remove");
-  shell(list + choose + erase);
+  await owner.write(likesOf("bot\0ann", 1001, 51));
+  shell(LIST_SPAMMERS + ERASE_SPAMMERS);
   await owner.eraseUser("bot\0ann");
   deepEqual(stored(), real);
 });
@@ -177,7 +196,7 @@ test("a count that is not in plain digits is reported, and adds no likes", async
 test("a closed post shows its count on a disabled button", async (t) => {
   const { url, owner } = await start(t);
   await owner.like("blog/hello", "ann");
-  const page = await open(t, await serveSite(t, url, blocksOf("Close a post")[0]));
+  const page = await open(t, await serveSite(t, url, blocksOf("Show a button")[0]));
   await page.getByRole("img", { name: "Likes: 1" }).waitFor();
   equal(await page.getByRole("button").isDisabled(), true);
 });

@@ -16,6 +16,7 @@ pub mod merge;
 pub mod moment;
 pub mod port_variable;
 pub mod reads;
+pub mod remove;
 pub mod shards;
 pub mod undo;
 
@@ -26,6 +27,7 @@ use merge::MergeArgs;
 use reads::{
     CountArgs, HistoryArgs, LikesArgs, ReceivedArgs, TopArgs, TotalArgs, UsersArgs, WatchArgs,
 };
+use remove::RemoveArgs;
 use shards::ShardCommand;
 use undo::UndoCommand;
 
@@ -54,6 +56,12 @@ pub enum Command {
     Delete(DeleteArgs),
     /// Erase a user: remove the user's likes and id, and refuse new likes
     Erase(EraseArgs),
+    /// Remove the likes that match all given conditions, such as those of test users, or all old likes
+    ///
+    /// Without --yes, the command only counts these likes, and shows some of them. A like that its user gives after the
+    /// selection stays. Each removed like becomes an unlike, which frees no memory and keeps the ids. If the node requires
+    /// a token, the token needs the permission `admin`.
+    Remove(RemoveArgs),
     /// Move the likes of a post or a user to another id, or rename many ids at once
     ///
     /// Kinds and times stay, and a user counts once. Of two votes, the later one stays. The old id stays open, so run the

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use likewise_api::time::At;
 
 use crate::moment::{Moment, zone};
 use crate::{ConsistencyArgs, NodeArgs};
@@ -31,6 +33,49 @@ pub struct PeriodArgs {
     /// Time zone of the given dates and the printed times, such as Europe/Berlin. JSON stays in UTC [default: UTC]
     #[arg(long, value_name = "ZONE", value_parser = zone)]
     pub tz: Option<TimeZone>,
+}
+
+impl PeriodArgs {
+    /// The instants of `--since` and `--until`.
+    ///
+    /// # Errors
+    /// If a time is unclear or out of range, or the period is empty.
+    pub fn instants(&self, now: Timestamp) -> Result<[Option<Timestamp>; 2], String> {
+        let at = |moment: &Moment| moment.at(now, self.tz.as_ref());
+        let start = self.since.as_ref().map(at).transpose()?;
+        let end = self.until.as_ref().map(at).transpose()?;
+        if let Some((since, until)) = self.since.as_ref().zip(self.until.as_ref())
+            && let Some((start, end)) = start.zip(end).filter(|(start, end)| start >= end)
+        {
+            let remedy = if start == end {
+                "for one day, give the next date to --until"
+            } else {
+                "swap them"
+            };
+            return Err(format!(
+                "the period is empty: --until {} means before {}, and --since {} means from {} on; {remedy}",
+                until.text,
+                self.in_zone(end),
+                since.text,
+                self.in_zone(start)
+            ));
+        }
+        Ok([start, end])
+    }
+
+    /// The time of a like or a step, in the user's zone.
+    #[must_use]
+    pub fn shown(&self, At(time): At) -> String {
+        let instant = Timestamp::from_second(time.seconds().into());
+        self.in_zone(instant.expect("32 bits of seconds fit"))
+    }
+
+    fn in_zone(&self, instant: Timestamp) -> String {
+        match &self.tz {
+            Some(zone) => format!("{:.0}", instant.display_with_offset(zone.to_offset(instant))),
+            None => format!("{instant:.0}"),
+        }
+    }
 }
 
 /// `likewise count`

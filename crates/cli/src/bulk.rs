@@ -1,4 +1,4 @@
-//! What the commands for many likes share: `import`, `backup`, `restore`, `undo` and `merge`.
+//! What the commands for many likes share: `import`, `backup`, `restore`, `undo`, `merge` and `remove`.
 
 // Reading.
 pub(crate) mod file;

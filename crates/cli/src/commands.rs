@@ -9,7 +9,7 @@ use crate::client::trust::{Trust, is_loopback};
 use crate::client::{Client, check_one_node, encoded};
 use crate::error::ClientError;
 use crate::output::{note, one_line, print, wants_remarks};
-use crate::{backup, consumers, export, import, load, merge, restore, top, undo};
+use crate::{backup, consumers, export, import, load, merge, remove, restore, top, undo};
 
 pub(crate) mod reads;
 mod delete;
@@ -35,6 +35,7 @@ pub fn run(command: &Command) -> Result<(), ClientError> {
         Command::History(args) => reads::history(args),
         Command::Delete(args) => delete::run(args),
         Command::Erase(args) => erase::run(args),
+        Command::Remove(args) => remove::run(args),
         Command::Merge(args) => merge::run(args),
         Command::Top(args) if top::is_live(args) => top::run(args),
         Command::Top(args) => reads::top(args),
@@ -94,7 +95,7 @@ fn parameters<const N: usize>(all: [(&str, &Option<String>); N]) -> String {
 }
 
 /// Deletes a post or a user, clears its likes only, or reopens it. Each of the `parameters` begins with `&`.
-fn remove(
+fn delete_or_reopen(
     client: &Client,
     path: &str,
     parameters: &str,

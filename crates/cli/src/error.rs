@@ -65,7 +65,7 @@ pub enum ClientError {
     /// A node leaves with likes that no peer is known to have. The text is the node's.
     #[error("{0}")]
     OnlyCopy(String),
-    /// An import or a restore stopped before its end.
+    /// A command for many likes stopped before its end.
     #[error("{cause}; {after}, and it is safe to start again")]
     Interrupted {
         /// The progress until then.
@@ -201,7 +201,7 @@ impl ClientError {
         Self::Usage(format!("invalid URL {url:?}: {remedy}"))
     }
 
-    /// Adds how far an import or a restore had come before this error.
+    /// Adds how far a command for many likes had come before this error.
     pub(crate) fn after(self, progress: String) -> Self {
         Self::Interrupted { after: progress, cause: Box::new(self) }
     }

@@ -16,6 +16,7 @@ mod backup;
 mod restore;
 mod undo;
 mod merge;
+mod remove;
 mod consumers;
 pub mod load;
 mod top;

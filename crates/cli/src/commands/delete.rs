@@ -24,7 +24,7 @@ pub(super) fn run(args: &DeleteArgs) -> Result<(), ClientError> {
     let explains = wants_remarks(args.json);
     let likes_before = if deletes && explains { likes_of_all_kinds(&client, &path) } else { None };
     let began = Timestamp::now();
-    let answer = super::remove(&client, &path, &parameters, args.likes, args.reopen)?;
+    let answer = super::delete_or_reopen(&client, &path, &parameters, args.likes, args.reopen)?;
     let (result, remark) = if args.likes {
         let ClearedAnswer { post, removed, .. } = answer.read()?;
         let remark = (removed > 0).then(|| {

@@ -24,7 +24,7 @@ pub(super) fn run(args: &EraseArgs) -> Result<(), ClientError> {
     let client = Client::of(&args.node)?;
     let path = format!("/v1/users/{}", encoded(&args.user));
     let parameters = super::consistency(&args.consistency);
-    let answer = super::remove(&client, &path, &parameters, args.likes, args.reopen)?;
+    let answer = super::delete_or_reopen(&client, &path, &parameters, args.likes, args.reopen)?;
     // The response to an erasure has these fields too.
     let ClearedUserAnswer { user, removed } = answer.read()?;
     let removed = counted(removed, "like");

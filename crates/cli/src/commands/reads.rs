@@ -165,7 +165,7 @@ pub(super) fn history(args: &HistoryArgs) -> Result<(), ClientError> {
         Client::of(&args.node)?.get(&format!("/v1/posts/{post}/history?kind={kind}{steps}"))?;
     let HistoryAnswer { steps, .. } = answer.read()?;
     print(lines(&steps, args.json, |step| {
-        format!("{}  {:>10}", shown(&args.period, step.at), step.likes)
+        format!("{}  {:>10}", args.period.shown(step.at), step.likes)
     }))
 }
 
@@ -201,46 +201,13 @@ fn times(args: &TimeArgs) -> Result<String, ClientError> {
 
 /// The query parameters for a period, unless that period is empty.
 fn period(args: &PeriodArgs) -> Result<String, ClientError> {
-    let now = Timestamp::now();
-    let at = |moment: &Moment| moment.at(now, args.tz.as_ref()).map_err(ClientError::Usage);
-    if let Some((since, until)) = args.since.as_ref().zip(args.until.as_ref()) {
-        let (start, end) = (at(since)?, at(until)?);
-        if start >= end {
-            let remedy = if start == end {
-                "for one day, give the next date to --until"
-            } else {
-                "swap them"
-            };
-            return Err(ClientError::Usage(format!(
-                "the period is empty: --until {} means before {}, and --since {} means from {} on; {remedy}",
-                until.text,
-                in_zone(args, end),
-                since.text,
-                in_zone(args, start)
-            )));
-        }
-    }
+    let [start, end] = args.instants(Timestamp::now()).map_err(ClientError::Usage)?;
     // The node's clock has dated the likes, so the node works out how long ago they were given.
-    let sent = |moment: &Moment| match moment.is_relative() {
-        true => Ok(moment.text.clone()),
-        false => at(moment).map(|instant| instant.to_string()),
+    let sent = |moment: &Option<Moment>, instant: Option<Timestamp>| match moment {
+        Some(moment) if moment.is_relative() => Some(moment.text.clone()),
+        _ => instant.map(|instant| instant.to_string()),
     };
-    let [since, until] =
-        [&args.since, &args.until].map(|moment| moment.as_ref().map(sent).transpose());
-    Ok(parameters([("since", &since?), ("until", &until?)]))
-}
-
-/// The time of a like or a step, in the user's zone.
-fn shown(period: &PeriodArgs, At(time): At) -> String {
-    let instant = Timestamp::from_second(time.seconds().into());
-    in_zone(period, instant.expect("32 bits of seconds fit"))
-}
-
-fn in_zone(period: &PeriodArgs, instant: Timestamp) -> String {
-    match &period.tz {
-        Some(zone) => format!("{:.0}", instant.display_with_offset(zone.to_offset(instant))),
-        None => format!("{instant:.0}"),
-    }
+    Ok(parameters([("since", &sent(&args.since, start)), ("until", &sent(&args.until, end))]))
 }
 
 /// One line for each item: its JSON, or its `text`.
@@ -251,7 +218,7 @@ fn lines<T: Serialize>(items: &[T], as_json: bool, text: impl Fn(&T) -> String) 
 
 /// The time of a like, its ids, and its kind in a list of several.
 fn timed(times: &TimeArgs, at: Option<At>, ids: &str, kind: Option<&String>) -> String {
-    let at = at.map_or_else(|| "-".to_owned(), |at| shown(&times.period, at));
+    let at = at.map_or_else(|| "-".to_owned(), |at| times.period.shown(at));
     let kind = kind.map(|kind| format!("  ({})", sanitized(kind))).unwrap_or_default();
     format!("{at:<20}  {ids}{kind}")
 }

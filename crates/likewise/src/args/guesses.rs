@@ -21,8 +21,8 @@ const GUESSES: [(&[&str], &str); 9] = [
         "`likewise users` lists who likes a post, and `likewise likes` lists what a user likes",
     ),
     (
-        &["remove", "rm"],
-        "use `likewise unlike` for a like, `likewise delete` for a post, or `likewise erase` for a user",
+        &["rm"],
+        "use `likewise unlike` for a like, `likewise remove` for many likes, `likewise delete` for a post, or `likewise erase` for a user",
     ),
 ];
 

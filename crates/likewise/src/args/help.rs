@@ -10,7 +10,7 @@ const COMMAND_GROUPS: [(&str, &[&str]); 8] = [
     ("Set up", &["init", "token", "keygen", "completions"]),
     ("Run Likewise", &["serve", "demo"]),
     ("Monitor", &["check", "health", "top", "bench"]),
-    ("Write likes", &["like", "unlike", "delete", "erase", "merge"]),
+    ("Write likes", &["like", "unlike", "delete", "erase", "remove", "merge"]),
     ("Read likes", &["count", "users", "likes", "received", "total", "history", "watch"]),
     ("Exchange data with other systems", &["import", "export", "changes", "mirror"]),
     ("Back up and recover", &["backup", "restore", "undo", "data"]),

@@ -26,6 +26,7 @@ mod behind_proxy;
 mod periods;
 mod refusals;
 mod remarks;
+mod remove;
 mod tokens_file;
 mod revocation;
 mod init;

@@ -25,7 +25,18 @@ const NESTED_MODULES: [&str; 6] = [
 const COMMANDS: [(&str, &[&str]); 3] = [
     (
         "cli",
-        &["import", "export", "backup", "restore", "undo", "merge", "consumers", "load", "top"],
+        &[
+            "import",
+            "export",
+            "backup",
+            "restore",
+            "undo",
+            "merge",
+            "remove",
+            "consumers",
+            "load",
+            "top",
+        ],
     ),
     ("cli/commands", &["reads", "delete", "erase", "watch", "members", "check", "shards"]),
     ("cli/consumers", &["changes", "mirror"]),
