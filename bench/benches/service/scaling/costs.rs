@@ -47,7 +47,7 @@ const fn row(name: &'static str, like: fn(u32, &str) -> String, request: fn(u32)
     Row { name, like, request }
 }
 
-pub(super) const ROWS: [Row; 21] = [
+pub(super) const ROWS: [Row; 27] = [
     row("count of a post: the least that a request costs", of_giant, |_| {
         Ask::Get(format!("/v1/posts/{GIANT}"))
     }),
@@ -66,6 +66,22 @@ pub(super) const ROWS: [Row; 21] = [
     }),
     row("newest 50 likes of that prefix", of_tail, |_| {
         Ask::Get(format!("/v1/likes?kind=*&limit=50&prefix={GROWING_SCOPE}"))
+    }),
+    row("history of 30 days of that prefix", of_tail, |_| {
+        Ask::Get(format!("/v1/history?kind=*&since=30d&prefix={GROWING_SCOPE}"))
+    }),
+    row("history of 30 days of the site", of_tail, |_| {
+        Ask::Get("/v1/history?since=30d".to_owned())
+    }),
+    row("history of 300 days of the site, all kinds", of_popular, |_| {
+        Ask::Get("/v1/history?kind=*&since=300d".to_owned())
+    }),
+    row("a later page of the site's likes", of_tail, |number| later_page(number, "until", "")),
+    row("a later page of the site's likes, the oldest first", of_popular, |number| {
+        later_page(number, "since", "&order=oldest")
+    }),
+    row("a later page of a prefix with a tenth of all posts", of_tail, |number| {
+        later_page(number, "until", &format!("&kind=*&prefix={GROWING_SCOPE}"))
     }),
     row("a page of a user's likes of all kinds, with a prefix", by_heavy_user, |_| {
         Ask::Get(format!("/v1/users/{HEAVY_USER}/likes?kind=*&limit=10&prefix={GROWING_SCOPE}"))
@@ -210,6 +226,11 @@ impl<'a> Client<'a> {
 
 fn top(parameters: &str) -> Ask {
     Ask::Get(format!("/v1/top?limit=10{parameters}"))
+}
+
+/// Fifty likes that begin at another day for each request. `edge` is the parameter at which the list begins.
+fn later_page(number: u32, edge: &str, parameters: &str) -> Ask {
+    Ask::Get(format!("/v1/likes?limit=50&{edge}={}d{parameters}", 300 - number % 200))
 }
 
 fn likers(number: u32, parameters: &str) -> Ask {
