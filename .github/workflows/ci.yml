@@ -32,7 +32,7 @@ jobs:
         include:
           - stages: dependencies tidy lint manifests macos
           - stages: build test examples clients clusters drills hiccups simulator
-          - stages: smoke wheels npm nextjs history fuzz harness model schedules long-simulator counts
+          - stages: smoke wheels npm nextjs wordpress history fuzz harness model schedules long-simulator counts
           - stages: long-clusters long-drills mirror imports s3 browser
           - stages: proxies generated-clients redis-clients http2-clients bench package image cluster-guide
           - stages: update compatibility
