@@ -8,9 +8,9 @@
 change=(dependencies tidy lint build test examples clients drills hiccups simulator)
 # These stages take long, rarely break, need the binary of a release, or check outside tools.
 release=(
-    smoke clusters long-clusters long-drills wheels npm nextjs mirror imports s3 browser firefox history fuzz harness counts macos
-    model schedules manifests proxies generated-clients redis-clients http2-clients bench update compatibility package image kubernetes
-    cluster-guide long-simulator
+    smoke clusters long-clusters long-drills wheels npm nextjs wordpress mirror imports s3 browser firefox history fuzz harness
+    counts macos model schedules manifests proxies generated-clients redis-clients http2-clients bench update compatibility package
+    image kubernetes cluster-guide long-simulator
 )
 # These have no deadline that a busy machine could miss, so they run beside the others, with the lowest priority.
 computing=(lint counts simulator macos model schedules long-simulator)
@@ -19,6 +19,7 @@ computing=(lint counts simulator macos model schedules long-simulator)
 build_ahead() {
     case $1 in
         smoke | wheels | npm | nextjs | long-clusters | mirror | imports | long-drills | s3 | firefox) use_optimized_binary ;;
+        wordpress) use_optimized_binary ;;
         browser) use_optimized_binary && .ci/lab ;;
         proxies | generated-clients | redis-clients | http2-clients | bench | image | cluster-guide) use_release_binary ;;
         update | compatibility | package | kubernetes) use_release_binary && .ci/previous-release ;;
@@ -90,6 +91,8 @@ stage_npm() { use_optimized_binary; verify/deploy/npm/run; }
 
 stage_nextjs() { use_optimized_binary; verify/applications/nextjs/run; }
 
+stage_wordpress() { use_optimized_binary; verify/applications/wordpress/run; }
+
 # The tests of clusters that keep nodes under load for a long time, or that have so much data that they need an optimized binary.
 long_tests=(
     gray:: histories:: partition:: choices:: memory:: large_imports:: interrupted_joins:: clicks::balancer::
@@ -115,6 +118,7 @@ stage_mirror() {
     from_debian :postgresql :pgbouncer
     use_optimized_binary
     test_workspace --test mirror
+    verify/applications/examples/mariadb
 }
 
 stage_imports() {
@@ -192,6 +196,7 @@ stage_bench() {
     # Compiled like the tests, which have the same dependencies.
     test_workspace --test bench
     test_workspace --bench service --bench repair --bench convergence -- --quick
+    bench/packages/run 1
 }
 
 stage_counts() {

@@ -1,0 +1,98 @@
+// Measures the calls of Node.js for calls.py, which sends its facts to the standard input and formats the output.
+import { json } from "node:stream/consumers";
+import { Redis } from "ioredis";
+import { Likewise } from "likewise";
+
+/**
+ * @typedef {object} Facts
+ * @property {string} url
+ * @property {string} token
+ * @property {number} port of Valkey
+ * @property {number} rounds
+ * @property {number} calls in a round
+ * @property {number} atOnce
+ * @property {string[]} posts
+ * @property {string[]} readers
+ * @property {string[][]} feeds
+ * @property {string} popular
+ */
+/** @typedef {() => Promise<unknown>} Call */
+
+/** The rounds after which the compiler of Node.js has settled. */
+const WARM_UP_ROUNDS = 20;
+
+const facts = /** @type {Facts} */ (await json(process.stdin));
+
+/**
+ * @template T
+ * @param {T[]} items
+ */
+function cycle(items) {
+  let at = 0;
+  return () => items[at++ % items.length];
+}
+
+const nextPost = cycle(facts.posts);
+const nextReader = cycle(facts.readers);
+const nextFeed = cycle(facts.feeds);
+const ours = new Likewise(facts.url, { token: facts.token });
+const hurried = new Likewise(facts.url, { token: facts.token, deadline: 5000 });
+
+/**
+ * @param {Redis} theirs
+ * @returns {Record<string, [Call, Call]>} a call of Likewise, and the commands of Valkey for the same job
+ */
+function jobs(theirs) {
+  const theirLike = () => {
+    const post = nextPost();
+    const user = nextReader();
+    return theirs.pipeline().zadd(post, "NX", 1, user).zadd(user, "NX", 1, post).zcard(post).exec();
+  };
+  const theirFeed = () => {
+    const user = nextReader();
+    const pipeline = theirs.pipeline();
+    for (const post of nextFeed()) pipeline.zcard(post).zscore(post, user);
+    return pipeline.exec();
+  };
+  return {
+    count: [() => ours.count(nextPost()), () => theirs.zcard(nextPost())],
+    "count with a deadline": [() => hurried.count(nextPost()), () => theirs.zcard(nextPost())],
+    like: [() => ours.like(nextPost(), nextReader()), theirLike],
+    "feed of 50": [() => ours.query(nextFeed(), { user: nextReader() }), theirFeed],
+    "newest 50": [
+      () => ours.likers(facts.popular, { order: "newest", limit: 50 }).page(),
+      () => theirs.zrevrange(facts.popular, 0, 49, "WITHSCORES"),
+    ],
+  };
+}
+
+/**
+ * Makes the calls of one round, and returns the microseconds of CPU time for each.
+ * @param {Call} call
+ * @param {number} atOnce
+ */
+async function round(call, atOnce) {
+  const lane = async () => {
+    for (let made = 0; made < facts.calls / atOnce; made++) await call();
+  };
+  const began = process.cpuUsage();
+  await Promise.all(Array.from({ length: atOnce }, lane));
+  const { user, system } = process.cpuUsage(began);
+  return (user + system) / facts.calls;
+}
+
+for (const atOnce of [1, facts.atOnce]) {
+  // Automatic pipelines are the fastest setting for calls that run together.
+  const theirs = new Redis(facts.port, "127.0.0.1", { enableAutoPipelining: atOnce > 1 });
+  for (const [name, [ourCall, theirCall]] of Object.entries(jobs(theirs))) {
+    const ourTimes = [];
+    const theirTimes = [];
+    for (let done = 0; done < WARM_UP_ROUNDS + facts.rounds; done++) {
+      ourTimes.push(await round(ourCall, atOnce));
+      theirTimes.push(await round(theirCall, atOnce));
+    }
+    const client = atOnce > 1 ? `Node.js, ${atOnce} at once` : "Node.js";
+    console.log(JSON.stringify([client, name, ourTimes.slice(WARM_UP_ROUNDS), theirTimes.slice(WARM_UP_ROUNDS)]));
+  }
+  theirs.disconnect();
+}
