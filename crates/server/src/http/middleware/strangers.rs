@@ -4,7 +4,7 @@
 //! web page can point the page's host name at 127.0.0.1. So the headers count too. A proxy that adds no header, and that sends
 //! the node's own address as `Host`, looks like a client on this machine.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 
 use axum::http::HeaderValue;
 use axum::http::request::Parts;
@@ -77,7 +77,8 @@ pub fn is_local_host(authority: &str) -> bool {
     last_label.eq_ignore_ascii_case("localhost")
         // By this name, a container of Docker Desktop reaches the machine that it runs on.
         || host.eq_ignore_ascii_case("host.docker.internal")
-        // The parser of URLs also knows short forms, such as 127.1.
+        || host.parse().is_ok_and(|address: Ipv4Addr| address.is_loopback())
+        // The parser of URLs also knows short forms, such as 127.1. That parser is too slow for the usual request.
         || Host::parse(host).is_ok_and(|host| is_loopback(&host.to_string()))
 }
 
