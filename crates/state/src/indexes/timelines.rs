@@ -10,25 +10,25 @@ use crate::algebra::value::Time;
 use crate::indexes::bounds::FAN_OUT;
 use crate::indexes::cache::Cached;
 use crate::indexes::sorted::{IdOf, Timed, sort_ties};
+use crate::storage::slot::SLOTS;
 
 /// A post with more entries of the scope's kinds is popular.
 pub(crate) const UNPOPULAR_ENTRIES_MAX: u64 = 4_096;
 
-/// The likes of a scope from some time on.
-#[derive(Default)]
+/// The likes of a scope.
 pub(crate) struct Timeline {
-    /// Earlier likes are left out. `None` stands for all likes, including those whose time is unknown.
-    pub(crate) since: Option<Time>,
     /// The epoch of the last read.
     pub(crate) epoch: u64,
-    /// A part for each slot, or none before the first read.
+    /// A part for each slot.
     pub(crate) parts: Vec<Part>,
 }
 
-/// The likes of a scope in one slot, as they were at the start of an epoch or later.
+/// The likes of a scope in one slot, as they were at the start of an epoch or later. The default knows no like yet.
 #[derive(Default)]
 pub(crate) struct Part {
     pub(crate) epoch: u64,
+    /// Earlier likes are left out. `None` stands for all likes, including those whose time is unknown.
+    pub(crate) since: Option<Time>,
     /// Each like with the number of its post. They are sorted by time, and then by the id of the post.
     pub(crate) likes: Vec<Timed<u32>>,
     /// The numbers of the popular posts.
@@ -55,20 +55,26 @@ impl Cached for Timeline {
     }
 }
 
-impl Timeline {
-    /// Whether the timeline goes back to this time.
-    pub(crate) fn reaches(&self, since: Option<Time>) -> bool {
-        !self.parts.is_empty() && self.since <= since
+impl Default for Timeline {
+    fn default() -> Self {
+        Self { epoch: 0, parts: (0..SLOTS).map(|_| Part::default()).collect() }
     }
+}
 
+impl Timeline {
     /// The epoch of the oldest part. A reader of the likes from `since` on has to read all later changes.
     pub(crate) fn oldest_epoch(&self, since: Option<Time>) -> u64 {
-        let epochs = self.parts.iter().map(|part| part.epoch);
-        epochs.min().filter(|_| self.reaches(since)).unwrap_or(0)
+        let epochs = self.parts.iter().map(|part| if part.reaches(since) { part.epoch } else { 0 });
+        epochs.min().unwrap_or(0)
     }
 }
 
 impl Part {
+    /// Whether the part was read before, and goes back to this time.
+    pub(crate) fn reaches(&self, since: Option<Time>) -> bool {
+        self.epoch > 0 && self.since <= since
+    }
+
     pub(crate) const fn bytes(&self) -> usize {
         size_of::<Self>()
             + self.likes.capacity() * size_of::<Timed<u32>>()

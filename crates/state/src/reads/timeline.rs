@@ -4,7 +4,7 @@
 
 use crate::algebra::value::Time;
 use crate::indexes::bounds::{Bound, FAN_OUT};
-use crate::indexes::timelines::{Changes, Part, Timeline, UNPOPULAR_ENTRIES_MAX};
+use crate::indexes::timelines::{Changes, Part, UNPOPULAR_ENTRIES_MAX};
 use crate::reads::scope::{POST_WORK, Scope};
 use crate::state::State;
 use crate::storage::slot::{PostRef, SLOTS};
@@ -22,11 +22,6 @@ impl State {
         store.timelines.read(scope.key(), |timeline| {
             // A post that loses its last like from now on keeps its id, by which the likes with one time are sorted.
             let _posts = store.ids.idle_posts.hold();
-            if !timeline.reaches(since) {
-                let parts = (0..SLOTS).map(|_| Part::default()).collect();
-                *timeline = Timeline { since, epoch: 0, parts };
-            }
-            let since = timeline.since;
             let changed = self.work_to_reach(least(scope, since, timeline.oldest_epoch(since)));
             timeline.epoch = store.epoch.begin_next();
             // Reading all posts of the scope anew is the shorter way if many more posts of other scopes have changed.
@@ -37,15 +32,15 @@ impl State {
                 let id_of = &|post, id: &mut Vec<u8>| {
                     store.slots[slot].read().posts.append_id(&store.ids, post, id)
                 };
+                if listed.is_some() || !part.reaches(since) {
+                    *part = Part { since, ..Part::default() };
+                }
                 if scope.reaches(slot) {
                     let posts = match &listed {
-                        Some(listed) => {
-                            *part = Part::default();
-                            numbers_in(slot, listed)
-                        }
-                        None => self.posts_that_reach(slot, least(scope, since, part.epoch)),
+                        Some(listed) => numbers_in(slot, listed),
+                        None => self.posts_that_reach(slot, least(scope, part.since, part.epoch)),
                     };
-                    part.apply(self.changes(scope, since, slot, &posts), id_of);
+                    part.apply(self.changes(scope, part.since, slot, &posts), id_of);
                     visit(slot, part);
                 }
                 part.epoch = timeline.epoch;
