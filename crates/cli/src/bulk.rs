@@ -8,6 +8,7 @@ pub(crate) mod pages;
 pub(crate) mod download;
 pub(crate) mod floors;
 pub(crate) mod stored;
+pub(crate) mod kinds;
 // Grouping more likes than the memory holds.
 pub(crate) mod buckets;
 pub(crate) mod by_like;

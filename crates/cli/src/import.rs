@@ -2,17 +2,14 @@
 //!
 //! `likewise_import` reads the file. Nothing is written before the whole file has been read once.
 
-use std::time::Duration;
-
-use likewise_access::kinds::KindList;
 use likewise_args::import::ImportArgs;
 use likewise_import::analysis::Analysis;
 use likewise_import::analysis::preview;
 use likewise_import::fault::Fault;
 use likewise_import::source::Source;
-use serde::Deserialize;
 
 use crate::bulk::file::{analyze, unusable};
+use crate::bulk::kinds::listed_kinds;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::output::{note, print_and_go_on};
@@ -22,9 +19,6 @@ mod write;
 mod clears;
 mod fixes;
 mod verify;
-
-/// How long a node may take to name its kinds. A dry run must not wait long for a node that is down.
-const SETTINGS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Runs `likewise import`.
 ///
@@ -57,16 +51,6 @@ pub(crate) fn run(args: &ImportArgs) -> Result<(), ClientError> {
         true => verify::run(args, &client, &source, &analysis),
         false => write::run(args, &client, &source, &mut analysis),
     }
-}
-
-/// The node's `--kinds`. `None` if the node does not answer. A real import then leaves the check to its writes.
-fn listed_kinds(client: &Client) -> Option<KindList> {
-    #[derive(Deserialize)]
-    struct Settings {
-        kinds: Vec<String>,
-    }
-    let answer = client.within(SETTINGS_TIMEOUT, "/v1/settings").ok()?;
-    KindList::new(&serde_json::from_str::<Settings>(&answer).ok()?.kinds).ok()
 }
 
 fn end_dry_run(plan: &str, analysis: &Analysis, source: &Source) -> Result<(), ClientError> {

@@ -9,16 +9,18 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
+use likewise_access::kinds::KindList;
 use likewise_api::wording::{counted, sanitized};
 use likewise_archive::file::PendingFile;
 use likewise_archive::reading::BLOCK_BYTES;
 use likewise_args::NodeArgs;
 use likewise_args::remove::RemoveArgs;
 use likewise_import::like::Line;
-use likewise_state::id::{Kinds, Like};
+use likewise_state::id::{Kind, Kinds, Like};
 use likewise_state::value::Time;
 
 use crate::bulk::download;
+use crate::bulk::kinds::listed_kinds;
 use crate::bulk::writer::Writer;
 use crate::client::Client;
 use crate::error::ClientError;
@@ -116,6 +118,10 @@ fn select(
     condition: &Condition<'_>,
     mut file: Option<&mut PendingFile>,
 ) -> Result<u64, ClientError> {
+    let listed = listed_kinds(client).ok_or_else(|| {
+        ClientError::Refusal(format!("{} has not named its kinds; try again", client.url()))
+    })?;
+    let mut unlisted = None;
     let (mut selected, mut undated) = (0, 0);
     let mut examples = Vec::new();
     let mut lines = Vec::new();
@@ -129,6 +135,10 @@ fn select(
         if !condition.matches_time(value.at()) {
             undated += u64::from(value.at().is_none());
             return Ok(());
+        }
+        check_spelling(&listed, like.kind)?;
+        if unlisted.is_none() && listed.check(like.kind).is_err() {
+            unlisted = Some(sanitized(like.kind.as_str()));
         }
         selected += 1;
         let line = Line::of(like, value);
@@ -147,7 +157,22 @@ fn select(
     if undated > 0 {
         note(&format!("the period leaves out {} without a time", counted(undated, "like")));
     }
+    if let Some(kind) = unlisted {
+        note(&format!("to bring likes of the kind {kind} back, you must add it to --kinds"));
+    }
     Ok(selected)
+}
+
+/// Fails for a kind whose unlike the node would apply to another spelling, and so to another like.
+fn check_spelling(listed: &KindList, kind: Kind<'_>) -> Result<(), ClientError> {
+    if listed.spelling(kind) == kind {
+        return Ok(());
+    }
+    let [stored, other] = [kind, listed.spelling(kind)].map(|kind| kind.as_str().escape_unicode());
+    Err(ClientError::Refusal(format!(
+        "nothing was removed, because the node would take the kind {stored} of a selected like for {other}; \
+         restart the node without --kinds for this command, or select another --kind"
+    )))
 }
 
 /// Sends an unlike for each line of the saved file.

@@ -258,3 +258,25 @@ fn nothing_is_removed_without_a_condition_or_without_the_saved_file() {
     }
     assert_eq!((stored(&node.url).len(), files_in(folder.path())), (1, 0));
 }
+
+#[test]
+fn a_kind_that_the_node_no_longer_lists_is_removed_unless_the_node_would_respell_it() {
+    let (data, folder) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let mut node = Node::start(data.path(), &[]);
+    for kind in ["\u{2764}", "\u{2764}\u{fe0f}", "old"] {
+        output(&node.url, &["like", "bread", "ann", "--kind", kind]);
+    }
+    node.stop();
+    let node = Node::start(data.path(), &["--kinds", "\u{2764}\u{fe0f}"]);
+    let remove =
+        |kind| run_in(folder.path(), &["remove", "--yes", "--kind", kind, "--url", &node.url]);
+    let respelled = remove("\u{2764}");
+    assert!(
+        respelled.code == Some(1) && respelled.stderr.contains("without --kinds"),
+        "{respelled:?}"
+    );
+    assert_eq!((stored(&node.url).len(), files_in(folder.path())), (3, 0));
+    let retired = remove("old");
+    assert!(retired.code == Some(0) && retired.stderr.contains("add it to --kinds"), "{retired:?}");
+    assert_eq!(stored(&node.url).len(), 2);
+}
