@@ -73,6 +73,24 @@ class JoinedCounts(AsyncCase):
             self.assertEqual([count["post"] for count in await counts(self.likes, posts)], posts)
             self.assertCountEqual(self.front.requests, requests)
 
+    async def test_a_query_and_its_answer_stay_below_the_size_that_a_node_charges_to_a_visitor(self) -> None:
+        for post in "a" * 372, "€" * 124:
+            self.front.requests.clear()
+            self.assertEqual(await counts(self.likes, [post] * 30), [{"post": post, "likes": 0}] * 30)
+            self.assertEqual(self.front.requests, [QUERY] * 3)
+
+    async def test_a_wait_that_the_node_demands_holds_for_each_count(self) -> None:
+        likes = AsyncLikewise(self.front.url, deadline=TIMEOUT)
+        self.front.faults.append(("overloaded", 3600))
+        failures = await asyncio.gather(likes.count("a"), likes.count("b"), return_exceptions=True)
+        self.assertEqual([type(failure) for failure in failures], [Unavailable] * 2)
+        self.assertEqual(self.front.requests, [QUERY])
+
+    async def test_counts_go_alone_after_a_short_wait_and_at_once_if_only_a_shard_is_missing(self) -> None:
+        for fault in ("overloaded", 1), ("shard-unreachable", 3600):
+            self.front.faults.append(fault)
+            self.assertEqual(await counts(self.likes, "ab"), self.expected)
+
     async def test_each_count_goes_alone_after_any_failure_of_the_query(self) -> None:
         faults: list[Fault] = [400, 405, 500, 503, "limit", "lose", "cut", b"<html>", b"[1]", b'{"posts": []}']
         for fault in faults:

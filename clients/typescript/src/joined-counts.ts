@@ -7,8 +7,15 @@ import { newLightController } from "./light-signal.js";
 
 /** The posts of one query. A node treats a longer query of a visitor as costly. */
 const POSTS_MAX = 100;
-/** The temporary problems that can be due to a single post of a query, or to the shard of that post. */
-const PROBLEMS_OF_POSTS = ["shard-unreachable", "no-majority", "contended"];
+/** The bytes of a query or of its answer. A node charges a larger one to the budgets of a visitor, unlike single counts. */
+const BYTES_MAX = 4000;
+/** The bytes of a count in the answer, besides its id. */
+const COUNT_BYTES = 28;
+/** The temporary problems that can be due to the size of a query, to a single post, or to the shard of that post. */
+const PROBLEMS_OF_QUERY = ["over-budget", "shard-unreachable", "no-majority", "contended"];
+
+/** A character beyond ASCII takes up to three bytes. */
+const bytesOf = (post: string) => COUNT_BYTES + post.length * (/^[ -~]*$/.test(post) ? 1 : 3);
 
 export class JoinedCounts {
   readonly #connection: Connection;
@@ -23,9 +30,10 @@ export class JoinedCounts {
 
   /** @param path the route of the post, for a count that goes alone */
   async count(post: string, path: string): Promise<Count> {
-    if (!this.#open?.hasRoom) this.#open = new SharedQuery(this.#connection, this.#beginCall());
+    const bytes = bytesOf(post);
+    if (!this.#open?.hasRoomFor(bytes)) this.#open = new SharedQuery(this.#connection, this.#beginCall());
     const query = this.#open;
-    const place = query.add(post);
+    const place = query.add(post, bytes);
     // Other counts can join until the next microtask. That takes no time, and none of the timers that a test may have replaced.
     await null;
     query.close();
@@ -43,6 +51,7 @@ class SharedQuery {
   counts: Count[] | undefined;
   readonly #connection: Connection;
   readonly #posts: string[] = [];
+  #bytes = 0;
   #isOpen = true;
   #asked: Promise<void> | undefined;
   /** A failure that would also have met each single count, and so is the first attempt of each count. */
@@ -60,12 +69,13 @@ class SharedQuery {
     return this.#posts.length;
   }
 
-  get hasRoom() {
-    return this.#isOpen && this.#posts.length < POSTS_MAX;
+  hasRoomFor(bytes: number) {
+    return this.#isOpen && this.#posts.length < POSTS_MAX && this.#bytes + bytes <= BYTES_MAX;
   }
 
   /** Returns the place of the post in `counts`. */
-  add(post: string): number {
+  add(post: string, bytes: number): number {
+    this.#bytes += bytes;
     return this.#posts.push(post) - 1;
   }
 
@@ -124,7 +134,7 @@ class SharedQuery {
       this.counts = posts;
       if (this.#aloneInProgress > 0) losers.abort();
     } catch (error) {
-      if (isTemporary(error) && !PROBLEMS_OF_POSTS.includes(error.type ?? "")) this.#failure = { node, error };
+      if (isTemporary(error) && !PROBLEMS_OF_QUERY.includes(error.type ?? "")) this.#failure = { node, error };
     }
   }
 }

@@ -49,6 +49,14 @@ test("a query has at most 100 posts", async (t) => {
   }
 });
 
+test("a query and its answer stay below the size that a node charges to a visitor", async (t) => {
+  const { proxy, likes } = await start(t);
+  for (const post of ["a".repeat(372), "€".repeat(124)]) {
+    deepEqual(await outcomesOf(likes, ...Array(30).fill(post)), Array(30).fill(0));
+    deepEqual(proxy.requests.splice(0), [QUERY, QUERY, QUERY]);
+  }
+});
+
 test("a token function or an option keeps a count alone", async (t) => {
   const { proxy, likes } = await start(t);
   const { signal } = new AbortController();

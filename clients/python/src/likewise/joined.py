@@ -3,19 +3,40 @@
 import asyncio
 import threading
 import weakref
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from .answers import Count
+from .attempts import meaning_of
 from .deadline import Deadline
+from .errors import Refused
 from .ids import Id
+from .peek import Peeked
 from .routes import Routes
+from .steps import Response
 from .targets import path_id
+from .transport import Sent
 
 if TYPE_CHECKING:
     from .async_driver import AsyncDriver
 
 # The counts in one query. A node treats a longer query of a visitor as costly.
 JOINED_MAX = 100
+# The bytes of a query or of its answer. A node charges a larger one to the budgets of a visitor, unlike single counts.
+BYTES_MAX = 4000
+# The bytes of a count in the answer, besides its id.
+COUNT_BYTES = 28
+# The temporary problems that can be due to the size of a query, to a single post, or to the shard of that post.
+PROBLEMS_OF_QUERY = ("over-budget", "shard-unreachable", "no-majority", "contended")
+
+
+def _asks_all_to_wait(sent: Sent) -> bool:
+    """Whether the node has refused a query with a wait, for a reason that would also have met each single count."""
+    response = sent.attempt.result() if sent.attempt.done() else None
+    if not isinstance(response, Response) or "Retry-After" not in response.headers:
+        return False
+    refusal = Refused(response.status, response.data)
+    return meaning_of(refusal).retry and str(refusal.type).removeprefix("/problems/") not in PROBLEMS_OF_QUERY
 
 
 class _Batch:
@@ -28,16 +49,21 @@ class _Batch:
         self._loop = asyncio.get_running_loop()
         self._is_sent = False
         self._waiting: list[tuple[str, asyncio.Future[Count | None]]] = []
-        self._query: asyncio.Task[dict[str, Count]] | None = None
+        self._bytes = 0
+        self._query: asyncio.Task[Peeked] | None = None
+        # A refusal of the query that counts as the first attempt of each count.
+        self.refused: Sent | None = None
         self._loop.call_soon(self._send)
 
-    def has_room(self) -> bool:
-        return not self._is_sent and len(self._waiting) < JOINED_MAX and self._loop is asyncio.get_running_loop()
+    def has_room_for(self, size: int) -> bool:
+        is_open = not self._is_sent and self._loop is asyncio.get_running_loop()
+        return is_open and len(self._waiting) < JOINED_MAX and self._bytes + size <= BYTES_MAX
 
-    async def count(self, post: str) -> Count | None:
+    async def count(self, post: str, size: int) -> Count | None:
         """Returns None if the count needs a request of its own."""
         answer: asyncio.Future[Count | None] = self._loop.create_future()
         self._waiting.append((post, answer))
+        self._bytes += size
         try:
             return await answer
         except asyncio.CancelledError:
@@ -56,10 +82,16 @@ class _Batch:
         self._query = self._loop.create_task(self._driver.run(steps), name="likewise counts")
         self._query.add_done_callback(self._finish)
 
-    def _finish(self, query: asyncio.Task[dict[str, Count]]) -> None:
+    def _finish(self, query: asyncio.Task[Peeked]) -> None:
+        counts: dict[str, Count] = {}
         # An error may be the fault of one id. Each count that the error concerns meets it again in its own request.
-        has_failed = query.cancelled() or query.exception() is not None
-        self._answer({} if has_failed else query.result())
+        with suppress(Exception, asyncio.CancelledError):
+            feed, sent = query.result()
+            if feed:
+                counts = {count["post"]: count for count in feed["posts"]}
+            elif sent and _asks_all_to_wait(sent):
+                self.refused = sent
+        self._answer(counts)
 
     def _answer(self, counts: dict[str, Count]) -> None:
         for post, answer in self._waiting:
@@ -86,7 +118,9 @@ class JoinedCounts:
         post = path_id(post)
         deadline = self._routes.begin_call()
         batch = self._latest.batch() if self._latest.batch else None
-        if batch is None or not batch.has_room():
+        size = COUNT_BYTES + len(post.encode(errors="replace"))
+        if batch is None or not batch.has_room_for(size):
             batch = _Batch(self._routes, self._driver, deadline)
             self._latest.batch = weakref.ref(batch)
-        return await batch.count(post) or await self._driver.run(self._routes.plain_count(post, deadline))
+        count = await batch.count(post, size)
+        return count or await self._driver.run(self._routes.plain_count(post, deadline, batch.refused))

@@ -23,11 +23,11 @@ from .forks import PerProcess
 from .ids import Id, id_text, id_texts
 from .listing import Page, Pages
 from .methods import is_original
-from .peek import peek
+from .peek import Peeked, peek
 from .steps import Call, Request, Response, Steps
 from .stream import EventReader
 from .targets import target
-from .transport import Transport, json_of
+from .transport import Sent, Transport, json_of
 from .versions import end_of_round, group
 
 # A time, or how long ago. As text: "2026-03-01T00:00:00Z" or "24h".
@@ -221,7 +221,8 @@ class Routes:
         def peek_like() -> "Steps[answers.Written | None]":
             query = {"kind": kind, "consistency": consistency}
             request = Request("GET", target(["posts", post, "likes", user], query), deadline=deadline)
-            return peek(self._transport, request)
+            like: answers.Written | None = (yield from peek(self._transport, request)).json
+            return like
 
         return (yield from self._clicks.get().save(post, user, Wish(kind, liked, seen, replay), send, peek_like))
 
@@ -276,15 +277,16 @@ class Routes:
         level = _level(consistency, is_local=kind == "*")
         return self._client_request("GET", "posts", post, kind=kind, consistency=level)
 
-    def plain_count(self, post: str, deadline: Deadline | None) -> Steps[answers.Count]:
-        """`count` without options, for a call that has already begun."""
-        return self._request(deadline, "GET", "posts", post, kind="like")
+    def plain_count(self, post: str, deadline: Deadline | None, refused: Sent | None) -> Steps[answers.Count]:
+        """`count` without options, for a call that has already begun. See `Transport.send` for `refused`."""
+        request = _json_request("GET", target(["posts", post], {"kind": "like"}), None, deadline)
+        count: answers.Count = json_of((yield from self._transport.send(request, refused=refused)))
+        return count
 
-    def peek_counts(self, posts: list[str], deadline: Deadline | None) -> Steps[dict[str, answers.Count]]:
-        """The answers of `plain_count` for many posts, from one short attempt. Any post may be missing."""
+    def peek_counts(self, posts: list[str], deadline: Deadline | None) -> Steps[Peeked]:
+        """One short attempt at the answers of `plain_count` for many posts, as a feed. Any post may be missing."""
         request = _json_request("POST", target(["query"], {}), {"posts": posts}, deadline)
-        feed = yield from peek(self._transport, request)
-        return {count["post"]: count for count in feed["posts"]} if feed else {}
+        return (yield from peek(self._transport, request))
 
     def query(
         self,

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from email.utils import mktime_tz, parsedate_tz
-from typing import Any, NoReturn
+from typing import Any, NamedTuple, NoReturn
 from urllib.parse import urlsplit
 
 from .attempts import Attempts, VersionLost, is_seen_too_new, meaning_of
@@ -85,6 +85,13 @@ class _Progress:
         raise Unavailable(f"{self.request.method} {summary}: {self.failure}{hint}") from self.failure
 
 
+class Sent(NamedTuple):
+    """An attempt, and the number of its node."""
+
+    node: int
+    attempt: Attempt
+
+
 class Transport:
     def __init__(self, urls: Sequence[str], timeout: float, retry_for: float, has_token: bool = True) -> None:
         if not urls:
@@ -111,10 +118,12 @@ class Transport:
         prefers_linked: bool = False,
         attempts: Attempts | None = None,
         is_repetition: Callable[[Response], bool] | None = None,
+        refused: Sent | None = None,
     ) -> Steps[Response]:
         """Returns the first successful response. `prefers_linked` is for the change feed: see `_prefer_linked`.
 
-        `attempts` and `is_repetition` are for clicks: see `_prefer_original`.
+        `attempts` and `is_repetition` are for clicks: see `_prefer_original`. `refused` is an attempt of another
+        request, which counts as the first attempt of this one.
         """
         deadline = request.deadline
         began = time.monotonic()
@@ -124,7 +133,9 @@ class Transport:
         in_progress.add(ticket)
         try:
             first: Attempt | None = None
-            if not deadline or deadline.left():
+            if refused:
+                node, first = refused
+            elif not deadline or deadline.left():
                 if attempts:
                     attempts.unrefused += 1
                 first = yield self._start(request, node)
