@@ -1,6 +1,7 @@
 """Runs the client tests of the previous release with today's packages and binary. exceptions.toml has the exceptions."""
 
 import os
+import re
 import subprocess
 import tomllib
 from concurrent.futures import ThreadPoolExecutor
@@ -11,9 +12,14 @@ from xml.etree import ElementTree
 from releases import Release
 
 FILES_AT_ONCE = 3
-FILE_SECONDS_MAX = 900
+# The slowest file takes 200 seconds on two busy cores.
+FILE_SECONDS_MAX = 600
+# For a runner that ignores the request to stop.
+KILL_SECONDS = 10
 # The elements of a JUnit report that say why a test has not passed.
 FAILURES = ("failure", "error", "skipped")
+# Node.js copies the colors of Playwright's errors into its report, although XML forbids their control character.
+COLORS = re.compile(r"\x1b\[[0-9;]*m")
 
 # For each test, the reports of its failures.
 Outcomes = dict[str, list[str]]
@@ -23,10 +29,11 @@ def _run_file(previous: Release, today: Release, file: Path) -> Outcomes:
     report = file.with_suffix(".xml")
     if file.suffix == ".py":
         folder = file.parent
-        command = [str(today.python), "-m", "pytest", "--tb=short", f"--junit-xml={report}"]
+        command = [str(today.python), "-m", "pytest", "--verbose", "--tb=short", f"--junit-xml={report}"]
     else:
         folder = file.parent.parent
         command = ["node", "--test", "--test-reporter=junit", f"--test-reporter-destination={report}"]
+        command += ["--test-reporter=spec", "--test-reporter-destination=stdout"]
     environment = os.environ | {
         "PATH": today.search_path,
         "LIKEWISE_BINARY": str(today.binary),
@@ -35,19 +42,22 @@ def _run_file(previous: Release, today: Release, file: Path) -> Outcomes:
         "DOCS": str(previous.folder / "source/docs"),
     }
     # The program `timeout` also stops the nodes that a hanging test has started.
-    command = ["timeout", "--verbose", str(FILE_SECONDS_MAX), *command, str(file)]
-    runner = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
+    command = ["timeout", "--verbose", f"--kill-after={KILL_SECONDS}", str(FILE_SECONDS_MAX), *command, str(file)]
+    # With a pipe, the check would wait for any process that outlives the runner.
+    log = file.with_suffix(".log")
+    with log.open("w") as output:
+        runner = subprocess.run(command, cwd=folder, env=environment, stdout=output, stderr=output, check=False)
     # Both runners exit with 1 if a test has failed. Any other error means that some tests have not run.
     if runner.returncode in (0, 1) and report.exists():
         outcomes = _read_report(report, file.name)
         if outcomes and any(outcomes.values()) == bool(runner.returncode):
             return outcomes
-    return {file.name: [f"the runner has exited with {runner.returncode}\n{runner.stdout}{runner.stderr}"]}
+    return {file.name: [f"the runner has exited with {runner.returncode}\n{log.read_text()}"]}
 
 
 def _read_report(report: Path, file: str) -> Outcomes:
     outcomes: Outcomes = {}
-    for test in ElementTree.parse(report).iter("testcase"):
+    for test in ElementTree.fromstring(COLORS.sub("", report.read_text())).iter("testcase"):
         name = test.attrib["name"]
         if file.endswith(".py"):
             name = f"{test.attrib['classname'].split('.')[-1]}.{name}"

@@ -1,5 +1,16 @@
 # The upgrade steps of the changelog that the TypeScript tests of release 0.9.0 need.
 
+# A cluster without voters gets `--min-copies 1`.
+/"--voters"/!s/"--cluster", "127.0.0.1:0"/&, "--min-copies", "1"/
+
+# The first start with a backup claims the target with today's date.
+s/\["--backup", `${shell.folder}\/target`/&, "--backup-claim", new Date().toISOString().split("T")[0]/
+
+# The route of `LikeButton.tokenUrl` accepts a query, and a guest has `user=""`.
+s/if (url !== "\/token")/if (url?.split("?")[0] !== "\/token")/
+s/visit(TOKEN_URL, "")/visit(TOKEN_URL, 'user=""')/
+s/element.removeAttribute("user")/element.setAttribute("user", "")/
+
 # `Id` is no longer `any`. A value of another type needs a cast, and a place that takes no bigint needs a narrower type.
 s/^const INVALID_IDS: Id\[\] = \(.*\);$/const INVALID_IDS = \1 as Id[];/
 s/of \[null, undefined, ...INVALID_IDS\])/of [null, undefined, ...INVALID_IDS] as Id[])/
