@@ -220,7 +220,7 @@ fn line_seeds() -> Vec<Vec<u8>> {
     let lines = "{\"post\":\"p\",\"user\":\"u\",\"liked\":false,\"seen\":3,\"kind\":\"heart\"}\n\
                  {\"post\":\"\\ud83d\\ude00\",\"user\":\"u\",\"seen\":null}\r\n\n\
                  {\"user\":\"u\",\"post\":\"p\",\"seen\":2147483648}\n[]\n{}";
-    let long = format!("{{\"post\":\"p\",\"user\":\"{}\"}}\nx", "u".repeat(5_000));
+    let long = format!("{{\"post\":\"p\",\"user\":\"{}\"}}\nx", "u".repeat(9_000));
     [(0, lines), (1, lines), (9, long.as_str())]
         .map(|(piece, text)| [&[piece][..], text.as_bytes()].concat())
         .to_vec()

@@ -280,3 +280,17 @@ fn a_kind_that_the_node_no_longer_lists_is_removed_unless_the_node_would_respell
     assert!(retired.code == Some(0) && retired.stderr.contains("add it to --kinds"), "{retired:?}");
     assert_eq!(stored(&node.url).len(), 2);
 }
+
+#[test]
+fn the_like_with_the_longest_line_is_removed_and_returns() {
+    let (node, folder) =
+        (Node::start("unused".as_ref(), &["--in-memory"]), tempfile::tempdir().unwrap());
+    let (id, kind) = ("\u{1}".repeat(512), "\"".repeat(255));
+    output(&node.url, &["like", &id, &id, "--kind", &kind]);
+    let before = stored(&node.url);
+    let removal =
+        run_in(folder.path(), &["remove", "--yes", "--prefix", "\u{1}", "--url", &node.url]);
+    assert!(removal.code == Some(0) && stored(&node.url).is_empty(), "{removal:?}");
+    bring_back(folder.path(), &removal);
+    assert_eq!(stored(&node.url), before);
+}

@@ -43,8 +43,9 @@ pub(crate) const PACE_BYTES_MIN: usize = 1 << 10;
 /// Bytes of a bulk body. Longer ones get a 413 after the lines within the limit are accepted.
 pub(crate) const BULK_BYTES_MAX: u64 = 1 << 30;
 
-/// Bytes of one line of a bulk body. A longer line is rejected; the others are not affected.
-pub(crate) const LINE_BYTES_MAX: usize = 4 << 10;
+/// Bytes of one line of a bulk body. A longer line is rejected; the others are not affected. Every valid like fits, even
+/// if each byte of its ids needs an escape of six bytes.
+pub(crate) const LINE_BYTES_MAX: usize = 8 << 10;
 
 /// Bytes of a chunk, the unit in which a bulk body is sent to the node.
 pub(crate) const CHUNK_BYTES_MAX: usize = 64 << 10;

@@ -8,7 +8,7 @@ use super::client::Served;
 fn an_invalid_line_is_reported_and_does_not_affect_the_others() {
     let served = Served::start();
     let mut client = served.client();
-    let long = format!(r#"{{"post":"p","user":"{}"}}"#, "u".repeat(5_000));
+    let long = format!(r#"{{"post":"p","user":"{}"}}"#, "u".repeat(9_000));
     let lines = [
         r#"{"post":"p","user":"a"}"#,
         r#"{"post":"p","user":"a"}"#,
@@ -38,7 +38,7 @@ fn an_invalid_line_is_reported_and_does_not_affect_the_others() {
         (3, "at column 2"),
         (6, "unknown field `likd`"),
         (7, "post is empty"),
-        (8, "longer than 4096 bytes"),
+        (8, "longer than 8192 bytes"),
         (9, "seen is 5000"),
     ]) {
         assert_eq!(*line, expected_line, "{detail}");

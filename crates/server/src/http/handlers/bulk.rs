@@ -63,7 +63,7 @@ parameters!(ToWrite: ANEW);
     params(ToWrite),
     request_body(
         content((Vec<WriteLine<'static>> = "application/json"), (WriteLine<'static> = "application/x-ndjson")),
-        description = "One object per line, or an array of them; at most 4 KiB each and 1 GiB in total. Send at least 1 KiB every 30 seconds"),
+        description = "One object per line, or an array of them; at most 8 KiB each and 1 GiB in total. Send at least 1 KiB every 30 seconds"),
     responses((status = 200, description = "All valid lines are durable", body = BulkAnswer)),
 )]
 pub(crate) async fn write(call: Call<'_>) -> Result<Response, ApiError> {
