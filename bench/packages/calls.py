@@ -18,7 +18,6 @@ from typing import Any
 
 import redis
 import redis.asyncio
-
 from likewise import AsyncLikewise, Likewise
 
 LIKES = 200_000
