@@ -21,7 +21,7 @@ jobs:
     runs-on: ubuntu-24.04
     container:
       # The compiler, C library and valgrind of verify/counts/baseline.txt.
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # Tests make network namespaces, mount disks and start containers.
       options: --privileged --init
     timeout-minutes: 60
@@ -53,8 +53,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: rustup toolchain install 1.95.0 --profile minimal
-      - run: env -u CI cargo +1.95.0 test --locked --no-fail-fast
+      - run: rustup toolchain install 1.100.1 --profile minimal
+      - run: env -u CI cargo +1.100.1 test --locked --no-fail-fast
 
   arm64:
     runs-on: ubuntu-24.04-arm

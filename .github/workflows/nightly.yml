@@ -17,7 +17,7 @@ jobs:
     name: ${{ matrix.part }}
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # Drills mount disks.
       options: --privileged --init
     timeout-minutes: 350

@@ -16,7 +16,7 @@ jobs:
     runs-on: ubuntu-24.04${{ matrix.architecture == 'arm64' && '-arm' || '' }}
     container:
       # The binary needs a glibc no newer than the one that it was built with, so this is the oldest system that we support.
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # The check of the Debian package makes namespaces.
       options: --privileged --init
     timeout-minutes: 90
@@ -62,7 +62,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
       - uses: actions/download-artifact@v8
         with:
           pattern: build-*
@@ -159,8 +159,7 @@ jobs:
     steps:
       - uses: actions/setup-node@v6
         with:
-          # Trusted publishing needs npm 11.5.1 or later, which comes with these versions.
-          node-version: ^24.5.0
+          node-version: 26
       - uses: actions/download-artifact@v8
         with:
           name: files

@@ -12,7 +12,7 @@ runs:
         rustup target add wasm32-unknown-unknown
     - uses: actions/setup-node@v6
       with:
-        node-version: 20
+        node-version: 26
     - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
