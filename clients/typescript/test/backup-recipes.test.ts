@@ -89,7 +89,7 @@ test("a recovery merges a backup, a download and a salvaged folder in any order"
 
   const restore = inlineCode(RECOVERY, "# Recovery", "likewise restore FILE");
   const files = ["likes.backup", "saved-*/rescue.backup", "salvaged.backup"];
-  for (const order of [files, [...files].reverse()]) {
+  for (const order of [files, files.toReversed()]) {
     await site.replaceNode(t);
     for (const file of order) site.run(restore.replace("FILE", file));
     await site.check();

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { type ChangesPage, type LikeChange, Likewise } from "likewise";
 
 import { FetchClient } from "./fetch-client.js";
-import { collect, eventually, serve, startCluster, startNode, startProxy } from "./nodes.js";
+import { eventually, serve, startCluster, startNode, startProxy } from "./nodes.js";
 import { inSimulatedTime } from "./simulated-time.js";
 
 /** A consumer that keeps the likes. */
@@ -58,7 +58,7 @@ const users = (pages: ChangesPage[]) => pages.flatMap(({ changes }) => changes.f
 test("a consumer equals the export after a bulk write and deletions", async (t) => {
   const likes = new Likewise((await startNode(t)).url);
   const mirror = new Mirror();
-  const catchUp = async () => mirror.apply(await collect(likes.changes({ after: mirror.cursor })));
+  const catchUp = async () => mirror.apply(await Array.fromAsync(likes.changes({ after: mirror.cursor })));
   await likes.like("p0", "ann", { kind: "vote:up" });
   deepEqual(await catchUp(), ["count", "like", "sweep"]);
   await likes.write(Array.from({ length: 2100 }, (_, n) => ({ post: `p${n % 7}`, user: `u${Math.floor(n / 7)}` })));
@@ -71,8 +71,8 @@ test("a consumer equals the export after a bulk write and deletions", async (t) 
   await likes.like("p0", "ann", { kind: "vote:down" });
   deepEqual(await catchUp(), ["count", "like", "removed"]);
   equal(mirror.likes.length, 6 * 299 + 1);
-  deepEqual(mirror.likes, names(await collect(likes.export())));
-  deepEqual(await collect(likes.changes({ after: mirror.cursor })), []);
+  deepEqual(mirror.likes, names(await Array.fromAsync(likes.export())));
+  deepEqual(await Array.fromAsync(likes.changes({ after: mirror.cursor })), []);
 });
 
 test("an export that a proxy has shortened is an error", async (t) => {
@@ -83,16 +83,16 @@ test("an export that a proxy has shortened is an error", async (t) => {
     const [firstLine] = (await whole.text()).split("\n");
     response.writeHead(200, { "Content-Type": `${whole.headers.get("Content-Type")}` }).end(`${firstLine}\n`);
   });
-  await rejects(collect(new Likewise(shortening).export()), { name: "LikewiseError", message: /cut off/ });
+  await rejects(Array.fromAsync(new Likewise(shortening).export()), { name: "LikewiseError", message: /cut off/ });
 });
 
 test("`now` skips the replay, and counts can come alone", async (t) => {
   const likes = new Likewise((await startNode(t)).url);
   await likes.like("old", "ann");
-  const [start] = await collect(likes.changes({ after: "now", only: "counts" }));
+  const [start] = await Array.fromAsync(likes.changes({ after: "now", only: "counts" }));
   deepEqual(start.changes, []);
   await likes.like("p", "ann");
-  const changes = (await collect(likes.changes({ after: start.next, only: "counts" }))).flatMap((page) => page.changes);
+  const changes = (await Array.fromAsync(likes.changes({ after: start.next, only: "counts" }))).flatMap((page) => page.changes);
   deepEqual(changes.map((it) => ({ ...it, source: "" })), [{ type: "count", post: "p", kind: "like", likes: 1, source: "" }]);
 });
 
@@ -103,7 +103,7 @@ test("a lost node is waited for, and then replayed by another", async (t) => {
   await likes.write(["ann", "bob"].map((user) => ({ post: "p", user })));
   await eventually(async () => equal((await survivor.count("p")).likes, 2));
   const mirror = new Mirror();
-  mirror.apply(await collect(likes.changes()));
+  mirror.apply(await Array.fromAsync(likes.changes()));
   await first.kill();
   await survivor.eraseUser("ann");
   await survivor.like("p", "carl");
@@ -111,7 +111,7 @@ test("a lost node is waited for, and then replayed by another", async (t) => {
   const waiting = await take(likes.changes({ after: mirror.cursor }), 4);
   deepEqual(waiting.map((page) => page.unavailable), Array(4).fill(["0"]));
   ok(proxy.requests.length <= 3 + (performance.now() - began) / 1000, "the client spins");
-  ok(mirror.apply(await collect(likes.changes({ after: mirror.cursor, patience: "1s" }))).includes("sweep"));
+  ok(mirror.apply(await Array.fromAsync(likes.changes({ after: mirror.cursor, patience: "1s" }))).includes("sweep"));
   deepEqual(mirror.likes, ["p like bob", "p like carl"]);
 });
 
@@ -147,8 +147,8 @@ test("an abort ends a follower, and fails a consumer that has not caught up", as
   const follower = likes.changes({ after: "now", follow: true, signal: stop.signal });
   await take(follower, 1);
   proxy.faults = ["hang", "hang"];
-  const rest = collect(follower);
-  const failed = rejects(collect(likes.changes({ signal: stop.signal })), { name: "AbortError" });
+  const rest = Array.fromAsync(follower);
+  const failed = rejects(Array.fromAsync(likes.changes({ signal: stop.signal })), { name: "AbortError" });
   await eventually(() => equal(proxy.requests.length, 3));
   stop.abort();
   deepEqual(await rest, []);
@@ -158,10 +158,10 @@ test("an abort ends a follower, and fails a consumer that has not caught up", as
 test("changes of an unknown type are skipped", async (t) => {
   const likes = new Likewise((await startNode(t)).url);
   await likes.like("p", "ann");
-  const page = (await collect(likes.changes())).at(-1);
+  const page = (await Array.fromAsync(likes.changes())).at(-1);
   ok(page?.changes.length);
   const later = await serve(t, (_, response) => response.end(JSON.stringify({ ...page, changes: [{ type: "later" }, ...page.changes] })));
-  deepEqual(await collect(new Likewise(later).changes()), [page]);
+  deepEqual(await Array.fromAsync(new Likewise(later).changes()), [page]);
 });
 
 test("a feed that can't begin throws", async (t) => {
@@ -182,7 +182,7 @@ test("a node that is alone is left for one that is not", async (t) => {
   const broken = await startProxy(t, linked.url);
   broken.faults = ["lose"];
   const likes = new Likewise([alone.url, broken.url, linked.url]);
-  deepEqual(users(await collect(likes.changes())), ["ann"]);
+  deepEqual(users(await Array.fromAsync(likes.changes())), ["ann"]);
   equal((await likes.count("p")).likes, 1);
 });
 
@@ -192,6 +192,6 @@ test("the last node is used although it is alone", async (t) => {
   broken.faults = Array(10).fill(503);
   const likes = new Likewise([alone.url, broken.url]);
   await likes.like("p", "ann");
-  for (let turn = 0; turn < 3; turn++) deepEqual(users(await collect(likes.changes())), ["ann"]);
+  for (let turn = 0; turn < 3; turn++) deepEqual(users(await Array.fromAsync(likes.changes())), ["ann"]);
   equal(broken.requests.length, 1, "the client searches with every request");
 });

@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { type Id, Likewise, type StreamEvent } from "likewise";
 
 import { FetchClient } from "./fetch-client.js";
-import { collect, eventually, serve, startCluster, startNode, startProxy } from "./nodes.js";
+import { eventually, serve, startCluster, startNode, startProxy } from "./nodes.js";
 import { inSimulatedTime } from "./simulated-time.js";
 
 async function start(t: TestContext, ...flags: string[]) {
@@ -99,7 +99,7 @@ test("a bulk write reports and skips a line with an invalid id", async (t) => {
     match(errors.map(({ detail }) => detail).join("\n"), /^invalid id.*\n.*empty.*\ninvalid id.*$/);
     await rejects(likes.write([{ post: id, user: id }]), { type: "nothing-accepted", message: /line 1: invalid id/ });
   }
-  equal((await collect(likes.export())).length, 1);
+  equal((await Array.fromAsync(likes.export())).length, 1);
 });
 
 test("a program without types may pass rows with `toJSON`, and one value in place of a list", async (t) => {
@@ -144,7 +144,7 @@ test("a request that is redirected to another page is an error that names the pa
   const error = { message: /redirects to \S*\/login/, isTemporary: false };
   await rejects(likes.write([{ post: "p", user: "ann" }]), error);
   await rejects(likes.count("p"), error);
-  await rejects(collect(likes.export()), error);
+  await rejects(Array.fromAsync(likes.export()), error);
 });
 
 test("bad input is refused before it is sent", async (t) => {
@@ -296,7 +296,7 @@ test("a stream resumes without losing or repeating a change", async (t) => {
   await next(events, "open");
   equal((await next(events, "change")).kind, "🎉");
   stop.abort();
-  deepEqual(await collect(events), []);
+  deepEqual(await Array.fromAsync(events), []);
   const later = likes.events({ posts: ["p"], kind: "*", after: change.id });
   equal((await next(later, "change")).user, "bob");
   await later.return();
@@ -323,14 +323,14 @@ test("lists have all pages, and reads know kinds, scopes and times", async (t) =
   const day = (number: number) => new Date(Date.UTC(2020, 0, number, 12));
   const lines = [1, 2, 3, 4, 5].map((n) => ({ post: `ann/${n % 3}`, user: `u${n}`, kind: "👍", at: day(n) }));
   equal((await likes.write([...lines, { post: "bob/1", user: "u1", at: day(6) }])).accepted, 6);
-  const users = async (list: AsyncIterable<{ user: string }>) => (await collect(list)).map(({ user }) => user).join(" ");
+  const users = async (list: AsyncIterable<{ user: string }>) => (await Array.fromAsync(list)).map(({ user }) => user).join(" ");
   const all = { kind: "*", limit: 1 };
   equal(await users(likes.received({ ...all, prefix: "ann/" })), "u5 u4 u3 u2 u1");
   equal(await users(likes.received({ ...all, order: "oldest", since: day(2), until: day(4) })), "u2 u3");
   equal(await users(likes.likers("ann/1", all)), "u4 u1");
   const list = likes.liked("u1", all);
   deepEqual((await list.page((await list.page()).next)).items, [{ post: "ann/1", kind: "👍", at: "2020-01-01T12:00:00Z" }]);
-  deepEqual((await collect(likes.top(all))).map((post) => post.likes), [2, 2, 1, 1]);
+  deepEqual((await Array.fromAsync(likes.top(all))).map((post) => post.likes), [2, 2, 1, 1]);
   const total = await likes.total({ prefix: "ann/", kind: "*" });
   deepEqual([total.likes, total.posts, total.kinds], [5, 3, { "👍": 5 }]);
   equal((await likes.user("u1", { kind: "*" })).likes, 2);
@@ -340,7 +340,7 @@ test("lists have all pages, and reads know kinds, scopes and times", async (t) =
   await likes.like("now", "u1");
   const steps = await likes.history("now", { since: "14d", step: "1w", tz: "Europe/Berlin" });
   equal(steps.at(-1)?.likes, 1);
-  equal((await collect(likes.export())).length, 7);
+  equal((await Array.fromAsync(likes.export())).length, 7);
   equal((await likes.eraseUser("u1")).removed, 3);
   ok((await likes.reopenUser("u1")).changed);
 });
@@ -351,7 +351,7 @@ test("the top posts can be ranked by score", async (t) => {
   for (const [post, [up, down]] of Object.entries(votes)) {
     await likes.write(Array.from({ length: up + down }, (_, user) => ({ post, user, kind: user < up ? "vote:up" : "vote:down" })));
   }
-  const top = await collect(likes.top({ kind: "vote:up", minus: "vote:down", limit: 1 }));
+  const top = await Array.fromAsync(likes.top({ kind: "vote:up", minus: "vote:down", limit: 1 }));
   deepEqual(top.map((one) => [one.post, one.likes, one.score]), [["best", 2, 2], ["a", 1, 1], ["b", 2, 1], ["hated", 3, -2]]);
   deepEqual((await likes.top({ kind: "vote:up", minus: undefined }).page()).items[0], { post: "hated", likes: 3 });
   await rejects(likes.top({ minus: "*" }).page(), { status: 400, message: /minus/ });
@@ -362,7 +362,7 @@ test("the top posts of a past month leave out other likes", async (t) => {
   const [march, april] = [new Date("2026-03-01"), new Date("2026-04-01")];
   const given = [["bread", march], ["bread", march], ["soup", march], ["soup", april], ["soup", april]] as const;
   await likes.write(given.map(([post, at], user) => ({ post, user, at })));
-  const top = await collect(likes.top({ since: march, until: april, limit: 1 }));
+  const top = await Array.fromAsync(likes.top({ since: march, until: april, limit: 1 }));
   deepEqual(top, [{ post: "bread", likes: 2 }, { post: "soup", likes: 1 }]);
 });
 

@@ -3,7 +3,7 @@
 import { equal } from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
+import { resolve } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 
@@ -31,9 +31,11 @@ test("a CommonJS project compiles and runs", async (t) => {
   writeFileSync(`${cwd}/package.json`, "{}");
   writeFileSync(`${cwd}/main.ts`, PROGRAM);
   const run = async (...words: string[]) => (await promisify(execFile)(process.execPath, words, { cwd })).stdout;
-  await run(createRequire(import.meta.url).resolve("typescript/bin/tsc"));
+  // In such a project, TypeScript 5 ignores `exports` in package.json, and needs `types` and `typesVersions`.
+  await run(resolve("node_modules/typescript5/bin/tsc"), "--noEmit");
+  await run(resolve("node_modules/typescript/bin/tsc"));
   const expected = "1 LikewiseError LikeButton LikeReactions temporaryNode\n";
   equal(await run("main.js", url), expected);
-  // With this flag, a newer Node.js behaves like one whose `require` can't load ES modules.
-  if ("require_module" in process.features) equal(await run("--no-experimental-require-module", "main.js", url), expected);
+  // With this flag, `require` can't load ES modules, as in Jest.
+  equal(await run("--no-require-module", "main.js", url), expected);
 });

@@ -1,14 +1,14 @@
 // Which transport a program gets from the conditions in package.json, and from the option `fetch`.
 
-import { equal, ok } from "node:assert/strict";
+import { equal } from "node:assert/strict";
 import { test } from "node:test";
 
 import { startNode } from "./nodes.js";
-import { TOUR, TOUR_OUTPUT, runProgram } from "./program.js";
+import { runProgram } from "./program.js";
 
 const LOADERS = { import: 'import("likewise")', require: 'Promise.resolve(require("likewise"))' };
-/** With this flag, a newer Node.js behaves like one whose `require` can't load ES modules. */
-const ONLY_COMMONJS = "require_module" in process.features ? ["--no-experimental-require-module"] : [];
+/** With this flag, `require` can't load ES modules, as in Jest. */
+const ONLY_COMMONJS = "--no-require-module";
 
 /** A program that prints the transport of one count. It replaces `fetch` after loading the package, as frameworks may do. */
 const programWith = (loader: string, options = "{}") => `
@@ -27,9 +27,9 @@ for (const [name, loader] of Object.entries(LOADERS)) {
     const { url } = await startNode(t, "--in-memory");
     const transportWith = (...flags: string[]) => runProgram(programWith(loader), url, { flags });
     equal(await transportWith(), "node:http");
-    equal(await transportWith(...ONLY_COMMONJS), "node:http");
+    equal(await transportWith(ONLY_COMMONJS), "node:http");
     for (const condition of ["react-server", "workerd", "edge-light", "browser", "bun", "deno"]) {
-      equal(await transportWith(`--conditions=${condition}`, ...ONLY_COMMONJS), "fetch", condition);
+      equal(await transportWith(`--conditions=${condition}`, ONLY_COMMONJS), "fetch", condition);
     }
   });
 }
@@ -39,10 +39,4 @@ test("the option `fetch` replaces each default", async (t) => {
   for (const flags of [[], ["--conditions=react-server"]]) {
     equal(await runProgram(programWith(LOADERS.import, '{ fetch: spy("option") }'), url, { flags }), "option");
   }
-});
-
-test("the client works in Node.js 18", async (t) => {
-  const runtime = process.env.NODE_18;
-  ok(runtime, "NODE_18 is not set; set it to the path of Node.js 18");
-  equal(await runProgram(TOUR, (await startNode(t, "--in-memory")).url, { runtime }), TOUR_OUTPUT);
 });

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { Likewise } from "likewise";
 
 import { FetchClient } from "./fetch-client.js";
-import { collect, serve, startNode, startProxy } from "./nodes.js";
+import { serve, startNode, startProxy } from "./nodes.js";
 import { type Behavior, URLS, dead, healthy, hung, json, proxyError, simulate } from "./simulation.js";
 
 const PATIENT = { timeout: 20_000, attempts: 100 };
@@ -90,8 +90,8 @@ test("streams, exports and the feed have no deadline", async (t) => {
   const { url } = await startNode(t);
   const likes = new Likewise(url, { deadline: 1, token: () => sleep(20).then(() => "") });
   await givesUp(likes.count("p"));
-  deepEqual(await collect(likes.export()), []);
-  ok((await collect(likes.changes())).length);
+  deepEqual(await Array.fromAsync(likes.export()), []);
+  ok((await Array.fromAsync(likes.changes())).length);
   const events = likes.events();
   equal((await events.next()).value?.type, "open");
   await events.return();

@@ -6,7 +6,7 @@ import { test } from "node:test";
 
 import { Likewise } from "likewise";
 
-import { collect, startNode, startProxy } from "./nodes.js";
+import { startNode, startProxy } from "./nodes.js";
 
 /** The row that a user has in the exported table, followed by the row after each click. Null is no row. */
 type History = (string | null)[];
@@ -43,7 +43,7 @@ for (const wasCleared of [false, true]) {
     for (const { user, rows, early } of CASES) await click(user, rows.slice(0, early + 1));
     runImport(...(wasCleared ? ["--anew"] : []));
     for (const { user, rows, early } of CASES) await click(user, rows.slice(early));
-    const found = (await collect(likes.likers("p", { kind: "*" }))).map(({ user, kind = "like" }) => `${user} ${kind}`);
+    const found = (await Array.fromAsync(likes.likers("p", { kind: "*" }))).map(({ user, kind = "like" }) => `${user} ${kind}`);
     const expected = CASES.filter(({ rows }) => rows.at(-1)).map(({ user, rows }) => `${user} ${rows.at(-1)}`);
     deepEqual(found.sort(), expected.sort());
   });

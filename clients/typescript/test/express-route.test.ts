@@ -1,4 +1,4 @@
-// The route for Express of docs/building/logins.md, in the sites that owners have. NODE_18 is a Node.js as old as Debian 12's.
+// The route for Express of docs/building/logins.md, in the sites that owners have.
 
 import { equal, ok } from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -14,10 +14,10 @@ import { eventually, startNode } from "./nodes.js";
 
 const [ROUTE] = codeOf("building/logins.md")("In Express");
 const SITES = [
-  { runtime: "Node.js 18", file: "app.cjs", firstLine: 'const express = require("express4");' },
-  { runtime: "Node.js 18", file: "app.mjs", firstLine: 'import express from "express";' },
-  { runtime: "this Node.js", file: "app.cjs", firstLine: 'const express = require("express");' },
-  { runtime: "this Node.js", file: "app.mjs", firstLine: 'import express from "express4";' },
+  { file: "app.cjs", firstLine: 'const express = require("express4");' },
+  { file: "app.mjs", firstLine: 'import express from "express";' },
+  { file: "app.cjs", firstLine: 'const express = require("express");' },
+  { file: "app.mjs", firstLine: 'import express from "express4";' },
 ];
 
 /** The user 1234 is logged in. The site prints its port. */
@@ -32,10 +32,8 @@ const server = app.listen(0, "127.0.0.1", () => console.log(server.address().por
 `;
 
 /** Returns the address of the site's route. */
-async function startSite(t: TestContext, runtime: string, file: string): Promise<string> {
-  const program = runtime === "Node.js 18" ? process.env.NODE_18 : process.execPath;
-  ok(program, "NODE_18 is not set; set it to the path of Node.js 18");
-  const site = spawn(program, [file]);
+async function startSite(t: TestContext, file: string): Promise<string> {
+  const site = spawn(process.execPath, [file]);
   t.after(() => site.kill());
   let [port, errors] = ["", ""];
   site.stdout.on("data", (text) => (port += text));
@@ -44,15 +42,15 @@ async function startSite(t: TestContext, runtime: string, file: string): Promise
   return `http://127.0.0.1:${port.trim()}/like-token`;
 }
 
-for (const { runtime, file, firstLine } of SITES) {
-  test(`the route works on ${runtime} after ${firstLine}`, async (t) => {
+for (const { file, firstLine } of SITES) {
+  test(`the route works after ${firstLine}`, async (t) => {
     // The folder is inside the application, so that it finds Express.
     const folder = resolve(mkdtempSync("express-"));
     t.after(() => rmSync(folder, { recursive: true }));
     const keys = writeKeys(folder);
     const node = await startNode(t, "--jwks-file", keys, "--jwt-issuer", "https://shop.example", "--jwt-audience", "likes", "--jwt-posts");
     writeFileSync(`${folder}/${file}`, appWith(firstLine, keys));
-    const route = await startSite(t, runtime, `${folder}/${file}`);
+    const route = await startSite(t, `${folder}/${file}`);
 
     // Express 4 parses one value as a string, and many values as an object.
     for (const count of [1, 100]) {

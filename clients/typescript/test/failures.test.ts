@@ -8,7 +8,6 @@ import { test } from "node:test";
 import type { Likewise, LikewiseError } from "likewise";
 
 import { FetchClient } from "./fetch-client.js";
-import { collect } from "./nodes.js";
 import { type Behavior, STEP_MS, URLS, dead, healthy, json, problem, proxyError, simulate } from "./simulation.js";
 
 interface Row {
@@ -161,7 +160,7 @@ for (const [name, follow] of Object.entries(FOLLOWERS)) {
     if (name === "changes") answers.unshift(() => json({ changes: [], next: "1", unavailable: [] }));
     const world = simulate(t);
     world.nodes = [(request, url) => answers[world.requests - 1](request, url)];
-    await rejects(world.finish(collect(follow(new FetchClient(URLS[0])))), { status: 410 });
+    await rejects(world.finish(Array.fromAsync(follow(new FetchClient(URLS[0])))), { status: 410 });
     deepEqual(world.log.slice(-3).map(({ at }) => at), [0, 165_000, 330_000]);
   });
 }
@@ -206,7 +205,7 @@ test("a click waits for a node that is behind", async (t) => {
 test("the search of the feed skips a node that has asked for a wait", async (t) => {
   const alone = () => json({ changes: [], next: "1", unavailable: [] }, { headers: { "Likewise-Alone": "true" } });
   const world = simulate(t, () => problem("overloaded"), alone);
-  await world.finish(collect(new FetchClient(TWO_URLS).changes()));
+  await world.finish(Array.fromAsync(new FetchClient(TWO_URLS).changes()));
   deepEqual(world.log.map(({ node }) => node), [0, 1]);
 });
 

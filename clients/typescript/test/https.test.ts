@@ -4,6 +4,7 @@ import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { createServer as createHttpServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,7 +14,7 @@ import { createServer } from "node:tls";
 
 import { Likewise } from "likewise";
 
-import { collect, serve, startNode } from "./nodes.js";
+import { serve, startNode } from "./nodes.js";
 import { TOUR, TOUR_OUTPUT, runProgram } from "./program.js";
 
 /** Starts a node, and a proxy with a certificate for `localhost`. A program with the variables `trust` accepts that certificate. */
@@ -49,9 +50,27 @@ test("a client follows a redirect from HTTP to HTTPS", async (t) => {
   equal(await runProgram(TOUR, plain, { env: trust }), TOUR_OUTPUT);
 });
 
+test("with NODE_USE_ENV_PROXY, a client goes through the proxy of the environment", async (t) => {
+  const { url, serverNames, trust } = await startSecureNode(t);
+  const { host, port } = new URL(url);
+  const tunnels: unknown[] = [];
+  const proxy = createHttpServer().on("connect", (request, socket) => {
+    tunnels.push(request.url);
+    socket.write("HTTP/1.1 200 OK\r\n\r\n");
+    pipeline(socket, connect(Number(port), "127.0.0.1"), socket, () => {});
+  });
+  t.after(() => void proxy.close());
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  const address = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const env = { ...trust, NODE_USE_ENV_PROXY: "1", https_proxy: address, no_proxy: "", NO_PROXY: "" };
+  equal(await runProgram(TOUR, url, { env }), TOUR_OUTPUT);
+  deepEqual(new Set(tunnels), new Set([host]));
+  ok(serverNames.length <= tunnels.length, "a connection has bypassed the proxy");
+});
+
 test("a client refuses an unknown certificate, and one for another name", async (t) => {
   const { url, direct, trust } = await startSecureNode(t);
   match(await runProgram(TOUR, url), /^no answer from https:.*self.signed certificate/);
   match(await runProgram(TOUR, url.replace("localhost", "127.0.0.1"), { env: trust }), /^no answer from https:.*does not match/);
-  deepEqual(await collect(direct.export()), []);
+  deepEqual(await Array.fromAsync(direct.export()), []);
 });

@@ -5,7 +5,7 @@ import type { TestContext } from "node:test";
 
 import { Likewise } from "likewise";
 
-import { type Node, collect, startNode } from "./nodes.js";
+import { type Node, startNode } from "./nodes.js";
 import { type Shell, openShell } from "./shell.js";
 
 export interface Like {
@@ -141,7 +141,7 @@ export class Site {
   async check({ ignoresTimes = false } = {}): Promise<void> {
     const describe = ({ post, user, kind = "like", at }: { post: string; user: string; kind?: string; at?: unknown }) =>
       JSON.stringify([post, user, kind, ignoresTimes ? "" : at]);
-    const stored = (await collect(this.client.export())).filter(({ liked }) => liked).map(describe);
+    const stored = (await Array.fromAsync(this.client.export())).filter(({ liked }) => liked).map(describe);
     const expected = [...this.model.likes.values()].map(describe);
     const lost = expected.filter((like) => !stored.includes(like));
     const revived = stored.filter((like) => !expected.includes(like));

@@ -24,12 +24,6 @@ export async function eventually<T>(check: () => T | Promise<T>): Promise<T> {
   }
 }
 
-export async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
-  const all = [];
-  for await (const item of items) all.push(item);
-  return all;
-}
-
 export interface Node {
   url: string;
   kill(): Promise<unknown>;

@@ -4,8 +4,6 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 
 interface Settings {
-  /** The path of Node.js; by default, the one that runs the test. */
-  runtime?: string;
   flags?: string[];
   env?: Record<string, string>;
 }
@@ -26,8 +24,8 @@ import("likewise").then(async ({ Likewise }) => {
 export const TOUR_OUTPUT = "true 1 2 0 p p 2";
 
 /** Waits until the program ends by itself, and returns its output. */
-export async function runProgram(source: string, url: string, { runtime = process.execPath, flags = [], env }: Settings = {}): Promise<string> {
+export async function runProgram(source: string, url: string, { flags = [], env }: Settings = {}): Promise<string> {
   const options = { env: { ...process.env, ...env }, timeout: 120_000 };
-  const { stdout } = await promisify(execFile)(runtime, [...flags, "--eval", source, url], options);
+  const { stdout } = await promisify(execFile)(process.execPath, [...flags, "--eval", source, url], options);
   return stdout.trim();
 }

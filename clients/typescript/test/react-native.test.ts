@@ -7,7 +7,7 @@ import { test } from "node:test";
 
 import { transformSync } from "esbuild";
 
-import { collect, serve, startNode, startProxy } from "./nodes.js";
+import { serve, startNode, startProxy } from "./nodes.js";
 
 const require = createRequire(import.meta.url);
 
@@ -39,9 +39,9 @@ for (const deadline of [undefined, 60_000]) {
     equal((await likes.write([{ post: "p", user: "bob" }])).changed, 1);
     equal((await likes.count("p")).likes, 2);
     equal((await likes.query(["p"]))[0].likes, 2);
-    equal((await collect(likes.liked("ann"))).length, 1);
-    deepEqual((await collect(likes.export())).map(({ post }) => post), ["p", "p"]);
-    const changes = (await collect(likes.changes({ signal }))).flatMap((page) => page.changes);
+    equal((await Array.fromAsync(likes.liked("ann"))).length, 1);
+    deepEqual((await Array.fromAsync(likes.export())).map(({ post }) => post), ["p", "p"]);
+    const changes = (await Array.fromAsync(likes.changes({ signal }))).flatMap((page) => page.changes);
     equal(changes.filter(({ type }) => type === "like").length, 2);
   });
 }

@@ -49,8 +49,7 @@ function hasCounts(page: Page, ...expected: string[]): Promise<void> {
 
 /** Holds back all requests to the node, until the returned function is called. */
 async function holdRequests(page: Page): Promise<() => void> {
-  let release = () => {};
-  const released = new Promise<void>((done) => (release = done));
+  const { promise: released, resolve: release } = Promise.withResolvers<void>();
   await page.route("**/v1/**", (route) => released.then(() => route.continue()));
   return release;
 }

@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 
 import { Likewise } from "likewise";
 
-import { collect, serve } from "./nodes.js";
+import { serve } from "./nodes.js";
 
 type State = "current" | "stale" | "dead";
 
@@ -38,7 +38,7 @@ async function start(t: TestContext, ...states: State[]) {
     nodes,
     // These two return the names of the nodes whose answers the caller gets. With an option, each count has its own request.
     read: repeat(async () => (await likes.count("p", { kind: "like" })).post),
-    follow: repeat(async () => (await collect(likes.changes())).map(({ next }) => next).join("")),
+    follow: repeat(async () => (await Array.fromAsync(likes.changes())).map(({ next }) => next).join("")),
     asked: () => log.join(""),
     skip: (seconds: number) => void (skipped += 1000 * seconds),
   };

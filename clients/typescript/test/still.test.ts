@@ -33,8 +33,7 @@ function snippetsOfManual(): { name: string; html: string }[] {
 
 /** Holds back the requests that match, until the returned function is called. */
 async function hold(page: Page, pattern: string): Promise<() => void> {
-  let release = () => {};
-  const released = new Promise<void>((done) => (release = done));
+  const { promise: released, resolve: release } = Promise.withResolvers<void>();
   await page.route(pattern, (route) => released.then(() => route.continue()));
   return release;
 }

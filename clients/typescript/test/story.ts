@@ -113,7 +113,7 @@ export async function play(story: Story, player: Player, gate: Gate, nodes: Node
     const like = await ask<Like>(node, "GET", pathOf(post, story.ends));
     equal(like.version, story.version, "the version in the end");
   }
-  for (const request of [...gate.requests].reverse()) await send(node, request);
+  for (const request of gate.requests.toReversed()) await send(node, request);
   equal(await choiceAt(node, post), ending.choice, "the choice after all requests have arrived once more");
   return ending;
 }

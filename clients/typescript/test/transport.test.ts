@@ -11,7 +11,7 @@ import { createGzip, gzipSync } from "node:zlib";
 
 import { Likewise } from "likewise";
 
-import { collect, eventually, serve, startNode } from "./nodes.js";
+import { eventually, serve, startNode } from "./nodes.js";
 
 ok(process.env.CLIENTS, "CLIENTS is not set; set it to the folder `clients` of the checkout");
 const FAILURES: { network?: string; meaning: object }[] = JSON.parse(readFileSync(join(process.env.CLIENTS, "failures.json"), "utf8")).failures;
@@ -99,7 +99,7 @@ test("a proxy may compress answers, errors and streams", async (t) => {
   });
   const likes = new Likewise(url, { attempts: 1 });
   equal((await likes.count("p")).likes, 1);
-  deepEqual(await collect(likes.export()), [{ post: "p" }]);
+  deepEqual(await Array.fromAsync(likes.export()), [{ post: "p" }]);
   await rejects(likes.like("p", "ann"), { type: "post-deleted" });
   const events = likes.events();
   t.after(() => events.return());

@@ -76,7 +76,7 @@ function findManifest(name) {
 /** @returns {string | undefined} a version such as "2.36", or undefined if the system has another C library */
 function glibcVersion() {
   // Otherwise the report looks up the host name of each open socket, which can take seconds.
-  const reporter = /** @type {NodeJS.ProcessReport & { excludeNetwork?: boolean }} */ (process.report);
+  const reporter = /** @type {NodeJS.ProcessReport & { excludeNetwork: boolean }} */ (process.report);
   const excludedNetwork = reporter.excludeNetwork;
   reporter.excludeNetwork = true;
   const report = /** @type {{ header: { glibcVersionRuntime?: string } }} */ (reporter.getReport());
