@@ -3,7 +3,8 @@
 #
 #   from_debian curl ip:iproute2              PROGRAM, or PROGRAM:PACKAGE; `:PACKAGE` for one without a program
 #   from_conda helm:kubernetes-helm=4         the same for conda-forge, where PACKAGE may have a version
-#   from_pypi ruff==0.17.8                    always these versions, in a virtual environment whose python3 is then on PATH
+#   from_pypi ruff==0.17.9                    always these versions, in a virtual environment whose python3 is then on PATH
+#   require_nodejs                            installs nothing, and fails unless Node.js is new enough
 #
 # Only Debian's packages change the machine, and need root or sudo. The others are kept in target/tools.
 
@@ -13,7 +14,7 @@ mkdir -p "$tools_folder"
 
 # npm takes only versions from before this day, so a new release of an indirect dependency cannot break a check.
 # Move the day when you raise a version.
-export npm_config_before=2026-12-25
+export npm_config_before=2027-01-08
 
 as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
 
@@ -90,6 +91,15 @@ without_rust() { env -u LIKEWISE_BINARY PATH="$1/bin" "${@:2}"; }
 require_installer() {
     command -v "$1" >/dev/null && return
     printf 'error: this check needs %s; put the programs on PATH, or install %s\n' "${*:2}" "$1" >&2
+    exit 1
+}
+
+# Debian's Node.js is too old for the npm packages.
+require_nodejs() {
+    local oldest=26 found
+    found=$(node --version 2>/dev/null) || found=none
+    if [[ $found =~ ^v([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge "$oldest" ] && command -v npm >/dev/null; then return; fi
+    printf 'error: this check needs Node.js %s or later with npm, and found Node.js: %s; put both programs on PATH\n' "$oldest" "$found" >&2
     exit 1
 }
 

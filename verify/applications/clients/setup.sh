@@ -57,7 +57,7 @@ install_typescript_package() {
     pack_typescript_package "$1"
     mkdir "$1/application"
     echo '{ "type": "module" }' >"$1/application/package.json"
-    npm_install --prefix "$1/application" "$1"/likewise-*.tgz typescript@5.9.3 @types/node@20.19.43 playwright-core@1.56.1
+    npm_install --prefix "$1/application" "$1"/likewise-*.tgz typescript@7.1.2 @types/node@26.6.13 playwright-core@1.66.1
 }
 
 # `install_react_native PROJECT` adds the class URL of React Native to the TypeScript tests, which need none of its many dependencies.
@@ -69,7 +69,7 @@ install_react_native() (
 
 # `compile_program PROJECT FILE` compiles one TypeScript file of an npm project.
 compile_program() {
-    env --chdir "$1" node_modules/.bin/tsc --strict --skipLibCheck --target es2022 --module nodenext --types node "$2"
+    env --chdir "$1" node_modules/.bin/tsc --strict --skipLibCheck --target es2026 --module nodenext --types node "$2"
 }
 
 # `wait_for_url PID LOG` waits until a node is ready, and prints the node's URL.

@@ -22,9 +22,7 @@ async function resultOf(client: Likewise, call: Call): Promise<object> {
     const answer = await Reflect.get(client, method).call(client, ...call.arguments, call.options);
     if (Array.isArray(answer)) return { value: answer };
     if (!(Symbol.asyncIterator in answer)) return answer;
-    const items: unknown[] = [];
-    for await (const item of answer) items.push(item);
-    return { items };
+    return { items: await Array.fromAsync(answer) };
   } catch (error) {
     const { name, status, type, isTemporary } = error as LikewiseError;
     return { error: name, status, type, isTemporary };
