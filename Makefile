@@ -4,7 +4,7 @@ KUBECTL ?= kubectl --context=minikube
 MINIKUBE ?= minikube
 DOCKER ?= docker
 IMAGE ?= likewise:latest
-CARGO_FOR_WASM ?= cargo
+BUILD_FOR_WASM ?= cargo build
 KEY := deploy/kubernetes/base/cluster.key
 OVERLAY := deploy/kubernetes/minikube
 
@@ -46,7 +46,7 @@ image: ## Build the container image
 	$(DOCKER) build -t $(IMAGE) -f deploy/Dockerfile .
 
 lab: ## Make the lab, a web page that runs the protocol in a browser. Once before: rustup target add wasm32-unknown-unknown
-	$(CARGO_FOR_WASM) build --profile lab --target wasm32-unknown-unknown --package likewise-lab --lib
+	$(BUILD_FOR_WASM) --profile lab --target wasm32-unknown-unknown --package likewise-lab --lib
 	cargo run --quiet --package likewise-lab --example page -- target/wasm32-unknown-unknown/lab/likewise_lab.wasm target/lab/likewise.html
 
 package: ## Make the files of a release: archive, Debian package, Python wheels, SBOM and checksums

@@ -21,7 +21,7 @@
 #
 #     kubectl debug -it POD --image busybox --target likewise --profile=restricted
 
-ARG RUST_IMAGE=rust:1.95-slim-bookworm
+ARG RUST_IMAGE=rust:1.100-slim-bookworm
 # Any other base must have glibc 2.34 or later and libgcc_s, as Debian 12 does.
 ARG BASE_IMAGE=scratch
 

@@ -7,17 +7,26 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use rustls::crypto::ring;
+use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use ureq::tls::{Certificate, RootCerts, TlsConfig, TlsConfigBuilder};
 
 use crate::reload;
 
+/// The cryptography of all TLS connections.
+///
+/// rustls prefers aws-lc, which also has post-quantum key exchanges. But aws-lc would add minutes to each first build.
+#[must_use]
+#[expect(deprecated, reason = "ring has no post-quantum algorithms")]
+pub fn cryptography() -> Arc<CryptoProvider> {
+    Arc::new(ring::default_provider())
+}
+
 /// The beginning of a TLS configuration, which trusts the public authorities.
 #[must_use]
 pub fn public() -> TlsConfigBuilder {
-    let provider = Arc::new(ring::default_provider());
+    let provider = cryptography();
     TlsConfig::builder().unversioned_rustls_crypto_provider(provider).root_certs(RootCerts::WebPki)
 }
 

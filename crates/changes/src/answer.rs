@@ -274,7 +274,7 @@ impl Answer {
         let Changes { logged, replayed, removals, counts } = &self.changes;
         let lists =
             [logged.as_bytes(), replayed.as_bytes(), removals.as_bytes(), counts.as_bytes()];
-        postcard::to_allocvec(&(self.head, lists)).expect("an answer fits the memory")
+        postcard::to_vec(&(self.head, lists)).expect("an answer fits the memory")
     }
 
     /// The answer in these bytes, unless they are invalid.

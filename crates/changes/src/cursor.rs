@@ -12,7 +12,7 @@ use std::hash::Hasher;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use chacha20poly1305::aead::Aead;
-use chacha20poly1305::{ChaCha20Poly1305, KeyInit, Nonce};
+use chacha20poly1305::{ChaCha20Poly1305, KeyInit};
 use likewise_state::state::State;
 use serde::{Deserialize, Serialize};
 use siphasher::sip128::{Hasher128, SipHasher24};
@@ -91,12 +91,14 @@ impl Cursor {
     /// The text for the consumer. `state` has the key of the cluster.
     #[must_use]
     pub fn seal(&self, state: &State) -> String {
-        let plain = postcard::to_allocvec(self).expect("a cursor fits the memory");
+        let plain = postcard::to_vec(self).expect("a cursor fits the memory");
         let mut hasher = SipHasher24::new_with_key(&state.derive_secret("cursor nonces"));
         hasher.write(&plain);
-        let nonce = &hasher.finish128().as_bytes()[..NONCE_BYTES];
-        let sealed = cipher(state).encrypt(Nonce::from_slice(nonce), &*plain);
-        URL_SAFE_NO_PAD.encode([&[VERSION], nonce, &sealed.expect("a cursor is short")].concat())
+        let hash = hasher.finish128().as_bytes();
+        let nonce = hash.first_chunk::<NONCE_BYTES>().expect("a nonce is shorter than a hash");
+        let sealed = cipher(state).encrypt(nonce.into(), &*plain);
+        URL_SAFE_NO_PAD
+            .encode([&[VERSION], &nonce[..], &sealed.expect("a cursor is short")].concat())
     }
 
     /// Reads the text of a consumer. If the cluster has other shards since, the cursor begins again.
@@ -108,11 +110,12 @@ impl Cursor {
         let Some(([version], rest)) = bytes.split_first_chunk() else {
             return Err(CursorError::Malformed);
         };
-        let (nonce, sealed) = rest.split_at_checked(NONCE_BYTES).ok_or(CursorError::Malformed)?;
+        let (nonce, sealed) =
+            rest.split_first_chunk::<NONCE_BYTES>().ok_or(CursorError::Malformed)?;
         if *version != VERSION {
             return Err(CursorError::Malformed);
         }
-        let plain = cipher(state).decrypt(Nonce::from_slice(nonce), sealed);
+        let plain = cipher(state).decrypt(nonce.into(), sealed);
         let plain = plain.map_err(|_| CursorError::Foreign)?;
         let cursor: Self = postcard::from_bytes(&plain).map_err(|_| CursorError::Newer)?;
         let start = Self::start(cursor.wanted, shards);

@@ -82,7 +82,7 @@ impl Question {
     /// The question as bytes.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
-        postcard::to_allocvec(self).expect("a question fits the memory")
+        postcard::to_vec(self).expect("a question fits the memory")
     }
 
     /// The question in these bytes, unless they are invalid or of a later release.

@@ -47,7 +47,8 @@ impl Runs {
         if !is_read || u32_at(&bytes, 0) != checksum(store, &bytes) {
             return Self::default();
         }
-        let runs = bytes[HEAD_BYTES..].chunks_exact(RUN_BYTES).take(u32_at(&bytes, 4) as usize);
+        let (all, _) = bytes[HEAD_BYTES..].as_chunks::<RUN_BYTES>();
+        let runs = all.iter().take(u32_at(&bytes, 4) as usize);
         Self(runs.map(|run| Run { id: u64_at(run, 0), first: u64_at(run, 8) }).collect())
     }
 

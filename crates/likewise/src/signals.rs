@@ -9,7 +9,6 @@ use tokio::sync::oneshot;
 pub type Reading = Box<dyn FnOnce(StdinLock<'static>) -> io::Result<()> + Send>;
 
 /// Reads and ignores all input.
-#[must_use]
 pub fn ignore_input() -> Reading {
     Box::new(|mut input| io::copy(&mut input, &mut io::sink()).map(drop))
 }

@@ -504,7 +504,7 @@ fn heartbeat(reader: &mut Reader<'_>) -> Result<Message, DecodeError> {
 }
 
 fn put_postcard(bytes: &mut Vec<u8>, value: &impl Serialize) {
-    bytes.extend(postcard::to_allocvec(value).expect("a message fits the memory"));
+    bytes.extend(postcard::to_vec(value).expect("a message fits the memory"));
 }
 
 /// Reads a value that fills the rest of a message.

@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+pub use likewise_access::authorities::cryptography;
 use likewise_access::reload::{self, Reloaded, Reloader};
-pub use rustls::ServerConfig;
-use rustls::crypto::ring;
+use rustls::ServerConfig;
 use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -105,11 +105,11 @@ fn load(files: &TlsFiles) -> Result<Identity, TlsError> {
     let chain =
         certificates.iter().filter_map(|bytes| x509_cert::Certificate::from_der(bytes).ok());
     let end = chain
-        .map(|certificate| certificate.tbs_certificate.validity.not_after.to_system_time())
+        .map(|certificate| certificate.tbs_certificate().validity().not_after.to_system_time())
         .min();
     let key = key(&files.key)?;
     let pair = |source| TlsError::Pair { files: files.clone(), source };
-    let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let mut config = ServerConfig::builder_with_provider(cryptography())
         .with_safe_default_protocol_versions()
         .map_err(pair)?
         .with_no_client_auth()

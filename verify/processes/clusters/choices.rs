@@ -46,7 +46,7 @@ fn concurrent_switches_never_leave_two_choices() {
         let take = |number| (number < end).then_some(number + 1);
         let client = || {
             let agent = agent(TIMEOUT);
-            while let Ok(number) = next.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take) {
+            while let Ok(number) = next.try_update(Ordering::Relaxed, Ordering::Relaxed, take) {
                 switch(&agent, &urls[number % 3], number);
             }
         };

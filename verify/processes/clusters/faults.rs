@@ -134,9 +134,9 @@ fn two_wiped_nodes_do_not_become_ready_without_the_third() {
         .wait_for_metric("likewise_repair_rounds_total", DETECTION_TIMEOUT, |rounds| rounds >= 2.0);
     (1..3).for_each(|number| assert_eq!(cluster.nodes[number].readiness().unwrap(), 503));
     cluster.nodes[0].resume();
-    for number in 1..3 {
-        cluster.nodes[number].wait_until_ready();
-        record.held_by(&cluster.nodes[number].url);
+    for node in &mut cluster.nodes[1..3] {
+        node.wait_until_ready();
+        record.held_by(&node.url);
     }
     assert_exactly(&cluster, &record);
 }

@@ -33,11 +33,11 @@ fn histories_are_linearizable_while_voters_fail() {
     let load = Load::start(targets, 0);
     let some = || clients.iter().for_each(|clients| clients.wait_for_responses(WRITES));
     some();
-    for voter in 0..3 {
-        cluster.nodes[voter].kill();
+    for voter in &mut cluster.nodes[..3] {
+        voter.kill();
         some();
-        cluster.nodes[voter].restart();
-        cluster.nodes[voter].wait_until_voting();
+        voter.restart();
+        voter.wait_until_voting();
         some();
     }
     for voter in [0, 2] {

@@ -7,6 +7,7 @@ use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use likewise_access::authorities::cryptography;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use rustls::client::Resumption;
@@ -83,7 +84,7 @@ impl Certificate {
         let mut roots = RootCertStore::empty();
         let certificate = CertificateDer::from_pem_file(&file).expect("openssl writes PEM");
         roots.add(certificate).expect("the certificate is valid");
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = cryptography();
         let builder =
             ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
         let mut client =

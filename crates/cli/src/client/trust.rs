@@ -2,11 +2,10 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use likewise_access::authorities;
+use likewise_access::authorities::cryptography;
 use likewise_args::NodeArgs;
-use rustls::crypto::ring;
 use rustls::{ClientConfig, RootCertStore};
 use ureq::tls::TlsConfig;
 
@@ -59,7 +58,7 @@ impl Trust {
             }
             Self::Any => unreachable!("only health checks accept any certificate"),
         }
-        let builder = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
+        let builder = ClientConfig::builder_with_provider(cryptography());
         let builder = builder.with_safe_default_protocol_versions();
         let builder = builder.expect("ring supports the default versions");
         Ok(builder.with_root_certificates(store).with_no_client_auth())

@@ -76,9 +76,15 @@ impl Ports {
         };
         let monitoring =
             self.monitoring.map(|listener| monitoring_port::serve(listener, api.clone()));
+        let monitoring = async {
+            match monitoring {
+                Some(serving) => serving.await,
+                None => std::future::pending().await,
+            }
+        };
         tokio::select! {
             ((), ()) = async { tokio::join!(http, redis) } => {}
-            Some(never) = async { Some(monitoring?.await) } => match never {},
+            never = monitoring => match never {},
         }
     }
 }

@@ -224,7 +224,7 @@ impl CollectorAnswer {
                 let partial = body.unwrap_or_default().partial_success.unwrap_or_default();
                 let rejected = u64::try_from(partial.rejected_spans).unwrap_or(0);
                 let problem = format!("it rejected {rejected} spans: {}", partial.error_message);
-                Self { rejected, problem: Some(problem).filter(|_| rejected > 0) }
+                Self { rejected, problem: (rejected > 0).then_some(problem) }
             }
         }
     }

@@ -184,7 +184,7 @@ impl Question {
         if !self.names_slots {
             return self.bytes.clone();
         }
-        let slots = postcard::to_allocvec(slots).expect("slots fit the memory");
+        let slots = postcard::to_vec(slots).expect("slots fit the memory");
         [&[WITHIN], &*slots, &*self.bytes].concat().into()
     }
 

@@ -11,6 +11,8 @@
 //! A state alone can't answer a [`NodeRequest`], so these requests are not queries. They only share the tags and the
 //! way between nodes. [`streams`] and [`census`] have their fields and their answers.
 
+use std::convert::Infallible;
+
 use likewise_state::id::Kind;
 use likewise_state::query::{
     Query, SHORT_WORK_MAX, all, answer_within, by_time, kinds, post_batch, posts, scans, users,
@@ -20,6 +22,7 @@ use likewise_state::scope::Scope;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
 use likewise_state::top::{PastRanking, Ranking, ScoreRanking};
+use postcard::{DeserializerError, UnexpectedEnd};
 use serde::{Deserialize, Serialize};
 
 use self::node_request::NodeRequest;
@@ -139,7 +142,7 @@ pub enum QueryError {
     Unknown(u8),
     /// It does not have the fields that it should have.
     #[error("a query or its answer is invalid: {0}")]
-    Invalid(#[from] postcard::Error),
+    Invalid(#[from] DeserializerError<UnexpectedEnd, Infallible>),
 }
 
 /// The query as bytes, for [`answer`].
@@ -151,7 +154,7 @@ pub fn encode<Q: Tagged>(query: &Q) -> Vec<u8> {
 /// The bytes of an answer.
 #[must_use]
 pub fn encode_answer<A: Serialize>(answer: &A) -> Vec<u8> {
-    postcard::to_extend(answer, Vec::with_capacity(USUAL_BYTES)).expect("an answer fits the memory")
+    to_bytes(answer)
 }
 
 /// Reads the answer that another node has sent.
@@ -167,8 +170,13 @@ fn is_answer<A: for<'a> Deserialize<'a>>(bytes: &[u8]) -> bool {
 }
 
 fn encode_with_tag(tag: u8, fields: &impl Serialize) -> Vec<u8> {
-    postcard::to_extend(&(tag, fields), Vec::with_capacity(USUAL_BYTES))
-        .expect("a query fits the memory")
+    to_bytes(&(tag, fields))
+}
+
+fn to_bytes(value: &impl Serialize) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(USUAL_BYTES);
+    postcard::to_extend(value, &mut bytes).expect("a query or an answer fits the memory");
+    bytes
 }
 
 fn tag(query: &[u8]) -> u8 {

@@ -84,8 +84,7 @@ fn an_erased_user_is_gone_everywhere_and_refused_at_every_level() {
     let erase = change_at(Floor::User(like("ann").user), FloorChange::Close, 1_000_000);
     assert_eq!(outcome(&mut cluster, 1, erase), Ok(true));
     cluster.run_until_equal();
-    for node in 0..3 {
-        let state = &cluster.nodes[node].state;
+    for (node, state) in cluster.nodes.iter().map(|node| &node.state).enumerate() {
         assert_eq!(state.count(like("ann").post, like("ann").kind), 1, "node {node}");
         let of_ann = |(_, _, user, _): &(_, _, String, _)| user == "ann";
         assert!(!(0..SLOTS).flat_map(|slot| state.entries(slot)).any(|entry| of_ann(&entry)));

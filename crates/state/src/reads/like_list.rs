@@ -68,7 +68,6 @@ impl LikeList {
 
     /// The likes in order.
     #[inline]
-    #[must_use]
     pub fn likes(&self) -> impl ExactSizeIterator<Item = Listed<&str>> + DoubleEndedIterator {
         self.likes.iter().map(|item| self.like(item))
     }

@@ -132,7 +132,6 @@ impl Sketch {
     }
 
     /// The entries that were read.
-    #[must_use]
     pub fn entries(&self) -> impl ExactSizeIterator<Item = EntryRef> {
         (0..self.elements.len()).map(|index| self.entries.get(index))
     }

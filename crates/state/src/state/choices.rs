@@ -83,7 +83,7 @@ impl State {
         let entry = self.store.read(like.post, like.kind, |found, posts| {
             let rival = self.rival(posts, like, found.post, user)?;
             let at = PostRef::new(self.slot(like.post), rival.number);
-            Some(EntryRef::new(at, user?)).filter(|_| found.number != Some(rival.number))
+            (found.number != Some(rival.number)).then_some(EntryRef::new(at, user?))
         });
         self.delta_of(entry.as_slice())
     }

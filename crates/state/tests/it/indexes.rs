@@ -317,7 +317,7 @@ fn the_top_of_a_period_follows_the_changes_of_very_popular_posts() {
         let future = RangeInclusive::new(111, 109);
         check_trending(&state, [106..=109, 101..=111, future].into_iter());
     }
-    check_trending(&state, [1..=111].into_iter());
+    check_trending(&state, std::iter::once(1..=111));
 }
 
 #[test]

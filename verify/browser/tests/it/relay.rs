@@ -34,7 +34,7 @@ impl Relay {
             request.send_to_node()?.read_to_end(&mut response)?;
             seen_writes.lock().unwrap().push(line);
             let is_dropped = drops_left
-                .fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1))
+                .try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1))
                 .is_ok();
             if is_dropped { Ok(()) } else { request.client.write_all(&response) }
         });

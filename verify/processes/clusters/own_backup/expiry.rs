@@ -51,7 +51,7 @@ fn bucket_with_quota() -> (Bucket, Arc<AtomicU32>) {
         }
         let take = |left: u32| left.checked_sub(1);
         let is_refused = request.method == "PUT"
-            && for_rule.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_err();
+            && for_rule.try_update(Ordering::Relaxed, Ordering::Relaxed, take).is_err();
         FULL.filter(|_| is_refused)
     });
     (bucket, writes_left)

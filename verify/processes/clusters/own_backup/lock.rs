@@ -124,7 +124,7 @@ fn a_node_that_was_rolled_back_waits_for_a_store_whose_reads_take_more_than_a_ti
     let bucket = Bucket::start(move |request| {
         let take = |left: u32| left.checked_sub(1);
         if is_for_writer(request, "GET")
-            && for_rule.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()
+            && for_rule.try_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()
         {
             std::thread::sleep(LONG_TICK * 6 / 5);
         }

@@ -122,7 +122,7 @@ fn a_stop_repeats_the_write_of_its_last_changes() {
         let is_piece = request.method == "PUT" && !request.key.ends_with("writer");
         let take = |left: u32| left.checked_sub(1);
         let is_refused =
-            is_piece && for_rule.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok();
+            is_piece && for_rule.try_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok();
         is_refused.then_some((403, "AccessDenied"))
     });
     let mut site = Site::new(1);

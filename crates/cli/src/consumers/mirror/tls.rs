@@ -3,10 +3,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use likewise_access::authorities::cryptography;
 use likewise_access::reload;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use rustls::crypto::{self, WebPkiSupportedAlgorithms, ring};
+use rustls::crypto::{self, WebPkiSupportedAlgorithms};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
@@ -42,7 +43,7 @@ struct Roots {
 
 /// Whether to use TLS, and its configuration.
 pub(super) fn configure(settings: &Settings) -> Result<(Modes, ClientConfig), String> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = cryptography();
     let (modes, roots, checks_name) = choose(settings.get("sslmode"), settings.get("sslrootcert"))?;
     let roots = roots.map(Roots::load).transpose()?;
     let algorithms = provider.signature_verification_algorithms;

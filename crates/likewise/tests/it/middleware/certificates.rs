@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rustls::crypto::ring;
+use likewise_access::authorities::cryptography;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
@@ -71,7 +71,7 @@ impl Secure {
         let mut roots = RootCertStore::empty();
         let certificate = CertificateDer::from_pem_slice(trusted.certificate.as_bytes()).unwrap();
         roots.add(certificate).unwrap();
-        let mut config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let mut config = ClientConfig::builder_with_provider(cryptography())
             .with_safe_default_protocol_versions()
             .unwrap()
             .with_root_certificates(roots)

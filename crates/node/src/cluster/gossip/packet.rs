@@ -23,8 +23,8 @@
 
 use std::time::Duration;
 
-use chacha20poly1305::aead::{AeadInPlace, KeyInit};
-use chacha20poly1305::{Tag as Seal, XChaCha20Poly1305, XNonce};
+use chacha20poly1305::XChaCha20Poly1305;
+use chacha20poly1305::aead::{AeadInOut, KeyInit};
 
 use crate::cluster::keys::secret::{Secret, TAG_BYTES, Tag};
 
@@ -115,7 +115,7 @@ pub fn seal(secret: &Secret, body: &[u8], now: Duration, nonce: [u8; NONCE_BYTES
     packet.extend_from_slice(body);
     let (head, sealed) = packet.split_at_mut(HEAD_BYTES);
     let seal = XChaCha20Poly1305::new(&keys.gossip.into())
-        .encrypt_in_place_detached(&nonce.into(), head, sealed)
+        .encrypt_inout_detached(&nonce.into(), head, sealed.into())
         .expect("a packet is far shorter than the limit of the cipher");
     packet.extend_from_slice(&seal);
     packet
@@ -144,14 +144,11 @@ pub fn open(secret: &Secret, packet: &[u8], now: Duration) -> Result<Vec<u8>, Pa
     }
     let tag = Tag(array(&head[KEY_AT..NONCE_AT]));
     let keys = secret.keys(tag).ok_or(PacketError::OtherSecret)?;
+    let nonce: [u8; NONCE_BYTES] = array(&head[NONCE_AT..]);
+    let seal: [u8; SEAL_BYTES] = array(seal);
     let mut body = sealed.to_vec();
     XChaCha20Poly1305::new(&keys.gossip.into())
-        .decrypt_in_place_detached(
-            XNonce::from_slice(&head[NONCE_AT..]),
-            head,
-            &mut body,
-            Seal::from_slice(seal),
-        )
+        .decrypt_inout_detached(&nonce.into(), head, body.as_mut_slice().into(), &seal.into())
         .map_err(|_| PacketError::Forged)?;
     let sent = Duration::from_millis(u64::from_le_bytes(array(&body[..TIME_BYTES])));
     body.drain(..TIME_BYTES);

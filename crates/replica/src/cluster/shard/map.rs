@@ -117,7 +117,7 @@ impl ShardMap {
     pub fn hash(&self) -> u64 {
         let mut hasher = SipHasher13::new_with_key(b"likewise the map");
         hasher.write_u8(VERSION);
-        hasher.write(&postcard::to_allocvec(self).expect("a map fits the memory"));
+        hasher.write(&postcard::to_vec(self).expect("a map fits the memory"));
         hasher.finish()
     }
 }

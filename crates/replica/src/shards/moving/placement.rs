@@ -109,12 +109,13 @@ impl Saved {
         }
     }
 
-    fn encode(&self, state: &State) -> postcard::Result<Vec<u8>> {
-        let bytes = postcard::to_allocvec(&(state.tag(Digest::default()), self))?;
-        match &self.voting {
-            Some(voting) => postcard::to_extend(voting, bytes),
-            None => Ok(bytes),
-        }
+    fn encode(&self, state: &State) -> Vec<u8> {
+        let head = (state.tag(Digest::default()), self);
+        let bytes = match &self.voting {
+            Some(voting) => postcard::to_vec(&(head, voting)),
+            None => postcard::to_vec(&head),
+        };
+        bytes.expect("a placement fits the memory")
     }
 }
 
@@ -330,7 +331,7 @@ impl Placement {
         self.has_unsaved = false;
         let has_shrunk = std::mem::take(&mut self.has_shrunk);
         let is_filling = !self.awaited().is_empty();
-        Save { bytes: bytes.expect("a placement fits the memory"), has_shrunk, is_filling }
+        Save { bytes, has_shrunk, is_filling }
     }
 
     /// A batch is durable. Returns whether the placement was saved with it. If so, the node now serves the saved slots.

@@ -137,7 +137,7 @@ impl StandIns {
             self.random.push(text.to_owned());
             self.random.len() - 1
         });
-        let mut digits = format!("{:x}", Sha256::digest(number.to_string()));
+        let mut digits = likewise_state::hex::encode(&Sha256::digest(number.to_string()));
         digits.truncate(text.len());
         digits
     }
