@@ -58,8 +58,8 @@ pub enum Command {
     Erase(EraseArgs),
     /// Remove the likes that match all given conditions, such as those of test users, or all old likes
     ///
-    /// Without --yes, the command only counts these likes, and shows some of them. A like that its user gives after the
-    /// selection stays. Each removed like becomes an unlike, which frees no memory and keeps the ids. If the node requires
+    /// Without --yes, the command only counts the matching likes, and shows examples. A new like that a user gives after
+    /// the selection stays. Each removed like becomes an unlike, which frees no memory and keeps the ids. If the node requires
     /// a token, the token needs the permission `admin`.
     Remove(RemoveArgs),
     /// Move the likes of a post or a user to another id, or rename many ids at once

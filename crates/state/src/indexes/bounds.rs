@@ -16,6 +16,11 @@ use crate::storage::records::reserve;
 
 pub(crate) const FAN_OUT: usize = 16;
 
+/// The first post of the *run* of posts that share a bound with this one.
+pub(crate) const fn run_of(post: u32) -> u32 {
+    post - post % FAN_OUT as u32
+}
+
 /// What no post of a range exceeds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Bound {

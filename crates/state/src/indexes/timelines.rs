@@ -4,10 +4,11 @@
 //! Writers don't know of timelines. The next query replaces the likes of those runs of posts whose [bounds](super::bounds) show
 //! a change. That would take too long for a *popular* post, so a timeline has only the number of such a post.
 
+use std::cell::LazyCell;
 use std::ops::RangeInclusive;
 
 use crate::algebra::value::Time;
-use crate::indexes::bounds::FAN_OUT;
+use crate::indexes::bounds::run_of;
 use crate::indexes::cache::Cached;
 use crate::indexes::sorted::{IdOf, Timed, sort_ties};
 use crate::storage::slot::SLOTS;
@@ -87,7 +88,7 @@ impl Part {
         if runs.is_empty() {
             return;
         }
-        let stays = |post: u32| runs.binary_search(&(post - post % FAN_OUT as u32)).is_err();
+        let stays = |post: u32| runs.binary_search(&run_of(post)).is_err();
         self.popular.retain(|&post| stays(post));
         self.popular.extend(popular);
         self.likes.retain(|&(_, post)| stays(post));
@@ -101,8 +102,9 @@ impl Part {
         };
         for equal in new.chunk_by(PartialEq::eq) {
             let (time, post) = equal[0];
+            let new_id = LazyCell::new(|| id(post));
             let is_before = |&(other_time, other): &Timed<u32>| {
-                other_time < time || other_time == time && id(other) < id(post)
+                other_time < time || other_time == time && id(other) < *new_id
             };
             let (before, after) = old.split_at(old.partition_point(is_before));
             merged.extend_from_slice(before);

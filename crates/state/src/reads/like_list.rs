@@ -6,7 +6,7 @@ use crate::algebra::value::Time;
 use crate::reads::page::Listed;
 
 /// A guess that spares most lists a reallocation.
-const ID_BYTES_PER_LIKE: usize = 80;
+pub(super) const ID_BYTES_PER_LIKE: usize = 80;
 
 /// A list of likes. Between nodes it is encoded like a `Vec<Listed>`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::algebra::id::{Kind, Kinds, PostId};
-use crate::indexes::bounds::{Bound, FAN_OUT, kind_bits};
+use crate::indexes::bounds::{Bound, kind_bits, run_of};
 use crate::indexes::cache::ScopeKey;
 use crate::indexes::tallies::Tally;
 use crate::reads::page::PageRequest;
@@ -146,6 +146,16 @@ impl State {
         Some(posts)
     }
 
+    /// All posts of a scope, if reading these posts anew is the shorter way to update an index. The other way reads the
+    /// posts of all scopes whose bounds reach `least`.
+    pub(super) fn posts_if_fewer_than_changed(
+        &self,
+        scope: Scope<'_>,
+        least: Bound,
+    ) -> Option<Vec<PostRef>> {
+        self.posts_in(scope.prefix, self.work_to_reach(least) as usize / 2)
+    }
+
     /// About how many posts are in the runs whose bounds reach this one.
     pub(super) fn work_to_reach(&self, mut least: Bound) -> u64 {
         let mut posts = 0;
@@ -163,7 +173,7 @@ impl State {
         self.store.tallies.read(scope.key(), |tally| {
             let mut least = scope.changed_since(tally.epoch);
             let epoch = self.store.epoch.begin_next();
-            match self.posts_in(scope.prefix, self.work_to_reach(least) as usize / 2) {
+            match self.posts_if_fewer_than_changed(scope, least) {
                 Some(posts) => *tally = self.tally_of(scope, posts),
                 None => {
                     for (number, slot) in self.store.slots.iter().enumerate() {
@@ -181,13 +191,11 @@ impl State {
     }
 
     fn tally_of(&self, scope: Scope<'_>, mut posts: Vec<PostRef>) -> Tally {
-        let run_of = |post: &PostRef| {
-            PostRef::new(post.slot(), post.number / FAN_OUT as u32 * FAN_OUT as u32)
-        };
+        let first_of = |post: &PostRef| PostRef::new(post.slot(), run_of(post.number));
         let mut tally = Tally::default();
         posts.sort_unstable();
-        for run in posts.chunk_by(|one, other| run_of(one) == run_of(other)) {
-            let first = run_of(&run[0]);
+        for run in posts.chunk_by(|one, other| first_of(one) == first_of(other)) {
+            let first = first_of(&run[0]);
             let slot = self.store.slots[run[0].slot()].read();
             let numbers = run.iter().map(|post| post.number);
             self.count_run(&mut tally, scope, &slot.posts, first, numbers);

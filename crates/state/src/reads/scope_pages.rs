@@ -14,7 +14,7 @@ use crate::indexes::bounds::FAN_OUT;
 use crate::indexes::tallies::Run;
 use crate::indexes::timelines::{Part, groups};
 use crate::reads::by_time::Times;
-use crate::reads::like_list::LikeList;
+use crate::reads::like_list::{ID_BYTES_PER_LIKE, LikeList};
 use crate::reads::page::{Merger, Order, PageRequest, overlap};
 use crate::reads::scope::{FEW_POSTS, Scope};
 use crate::state::State;
@@ -22,9 +22,6 @@ use crate::storage::slot::PostRef;
 
 /// The most likes of a post that are sorted while the tally is locked.
 const LOCKED_SORT_MAX: u64 = 2_000;
-
-/// A guess that spares most ids a reallocation.
-const ID_BYTES_USUAL: usize = 80;
 
 /// Where a like is in a list, as far as a timeline knows: by time, and then by the id of its post.
 struct Place<'a> {
@@ -148,7 +145,7 @@ impl State {
         page: &PageRequest,
         wanted: usize,
     ) -> Option<LikeList> {
-        // The posts keep their ids until the page has read them, even if they lose their last likes.
+        // A post that loses its last like keeps its id until the page is complete.
         let _posts = self.store.ids.idle_posts.hold();
         let mut candidates = Candidates { state: self, page, wanted, places: BinaryHeap::new() };
         let mut popular = Vec::new();
@@ -161,12 +158,12 @@ impl State {
         let mut posts: BTreeSet<&str> = candidates.places.iter().map(Place::id).collect();
         posts.extend(popular.iter().map(String::as_str));
         posts.extend(page.after.as_ref().map(|after| after.post.as_str()));
-        let narrowed = PageRequest { times: candidates.times(), ..page.clone() };
-        let mut merger = Merger::new(&narrowed);
+        let bounded = PageRequest { times: candidates.times(), ..page.clone() };
+        let mut merger = Merger::new(&bounded);
         // A client can put any text into a cursor.
         for post in posts.into_iter().filter_map(|post| PostId::new(post).ok()) {
             if post.as_str().starts_with(scope.prefix) && scope.reaches(self.slot(post)) {
-                self.merge_likes(&mut merger, &narrowed, (post, post.as_str()), scope.kinds);
+                self.merge_likes(&mut merger, &bounded, (post, post.as_str()), scope.kinds);
             }
         }
         let likes = merger.finish();
@@ -178,7 +175,7 @@ impl State {
 
     /// The id of a post, or an empty text if the post was removed.
     fn id_of_post(&self, post: PostRef) -> String {
-        let mut id = Vec::with_capacity(ID_BYTES_USUAL);
+        let mut id = Vec::with_capacity(ID_BYTES_PER_LIKE);
         let posts = &self.store.slots[post.slot()].read().posts;
         posts.append_id(&self.store.ids, post.number, &mut id);
         String::from_utf8(id).unwrap_or_default()

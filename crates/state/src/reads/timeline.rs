@@ -3,7 +3,7 @@
 //! A reader works slot by slot, and locks a slot for one post at a time. So a write never waits for more than one post.
 
 use crate::algebra::value::Time;
-use crate::indexes::bounds::{Bound, FAN_OUT};
+use crate::indexes::bounds::{Bound, run_of};
 use crate::indexes::timelines::{Changes, Part, UNPOPULAR_ENTRIES_MAX};
 use crate::reads::scope::{POST_WORK, Scope};
 use crate::state::State;
@@ -22,10 +22,9 @@ impl State {
         store.timelines.read(scope.key(), |timeline| {
             // A post that loses its last like from now on keeps its id, by which the likes with one time are sorted.
             let _posts = store.ids.idle_posts.hold();
-            let changed = self.work_to_reach(least(scope, since, timeline.oldest_epoch(since)));
+            let changed = least(scope, since, timeline.oldest_epoch(since));
             timeline.epoch = store.epoch.begin_next();
-            // Reading all posts of the scope anew is the shorter way if many more posts of other scopes have changed.
-            let mut listed = self.posts_in(scope.prefix, changed as usize / 2);
+            let mut listed = self.posts_if_fewer_than_changed(scope, changed);
             listed.iter_mut().for_each(|posts| posts.sort_unstable());
             let mut room = store.timelines.bytes_max();
             for (slot, part) in timeline.parts.iter_mut().enumerate() {
@@ -83,7 +82,7 @@ impl State {
         let mut id = Vec::new();
         let mut kinds_of_post = Vec::new();
         for &number in numbers {
-            let run = number - number % FAN_OUT as u32;
+            let run = run_of(number);
             if changes.runs.last() != Some(&run) {
                 changes.runs.push(run);
             }
