@@ -1,16 +1,16 @@
 """A proxy in front of a node that records requests, and fails as a test tells it to."""
 
 import json
-import socket
 import ssl
-import threading
 from collections import deque
 from collections.abc import Callable
 from contextlib import closing, suppress
 from http.client import HTTPConnection, HTTPException
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
 from typing import Literal
 from urllib.parse import urlsplit
+
+from servers import LocalServer
 
 # What happens to a request. A status is sent without asking the node. The node processes the others, and then the
 # response is lost, cut off, never sent, or lost after the function has run. Bytes are the body of a 200.
@@ -25,36 +25,18 @@ Fault = int | bytes | tuple[str, int] | Named | Callable[[], object]
 LIMIT_DETAIL = "requests without a token share one budget; send a token"
 
 
-class Proxy(ThreadingHTTPServer):
+class Proxy(LocalServer):
     def __init__(self, node: str, tls: ssl.SSLContext | None = None) -> None:
-        super().__init__(("127.0.0.1", 0), Handler)
         self.node = urlsplit(node).netloc
-        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}"
-        if tls:
-            self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.faults: deque[Fault | None] = deque()
         # Seconds by which each request is late.
         self.delay = 0.0
         # Called when the node has answered a request.
         self.before_response: Callable[[], object] = lambda: None
-        self.requests: list[str] = []
         # The header Content-Type of each POST.
         self.post_types: list[str | None] = []
-        self.clients: list[socket.socket] = []
         self.dripped_bytes = 0
-        self.closed = threading.Event()
-        threading.Thread(target=self.serve_forever, args=(0.02,)).start()
-
-    def disconnect(self) -> None:
-        for client in self.clients:
-            with suppress(OSError):
-                client.shutdown(socket.SHUT_RDWR)
-
-    def close(self) -> None:
-        self.closed.set()
-        self.disconnect()
-        self.shutdown()
-        self.server_close()
+        super().__init__(Handler, tls)
 
 
 class Handler(BaseHTTPRequestHandler):

@@ -1,12 +1,12 @@
 """A server that keeps its connections open, unlike `Proxy`, and whose responses a test can write byte by byte."""
 
-import socket
 import ssl
-import threading
 from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
+
+from servers import LocalServer
 
 # Gets a request whose body is unread, and responds on `wfile`.
 Script = Callable[["Handler"], object]
@@ -19,33 +19,14 @@ def response(body: bytes, status: str = "200 OK") -> bytes:
 COUNT = response(b'{"post": "p", "likes": 1}')
 
 
-class Scripted(ThreadingHTTPServer):
+class Scripted(LocalServer):
     """Each request takes the next script. Without one, the response is `COUNT`."""
 
     request_queue_size = 128
 
     def __init__(self, tls: ssl.SSLContext | None = None) -> None:
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}"
-        if tls:
-            self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.scripts: deque[Script] = deque()
-        self.requests: list[str] = []
-        # All connections that the server has accepted.
-        self.clients: list[socket.socket] = []
-        self.closed = threading.Event()
-        threading.Thread(target=self.serve_forever, args=(0.02,)).start()
-
-    def disconnect(self) -> None:
-        for client in self.clients:
-            with suppress(OSError):
-                client.shutdown(socket.SHUT_RDWR)
-
-    def close(self) -> None:
-        self.closed.set()
-        self.disconnect()
-        self.shutdown()
-        self.server_close()
+        super().__init__(Handler, tls)
 
 
 class Handler(BaseHTTPRequestHandler):
