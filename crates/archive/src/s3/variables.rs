@@ -76,9 +76,20 @@ impl Variables {
     }
 }
 
+/// The proxy always gets a tunnel. Otherwise an error page of the proxy, such as a 404, would pass for an answer of the store.
 fn http_proxy(url: &str) -> Option<Proxy> {
-    let proxy = Proxy::new(url).ok()?;
-    matches!(proxy.protocol(), ProxyProtocol::Http | ProxyProtocol::Https).then_some(proxy)
+    let given = Proxy::new(url).ok()?;
+    if !matches!(given.protocol(), ProxyProtocol::Http | ProxyProtocol::Https) {
+        return None;
+    }
+    let mut proxy = Proxy::builder(given.protocol()).host(given.host()).port(given.port());
+    if let Some(username) = given.username() {
+        proxy = proxy.username(username);
+    }
+    if let Some(password) = given.password() {
+        proxy = proxy.password(password);
+    }
+    proxy.force_tunnel(true).build().ok()
 }
 
 /// What to do about a value that the library would panic at, or show with its password.
@@ -151,6 +162,17 @@ mod tests {
     fn a_store_with_its_own_endpoint_may_have_any_name_for_its_region() {
         let pairs = [("AWS_ENDPOINT_URL", "http://127.0.0.1:9000"), ("AWS_REGION", "default:cold")];
         assert!(variables(&pairs).builder().is_ok());
+    }
+
+    #[test]
+    fn a_proxy_keeps_its_address_and_its_login_and_gets_a_tunnel() {
+        let proxy = http_proxy("https://ann:p%40ss@[::1]:3128").unwrap();
+        assert_eq!(
+            (proxy.protocol(), proxy.host(), proxy.port()),
+            (ProxyProtocol::Https, "[::1]", 3128)
+        );
+        assert_eq!((proxy.username(), proxy.password()), (Some("ann"), Some("p@ss")));
+        assert!(proxy.force_tunnel());
     }
 
     #[test]

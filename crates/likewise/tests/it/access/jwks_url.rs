@@ -132,7 +132,7 @@ fn the_proxy_of_the_environment_is_used_unless_the_host_is_exempt() {
         let variable = format!("HTTPS_PROXY={}", proxy.url);
         let node = setup(&folder, &provider.url).under(&["env", "-i", &variable, exempt]).start();
         assert_eq!(like_with_retries(&node), 200);
-        assert_eq!(proxy.received().starts_with("CONNECT 127.0.0.1:"), is_proxied);
+        assert_eq!(proxy.received().starts_with(&format!("GET {}", provider.url)), is_proxied);
         assert_eq!(provider.received().is_empty(), is_proxied);
     }
 }

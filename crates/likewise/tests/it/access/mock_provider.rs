@@ -89,10 +89,6 @@ impl MockProvider {
         let mut reader = BufReader::new(&mut stream);
         while reader.read_line(&mut request)? > "\r\n".len() {}
         self.received.lock().unwrap().push_str(&request);
-        if request.starts_with("CONNECT ") {
-            stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n")?;
-            return self.serve(stream);
-        }
         stream.write_all(self.response.lock().unwrap().as_bytes())?;
         stream.flush()
     }
