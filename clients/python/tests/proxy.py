@@ -10,7 +10,7 @@ from http.server import BaseHTTPRequestHandler
 from typing import Literal
 from urllib.parse import urlsplit
 
-from servers import LocalServer
+from local_server import LocalServer
 
 # What happens to a request. A status is sent without asking the node. The node processes the others, and then the
 # response is lost, cut off, never sent, or lost after the function has run. Bytes are the body of a 200.

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler
 
-from servers import LocalServer
+from local_server import LocalServer
 
 # Gets a request whose body is unread, and responds on `wfile`.
 Script = Callable[["Handler"], object]
