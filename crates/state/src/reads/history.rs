@@ -14,6 +14,9 @@ use crate::storage::slot::PostRef;
 /// Reading this many times is the work of reading one like.
 pub(crate) const TIMES: u64 = 16;
 
+/// How many likes of a timeline are tested one by one, before the end of a step is searched.
+const NEAR_LIKES: usize = 8;
+
 /// The counts of a history, while it is read.
 struct Counts<'a> {
     starts: &'a [Time],
@@ -51,7 +54,7 @@ impl<'a> Counts<'a> {
             SomeTimes::Sorted(times) => {
                 let start = times.partition_point(|time| time < first);
                 let end = times.partition_point(|time| time <= self.end).max(start);
-                let before = |step| times.partition_point(|time| time < step).min(end) - start;
+                let before = |step, _| times.partition_point(|time| time < step).min(end) - start;
                 self.count_sorted(end - start, times.range(start..end), before);
             }
         });
@@ -60,7 +63,13 @@ impl<'a> Counts<'a> {
     /// Adds the likes of one part of a timeline.
     fn count_part(&mut self, part: &Part) {
         let likes = part.within(&(self.starts.first().copied()..=Some(self.end)));
-        let before = |step| likes.partition_point(|&(at, _)| at < Some(step));
+        let before = |step, known: usize| {
+            let is_before = |&(at, _): &(Option<Time>, u32)| at < Some(step);
+            let rest = &likes[known..];
+            // One slot has few likes in most steps. Testing those likes is several times faster than a search.
+            let near = rest.iter().take(NEAR_LIKES).filter(|like| is_before(like)).count();
+            known + if near < NEAR_LIKES { near } else { rest.partition_point(is_before) }
+        };
         self.count_sorted(likes.len(), likes.iter().filter_map(|&(at, _)| at), before);
     }
 
@@ -69,20 +78,21 @@ impl<'a> Counts<'a> {
         self.likes[self.starts[1..].partition_point(|&start| start <= time)] += 1;
     }
 
-    /// Adds `len` sorted times that are all in steps. `before` returns how many of them are before the start of a step.
-    /// It takes one search for each time or for each step, whichever are fewer.
+    /// Adds `len` sorted times that are all in steps. It takes one search for each time or for each step, whichever are fewer.
+    ///
+    /// `before` gets the start of a step, and how many times are known to be earlier. It returns how many times are earlier.
     fn count_sorted(
         &mut self,
         len: usize,
         times: impl Iterator<Item = Time>,
-        before: impl Fn(Time) -> usize,
+        before: impl Fn(Time, usize) -> usize,
     ) {
         if len < self.starts.len() {
             return times.for_each(|time| self.count_one(time));
         }
-        let ends = self.starts.iter().skip(1).map(|&next| before(next)).chain([len]);
         let mut start = 0;
-        for (likes, end) in self.likes.iter_mut().zip(ends) {
+        for (step, likes) in self.likes.iter_mut().enumerate() {
+            let end = self.starts.get(step + 1).map_or(len, |&next| before(next, start));
             *likes += (end - start) as u64;
             start = end;
         }
