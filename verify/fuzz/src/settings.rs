@@ -14,7 +14,7 @@ pub const SETTINGS_FILE: FuzzTarget = FuzzTarget {
     run: settings_file,
     seeds: settings_seeds,
     // The TOML parser has a token and an event for each character, in lists that double. Every second byte can begin a
-    // table. The error for an unknown setting lists all flags to find a similar one, which takes about 64 KiB.
+    // table.
     bound: Bound { constant: 128 << 10, factor: 512 },
     slowness: 4,
 };
