@@ -27,7 +27,8 @@ const USER: &str = "ann";
 /// Three nodes with two copies, each with a zone and a Redis port.
 fn start_cluster() -> Growing {
     let mut cluster = Growing::temporary();
-    cluster.add_in_zones("0", 3, &[&RECIPE[..], &REDIS].concat());
+    // Without tokens, a node serves the clients of a balancer only with `--open`.
+    cluster.add_in_zones("0", 3, &[&RECIPE[..], &REDIS, &["--open"]].concat());
     cluster
 }
 
