@@ -12,8 +12,9 @@ from load import read, request, under_load
 from namespace import Namespace
 from operations import INSTALL, PREVIOUS_CHART, UPGRADE, UPGRADE_WITH_ONLY_TOKENS
 
-# Small pods that start soon, so that these scenarios fit next to others.
-SMALL = "--set minReadySeconds=2,resources.requests.cpu=10m,resources.requests.memory=32Mi"
+# Small pods that start soon. The 27 pods of these scenarios then fit on two cores. The scenarios need a round of their
+# own: next to pods that request more CPU time, a voter can wait so long for its turn that a click times out.
+SMALL = "--set minReadySeconds=2,resources.requests.cpu=50m,resources.requests.memory=32Mi"
 # The default of the chart, for each shard.
 REPLICAS = 3
 # Enough posts for a few in each slot, each with likes that nobody changes.

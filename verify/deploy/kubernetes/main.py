@@ -36,7 +36,8 @@ Scenario = Callable[[Namespace], None]
 
 # Scenarios mostly wait, so those of a round run side by side, the longest first. The last round takes DNS down.
 ROUNDS: list[list[Scenario]] = [
-    [grow, released, grow_shards, kustomize, copies, voters, helm, protections, shards, memory, grow_offline, offline],
+    [grow_shards, grow, grow_offline],
+    [released, kustomize, copies, voters, helm, protections, shards, memory, offline],
     [restored_kustomize, restored_helm, checked_kustomize, checked_helm, adopt_helm, adopt_kustomize, rescue],
     [scale, five_voters, adopt_production, open_release, kept_tokens, make_run],
     [lost_volume, lost_memory],
