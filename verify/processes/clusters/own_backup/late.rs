@@ -19,9 +19,23 @@ use super::{assert_recovers, flip_byte, site_on_monday};
 fn replace_frozen_node(site: &mut Site) -> Node {
     let new = site.container(0);
     let old = std::mem::replace(site.node_mut(), new);
-    old.pause();
+    freeze_between_writes(&old);
     site.boot();
     old
+}
+
+/// A process that is frozen while it rewrites the file `writer` in a folder keeps its lock on the partial file. A successor on the
+/// same machine waits for that lock.
+fn freeze_between_writes(node: &Node) {
+    let partial = Path::new(&target(node)).join("writer.partial");
+    wait_until("the node is frozen between two writes", TIMEOUT, || {
+        node.pause();
+        let is_writing = partial.exists();
+        if is_writing {
+            node.resume();
+        }
+        check(!is_writing, String::new)
+    });
 }
 
 /// Wakes the old node, which acknowledges likes until it has noticed its successor.
