@@ -61,6 +61,8 @@ pub(crate) struct Storage {
     is_busy: bool,
     is_stalled: bool,
     has_failed: bool,
+    /// Whether the journal has failed at the start of a snapshot, which only its next work reports.
+    failure_is_due: bool,
     sync_is_due: bool,
     snapshot: Option<SnapshotJob<MemoryDisk>>,
     draft: Option<Draft>,
@@ -88,6 +90,7 @@ impl Storage {
             is_busy: false,
             is_stalled: false,
             has_failed: false,
+            failure_is_due: false,
             sync_is_due: false,
             snapshot: None,
             draft: None,
@@ -105,8 +108,9 @@ impl Storage {
         self.journal.durability() == Durability::Always
     }
 
+    /// Whether the journal has failed, even if the replica does not know that yet.
     pub(crate) const fn has_failed(&self) -> bool {
-        self.has_failed
+        self.has_failed || self.failure_is_due
     }
 
     pub(crate) fn submit(&mut self, batch: Batch) {
@@ -195,7 +199,10 @@ impl Storage {
                 // It is due again after the next commit.
                 Err(error) if error.is_transient() => {}
                 // The journal has failed. Its next operation reports that.
-                Err(_) => begun.push((Work::Sync, Duration::ZERO)),
+                Err(_) => {
+                    self.failure_is_due = true;
+                    begun.push((Work::Sync, Duration::ZERO));
+                }
             }
         }
         begun
