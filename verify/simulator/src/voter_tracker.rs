@@ -65,6 +65,18 @@ impl VoterTracker {
         lost < self.list.majority() || !losers.iter().any(|&machine| self.is_voter(machine))
     }
 
+    /// Whether the remaining voters [must recover](Self::must_recover) after this loss. All voters must have disks,
+    /// because then a voter that is leaving never comes back.
+    pub(crate) fn recovers_from_loss(&self, losers: &[usize], is_leaving: bool) -> bool {
+        if !losers.iter().any(|&machine| self.is_voter(machine)) {
+            return true;
+        }
+        let goes = |voter: &Voter| voter.is_leaving || voter.data == Data::Gone;
+        let all_stay = !is_leaving && !self.voters.iter().any(goes);
+        let keeps_data = |machine: &usize| self.has_data(*machine) && !losers.contains(machine);
+        all_stay || (0..self.voters.len()).filter(keeps_data).count() >= self.list.majority()
+    }
+
     /// A machine has lost its data, or will when it has left.
     pub(crate) fn lost_data(&mut self, machine: usize, is_leaving: bool) {
         if let Some(voter) = self.voters.get_mut(machine).filter(|voter| voter.data != Data::Gone) {
@@ -180,5 +192,19 @@ mod tests {
         assert!(!voters.tolerates_loss(&[0]) && !voters.must_recover());
         voters.observe_status(0, Some(VoterStatus::Active));
         assert!(voters.must_recover());
+    }
+
+    #[test]
+    fn half_of_the_voters_recover_only_if_all_of_them_come_back() {
+        let mut voters = VoterTracker::new(4);
+        for machine in 0..4 {
+            voters.observe_status(machine, Some(VoterStatus::Active));
+        }
+        assert!(voters.recovers_from_loss(&[0], true));
+        voters.lost_data(2, false);
+        assert!(voters.tolerates_loss(&[0]) && voters.recovers_from_loss(&[0], false));
+        assert!(!voters.recovers_from_loss(&[0], true) && voters.recovers_from_loss(&[4], true));
+        voters.is_gone(2);
+        assert!(!voters.recovers_from_loss(&[0], false));
     }
 }

@@ -108,6 +108,11 @@ impl World {
         if !self.voter_tracker.tolerates_loss(losers) {
             return false;
         }
+        // With copies, an empty voter is ready only once it is active, and every node must end up ready.
+        let has_copies = self.options.copies.is_some();
+        if has_copies && !self.voter_tracker.recovers_from_loss(losers, is_leaving) {
+            return false;
+        }
         for &machine in losers {
             self.stats.voters_wiped += u64::from(self.voter_tracker.is_voter(machine));
             self.voter_tracker.lost_data(machine, is_leaving);

@@ -17,6 +17,12 @@ use super::*;
 /// Seeds that once found a bug, with a description. A change of the simulator changes the run of a seed, so each bug
 /// also has its own test.
 const FOUND: &[(Scenario, u64, &str)] = &[
+    (
+        Clicks,
+        231,
+        "the simulator did not restart a node whose journal was about to report a failure",
+    ),
+    (Copies, 547, "the simulator expected a voter to join while only two of four had their data"),
     (Voters, 875, "a new node was ready after a copy from one voter, which was behind"),
     (Health, 1_798_583_635, "the check took a peer for silent that had just opened a new link"),
     (Health, 1_799_302_340, "a node took other changes for the entries that repair had announced"),
