@@ -61,7 +61,7 @@ pub(crate) struct Storage {
     is_busy: bool,
     is_stalled: bool,
     has_failed: bool,
-    /// Whether the journal has failed at the start of a snapshot, which only its next work reports.
+    /// Whether the journal has failed at the start of a snapshot. The simulator reports that with the next work.
     failure_is_due: bool,
     sync_is_due: bool,
     snapshot: Option<SnapshotJob<MemoryDisk>>,

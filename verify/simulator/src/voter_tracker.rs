@@ -65,8 +65,8 @@ impl VoterTracker {
         lost < self.list.majority() || !losers.iter().any(|&machine| self.is_voter(machine))
     }
 
-    /// Whether the remaining voters [must recover](Self::must_recover) after this loss. All voters must have disks,
-    /// because then a voter that is leaving never comes back.
+    /// Whether the remaining voters [must recover](Self::must_recover) after this loss. Assumes that all voters have
+    /// disks, so that a voter counts as leaving only if it is being removed.
     pub(crate) fn recovers_from_loss(&self, losers: &[usize], is_leaving: bool) -> bool {
         if !losers.iter().any(|&machine| self.is_voter(machine)) {
             return true;
