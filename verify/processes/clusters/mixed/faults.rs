@@ -172,7 +172,7 @@ fn write_apart(world: &mut World, before_healing: fn(&mut World)) {
     }
 }
 
-/// Sends a write to any node. Returns the like, if the node has accepted one.
+/// Sends a write to any node. Returns the like, if the node may have stored one.
 fn write_concurrently(
     world: &mut World,
     contested: &Like,
@@ -208,8 +208,13 @@ fn write_concurrently(
                 world.model.give(&like, time(&reply.ok()["at"]));
                 return Some(like);
             }
-            let mut closed = closed_before.union(&world.model.closed);
-            assert!(closed.any(|owner| owner.covers(&like)), "{like:?} was refused");
+            if !closed_before.iter().any(|owner| owner.covers(&like)) {
+                assert!(!world.model.accepts(&like), "{like:?} was refused");
+                // The node may have learned of the deletion only from the nodes that it asked for a copy.
+                // Until then, reads could show the like.
+                world.model.give(&like, now());
+                return Some(like);
+            }
         }
     }
     None
