@@ -27,7 +27,7 @@ ARG BASE_IMAGE=scratch
 
 # Shared by both variants. It is the first stage, so that no builder runs a stage that it does not need.
 FROM ${BASE_IMAGE} AS base
-ARG VERSION=0.10.0
+ARG VERSION=0.11.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="likewise" \
       org.opencontainers.image.description="A leaderless likes service: exactly once, durable, no coordination." \

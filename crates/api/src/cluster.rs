@@ -146,7 +146,7 @@ pub struct MemberAnswer<'a> {
     /// Its `min-copies`. Null until this node has had a link to it.
     pub min_copies: Option<usize>,
     /// The version of Likewise that it runs. Null if unknown.
-    #[schema(example = "0.10.0")]
+    #[schema(example = "0.11.0")]
     pub version: Option<String>,
     /// Its uptime in seconds. Null if it is not alive, or if unknown.
     pub uptime_s: Option<u64>,

@@ -43,4 +43,4 @@ secretGenerator:
 
 images:
   - name: likewise
-    newTag: 0.10.0
+    newTag: 0.11.0
