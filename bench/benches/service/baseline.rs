@@ -104,13 +104,18 @@ pub(crate) fn run_with_voters(folder: &Path, scale: Scale) {
     compare(&ROWS_WITH_VOTERS, folder, scale);
 }
 
-fn compare(rows: &[Row], folder: &Path, scale: Scale) {
-    let cores = Cores::divide();
+/// The name of the baseline's column, and the binaries: first the baseline, then the tested one.
+pub(crate) fn binaries() -> (&'static str, [PathBuf; 2]) {
     let (name, baseline) = match std::env::var_os("LIKEWISE_BENCH_BASELINE") {
         Some(path) => ("baseline", PathBuf::from(path)),
         None => ("this binary again", binary::path()),
     };
-    let binaries = [baseline, binary::path()];
+    (name, [baseline, binary::path()])
+}
+
+fn compare(rows: &[Row], folder: &Path, scale: Scale) {
+    let cores = Cores::divide();
+    let (name, binaries) = binaries();
     let columns = ["", name, "this binary", "median of the ratios", "for a second of CPU"];
     print_head(&format!("Requests a second: {cores}"), &columns);
     for row in rows {

@@ -4,7 +4,9 @@
 //! All servers run on the same core and take turns, so that a slow moment of the machine affects all of them.
 
 mod workloads;
+mod answers;
 mod memory;
+pub(crate) mod clicks;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -23,17 +25,21 @@ use crate::load::{Pool, Run, write_all};
 use crate::nginx::FixedResponse;
 use crate::node::Node;
 use crate::postgres::Postgres;
-use crate::protocol::Protocol::{self, Http, RedisPort, Sql};
+use crate::protocol::Endpoint;
+use crate::protocol::Protocol::{self, Http, RedisPort, Sql, ValkeyWithCounters};
 use crate::service::{Durability, START_TIMEOUT, Service};
-use crate::valkey::Valkey;
+use crate::valkey::{NO_REWRITES, Valkey};
 
 /// The columns of the first table.
-const ALL: [Protocol; 5] = [Http, RedisPort, Protocol::Valkey, Sql, Protocol::FixedResponse];
+const ALL: [Protocol; 6] =
+    [Http, RedisPort, Protocol::Valkey, ValkeyWithCounters, Sql, Protocol::FixedResponse];
 
 /// The columns with ratios: a name, the dividend and the divisor.
-const RATIOS: [(&str, Protocol, Protocol); 4] = [
+const RATIOS: [(&str, Protocol, Protocol); 6] = [
     ("HTTP ÷", Http, Protocol::Valkey),
     ("Redis port ÷", RedisPort, Protocol::Valkey),
+    ("HTTP ÷", Http, ValkeyWithCounters),
+    ("Redis port ÷", RedisPort, ValkeyWithCounters),
     ("HTTP ÷", Http, Sql),
     ("HTTP ÷", Http, Protocol::FixedResponse),
 ];
@@ -42,7 +48,8 @@ const RATIOS: [(&str, Protocol, Protocol); 4] = [
 const IDLE_WINDOW: Duration = Duration::from_millis(50);
 
 pub(crate) fn run(folder: &Path, scale: Scale) {
-    let scale = scale.with_long_runs();
+    // The tables have about 70 cells, and the whole part should take only minutes.
+    let scale = Scale { runs: scale.long_runs, time: scale.time * 3 / 4, ..scale };
     let cores = Cores::divide();
     let competitors = Competitors::find(folder);
     let comparison = Comparison { folder, scale, cores: &cores, competitors: &competitors };
@@ -55,6 +62,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
 
     let servers = comparison.start(Durability::Never, &ALL);
     servers.load(&likes);
+    answers::assert_same(&servers.all, data, &likes);
     servers.print_head(&format!("A likes table with {}: {method}", workloads::describe(&likes)));
     servers.print_rows(&workloads::READS, data);
     // The reads have built the indexes that a server builds on demand.
@@ -77,6 +85,11 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         .print_rows(&workloads::DURABLE_SETS, data);
 
     memory::run(&comparison);
+}
+
+fn load(endpoint: Endpoint, likes: &Arc<Vec<Like>>) {
+    let (likes, numbers) = (likes.clone(), 0..likes.len() as u32);
+    write_all(endpoint, IDS, numbers, move |number| likes[number as usize]);
 }
 
 /// What all tables have in common.
@@ -106,12 +119,22 @@ impl Comparison<'_> {
         protocol: Protocol,
     ) -> Option<Server> {
         let node = |name| Node::start(Setup::single(&folder.join(name)), durability);
+        let valkey = |program, name| {
+            Valkey::start_with(program, &folder.join(name), durability, &NO_REWRITES)
+        };
         let (name, service): (&str, Box<dyn Service>) = match protocol {
             Http => ("Likewise, HTTP", Box::new(node("http"))),
             RedisPort => ("Likewise, Redis port", Box::new(node("port").over_redis_port())),
             Protocol::Valkey => {
                 let (name, program) = self.competitors.valkey.as_ref()?;
-                (name, Box::new(Valkey::start(program, folder, durability)))
+                (name, Box::new(valkey(program, "sets")))
+            }
+            ValkeyWithCounters => {
+                let (name, program) = self.competitors.valkey.as_ref()?;
+                (
+                    &format!("{name} with counters"),
+                    Box::new(valkey(program, "counters").with_counters()),
+                )
             }
             Sql => {
                 (self.competitors.postgres.as_ref()?, Box::new(Postgres::start(folder, durability)))
@@ -187,10 +210,7 @@ struct Servers {
 impl Servers {
     fn load(&self, likes: &Arc<Vec<Like>>) {
         for server in self.all.iter().filter(|server| server.stores_likes()) {
-            let (likes, numbers) = (likes.clone(), 0..likes.len() as u32);
-            write_all(server.service.endpoint(), IDS, numbers, move |number| {
-                likes[number as usize]
-            });
+            load(server.service.endpoint(), likes);
             server.service.maintain();
             server.wait_until_idle();
         }
@@ -206,8 +226,9 @@ impl Servers {
 
     fn print_head(&self, title: &str) {
         let ratios = Vec::from_iter(self.ratios().map(|(name, _, theirs)| {
-            let server = self.all[theirs].name.split(' ').next().unwrap_or_default();
-            format!("{name} {server}")
+            let is_version = |word: &&str| word.starts_with(|first: char| first.is_ascii_digit());
+            let words = self.all[theirs].name.split(' ').filter(|word| !is_version(word));
+            format!("{name} {}", Vec::from_iter(words).join(" "))
         }));
         let mut columns = vec![""];
         columns.extend(self.all.iter().map(|server| server.name.as_str()));

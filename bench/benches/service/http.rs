@@ -1,7 +1,8 @@
 //! The HTTP API of Likewise: HTTP/1.1 with JSON, and one JSON object per line for bulk writes.
 
-use std::fmt::Display;
+use std::fmt::{self, Display};
 use std::io::Write;
+use std::iter::{once, repeat};
 use std::time::{Duration, UNIX_EPOCH};
 
 use humantime::format_rfc3339_seconds;
@@ -27,10 +28,18 @@ pub(crate) fn append(to: &mut Vec<u8>, ids: Ids, request: &Request) -> usize {
         }
         Request::IsLiked(like) => call(to, "GET", &like_path(like)),
         Request::Count { post } => call(to, "GET", &post_path(*post)),
-        Request::Feed { posts, user } => {
-            let posts = Vec::from_iter(posts.iter().map(|&post| format!("\"{}\"", ids.post(post))));
-            let body = format!(r#"{{"posts":[{}],"user":"{}"}}"#, posts.join(","), ids.user(*user));
-            http::request(to, "POST", "/v1/query", body.as_bytes());
+        Request::Feed { posts, user, all_kinds } => {
+            let (path, kind) = match all_kinds {
+                true => ("/v1/query?consistency=local", r#","kind":"*""#),
+                false => ("/v1/query", ""),
+            };
+            let posts = fmt::from_fn(|f| {
+                let separators = once("").chain(repeat(","));
+                let mut posts = separators.zip(posts);
+                posts.try_for_each(|(comma, &post)| write!(f, r#"{comma}"{}""#, ids.post(post)))
+            });
+            let body = format!(r#"{{"posts":[{posts}]{kind},"user":"{}"}}"#, ids.user(*user));
+            http::request(to, "POST", path, body.as_bytes());
             1
         }
         Request::NewestOfPost { post } => {

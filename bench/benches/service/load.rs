@@ -172,19 +172,34 @@ impl Connection {
     /// Sends a request that has one response, and returns that response. If the request fails, the error is the response as
     /// text.
     pub(crate) fn exchange(&mut self, request: &[u8]) -> Result<Vec<u8>, String> {
+        self.exchange_all(request, 1)
+    }
+
+    /// Like [`Self::exchange`], for a request with any number of responses.
+    pub(crate) fn exchange_all(
+        &mut self,
+        request: &[u8],
+        responses: usize,
+    ) -> Result<Vec<u8>, String> {
         self.stream.write_all(request).expect("the server accepts the request");
         let mut received = Vec::new();
         let mut part = [0; 16 << 10];
-        loop {
-            match self.protocol.answer(&received) {
+        let (mut missing, mut answered_bytes) = (responses, 0);
+        while missing > 0 {
+            match self.protocol.answer(&received[answered_bytes..]) {
                 Ok(None) => {}
-                Ok(Some(_)) => return Ok(received),
+                Ok(Some(bytes)) => {
+                    missing -= 1;
+                    answered_bytes += bytes;
+                    continue;
+                }
                 Err(_) => return Err(String::from_utf8_lossy(&received).into_owned()),
             }
             let bytes = self.stream.read(&mut part).expect("the server responds");
             assert!(bytes > 0, "the server closed the connection");
             received.extend_from_slice(&part[..bytes]);
         }
+        Ok(received)
     }
 }
 

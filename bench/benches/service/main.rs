@@ -21,6 +21,7 @@
 //! - `mix`: clicks in a mix of requests beside each long job, with a huge post; see [`mix`].
 //! - `regions`: clicks and joins with nodes in three regions.
 //! - `baseline`: likes and counts next to the binary in `LIKEWISE_BENCH_BASELINE`.
+//! - `clicks_beside_feeds`: the p99 of clicks while another core asks for feeds, next to that binary.
 //! - `voters`: 3, 6 and 10 nodes with voters, next to three nodes of that binary with `--min-copies 2`.
 //!
 //! `LIKEWISE_BINARY` names another binary to measure. `LIKEWISE_BENCH_LIKES` is the size of the data, a million by
@@ -105,11 +106,6 @@ impl Scale {
         overload: overload::Scale::QUICK,
     };
 
-    /// Fewer and longer runs, for rates: a long run includes its share of snapshots and other background work.
-    fn with_long_runs(self) -> Self {
-        Self { runs: self.long_runs, time: self.time * 5, ..self }
-    }
-
     fn full() -> Self {
         let likes = std::env::var("LIKEWISE_BENCH_LIKES")
             .map_or(1_000_000, |text| text.parse().expect("LIKEWISE_BENCH_LIKES is a number"));
@@ -133,7 +129,7 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Benchmark); 20] = [
+const PARTS: [(&str, Benchmark); 21] = [
     ("comparison", comparison::run),
     ("more_nodes", more_nodes::run),
     ("scaling", scaling::run),
@@ -153,6 +149,7 @@ const PARTS: [(&str, Benchmark); 20] = [
     ("mix", mix::run),
     ("regions", regions::run),
     ("baseline", baseline::run),
+    ("clicks_beside_feeds", comparison::clicks::run),
     ("voters", baseline::run_with_voters),
 ];
 

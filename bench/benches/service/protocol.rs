@@ -22,6 +22,9 @@ pub(crate) enum Request {
     Feed {
         posts: Vec<u32>,
         user: u32,
+        /// Whether Likewise is asked for all kinds, as by a page with like buttons and reactions. The data has only one kind,
+        /// so the other servers get their usual feed.
+        all_kinds: bool,
     },
     /// The newest 50 likes of a post, with their times.
     NewestOfPost {
@@ -47,6 +50,8 @@ pub(crate) enum Protocol {
     RedisPort,
     /// The same protocol, with a sorted set for each post and one for each user.
     Valkey,
+    /// The same as [`Self::Valkey`], and a hash with the count of each post.
+    ValkeyWithCounters,
     Sql,
     /// The HTTP requests of Likewise, at a server that stores nothing. Its response is only as large as that of a small read.
     FixedResponse,
@@ -59,6 +64,7 @@ impl Protocol {
             Self::Http => http::append(to, ids, request),
             Self::RedisPort => resp::append(to, ids, request),
             Self::Valkey => resp::append_with_users(to, ids, request),
+            Self::ValkeyWithCounters => resp::append_with_counters(to, ids, request),
             Self::Sql => sql::append(to, ids, request),
             Self::FixedResponse => match request {
                 Request::IsLiked(_) | Request::Count { .. } => http::append(to, ids, request),
@@ -71,7 +77,7 @@ impl Protocol {
     pub(crate) fn answer(self, received: &[u8]) -> Result<Option<usize>, String> {
         match self {
             Self::Http | Self::FixedResponse => http::answer(received),
-            Self::RedisPort | Self::Valkey => resp::answer(received),
+            Self::RedisPort | Self::Valkey | Self::ValkeyWithCounters => resp::answer(received),
             Self::Sql => sql::answer(received),
         }
     }

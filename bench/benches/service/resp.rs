@@ -1,11 +1,17 @@
 //! The protocol of Redis, RESP 2. Each post is a sorted set of users, whose scores are the times of their likes.
 
-use std::fmt::Display;
-use std::io::Write;
+use std::fmt::{Display, Write as _};
+use std::io::Write as _;
 
 use crate::ids::Ids;
 use crate::likes::Like;
 use crate::protocol::Request;
+
+/// The key of the hash with the count of each post. One hash is smaller and faster than a key for each post.
+const COUNTERS: &str = "counts";
+
+/// A buffer of this size holds any id.
+const WORD_BYTES: usize = 128;
 
 /// Appends a request, and returns the number of its responses, or 0 if the sets of posts can't answer it.
 pub(crate) fn append(to: &mut Vec<u8>, ids: Ids, request: &Request) -> usize {
@@ -22,18 +28,20 @@ pub(crate) fn append(to: &mut Vec<u8>, ids: Ids, request: &Request) -> usize {
         }
         Request::IsLiked(like) => score(to, like.post, like.user),
         Request::Count { post } => count(to, *post),
-        Request::Feed { posts, user } => {
+        Request::Feed { posts, user, all_kinds: false } => {
             posts.iter().map(|&post| count(to, post) + score(to, post, *user)).sum()
         }
         Request::NewestOfPost { post } => newest(to, &ids.post(*post)),
         Request::SetAdd(likes) => on_sets(to, "SADD", likes),
         Request::SetContains(likes) => on_sets(to, "SISMEMBER", likes),
-        Request::NewestOfUser { .. } | Request::TopOfDay => 0,
+        Request::Feed { all_kinds: true, .. }
+        | Request::NewestOfUser { .. }
+        | Request::TopOfDay => 0,
     }
 }
 
 /// Like [`append`], for a server whose clients also keep a sorted set of posts for each user. The two commands of a
-/// like are pipelined without `MULTI`, which is the fastest way.
+/// like are pipelined without `MULTI`, which is the fastest way. A script is also slower for a feed.
 pub(crate) fn append_with_users(to: &mut Vec<u8>, ids: Ids, request: &Request) -> usize {
     let add = |to: &mut Vec<u8>, like: &Like| {
         add(to, &ids.user(like.user), like.at, &ids.post(like.post))
@@ -43,15 +51,34 @@ pub(crate) fn append_with_users(to: &mut Vec<u8>, ids: Ids, request: &Request) -
         Request::Pipeline(likes) | Request::Bulk(likes) => {
             likes.iter().map(|like| add(to, like)).sum()
         }
+        Request::Feed { posts, user, .. } => {
+            let posts = post_ids(ids, posts);
+            let counts: usize = posts.iter().map(|post| command(to, &[&"ZCARD", post])).sum();
+            return counts + on_members(to, "ZMSCORE", &ids.user(*user), &posts);
+        }
         Request::NewestOfUser { user } => newest(to, &ids.user(*user)),
         _ => 0,
     };
     of_users + append(to, ids, request)
 }
 
+/// Like [`append_with_users`], for a server that also has a counter for each post, and the functions of `valkey.lua`.
+pub(crate) fn append_with_counters(to: &mut Vec<u8>, ids: Ids, request: &Request) -> usize {
+    match request {
+        Request::Like(like) => add_and_count(to, ids, &[*like]),
+        Request::Pipeline(likes) | Request::Bulk(likes) => add_and_count(to, ids, likes),
+        Request::Feed { posts, user, .. } => {
+            let posts = post_ids(ids, posts);
+            on_members(to, "HMGET", &COUNTERS, &posts)
+                + on_members(to, "ZMSCORE", &ids.user(*user), &posts)
+        }
+        _ => append_with_users(to, ids, request),
+    }
+}
+
 /// Appends a command. It has one response.
 pub(crate) fn command(to: &mut Vec<u8>, words: &[&dyn Display]) -> usize {
-    let mut text = Vec::with_capacity(128);
+    let mut text = Vec::with_capacity(WORD_BYTES);
     header(to, b'*', words.len());
     for word in words {
         text.clear();
@@ -89,6 +116,36 @@ pub(crate) fn answer(received: &[u8]) -> Result<Option<usize>, String> {
 /// Adds a member to a sorted set. A member that exists keeps its time.
 fn add(to: &mut Vec<u8>, key: &dyn Display, at: u32, member: &dyn Display) -> usize {
     command(to, &[&"ZADD", key, &"NX", &at, member])
+}
+
+/// Calls the function `like` once for all likes, which is cheaper than a call for each like.
+fn add_and_count(to: &mut Vec<u8>, ids: Ids, likes: &[Like]) -> usize {
+    let pairs = Vec::from_iter(likes.iter().map(|like| (ids.post(like.post), ids.user(like.user))));
+    let keys = 1 + 2 * likes.len();
+    let mut words: Vec<&dyn Display> = vec![&"FCALL", &"like", &keys, &COUNTERS];
+    for (post, user) in &pairs {
+        words.push(post);
+        words.push(user);
+    }
+    words.extend(likes.iter().map(|like| &like.at as &dyn Display));
+    command(to, &words)
+}
+
+/// A feed names each post twice, and the load generator has time to compute each id only once.
+fn post_ids(ids: Ids, posts: &[u32]) -> Vec<String> {
+    let post_id = |&post: &u32| {
+        let mut id = String::with_capacity(WORD_BYTES);
+        write!(id, "{}", ids.post(post)).expect("writing to a string can't fail");
+        id
+    };
+    posts.iter().map(post_id).collect()
+}
+
+/// Appends a command that reads several members of one key.
+fn on_members(to: &mut Vec<u8>, name: &str, key: &dyn Display, members: &[String]) -> usize {
+    let mut words: Vec<&dyn Display> = vec![&name, key];
+    words.extend(members.iter().map(|member| member as &dyn Display));
+    command(to, &words)
 }
 
 fn newest(to: &mut Vec<u8>, key: &dyn Display) -> usize {

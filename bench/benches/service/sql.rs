@@ -12,18 +12,21 @@ use crate::ids::Ids;
 use crate::protocol::Request;
 
 /// A counter for each post, and an index for each list. The free space in `posts` lets a counter change without a new
-/// index entry. The last index answers the top of a period without reading the table.
+/// index entry, and a hash index finds a long id faster than the primary key does. The included columns answer the lists
+/// and the top of a period without reading the table.
 pub(crate) const SCHEMA: &str = "
     CREATE TABLE posts (post text PRIMARY KEY, likes bigint NOT NULL) WITH (fillfactor = 85);
+    CREATE INDEX ON posts USING hash (post);
     CREATE TABLE likes (
-        post text, user_id text, created_at timestamptz NOT NULL DEFAULT now(), PRIMARY KEY (post, user_id)
+        post text, user_id text, created_at timestamptz NOT NULL DEFAULT now(), PRIMARY KEY (user_id, post)
     );
-    CREATE INDEX ON likes (post, created_at);
-    CREATE INDEX ON likes (user_id, created_at);
+    CREATE INDEX ON likes (post, created_at) INCLUDE (user_id);
+    CREATE INDEX ON likes (user_id, created_at) INCLUDE (post);
     CREATE INDEX ON likes (created_at) INCLUDE (post);
 ";
 
 /// The names and texts of the prepared statements. `likes` locks its counters in order, which avoids deadlocks.
+/// `feed` reads all likes of its user once, which is faster than a search for each post, even for the active users.
 const STATEMENTS: [(&str, &str); 8] = [
     (
         "like",
@@ -44,15 +47,15 @@ const STATEMENTS: [(&str, &str); 8] = [
     ("count", "SELECT likes FROM posts WHERE post = $1"),
     (
         "feed",
-        "SELECT post, likes, (SELECT true FROM likes WHERE likes.post = posts.post AND user_id = $2)
-         FROM posts WHERE post = ANY($1::text[])",
+        "SELECT post, likes, post IN (SELECT post FROM likes WHERE user_id = $2)
+         FROM unnest($1::text[]) AS given (post) JOIN posts USING (post)",
     ),
     ("of_post", "SELECT user_id, created_at FROM likes WHERE post = $1 ORDER BY created_at DESC LIMIT 50"),
     ("of_user", "SELECT post, created_at FROM likes WHERE user_id = $1 ORDER BY created_at DESC LIMIT 50"),
     (
         "top",
         "SELECT post, count(*) FROM likes WHERE created_at > now() - interval '1 day'
-         GROUP BY post ORDER BY count(*) DESC LIMIT 10",
+         GROUP BY post ORDER BY count(*) DESC, post LIMIT 10",
     ),
 ];
 
@@ -69,7 +72,7 @@ pub(crate) fn append(to: &mut Vec<u8>, ids: Ids, request: &Request) -> usize {
         }
         Request::IsLiked(like) => ask(to, "is_liked", &[post_id(like.post), user_id(like.user)]),
         Request::Count { post } => ask(to, "count", &[post_id(*post)]),
-        Request::Feed { posts, user } => {
+        Request::Feed { posts, user, .. } => {
             ask(to, "feed", &[array(posts.iter().map(|&post| ids.post(post))), user_id(*user)]);
         }
         Request::NewestOfPost { post } => ask(to, "of_post", &[post_id(*post)]),
@@ -164,14 +167,15 @@ fn ask(to: &mut Vec<u8>, statement: &str, parameters: &[String]) {
         // The unnamed portal.
         string(to, "");
         string(to, statement);
-        // No format codes: parameters and results are text, which is the default of most drivers.
+        // No format codes: the parameters are text.
         to.extend(0u16.to_be_bytes());
         to.extend((parameters.len() as u16).to_be_bytes());
         for parameter in parameters {
             to.extend((parameter.len() as u32).to_be_bytes());
             to.extend(parameter.as_bytes());
         }
-        to.extend(0u16.to_be_bytes());
+        // One format code: all results are binary, which saves the server from formatting times.
+        to.extend([1u16, 1].map(u16::to_be_bytes).as_flattened());
     });
     message(to, b'E', |to| {
         string(to, "");

@@ -9,8 +9,13 @@ use likewise_harness::log::Log;
 use likewise_harness::process::{Process, free_address};
 use likewise_harness::wait::{check, wait_until};
 
+use crate::load::Connection;
 use crate::protocol::{Endpoint, Protocol};
+use crate::resp;
 use crate::service::{Durability, START_TIMEOUT, Service};
+
+/// The arguments that keep the server from rewriting its log, which would slow down a measurement.
+pub(crate) const NO_REWRITES: [&str; 2] = ["--auto-aof-rewrite-percentage", "0"];
 
 /// The version of `program`, if it is installed.
 pub(crate) fn version(program: &str) -> Option<String> {
@@ -22,7 +27,7 @@ pub(crate) fn version(program: &str) -> Option<String> {
 /// Valkey or Redis.
 pub(crate) struct Valkey {
     process: Process,
-    address: SocketAddr,
+    endpoint: Endpoint,
 }
 
 impl Valkey {
@@ -59,18 +64,27 @@ impl Valkey {
             let response = send_once(address, "PING").map_err(|error| error.to_string())?;
             check(response.starts_with("+PONG"), || response.clone())
         });
-        Self { process, address }
+        Self { process, endpoint: Endpoint { address, protocol: Protocol::Valkey } }
+    }
+
+    /// The same server, for clients that also keep a counter for each post.
+    pub(crate) fn with_counters(mut self) -> Self {
+        let functions = include_str!("../../valkey.lua");
+        Connection::open(self.endpoint)
+            .send(|to| resp::command(to, &[&"FUNCTION", &"LOAD", &functions]));
+        self.endpoint.protocol = Protocol::ValkeyWithCounters;
+        self
     }
 
     /// The response to a command.
     pub(crate) fn ask(&self, command: &str) -> String {
-        send_once(self.address, command).expect("the server responds")
+        send_once(self.endpoint.address, command).expect("the server responds")
     }
 }
 
 impl Service for Valkey {
     fn endpoint(&self) -> Endpoint {
-        Endpoint { address: self.address, protocol: Protocol::Valkey }
+        self.endpoint
     }
 
     fn process(&self) -> &Process {

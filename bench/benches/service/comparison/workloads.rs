@@ -11,13 +11,16 @@ use crate::protocol::Request;
 pub(super) const IDS: Ids = Ids::At;
 
 /// The post with a tenth of all likes.
-const POPULAR_POST: u32 = 0;
+const MOST_LIKED_POST: u32 = 0;
 
 /// Draws of a post for each active user. Active users have the lowest numbers, and a tenth of all likes.
 const ACTIVE_DRAWS: u32 = 200;
 
+/// One post is popular for each this many likes. Even the last popular post has more than 50 likes.
+const LIKES_PER_POPULAR_POST: u32 = 1_000;
+
 /// The number of clients. Each waits for a response before it sends the next request.
-const CONNECTIONS: usize = 64;
+pub(super) const CONNECTIONS: usize = 64;
 
 /// Commands in a pipeline.
 const PIPELINE: usize = 16;
@@ -44,15 +47,22 @@ impl Workload {
     }
 }
 
-pub(super) const READS: [Workload; 6] = [
+pub(super) const READS: [Workload; 8] = [
     Workload::new("is it liked?", |data, random| Request::IsLiked(data.like(random))),
     Workload::new("count", |data, random| Request::Count { post: data.post(random) }),
-    Workload::new("feed of 50 posts", |data, random| Request::Feed {
-        posts: (0..FEED).map(|_| data.post(random)).collect(),
+    Workload::new("feed of 50 posts", feed),
+    Workload::new("feed of an active user", |data, random| Request::Feed {
+        posts: data.feed(random),
+        user: random.below(data.active_users),
+        all_kinds: false,
+    }),
+    Workload::new("feed of all kinds", |data, random| Request::Feed {
+        posts: data.feed(random),
         user: random.below(data.users),
+        all_kinds: true,
     }),
     Workload::new("newest 50 likes of the most liked post", |_, _| Request::NewestOfPost {
-        post: POPULAR_POST,
+        post: MOST_LIKED_POST,
     }),
     Workload::new("newest 50 likes of a user", |data, random| Request::NewestOfUser {
         user: random.below(data.active_users),
@@ -60,7 +70,14 @@ pub(super) const READS: [Workload; 6] = [
     Workload::new("top 10 of the last day", |_, _| Request::TopOfDay),
 ];
 
-pub(super) const WRITES: [Workload; 2] = [
+pub(super) const WRITES: [Workload; 3] = [
+    Workload::new("newest 50 likes of popular posts, with 5% likes", |data, random| {
+        let post = 1 + random.below(data.likes / LIKES_PER_POPULAR_POST);
+        match random.below(20) {
+            0 => Request::Like(Like { post, ..data.like(random) }),
+            _ => Request::NewestOfPost { post },
+        }
+    }),
     Workload::new("like", like),
     Workload::pipelined("likes, 16 at once", |data, random| {
         Request::Pipeline((0..PIPELINE).map(|_| data.like(random)).collect())
@@ -84,7 +101,11 @@ pub(super) const SETS: [Workload; 2] = [
 pub(super) const DURABLE_SETS: [Workload; 1] =
     [Workload::new("`SADD`, durable", |data, random| Request::SetAdd(data.members(random, 1)))];
 
-fn like(data: Data, random: &mut Random) -> Request {
+pub(super) fn feed(data: Data, random: &mut Random) -> Request {
+    Request::Feed { posts: data.feed(random), user: random.below(data.users), all_kinds: false }
+}
+
+pub(super) fn like(data: Data, random: &mut Random) -> Request {
     Request::Like(data.like(random))
 }
 
@@ -110,7 +131,7 @@ impl Data {
         for number in 0..self.likes {
             let (post, user) = loop {
                 let pair = match number % 10 {
-                    0 => (POPULAR_POST, random.below(self.users)),
+                    0 => (MOST_LIKED_POST, random.below(self.users)),
                     1 => (self.post(&mut random), random.below(self.active_users)),
                     _ => (self.post(&mut random), random.below(self.users)),
                 };
@@ -127,7 +148,12 @@ impl Data {
         random.zipf(self.posts)
     }
 
-    fn like(self, random: &mut Random) -> Like {
+    /// The posts of a feed.
+    pub(super) fn feed(self, random: &mut Random) -> Vec<u32> {
+        (0..FEED).map(|_| self.post(random)).collect()
+    }
+
+    pub(super) fn like(self, random: &mut Random) -> Like {
         Like { post: self.post(random), user: random.below(self.users), at: *END }
     }
 

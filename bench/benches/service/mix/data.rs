@@ -106,7 +106,8 @@ impl Data {
             60..80 => Request::IsLiked(like),
             80..95 => {
                 let others = (1..FEED_POSTS).map(|_| self.recent_post(&mut random));
-                Request::Feed { posts: others.chain([like.post]).collect(), user: like.user }
+                let posts = others.chain([like.post]).collect();
+                Request::Feed { posts, user: like.user, all_kinds: false }
             }
             _ => Request::NewestOfUser { user: like.user },
         };

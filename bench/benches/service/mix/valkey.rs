@@ -13,7 +13,7 @@ use crate::likes::{DAY, END};
 use crate::load::{Pool, write_all};
 use crate::protocol::{Protocol, Request};
 use crate::service::{Durability, START_TIMEOUT, Service};
-use crate::valkey::Valkey;
+use crate::valkey::{NO_REWRITES, Valkey};
 
 /// The likes in a pipeline of an import.
 const PIPELINE_LIKES: usize = 2_000;
@@ -24,8 +24,7 @@ const JOBS: [(&str, Job); 3] =
     [("history and list of the huge post", read_huge_post), (IMPORT, import), ("`BGSAVE`", save)];
 
 pub(super) fn filled(program: &str, folder: &Path, data: Data) -> Valkey {
-    let no_rewrites = ["--auto-aof-rewrite-percentage", "0"];
-    let server = Valkey::start_with(program, folder, Durability::Never, &no_rewrites);
+    let server = Valkey::start_with(program, folder, Durability::Never, &NO_REWRITES);
     write_all(server.endpoint(), IDS, 0..data.likes(), move |number| data.like(number));
     command(&server, "CONFIG SET appendfsync always");
     // This write waits until all earlier writes are on the disk.
