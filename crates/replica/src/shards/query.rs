@@ -21,7 +21,7 @@ use likewise_state::query::{
 use likewise_state::scope::Scope;
 use likewise_state::slot::Slots;
 use likewise_state::state::State;
-use likewise_state::top::{PastRanking, Ranking, ScoreRanking};
+use likewise_state::top::{PastRanking, ScoreRanking};
 use postcard::{DeserializerError, UnexpectedEnd};
 use serde::{Deserialize, Serialize};
 
@@ -96,7 +96,7 @@ macro_rules! table {
 }
 
 // Nodes of different releases ask each other: never change a tag, or the fields of a query or of its answer.
-// Never give a tag a new meaning either. 4 to 7, 9 to 11, 15, 30 and 31 are retired, and `NodeRequest` has
+// Never give a tag a new meaning either. 4 to 7, 9 to 11, 15, 30, 31 and 39 are retired, and `NodeRequest` has
 // 40, 41, 43 and 44.
 table! {
     1 => posts::Count<'_>,
@@ -123,7 +123,6 @@ table! {
     36 => all::CountOfUser<'_>,
     37 => all::PageOfScope<'_>,
     38 => Scope<'_>,
-    39 => Ranking<'_>,
     42 => kinds::Reactions<'_>,
     45 => all::StepsOfScope<'_>,
     46 => bundle::Bundle<'_>,

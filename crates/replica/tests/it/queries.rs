@@ -83,7 +83,7 @@ fn an_encoded_query_has_the_same_answer() {
     let scope = Scope::new("post-1", kind);
     check(&state, &CountOfUser(user, scope));
     check(&state, &PageOfScope { scope, user: Some(user), page });
-    check(&state, &Ranking::first(scope, 5));
+    check(&state, &Ranking::first(scope, 5).by_score());
     check(&state, &StepsOfScope { scope, starts: vec![since], end: since });
     assert_eq!(answer(&[0, 1], &state, &Slots::ALL, true), Err(QueryError::Unknown(0)));
 }
@@ -145,7 +145,7 @@ fn the_answers_of_all_shards_make_the_answer_of_one_node() {
             for since in [None, Time::new(1_004)] {
                 let times = since.zip(Time::new(u32::MAX)).map(|(since, until)| since..=until);
                 let first = Ranking::first(Scope::new("post-", kind), limit);
-                check(&whole, &shards, &Ranking { times, ..first });
+                check(&whole, &shards, &Ranking { times, ..first }.by_score());
             }
         }
     }

@@ -11,7 +11,7 @@ use crate::algebra::value::Time;
 use crate::reads::like_list::LikeList;
 use crate::reads::page::PageRequest;
 use crate::reads::scope::{Scope, Total};
-use crate::reads::top::{PastRanking, Ranking, ScoreRanking, Scored};
+use crate::reads::top::{PastRanking, ScoreRanking, Scored};
 use crate::state::State;
 use crate::storage::slot::Slots;
 
@@ -117,35 +117,6 @@ impl GlobalQuery for Scope<'_> {
             }
         }
         sum
-    }
-}
-
-impl Query for Ranking<'_> {
-    type Answer = Vec<(String, u64)>;
-
-    const IS_ABOUT_ALL: bool = true;
-
-    fn work(&self, state: &State) -> u64 {
-        state.work_of_top(&self.by_score())
-    }
-
-    fn answer(&self, state: &State) -> Self::Answer {
-        state.top(self)
-    }
-
-    fn answer_in(&self, state: &State, slots: &Slots) -> Self::Answer {
-        state.top(&Ranking { scope: self.scope.within(slots), ..self.clone() })
-    }
-}
-
-impl GlobalQuery for Ranking<'_> {
-    fn combine(&self, answers: Vec<Self::Answer>) -> Self::Answer {
-        let mut posts = answers.concat();
-        posts.sort_unstable_by(|(one, likes), (other, more)| {
-            (Reverse(likes), one).cmp(&(Reverse(more), other))
-        });
-        posts.truncate(self.limit);
-        posts
     }
 }
 

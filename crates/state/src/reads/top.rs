@@ -40,12 +40,10 @@ const SCOPE_COST: u64 = 16;
 
 /// A page of the posts with the most likes. Posts with equal counts are sorted by id.
 ///
-/// It is a [`ScoreRanking`] in which nothing counts against a post. Of all releases that can be a peer, only 0.9.0
-/// sends this query.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+/// It is a [`ScoreRanking`] in which nothing counts against a post. To ask another node, use [`Self::by_score`].
+#[derive(Clone, Debug)]
 pub struct Ranking<'a> {
     /// The posts, and the kinds whose likes are added up.
-    #[serde(borrow)]
     pub scope: Scope<'a>,
     /// Only likes at these times count.
     pub times: Option<RangeInclusive<Time>>,

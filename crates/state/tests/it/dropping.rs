@@ -92,12 +92,12 @@ fn queries_about_some_slots_have_the_answers_of_a_node_with_only_those() {
     check(states, PageOfScope { scope, user: Some(user), page });
     check(states, LikedPostsTotal);
     let times = Time::new(15).zip(Time::new(u32::MAX)).map(|(since, until)| since..=until);
-    check(states, Ranking { times, ..Ranking::first(scope, 10) });
+    check(states, Ranking { times, ..Ranking::first(scope, 10) }.by_score());
     for (prefix, kinds) in [("", "like"), ("", "*"), ("1/", "like"), ("1/", "*")] {
         let scope = Scope::new(prefix, Kinds::new(kinds).unwrap());
         check(states, scope);
         check(states, CountOfUser(user, scope));
-        check(states, Ranking::first(scope, 10));
+        check(states, Ranking::first(scope, 10).by_score());
         for user in [None, Some(user)] {
             let page = PageRequest {
                 order: Order::Newest,

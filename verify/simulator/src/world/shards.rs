@@ -144,7 +144,7 @@ impl World {
         }
         if self.read_rng.chance(0.1) {
             let kind = Kind::new(KIND).expect("it is a kind");
-            let top = Ranking::first(Scope::everywhere(kind), 3);
+            let top = Ranking::first(Scope::everywhere(kind), 3).by_score();
             return self.ask(machine, Question::read(&top, Slots::one(slot)), &[]);
         }
         // As in a real node, the reads of a bundle are about the posts of one shard.

@@ -16,7 +16,7 @@ use likewise_state::query::{all, kinds, post_batch, posts, scans, users};
 use likewise_state::scope::{Scope, Total};
 use likewise_state::slot::Slots;
 use likewise_state::state::{Keys, State, Totals};
-use likewise_state::top::{PastRanking, Ranking, ScoreRanking, Scored};
+use likewise_state::top::{PastRanking, ScoreRanking, Scored};
 use likewise_state::value::{Time, Value};
 
 use super::{Question, Received, Reply};
@@ -160,7 +160,7 @@ fn a_bundle_keeps_its_bytes() {
 #[test]
 fn a_retired_tag_is_unknown() {
     let state = State::new(Keys::for_tests());
-    for tag in [4, 5, 6, 7, 9, 10, 11, 15, 30, 31] {
+    for tag in [4, 5, 6, 7, 9, 10, 11, 15, 30, 31, 39] {
         let answer = query::answer(&[tag], &state, &Slots::ALL, true);
         assert_eq!(answer, Err(QueryError::Unknown(tag)));
     }
@@ -205,11 +205,9 @@ fn queries_about_several_kinds_keep_their_bytes() {
     query(all::CountOfUser(user, scope), (300, true));
     query(all::StepsOfScope { scope, starts: vec![time()], end: time() }, vec![300]);
     query(scope, Total { posts: 1, kinds: [("vote:up".into(), 300)].into() });
-    let ranking =
-        Ranking { scope, times: Some(time()..=time()), after: Some(("p", 301)), limit: 2 };
     let minus = Kinds::new("vote:down").ok();
-    let by_score = ScoreRanking { minus, after: Some(("p", -301)), ..ranking.by_score() };
-    query(ranking, vec![("post".into(), 300)]);
+    let times = Some(time()..=time());
+    let by_score = ScoreRanking { scope, minus, times, after: Some(("p", -301)), limit: 2 };
     let scored = vec![Scored { post: "post".into(), likes: 300, score: -302 }];
     query(PastRanking(by_score.clone()), scored.clone());
     query(by_score, scored);
