@@ -80,7 +80,7 @@ fn name(node: usize) -> String {
 }
 
 fn peer(node: usize, incarnation: u64) -> Peer {
-    Peer { incarnation, can_move: false, ..Peer::named(NodeId(node as u64), name(node)) }
+    Peer { incarnation, ..Peer::named(NodeId(node as u64), name(node)) }
 }
 
 const fn pair(a: usize, b: usize) -> (usize, usize) {

@@ -41,7 +41,7 @@ pub struct Record {
     pub stored: Option<i64>,
     /// The proof for the announced pieces.
     pub proof: Option<Proof>,
-    /// The tokens of the site. Release 0.9.0 drops this field.
+    /// The tokens of the site. Older files lack this field.
     pub site: Fingerprints,
 }
 

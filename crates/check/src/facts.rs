@@ -41,8 +41,8 @@ pub struct Facts {
 pub struct Setup {
     /// The setting `expect-nodes`.
     pub expect_nodes: usize,
-    /// The sorted names of the voters, which are none without that setting. Release 0.9.0 tells only their digest.
-    pub voters: Option<Vec<String>>,
+    /// The sorted names of the voters, which are none without that setting.
+    pub voters: Vec<String>,
     /// Whether the node waits for the operator, because all voters of its shard have returned empty.
     pub is_shard_lost: bool,
     /// Whether the node has no access control.
@@ -128,6 +128,7 @@ pub enum Shared {
     VisitorPrefixes,
     CorsOrigins,
     Kinds,
+    /// Only release 0.10.0 reads this digest. This release compares [`Setup::voters`].
     Voters,
 }
 

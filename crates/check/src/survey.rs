@@ -45,8 +45,6 @@ pub struct Member {
     pub uptime: Option<Duration>,
     /// Its zone, its `min-copies` and its storage.
     pub copies: Option<CopySettings>,
-    /// The digest of its `private-kinds`. Release 0.9.0 tells this digest only when its link opens, and not among its facts.
-    pub private_kinds: Option<u64>,
     /// The member's facts. `None` while the member is unreachable, and until the facts arrive on the link.
     pub facts: Option<Facts>,
     /// The seconds by which its clock is ahead of the clock of the node that makes the survey.
@@ -115,9 +113,9 @@ impl Member {
         self.facts.as_ref().filter(|_| !self.counts_voters()).map(|facts| facts.setup.expect_nodes)
     }
 
-    /// Its list of voters, if it has told the list. The list is empty if the member has no voters.
+    /// Its list of voters, if it has told its facts. The list is empty if the member has no voters.
     pub(crate) fn voters(&self) -> Option<&[String]> {
-        self.facts.as_ref()?.setup.voters.as_deref()
+        Some(&self.facts.as_ref()?.setup.voters)
     }
 
     /// Whether each of its writes is known to wait for a majority of the voters.
@@ -126,9 +124,6 @@ impl Member {
     }
 
     pub(crate) fn digest(&self, setting: Shared) -> Option<u64> {
-        if setting == Shared::PrivateKinds {
-            return self.private_kinds;
-        }
         self.facts.as_ref()?.setup.digests.get(setting)
     }
 }

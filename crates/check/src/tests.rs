@@ -1,6 +1,5 @@
 //! The rules at their limits, and in cases that real nodes take too long to reach. `verify/processes` has the table of slips.
 
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::time::Duration;
 
 use likewise_api::check::names::Name::{self, *};
@@ -34,11 +33,8 @@ fn cluster(nodes: usize) -> Survey {
 }
 
 fn set_voters(members: &mut [Member], list: &str) {
-    let digest = BuildHasherDefault::<DefaultHasher>::new().hash_one(list);
     for member in members {
-        let setup = &mut facts(member).setup;
-        setup.voters = Some(list.split_terminator(',').map(str::to_owned).collect());
-        setup.digests = [(Shared::Voters, digest)].into_iter().collect();
+        facts(member).setup.voters = list.split_terminator(',').map(str::to_owned).collect();
     }
 }
 
@@ -131,7 +127,7 @@ fn an_answer_with_a_weakness_is_a_note_and_no_finding() {
 fn the_settings_of_a_node_that_is_down_are_not_compared() {
     let mut survey = cluster(3);
     for (member, digest) in survey.members.iter_mut().zip([1, 1, 2]) {
-        member.private_kinds = Some(digest);
+        facts(member).setup.digests = [(Shared::PrivateKinds, digest)].into_iter().collect();
     }
     survey.members[2].copies = Some(CopySettings::default());
     facts(&mut survey.members[2]).setup.expect_nodes = 3;
@@ -146,7 +142,7 @@ fn a_name_stays_as_the_operator_wrote_it() {
     survey.members[0].name = "NODES".to_owned();
     set_voters(&mut survey.members, "NODES,n1,n2");
     for (member, digest) in survey.members.iter_mut().zip([1, 1, 2]) {
-        member.private_kinds = Some(digest);
+        facts(member).setup.digests = [(Shared::PrivateKinds, digest)].into_iter().collect();
     }
     assert_eq!(
         check(&survey).findings[0].problem,

@@ -179,8 +179,6 @@ pub struct MemberView {
     pub shard: Option<String>,
     /// Its zone and its `min-copies`, if it has told us.
     pub copies: Option<CopySettings>,
-    /// Its settings for visitors, as far as it has told us.
-    pub visitor_settings: VisitorSettings,
     /// The state of the links with it; `None` if there is none.
     pub link: Option<PeerStatus>,
     /// Whether it is in sync with this node. `None` if it has left, or if this cluster is so large that not all nodes
@@ -244,7 +242,7 @@ pub struct StartOptions<'a> {
     pub versions: Versions,
     /// The voters, if there are any.
     pub voters: Option<Voters>,
-    /// The settings for visitors, which the node compares with those of its peers.
+    /// The settings for visitors, which the node tells peers of release 0.10.0.
     pub visitor_settings: VisitorSettings,
     /// A random seed for the choices of the membership protocol.
     pub seed: u64,
@@ -348,7 +346,7 @@ impl Cluster {
         let own = &shared.node.own_shard().shard;
         let has_shards = self.has_shards();
         let others = members.into_iter().map(|member| {
-            let NodeMetadata { version, uptime, shard, copies, visitor_settings, .. } =
+            let NodeMetadata { version, uptime, shard, copies, .. } =
                 shared.peer_metadata.of(member.identity.node);
             let since =
                 shared.started() + member.since - member.gone_before_start.unwrap_or_default();
@@ -371,7 +369,6 @@ impl Cluster {
                 uptime: uptime.filter(|_| member.state == MemberState::Alive),
                 shard: shard.or(member.shard).filter(|_| has_shards).map(String::from),
                 copies: link.as_ref().map(|link| link.peer.copies.clone()).or(copies),
-                visitor_settings,
                 sync: sync.filter(|_| are_all_linked || link.is_some()),
                 is_stalled,
                 health,
@@ -391,8 +388,7 @@ impl Cluster {
 
     fn local_member(&self) -> MemberView {
         let shared = &self.0;
-        let NodeMetadata { version, uptime, shard, copies, visitor_settings, .. } =
-            shared.metadata();
+        let NodeMetadata { version, uptime, shard, copies, .. } = shared.metadata();
         let report @ HealthReport { health, is_stalled, .. } = shared.node.health_report();
         MemberView {
             node: shared.me.node,
@@ -407,7 +403,6 @@ impl Cluster {
             uptime,
             shard: shard.filter(|_| self.has_shards()).map(String::from),
             copies,
-            visitor_settings,
             link: None,
             sync: Some(SyncState::of_this_node(health)),
             missing: None,
@@ -496,7 +491,6 @@ impl Shared {
             uptime: Some(self.began.elapsed()),
             shard: Some(self.node.own_shard().shard.clone()),
             copies: Some(self.me.copies.clone()),
-            visitor_settings: self.visitor_settings.clone(),
             wants_image: false,
             is_yielding: self.twins.is_yielding(),
         }
@@ -505,6 +499,7 @@ impl Shared {
     /// How this node introduces itself.
     fn hello(&self, secret: &Secret) -> Vec<u8> {
         Hello::new(&self.me(), self.metadata(), &secret.digest_key(), self.node.own_shard())
+            .with_visitors(self.visitor_settings.clone())
             .encode()
     }
 

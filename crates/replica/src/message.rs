@@ -257,7 +257,7 @@ pub enum Message {
         /// How many entries the sender has in them.
         entries: u64,
     },
-    /// About slots that move. Only for peers that [can move](crate::cluster::member::Peer::can_move).
+    /// About slots that move.
     Moving(Box<MoveMessage>),
     /// Follows a heartbeat while the sender is in a long repair. Since version 4.
     CatchUp(CatchUp),

@@ -198,7 +198,6 @@ fn hello_seeds() -> Vec<Vec<u8>> {
         http: "127.0.0.1:8080".to_owned(),
         incarnation: node,
         takes_contexts: node == 7,
-        can_move: false,
         ..Peer::named(NodeId(node), name)
     };
     let key = DigestKey::of_cluster("fuzz");

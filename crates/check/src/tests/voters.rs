@@ -146,14 +146,3 @@ fn a_lost_shard_has_its_own_remedy() {
     assert_says(&survey, ShardLost, "`likewise shard open b --empty`");
     assert!(check(&survey).copy_warnings()[0].contains("--empty"));
 }
-
-#[test]
-fn a_peer_of_the_previous_release_tells_only_the_digest_of_its_list() {
-    let mut survey = with_copies(3, 2, "n0,n1,n2");
-    facts(&mut survey.members[0]).setup.voters = None;
-    assert_eq!(found(&survey), []);
-    set_voters(&mut survey.members[..1], "");
-    facts(&mut survey.members[0]).setup.voters = None;
-    assert_eq!(found(&survey), [VotersDiffer]);
-    assert_says(&survey, VotersDiffer, "another setting on n0");
-}

@@ -113,7 +113,7 @@ impl Checker {
         let certificate_end = self.api.tls.as_ref().and_then(|tls| tls.now().end);
         self.cluster.publish_facts(Setup {
             expect_nodes: config.expect_nodes,
-            voters: Some(config.voters.iter().flat_map(Voters::names).cloned().collect()),
+            voters: config.voters.iter().flat_map(Voters::names).cloned().collect(),
             is_shard_lost: self.cluster.node().health_report().wait() == Some(Wait::LostShard),
             is_open: config.access.is_open(),
             ways_in: exposure::ways_in(config),

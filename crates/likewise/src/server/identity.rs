@@ -36,7 +36,6 @@ pub(super) fn me(
         incarnation: recovery.map_or(1, |recovery| recovery.incarnation),
         takes_contexts: config.traces.is_some(),
         shard: config.own_shard.shard.clone(),
-        can_move: true,
         voters: config.voters.clone(),
         round_trip: Duration::ZERO,
         started_empty: state.root_digest() == Digest::default(),

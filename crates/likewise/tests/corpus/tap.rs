@@ -109,7 +109,7 @@ async fn forward(
     secret: &Secret,
     traffic: &Mutex<Traffic>,
 ) -> Result<(), LinkError> {
-    let tap = Peer { can_move: false, ..Peer::named(NodeId(1), "tap") };
+    let tap = Peer::named(NodeId(1), "tap");
     let tap = fuzz::hello_of(&tap, &secret.digest_key());
     let open = |hello: Vec<u8>| async move {
         let stream = TcpStream::connect(target).await?;

@@ -22,7 +22,7 @@ fn secret() -> Secret {
 
 /// The hello with which a test poses as the node "peer".
 fn hello_of_peer() -> Vec<u8> {
-    let peer = Peer { can_move: false, ..Peer::named(NodeId(1), "peer") };
+    let peer = Peer::named(NodeId(1), "peer");
     hello_of(&peer, &secret().digest_key())
 }
 
@@ -48,7 +48,7 @@ async fn a_handshake_that_the_peer_abandons_does_not_replace_its_link() {
 }
 
 fn assert_refused_with_the_remedy(node: &mut Node) {
-    let line = node.wait_for_log("the peer runs a release before 0.9.0");
+    let line = node.wait_for_log("the peer runs a release before 0.10.0");
     assert!(line.contains("one release at a time, or stop all nodes"), "{line}");
 }
 
@@ -63,13 +63,13 @@ async fn a_peer_with_an_older_protocol_is_refused_in_the_handshake() {
     assert_refused_with_the_remedy(&mut node);
 }
 
-/// Release 0.8.0 speaks today's version of the protocol.
+/// Release 0.9.0 speaks today's version of the protocol.
 #[tokio::test]
 async fn a_peer_of_an_older_release_is_refused_after_its_hello() {
     let folder = tempfile::tempdir().unwrap();
     let mut node = Setup::new("a", folder.path()).start();
     let hello = String::from_utf8(hello_of_peer()).unwrap();
-    let hello = hello.replace(env!("CARGO_PKG_VERSION"), "0.8.0");
+    let hello = hello.replace(env!("CARGO_PKG_VERSION"), "0.9.0");
     let mut link = dial(&node, hello.as_bytes()).await;
     assert_refused_with_the_remedy(&mut node);
     assert!(!matches!(link.reader.next().await, Ok(Some(_))), "the node has sent a frame");

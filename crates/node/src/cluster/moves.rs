@@ -63,8 +63,6 @@ pub enum ChangeError {
          local, restart the nodes one by one without --consistency, and repeat this"
     )]
     Consistency,
-    #[error("{0} runs release 0.9.0 with voters; update it, and repeat this")]
-    CannotMove(String),
     #[error(
         "{without} has no voters, but {with} has; give the nodes of each shard their own --voters, and repeat this"
     )]
@@ -213,12 +211,9 @@ impl Cluster {
     ) -> Result<Survey, ChangeError> {
         let mut before = self.survey().await;
         let peers = self.peers_in(&before).await;
-        if let Some(peer) = peers.iter().find(|peer| !peer.can_move) {
-            return Err(ChangeError::CannotMove(peer.name.clone()));
-        }
         let all = || peers.iter().chain([&self.0.me]);
         let with_list = all().find(|peer| peer.voters.is_some() && peer.copies.min_copies > 1);
-        if let Some((with, without)) = with_list.zip(all().find(|peer| peer.has_no_list())) {
+        if let Some((with, without)) = with_list.zip(all().find(|peer| peer.voters.is_none())) {
             let (with, without) = (with.name.clone(), without.name.clone());
             return Err(ChangeError::SomeWithoutVoters { with, without });
         }

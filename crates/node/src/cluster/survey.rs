@@ -80,7 +80,6 @@ impl Cluster {
             release: view.version,
             uptime: view.uptime,
             copies: view.copies,
-            private_kinds: view.visitor_settings.private_kinds,
             facts,
             clock_lead,
         }

@@ -50,9 +50,7 @@ pub struct Peer {
     pub takes_contexts: bool,
     /// Its shard.
     pub shard: Shard,
-    /// Whether it takes part when slots move. A node of release 0.9.0 that has voters does not.
-    pub can_move: bool,
-    /// Its list of voters. Release 0.9.0 does not tell its list.
+    /// Its list of voters, if its settings name any.
     pub voters: Option<Voters>,
     /// Whether it had no entries when it started.
     pub started_empty: bool,
@@ -97,12 +95,6 @@ impl CountedMembers {
 }
 
 impl Peer {
-    /// Whether the settings of the peer name no voters.
-    #[must_use]
-    pub const fn has_no_list(&self) -> bool {
-        self.voters.is_none() && self.can_move
-    }
-
     /// A node in its first incarnation, without an HTTP address, trace contexts or shards: for simulations and tests.
     #[must_use]
     pub fn named(node: NodeId, name: impl Into<String>) -> Self {
@@ -114,7 +106,6 @@ impl Peer {
             incarnation: 1,
             takes_contexts: false,
             shard: Shard::default(),
-            can_move: true,
             voters: None,
             started_empty: false,
             is_learner: false,

@@ -108,9 +108,6 @@ use placement::{Placement, Saved};
 use source::Migration;
 use starting::Starting;
 
-/// Why a link is closed if the peer can't be told which slots this node serves.
-pub const CANNOT_MOVE: &str = "the peer runs release 0.9.0 with voters, so it can't be in a cluster whose shards change; update it";
-
 /// Why a link is closed if the peer is of a cluster with other first shards.
 const OTHER_CLUSTER: &str =
     "its shards did not begin as those of this node; start both with the same --shards";
@@ -446,11 +443,7 @@ impl Moving {
             {
                 send(runtime, link, confirming.clone());
             }
-            if known.is_some_and(|peer| peer.can_move) {
-                send(runtime, link, MoveMessage::Holding { map: map.clone(), held });
-            } else {
-                runtime.close(link, CANNOT_MOVE.to_owned());
-            }
+            send(runtime, link, MoveMessage::Holding { map: map.clone(), held });
         }
     }
 

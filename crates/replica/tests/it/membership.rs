@@ -171,7 +171,7 @@ impl World {
     fn introduce(&mut self, to: u64, of: u64, name: &str) {
         let incarnation = self.nodes.get(&of).map_or(1, |of| of.membership.me().incarnation);
         let http = "10.0.0.9:8080".to_owned();
-        let peer = Peer { http, incarnation, can_move: false, ..Peer::named(NodeId(of), name) };
+        let peer = Peer { http, incarnation, ..Peer::named(NodeId(of), name) };
         self.nodes.get_mut(&to).unwrap().membership.handle_introduction(&peer, self.now);
     }
 

@@ -38,7 +38,7 @@ impl Service {
         let quorum = Some(QuorumConfig::first(voters, name.clone()));
         let (node, thread) =
             Node::start::<MemoryDisk>(NodeId(1), name.clone(), state, None, quorum.into());
-        let me = Peer { can_move: false, ..Peer::named(NodeId(1), name) };
+        let me = Peer::named(NodeId(1), name);
         let cluster = Cluster::standalone("fuzz".to_owned(), me, node);
         Self::of(Api::new(cluster, ApiConfig::default()), thread)
     }

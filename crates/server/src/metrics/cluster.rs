@@ -203,7 +203,6 @@ mod tests {
             uptime: None,
             shard: None,
             copies: None,
-            visitor_settings: Default::default(),
             link: is_linked.then_some(link),
             sync: None,
             missing: None,

@@ -4,7 +4,6 @@ use std::slice;
 
 use likewise_api::check::names::Name;
 
-use crate::facts::Shared;
 use crate::report::Report;
 use crate::rules::{Texts, values_on};
 use crate::survey::{Member, Shard, group};
@@ -20,19 +19,13 @@ pub(super) fn judge(shard: &Shard<'_>, report: &mut Report) {
 }
 
 fn find_different_lists(shard: &Shard<'_>, report: &mut Report) {
-    let by_digest = group(shard.running(), |member| member.digest(Shared::Voters));
-    if by_digest.len() < 2 {
+    let by_list = group(shard.running(), Member::voters);
+    if by_list.len() < 2 {
         return;
     }
-    let list_of = |member: &Member| match member.voters() {
-        None => "another setting".to_owned(),
-        Some([]) => "none".to_owned(),
-        Some(voters) => voters.join(","),
-    };
-    // Release 0.9.0 tells only a digest, which shows whether it has the list of a newer node.
-    let lists = by_digest.values().map(|members| {
-        let telling = members.iter().find(|member| member.voters().is_some());
-        (list_of(telling.unwrap_or(&members[0])), members)
+    let lists = by_list.iter().map(|(voters, members)| {
+        let list = if voters.is_empty() { "none".to_owned() } else { voters.join(",") };
+        (list, members)
     });
     let members: Vec<&Member> = shard.running().filter(|member| member.facts.is_some()).collect();
     report.find(Name::VotersDiffer, &members, |_| Texts {

@@ -153,7 +153,7 @@ fn cluster(quorum: Option<QuorumConfig>) -> (Cluster, NodeThread) {
     let journal = None::<Journal<FileDisk>>;
     let (node, thread) =
         Node::start(NodeId(1), "test-node".to_owned(), state, journal, quorum.into());
-    let me = Peer { can_move: false, ..Peer::named(NodeId(1), "test-node") };
+    let me = Peer::named(NodeId(1), "test-node");
     (Cluster::standalone("likewise".to_owned(), me, node), thread)
 }
 

@@ -17,7 +17,7 @@ use crate::cluster::links::metadata::NodeMetadata;
 use crate::cluster::links::visitor_settings::VisitorSettings;
 
 /// The oldest release with which a node links. Older releases may speak the same version of the protocol.
-pub(crate) const PREVIOUS_RELEASE: Version = Version::new(0, 9, 0);
+pub(crate) const PREVIOUS_RELEASE: Version = Version::new(0, 10, 0);
 
 /// Bytes of a name or an address. A hello with a longer one is rejected.
 const TEXT_BYTES_MAX: usize = 512;
@@ -40,7 +40,7 @@ pub(crate) struct Hello {
     /// a version of the protocol, because it concerns only some nodes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     takes_contexts: bool,
-    /// Its release. Release 0.9.0 leaves this field out when it asks for an image.
+    /// Its release. A node that leaves this field out is too old.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     version: Option<String>,
     /// Its uptime in milliseconds.
@@ -55,24 +55,18 @@ pub(crate) struct Hello {
     /// The name of its shard. Left out by nodes that have neither a list nor a shard in their settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     shard: Option<String>,
-    /// Its list of voters. Release 0.9.0 leaves this field out.
+    /// Its list of voters. Left out by a node without voters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     voters: Option<Vec<String>>,
-    /// Whether it takes part when slots move. A node of release 0.9.0 that has voters does not.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    /// Always sent as true, and never read. Release 0.10.0 moves no slots while a peer lacks this field.
+    #[serde(skip_deserializing)]
     can_move: bool,
-    /// Always true. Release 0.9.0 refuses a hello without this field.
-    #[serde(default)]
-    answers_pulls: bool,
     /// Whether it had no entries when it started. Such a node wants to hear which members belong to its shard.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     started_empty: bool,
     /// Whether it opens no link, but asks for an [image](crate::cluster::image).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     wants_image: bool,
-    /// Always true. Release 0.9.0 tells only such a peer when users click.
-    #[serde(default)]
-    takes_clicks: bool,
     /// Whether it is a learner, which no node counts for a majority.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_learner: bool,
@@ -88,8 +82,8 @@ pub(crate) struct Hello {
     /// Whether it has no data folder.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     in_memory: bool,
-    /// Its settings for visitors.
-    #[serde(default, skip_serializing_if = "VisitorSettings::is_empty")]
+    /// Its settings for visitors, which only release 0.10.0 reads.
+    #[serde(skip_deserializing, skip_serializing_if = "VisitorSettings::is_empty")]
     visitors: VisitorSettings,
 }
 
@@ -133,18 +127,21 @@ impl Hello {
             shards: own.list.as_ref().map(hash),
             shard: (*own != OwnShard::default()).then(|| own.shard.to_string()),
             voters: me.voters.as_ref().map(|voters| voters.names().to_vec()),
-            can_move: me.can_move,
-            answers_pulls: true,
+            can_move: true,
             started_empty: me.started_empty,
             wants_image: metadata.wants_image,
-            takes_clicks: true,
             is_learner: me.is_learner,
             zone: me.copies.zone.clone(),
             min_copies: (me.copies.min_copies > 1).then_some(me.copies.min_copies),
             syncs: me.copies.storage == Storage::SyncedDisk,
             in_memory: me.copies.storage == Storage::Memory,
-            visitors: metadata.visitor_settings,
+            visitors: VisitorSettings::default(),
         }
+    }
+
+    /// Adds the settings for visitors, for a peer of release 0.10.0.
+    pub(crate) fn with_visitors(self, visitors: VisitorSettings) -> Self {
+        Self { visitors, ..self }
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
@@ -165,7 +162,7 @@ impl Hello {
     }
 
     fn is_too_old(&self) -> Result<bool, HelloError> {
-        let Some(version) = &self.version else { return Ok(!self.wants_image) };
+        let Some(version) = &self.version else { return Ok(true) };
         let version = Version::parse(version).map_err(|_| HelloError::Field("version"))?;
         Ok(version < PREVIOUS_RELEASE)
     }
@@ -214,11 +211,10 @@ impl Hello {
             uptime,
             shard: Some(shard.clone()),
             copies: Some(copies.clone()),
-            visitor_settings: self.visitors,
             wants_image: self.wants_image,
             is_yielding: self.is_yielding,
         };
-        let Self { name, http, incarnation, takes_contexts, can_move, started_empty, .. } = self;
+        let Self { name, http, incarnation, takes_contexts, started_empty, .. } = self;
         let peer = Peer {
             node,
             name,
@@ -226,7 +222,6 @@ impl Hello {
             incarnation,
             takes_contexts,
             shard,
-            can_move,
             voters,
             round_trip: Duration::ZERO,
             started_empty,
@@ -285,7 +280,7 @@ mod tests {
     fn peer(node: u64, name: &str) -> Peer {
         let http = "127.0.0.1:8080".to_owned();
         let named = Peer::named(NodeId(node), name);
-        Peer { http, incarnation: 7, can_move: false, ..named }
+        Peer { http, incarnation: 7, ..named }
     }
 
     fn hello_of(peer: &Peer) -> Vec<u8> {
@@ -320,7 +315,6 @@ mod tests {
             uptime: Some(Duration::from_millis(1_500)),
             shard: Some(Shard::default()),
             copies: Some(CopySettings::default()),
-            visitor_settings: VisitorSettings { private_kinds: Some(1) },
             wants_image: true,
             is_yielding: true,
         };
@@ -331,26 +325,28 @@ mod tests {
 
     #[test]
     fn a_peer_before_the_previous_release_is_refused() {
-        let changed = |version: Option<&str>, wants_image| {
+        let changed = |version: Option<&str>| {
             let hello = Hello::decode(&hello(1, "a")).unwrap();
-            Hello { version: version.map(str::to_owned), wants_image, ..hello }.encode()
+            Hello { version: version.map(str::to_owned), ..hello }.encode()
         };
-        for version in ["0.9.0", "0.9.3", "0.10.0-rc.1", "1.0.0"] {
-            assert!(read(&changed(Some(version), false)).is_ok(), "{version}");
+        for version in ["0.10.0", "0.10.3", "0.11.0-rc.1", "1.0.0"] {
+            assert!(read(&changed(Some(version))).is_ok(), "{version}");
         }
-        for (version, wants_image) in [(Some("0.0.9"), false), (Some("0.0.9"), true), (None, false)]
-        {
-            let problem = problem(&changed(version, wants_image));
-            assert!(problem.contains("runs a release before 0.9.0"), "{version:?}: {problem}");
+        for version in [Some("0.9.0"), Some("0.9.3"), None] {
+            let problem = problem(&changed(version));
+            assert!(problem.contains("runs a release before 0.10.0"), "{version:?}: {problem}");
         }
-        assert!(read(&changed(None, true)).is_ok());
-        assert!(problem(&changed(Some("a\nb"), false)).contains("invalid field `version`"));
+        assert!(problem(&changed(Some("a\nb"))).contains("invalid field `version`"));
     }
 
     #[test]
-    fn a_hello_has_the_fields_that_release_0_9_0_needs() {
-        let text = String::from_utf8(hello(1, "a")).unwrap();
-        assert!(text.contains(r#""answers_pulls":true,"takes_clicks":true"#), "{text}");
+    fn a_hello_has_the_fields_that_release_0_10_0_reads() {
+        let hello =
+            Hello::new(&peer(1, "a"), NodeMetadata::default(), &key(), &OwnShard::default());
+        let hello = hello.with_visitors(VisitorSettings { private_kinds: Some(7) });
+        let text = String::from_utf8(hello.encode()).unwrap();
+        assert!(text.contains(r#""can_move":true"#), "{text}");
+        assert!(text.contains(r#""visitors":{"private_kinds":7}"#), "{text}");
     }
 
     #[test]

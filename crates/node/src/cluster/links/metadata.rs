@@ -8,8 +8,6 @@ use likewise_replica::cluster::member::NodeId;
 use likewise_replica::cluster::shard::Shard;
 use parking_lot::Mutex;
 
-use crate::cluster::links::visitor_settings::VisitorSettings;
-
 /// What a node reports about itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct NodeMetadata {
@@ -21,8 +19,6 @@ pub(crate) struct NodeMetadata {
     pub(crate) shard: Option<Shard>,
     /// Its zone and its `min-copies`, once it has told them.
     pub(crate) copies: Option<CopySettings>,
-    /// Its settings for visitors.
-    pub(crate) visitor_settings: VisitorSettings,
     /// Whether it is no member yet, and asks for an image.
     pub(crate) wants_image: bool,
     /// Whether it is about to leave its id to a [twin](crate::cluster::twins).

@@ -1,18 +1,15 @@
-//! The settings for visitors that must be the same on all nodes, because a load balancer sends a visitor to any of them.
+//! The settings for visitors, as release 0.10.0 expects them in the hello.
 //!
-//! Nodes tell each other these settings when a link opens. Nodes that differ still link, because they differ during each
-//! change of a setting. The check reports the difference instead.
-//!
-//! Release 0.9.0 sends and reads these settings only in the hello. Later releases also have them among their
-//! [facts](crate::cluster::facts).
+//! The check of release 0.10.0 reads these settings only in the hello. This release sends them there too, but reads them
+//! among the [facts](crate::cluster::facts) of a peer.
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 /// Each value is a short digest. It is `None` if the setting does not concern the node.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct VisitorSettings {
     /// The kinds whose likers the node hides from visitors.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub private_kinds: Option<u64>,
 }
 

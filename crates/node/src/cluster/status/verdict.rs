@@ -267,7 +267,6 @@ pub(crate) mod tests {
             uptime: None,
             shard: None,
             copies: None,
-            visitor_settings: Default::default(),
             link: None,
             sync,
             missing,

@@ -165,7 +165,7 @@ impl Electorate {
 impl Link {
     /// Whether the peer has no list of voters, and so counts by its name.
     pub(crate) const fn is_without_list(&self) -> bool {
-        self.told.is_none() && self.peer.has_no_list()
+        self.told.is_none() && self.peer.voters.is_none()
     }
 
     /// The slots that the peer confirms if it has a vote.

@@ -48,7 +48,7 @@ pub struct Saved {
     /// Such a shard may still have slots that this node waits for. So this node treats no slot as lost before it has
     /// heard from each of these shards.
     pub(super) sources: BTreeSet<Shard>,
-    /// `None` at a node without a list of voters. In the file, this follows all other fields, where release 0.9.0 ignores it.
+    /// `None` at a node without a list of voters. In the file, this is an optional tail after all other fields.
     #[serde(skip)]
     pub(super) voting: Option<Voting>,
 }
