@@ -17,5 +17,6 @@ mod release;
 mod deletions;
 mod members;
 mod voters;
+mod default_clusters;
 mod own_backup;
 mod release_recording;

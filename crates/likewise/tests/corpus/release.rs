@@ -25,6 +25,9 @@ const POSTS: [&str; 6] =
 const USERS: [&str; 6] =
     ["cleared-1", "erased-1", "reopened-1", "cleared-2", "erased-2", "reopened-2"];
 
+/// The posts with a plain like in each round of writes. They are enough for each shard to get some.
+pub(crate) const PLAIN_POSTS: usize = 12;
+
 /// The recordings of all releases.
 pub(crate) fn releases() -> Vec<Version> {
     let names = folders("releases");

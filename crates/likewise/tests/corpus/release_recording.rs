@@ -9,18 +9,16 @@ use likewise_harness::node::{Node, Setup};
 use likewise_harness::site::{CLAIM_FLAG, today};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
+use super::default_clusters::{LAYOUTS, Layout, start_voters};
 use super::folder::pack;
 use super::members::{COPY, ORIGINAL, PEER};
 use super::own_backup::{DELETIONS, EXPORT, FOLDER, OLDER_FOLDER, TARGET, with_backup};
 use super::release::{
-    anonymous_setups, describe_changes, describe_deletions, describe_digests, read_changes, run_at,
-    send, start_cluster, with_key,
+    PLAIN_POSTS, anonymous_setups, describe_changes, describe_deletions, describe_digests,
+    read_changes, run_at, send, start_cluster, with_key,
 };
 use super::version::Version;
 use super::voters::{LIKE, VOTER, with_voters};
-
-/// The posts with a plain like in each round of writes. They are enough for each shard to get some.
-const PLAIN_POSTS: usize = 12;
 
 #[test]
 fn a_release_is_recorded_on_request() {
@@ -32,6 +30,9 @@ fn a_release_is_recorded_on_request() {
     binary::keygen(&release.folder, "cluster.key");
     let scratch = tempfile::tempdir().unwrap();
     record_cluster(&release, scratch.path());
+    for layout in LAYOUTS {
+        record_default_cluster(&release, layout);
+    }
     record_members(&release, scratch.path());
     record_voter(&release, scratch.path());
     record_own_backup(&release, scratch.path());
@@ -75,12 +76,43 @@ fn record_cluster(release: &Version, scratch: &Path) {
     }
     nodes.iter_mut().for_each(Node::kill);
     for node in &nodes {
-        // These files have the ports of this run, which may belong to other programs when a test starts the node.
-        for file in ["peers", "members"] {
-            std::fs::remove_file(node.setup.data.join(file)).unwrap();
-        }
-        pack(release, &node.setup.name, &node.setup.data);
+        pack_without_ports(release, &node.setup.name, node);
     }
+}
+
+/// Records voters after two rounds of writes. Any further shard is opened between the rounds.
+fn record_default_cluster(release: &Version, layout: Layout) {
+    let scratch = tempfile::tempdir().unwrap();
+    let mut cluster = start_voters(layout.setups(release, scratch.path()), scratch.path());
+    write_round(cluster.node("0-1"), 1);
+    for shard in &layout.shards[1..] {
+        cluster.shard(&["open", shard, "--wait"]);
+    }
+    cluster.wait_until_settled(layout.shards);
+    let node = cluster.node("0-2");
+    write_round(node, 2);
+    cluster.wait_until_equal();
+
+    let file = |name| release.file(&layout.file(name));
+    std::fs::create_dir(file("")).unwrap();
+    run_at(node, &["export", file("likes.export").to_str().unwrap()]);
+    std::fs::write(file("deletions.txt"), describe_deletions(node)).unwrap();
+    cluster.wait_until_equal();
+    std::fs::write(file("digests.txt"), describe_digests(&cluster.nodes)).unwrap();
+    cluster.nodes.iter_mut().for_each(Node::kill);
+    for node in &cluster.nodes {
+        pack_without_ports(release, &layout.file(&node.setup.name), node);
+    }
+}
+
+/// Records the folder of a node that has ended, without the files that have the ports of this run.
+///
+/// These ports may belong to other programs when a test starts the node.
+fn pack_without_ports(release: &Version, name: &str, node: &Node) {
+    // A node without peers may lack the files.
+    let files = ["peers", "members"].map(|file| node.setup.data.join(file));
+    files.iter().filter(|file| file.exists()).for_each(|file| std::fs::remove_file(file).unwrap());
+    pack(release, name, &node.setup.data);
 }
 
 /// Writes one of each sort of entry. `N` in a path stands for the number of the round.
@@ -146,11 +178,8 @@ pub(crate) fn record_voter(release: &Version, scratch: &Path) {
     let (status, body) = send(&node, "PUT", &format!("{LIKE}?consistency=quorum"), None);
     assert_eq!(status, 200, "{body}");
     node.kill();
-    // These files have the port of this run. A node without peers may lack them.
-    let files = ["peers", "members"].map(|name| node.setup.data.join(name));
-    files.iter().filter(|file| file.exists()).for_each(|file| std::fs::remove_file(file).unwrap());
     assert!(node.setup.data.join("voters").exists());
-    pack(release, VOTER, &node.setup.data);
+    pack_without_ports(release, VOTER, &node);
 }
 
 fn wait_for_text(file: &Path, wanted: &str) {

@@ -30,12 +30,15 @@ pub(crate) fn corpus() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/corpus")
 }
 
-/// The sorted names of the folders in a folder of the corpus.
+/// The names of the folders in a folder of the corpus, sorted by their numbers: `0.9.0` comes before `0.10.0`.
 pub(crate) fn folders(within: &str) -> Vec<String> {
     let entries = std::fs::read_dir(corpus().join(within)).unwrap().map(|entry| entry.unwrap());
     let folders = entries.filter(|entry| entry.path().is_dir());
     let mut names: Vec<_> = folders.map(|entry| entry.file_name().into_string().unwrap()).collect();
-    names.sort();
+    names.sort_by_key(|name| {
+        let numbers = name.split(|c: char| !c.is_ascii_digit());
+        Vec::from_iter(numbers.filter_map(|number| number.parse::<u32>().ok()))
+    });
     names
 }
 
@@ -92,7 +95,7 @@ impl Version {
 
 /// A SHA-256 over the names and contents of all files of each version, in the order of their names. Add a line for
 /// each new version, and never change one.
-const SUMS: [(&str, &str); 12] = [
+const SUMS: [(&str, &str); 13] = [
     ("v1", "d05ed1345577621250dbfc362cf7b992626613539a6ecda8e8d3031fca836e62"),
     ("v2", "566be47f8ab86bbff5e6212e71b4aaeb5cbc3697f7976449ee67f28198411ad2"),
     ("v3", "bcd15ddc96f2bdc7d8375a4bdbc661fb4c081300964e985e788a34fc43275434"),
@@ -104,6 +107,7 @@ const SUMS: [(&str, &str); 12] = [
     ("releases/0.7.0", "2ed45d3efa0f9f2f4c39bf4e0fae2862403221ff3b0556fcb9fa1aa3509de096"),
     ("releases/0.8.0", "c481ccb1c89f7b557dd7d228ef9c93829cb23f753277dd179bd50576d5a60e36"),
     ("releases/0.9.0", "a423f1fc888e980571e1927787c83d4e9cdbc65524bc5e4fa03767591cdb10ed"),
+    ("releases/0.10.0", "5ce13bb57036c65e52573a35fcfba52fca8c9e6e61c950024078df9557840610"),
     ("deletions-0.2.0", "dbb40a491bdc3cacf6c7f1e2f2b127e64e5c68123e4bf8c90121496ed0a8c7b0"),
 ];
 
