@@ -30,9 +30,6 @@ CREATE INDEX IF NOT EXISTS told_by_time ON told (at, kind);
 
 -- The likes that may be copies.
 CREATE TABLE IF NOT EXISTS waiting (id PRIMARY KEY, version, post, user, kind, at, source, until);
-
--- Has a row if the database comes from 0.9.0, until a replay begins to fill `told`.
-CREATE TABLE IF NOT EXISTS needs_replay AS SELECT TRUE AS yes FROM notifications LIMIT 1;
 """
 
 # Finds the best original for a like that may be a copy. One merge keeps the post or the user.
@@ -85,8 +82,6 @@ def catch_up(likes: Likewise, database: sqlite3.Connection) -> None:
         names = [column[0] for column in waiting.description]
         for row in waiting.fetchall():
             decide(dict(zip(names, row)), database)
-        if database.execute("DELETE FROM needs_replay").rowcount:
-            database.execute("UPDATE feed SET cursor = NULL")
 
 
 def apply(change: Change, since: float, database: sqlite3.Connection) -> None:

@@ -150,7 +150,7 @@ test("the first like of a visitor is sent right after the id has arrived, becaus
   deepEqual(proxy.requests.filter((line) => line.includes("/likes/")).map((line) => line.split(" ")[0]), ["PUT"]);
 });
 
-/** Makes the page's visitor one that release 0.9.0 has created. */
+/** Makes the page's visitor one from before release 0.10.0, which has no seed. */
 async function removeSeed(page: Page) {
   await page.evaluate(() => {
     const key = Object.keys(localStorage).find((key) => key.startsWith("likewise-visitor")) ?? "";

@@ -40,7 +40,6 @@ link_binary() {
 
 # `install_python_package FOLDER` also installs what the package's tests need.
 install_python_package() {
-    # Packages before 0.5.0 lack the extra, and pip then only warns.
     python_environment "$1/python" --no-compile aiohttp==3.14.5 gevent==26.9.0 gunicorn==27.0.1 pydantic==2.14.4 pytest==9.2.0 \
         "$1/source/clients/python[async]"
 }

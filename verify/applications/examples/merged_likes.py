@@ -14,11 +14,6 @@ from likewise import Likewise
 
 Pair = tuple[str, str]
 
-TABLES_OF_0_9_0 = """
-CREATE TABLE feed AS SELECT NULL AS cursor, 0 AS first_start;
-CREATE TABLE notifications (id PRIMARY KEY, version, post, user);
-"""
-
 
 class Merges(unittest.TestCase):
     """The consumer runs only within `read` and `expect`, and is down in between."""
@@ -193,21 +188,6 @@ class Merges(unittest.TestCase):
         self.merge("user", ("7", "8"))
         self.like(("a", "9"), version=3)
         self.expect(("a", "8"), ("a", "9"))
-
-    def test_a_database_of_0_9_0(self) -> None:
-        self.like(("a", "7"), ("x", "8"))
-        self.database = self.enterContext(closing(sqlite3.connect(":memory:")))
-        self.database.executescript(TABLES_OF_0_9_0)
-        for page in self.likes.changes():
-            likes = [change for change in page["changes"] if change["type"] == "like"]
-            self.database.executemany("INSERT INTO notifications VALUES (:id, :version, :post, :user)", likes)
-            self.database.execute("UPDATE feed SET cursor = ?", [page["next"]])
-        self.likes.erase_user("8")
-        self.like(("y", "9"))
-        self.database.executescript(inbox.TABLES)
-        self.expect(("a", "7"), ("x", ""), ("y", "9"))
-        self.merge("post", ("a", "b"))
-        self.expect(("b", "7"), ("x", ""), ("y", "9"))
 
 
 if __name__ == "__main__":

@@ -66,8 +66,6 @@ async function requestVisitor(base, refused) {
   const body = refused && { seed: refused.seed };
   /** @type {Visitor} */
   const { user, token, seed } = await new PageConnection(base).attempt({ method: "POST", path: "v1/visitors", body });
-  // A node of release 0.9.0 ignores the seed.
-  if (refused && user !== refused.user) return;
   // Another tab may have been faster.
   const stored = loadVisitor(base);
   storeVisitor(base, stored && stored.token !== refused?.token ? stored : { user, token, seed });
