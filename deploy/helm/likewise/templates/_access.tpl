@@ -31,13 +31,7 @@
 {{- if not (or (include "likewise.hasAccessControl" .) $isOpen (include "likewise.hasHiddenSettings" .)) }}
 {{- fail "the nodes have no access control, so anyone who reaches them could export and delete all likes. Create tokens as in docs/operating/kubernetes.md, and name their Secret in auth.tokensSecret. Or, if only trusted clients can reach the nodes, add --set settings.open=true" }}
 {{- end }}
-{{- if $variables.LIKEWISE_TOKENS }}
-{{- if and .Values.settings.tokens .Values.auth.tokensSecret }}
+{{- if and $variables.LIKEWISE_TOKENS .Values.settings.tokens .Values.auth.tokensSecret }}
 {{- fail "settings.tokens: it can't be combined with auth.tokensSecret; move its lines into that Secret" }}
-{{- end }}
-{{- $version := include "likewise.imageVersion" . }}
-{{- if and $version (semverCompare "<0.10.0" $version) (not .Values.auth.tokensSecret) }}
-{{- fail (printf "settings.tokens: the image of release %s ignores LIKEWISE_TOKENS, and would admit everyone; use auth.tokensSecret, or a newer image.tag" $version) }}
-{{- end }}
 {{- end }}
 {{- end }}

@@ -10,7 +10,7 @@
 
 {{/* Not empty if the nodes can derive the copies from their voters. Other nodes need `min-copies` and `expect-nodes`. */}}
 {{- define "likewise.derivesCopies" -}}
-{{- if and (include "likewise.allVoters" .) (not .Values.inMemory) (not (include "likewise.hasOldImage" .)) }}true{{ end }}
+{{- if and (include "likewise.allVoters" .) (not .Values.inMemory) }}true{{ end }}
 {{- end }}
 
 {{/*

@@ -55,9 +55,12 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 {{- end }}
 
-{{/* Not empty if the image is known to be older than 0.10.0. Such nodes make one copy by default, whatever their voters. */}}
-{{- define "likewise.hasOldImage" -}}
-{{- with include "likewise.imageVersion" . }}{{ if semverCompare "<0.10.0" . }}true{{ end }}{{ end }}
+{{/* Refuses an image that is known to be older than the previous release. Its nodes could ignore their tokens or their voters. */}}
+{{- define "likewise.judgeImage" -}}
+{{- $version := include "likewise.imageVersion" . }}
+{{- if and $version (semverCompare "<0.10.0" $version) }}
+{{- fail (printf "image.tag: this chart needs release 0.10.0 or later, but the tag names %s; upgrade the chart and the image to each release in turn. If the tag is a number of your own, set image.digest" $version) }}
+{{- end }}
 {{- end }}
 
 {{/* Service meshes and monitors recognize the protocol by the name of the port. */}}

@@ -1,9 +1,8 @@
 {{/* Voters. Each shard has a list of its own, which names pods of its StatefulSet. */}}
 
-{{/* Not empty if `voters: auto` names voters. A voter needs a disk that it syncs, and 0.9.0 refuses voters in shards. */}}
+{{/* Not empty if `voters: auto` names voters. A voter needs a disk that it syncs. */}}
 {{- define "likewise.hasAutomaticVoters" -}}
-{{- $isDurable := and (not .Values.inMemory) (eq (get .Values.settings "durability" | default "always") "always") }}
-{{- if and $isDurable (not (and .Values.shards (include "likewise.hasOldImage" .))) }}true{{ end }}
+{{- if and (not .Values.inMemory) (eq (get .Values.settings "durability" | default "always") "always") }}true{{ end }}
 {{- end }}
 
 {{/* The names in the list `.Names` that are pods of the StatefulSet `.Set`, with commas. */}}
@@ -32,7 +31,7 @@
 {{- define "likewise.allVoters" -}}
 {{- $lists := list }}
 {{- range include "likewise.sets" . | fromYamlArray }}
-{{- $lists = append $lists (include "likewise.voters" (dict "Set" .Set "Values" $.Values "Chart" $.Chart)) }}
+{{- $lists = append $lists (include "likewise.voters" (dict "Set" .Set "Values" $.Values)) }}
 {{- end }}
 {{- compact $lists | join "," }}
 {{- end }}
@@ -86,7 +85,7 @@ matchExpressions:
 Refuses two changes of the installed lists. Without access to the cluster, as in offline rendering, nothing is refused.
 - A list must not lose a majority, because writes that this majority has confirmed might exist on no other node. The nodes
   refuse such a list too, but only after Kubernetes has removed pods.
-- `auto` must not shorten a list of more than three, because writes pause during the change. Chart 0.9.0 named five voters.
+- `auto` must not shorten a list of more than three, because writes pause during the change.
 */}}
 {{- define "likewise.judgeChangeOfVoters" -}}
 {{- $before := list }}

@@ -5,6 +5,7 @@
 {{- include "likewise.judgeSettings" . }}
 {{- include "likewise.judgeCopies" . }}
 {{- include "likewise.judgeDroppedCopies" . }}
+{{- include "likewise.judgeImage" . }}
 {{- include "likewise.judgeAccess" . }}
 {{- $fullname := include "likewise.fullname" . }}
 # The next upgrade is checked against this record. No pod reads it.
