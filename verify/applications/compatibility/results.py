@@ -10,8 +10,8 @@ from releases import TIMEOUT
 YEAR = "2024"
 # A clear or a reopening leads to a higher version than this one, which comes from the node's clock.
 CLICKS_VERSION_MAX = 2**31 - 1
-# The wording of messages, and a field that release 0.9.0 lacks.
-LEFT_OUT = ("detail", "title", "deleted")
+# The wording of messages.
+LEFT_OUT = ("detail", "title")
 OPENER = build_opener(ProxyHandler({}))
 
 

@@ -5,9 +5,15 @@ import re
 from documents import ACCESS_VALUES, block
 from load import assert_protected, under_load
 from namespace import Namespace
-from operations import FORGETFUL_UPGRADE, PREVIOUS_CHART, UPGRADE
+from operations import (
+    FORGETFUL_UPGRADE,
+    PREVIOUS_CHART,
+    UPGRADE,
+    UPGRADE_WITH_ONLY_TOKENS,
+)
 
 INSTALL_PREVIOUS = f"helm install likes '{PREVIOUS_CHART}'"
+NOT_OPEN = "--set settings.open=false"
 ONE_NODE = "--set replicas=1,minReadySeconds=0,preStopSleepSeconds=0"
 # This cluster stands in for minikube, and already has the image.
 STAND_INS = {
@@ -21,15 +27,16 @@ def refuses_without_access(namespace: Namespace, command: str) -> None:
 
 
 def open_release(namespace: Namespace) -> None:
-    """A release of the previous chart has no tokens, and gets them in its upgrade."""
+    """A release of the previous chart is open, and gets tokens in its upgrade."""
     refuses_without_access(namespace, "helm install likes deploy/helm/likewise")
     assert not namespace.get("statefulsets")["items"]
-    namespace.run(f"{INSTALL_PREVIOUS} --wait")
+    namespace.run(f"{INSTALL_PREVIOUS} --set settings.open=true --wait")
+    refuses_without_access(namespace, f"{FORGETFUL_UPGRADE} --reset-values")
     for flag in ["", "--reuse-values", "--reset-then-reuse-values"]:
-        refuses_without_access(namespace, f"{FORGETFUL_UPGRADE} {flag}")
+        refuses_without_access(namespace, f"{FORGETFUL_UPGRADE} {flag} {NOT_OPEN}")
     assert namespace.get("statefulset/likes-likewise")["metadata"]["generation"] == 1, "the pods were changed"
 
-    from_secret = f"{UPGRADE} --dry-run=server --set 'extraEnvFrom[0].secretRef.name=more'"
+    from_secret = f"{UPGRADE} {NOT_OPEN} --dry-run=server --set 'extraEnvFrom[0].secretRef.name=more'"
     refuses_without_access(namespace, f"{from_secret} --set 'extraEnvFrom[0].secretRef.optional=true'")
     namespace.run("kubectl create secret generic more --from-literal RUST_BACKTRACE=1")
     refuses_without_access(namespace, from_secret)
@@ -37,7 +44,7 @@ def open_release(namespace: Namespace) -> None:
     namespace.run(from_secret)
 
     with under_load(namespace):
-        namespace.run(f"{UPGRADE} {ACCESS_VALUES} --wait")
+        namespace.run(f"{UPGRADE_WITH_ONLY_TOKENS} --wait")
         namespace.rolled_out()
     assert_protected(namespace)
 
@@ -49,7 +56,7 @@ def kept_tokens(namespace: Namespace) -> None:
         namespace.refuses(f"{FORGETFUL_UPGRADE} {ONE_NODE} --set settings.open=true", "would turn off authentication")
         namespace.run(f"{FORGETFUL_UPGRADE} {flag} --wait")
         namespace.rolled_out()
-        assert not namespace.pods()[0]["spec"]["containers"][0]["image"].endswith(":0.9.0"), "the pod is the old one"
+        assert not namespace.pods()[0]["spec"]["containers"][0]["image"].endswith(":0.10.0"), "the pod is the old one"
         assert_protected(namespace)
         namespace.run("helm uninstall likes")
         namespace.wait("the pod is gone", lambda: not namespace.pods())

@@ -1,4 +1,4 @@
-"""Scenarios with the defaults: a new cluster passes `likewise check`, and one of 0.9.0 keeps its clients."""
+"""Scenarios with the defaults: a new cluster passes `likewise check`, and one of 0.10.0 keeps its clients."""
 
 import json
 
@@ -7,10 +7,9 @@ from documents import ACCESS_VALUES, block
 from guide_blocks import assert_shown, blocks_under
 from load import assert_protected, read, under_load
 from namespace import Namespace
-from operations import UPGRADE_WITH_ONLY_TOKENS
 
 # The script `run` gives this tag to the image of the previous release.
-PREVIOUS_TAG = "0.9.0"
+PREVIOUS_TAG = "0.10.0"
 BACKUP_CLAIM = """
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -73,14 +72,14 @@ def checked_kustomize(namespace: Namespace) -> None:
     assert "/etc/likewise/access/tokens" in namespace.run("kubectl logs likewise-2")
 
 
-def adopt(namespace: Namespace, upgrade: str, copies_before: int = 1) -> None:
-    """One command brings the new release with two copies, while a client goes on."""
+def adopt(namespace: Namespace, upgrade: str) -> None:
+    """One command brings the new release, which keeps the two copies, while a client goes on."""
 
     def copies() -> list[int]:
         return [read(address, "/v1/cluster")["copies"]["min"] for address in namespace.addresses()]
 
     namespace.rolled_out()
-    assert copies() == [copies_before] * 3
+    assert copies() == [2, 2, 2]
     with under_load(namespace):
         namespace.run(upgrade)
         namespace.rolled_out()
@@ -92,12 +91,6 @@ def adopt(namespace: Namespace, upgrade: str, copies_before: int = 1) -> None:
 def adopt_helm(namespace: Namespace) -> None:
     namespace.run(f"{INSTALL_PREVIOUS} {ACCESS_VALUES}")
     adopt(namespace, block("likewise --reset-then-reuse-values --wait\n"))
-
-
-def adopt_production(namespace: Namespace) -> None:
-    """The release has the only value of the previous chart's production file, and the upgrade drops that value."""
-    namespace.run(f"{INSTALL_PREVIOUS} {ACCESS_VALUES} --set settings.min-copies=2")
-    adopt(namespace, f"{UPGRADE_WITH_ONLY_TOKENS} --wait", copies_before=2)
 
 
 def adopt_kustomize(namespace: Namespace) -> None:

@@ -127,10 +127,9 @@ def grow(namespace: Namespace) -> None:
 
 def grow_shards(namespace: Namespace) -> None:
     """The release begins with the previous chart, and ends without one of its first shards."""
-    namespace.run(f"helm install likes '{PREVIOUS_CHART}' {SMALL} --set 'shards={{a,b}}' --wait")
-    # This update also gives each shard its voters.
+    namespace.run(f"helm install likes '{PREVIOUS_CHART}' {ACCESS_VALUES} {SMALL} --set 'shards={{a,b}}' --wait")
     with under_load(namespace):
-        namespace.run(f"{UPGRADE} {ACCESS_VALUES} --wait; kubectl rollout status statefulset")
+        namespace.run(f"{UPGRADE} --wait; kubectl rollout status statefulset")
     assert all(read(address, "/v1/cluster")["copies"]["min"] == 2 for address in namespace.addresses())
     namespace.refuses(f"{UPGRADE} --set 'shards={{a,b,c}},firstShards={{a,b,c}}'", "began with [a,b]")
     with while_toggling(namespace):

@@ -9,13 +9,7 @@ from pathlib import Path
 import documents
 from access import kept_tokens, make_run, open_release
 from backups import restored_helm, restored_kustomize
-from defaults import (
-    adopt_helm,
-    adopt_kustomize,
-    adopt_production,
-    checked_helm,
-    checked_kustomize,
-)
+from defaults import adopt_helm, adopt_kustomize, checked_helm, checked_kustomize
 from failures import lost_memory, lost_volume, memory
 from growth import grow, grow_offline, grow_shards
 from namespace import Namespace
@@ -39,7 +33,7 @@ ROUNDS: list[list[Scenario]] = [
     [grow_shards, grow, grow_offline],
     [released, kustomize, copies, voters, helm, protections, shards, memory, offline],
     [restored_kustomize, restored_helm, checked_kustomize, checked_helm, adopt_helm, adopt_kustomize, rescue],
-    [scale, five_voters, adopt_production, open_release, kept_tokens, make_run],
+    [scale, five_voters, open_release, kept_tokens, make_run],
     [lost_volume, lost_memory],
 ]
 # The CPU requests of their pods must fit on two cores.

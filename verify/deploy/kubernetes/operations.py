@@ -9,7 +9,7 @@ from namespace import Namespace
 
 INSTALL = f"helm install likes deploy/helm/likewise {ACCESS_VALUES}"
 # The script `run` gives the tag of this chart to the image of the previous release.
-PREVIOUS_CHART = ROOT / "verify/deploy/kubernetes/released/likewise-0.9.0.tgz"
+PREVIOUS_CHART = ROOT / "verify/deploy/kubernetes/released/likewise-0.10.0.tgz"
 FORGETFUL_UPGRADE = "helm upgrade likes deploy/helm/likewise"
 UPGRADE_WITH_ONLY_TOKENS = f"{FORGETFUL_UPGRADE} {ACCESS_VALUES}"
 UPGRADE = f"{FORGETFUL_UPGRADE} --reset-then-reuse-values"
@@ -176,10 +176,10 @@ def shards(namespace: Namespace) -> None:
 
 
 def released(namespace: Namespace) -> None:
-    namespace.run(f"helm install likes '{PREVIOUS_CHART}' --wait")
+    namespace.run(f"helm install likes '{PREVIOUS_CHART}' --set settings.open=true --wait")
     namespace.refuses(f"{UPGRADE} --set replicas=1", "removes a majority of the voters")
     with under_load(namespace) as client:
         # With this flag, the templates get the defaults of the previous chart, which lack all newer values.
-        upgrade_badly(namespace, client, f"{FORGETFUL_UPGRADE} --reuse-values --set settings.open=true")
+        upgrade_badly(namespace, client, f"{FORGETFUL_UPGRADE} --reuse-values")
         namespace.run(f"{FORGETFUL_UPGRADE} --reset-values --set settings.open=true")
         namespace.rolled_out()

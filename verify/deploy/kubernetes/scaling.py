@@ -144,16 +144,17 @@ def scale(namespace: Namespace) -> None:
 
 
 def five_voters(namespace: Namespace) -> None:
-    """The previous chart has named five voters. The operator pins them for the update, and then goes to three."""
+    """A release of the previous chart has five voters. The operator keeps them in the update, and then goes to three."""
 
     def first(count: int) -> str:
         names = ",".join(f"likes-likewise-{number}" for number in range(count))
         return f"--set 'voters={{{names}}}'"
 
-    namespace.run(f"helm install likes '{PREVIOUS_CHART}' {ACCESS_VALUES} {SMALL} --set replicas=5 --wait")
-    namespace.refuses(UPGRADE, first(5))
+    values = f"{ACCESS_VALUES} {SMALL} --set replicas=5 {first(5)}"
+    namespace.run(f"helm install likes '{PREVIOUS_CHART}' {values} --wait")
+    namespace.refuses(f"{UPGRADE} --set voters=auto", first(5))
     with under_load(namespace):
-        namespace.run(f"{UPGRADE} {first(5)} --wait")
+        namespace.run(f"{UPGRADE} --wait")
         namespace.rolled_out()
     wait_for_nodes(namespace, 5, voters=5)
     with while_clicking(namespace, {}, "three"):

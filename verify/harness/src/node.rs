@@ -41,10 +41,8 @@ pub struct Setup {
     pub cluster: Option<String>,
     /// The addresses of nodes to join.
     pub joins: Vec<String>,
-    /// Additional arguments.
+    /// Additional arguments. A node of a cluster also gets `--min-copies 1` if these name neither voters nor copies.
     pub more: Vec<String>,
-    /// Whether a node of a cluster gets `--min-copies 1` if its arguments name neither voters nor copies.
-    pub falls_back_to_one_copy: bool,
     /// The network namespace of the node, if it differs from that of the test.
     pub namespace: Option<String>,
     /// A command that runs the binary, such as a tracer.
@@ -65,7 +63,6 @@ impl Setup {
             cluster: Some(ANY_PORT.to_owned()),
             joins: Vec::new(),
             more: Vec::new(),
-            falls_back_to_one_copy: true,
             namespace: None,
             under: Vec::new(),
             start_timeout: TIMEOUT,
@@ -139,7 +136,7 @@ impl Setup {
         command.arg("--data").arg(&self.data);
         command.args(self.joins.iter().flat_map(|address| ["--join", address]));
         command.args(&self.more);
-        if self.falls_back_to_one_copy && self.lacks_voters() {
+        if self.lacks_voters() {
             command.args(["--min-copies", "1"]);
         }
         command.stdin(if self.has(FAULTS) { Stdio::piped() } else { Stdio::null() });

@@ -24,7 +24,7 @@ mod update;
 #[cfg(feature = "update")]
 mod update_with_two_copies;
 #[cfg(feature = "update")]
-mod update_to_voters;
+mod update_with_voters;
 
 use likewise_harness::binary;
 

@@ -37,8 +37,6 @@ pub(crate) struct Clickers {
 #[derive(Default)]
 pub(crate) struct Model {
     targets: Vec<String>,
-    /// Whether the stories that begin now have unlikes.
-    may_unlike: bool,
     /// Whether each post must be liked.
     wishes: BTreeMap<String, bool>,
     /// The attempts that were not acknowledged.
@@ -48,8 +46,8 @@ pub(crate) struct Model {
 }
 
 impl Clickers {
-    pub(crate) fn start(cluster: &Growing, may_unlike: bool) -> Self {
-        let model = Model { targets: urls(&cluster.nodes), may_unlike, ..Model::default() };
+    pub(crate) fn start(cluster: &Growing) -> Self {
+        let model = Model { targets: urls(&cluster.nodes), ..Model::default() };
         let (model, is_stopped) = (Arc::new(Mutex::new(model)), Arc::new(AtomicBool::new(false)));
         let start = |client| {
             let (model, is_stopped) = (model.clone(), is_stopped.clone());
@@ -71,13 +69,6 @@ impl Clickers {
             let model = self.model();
             check(model.wishes.len() >= wanted, || format!("{:?}", model.failures.last()))
         });
-    }
-
-    /// Allows or forbids unlikes, and waits until the earlier stories have ended.
-    #[cfg(feature = "update")]
-    pub(crate) fn allow_unlikes(&self, cluster: &Growing, may_unlike: bool) {
-        self.model().may_unlike = may_unlike;
-        self.go_on(cluster);
     }
 
     /// Stops the clients, and checks that each running node has exactly the likes of the model.
@@ -112,7 +103,7 @@ fn tell_stories(client: u64, model: &Mutex<Model>, is_stopped: &AtomicBool) {
     let model = || model.lock().unwrap();
     for number in (0..).take_while(|_| !is_stopped.load(Ordering::Relaxed)) {
         let post = format!("{client}-{number}");
-        let story = STORIES[if model().may_unlike { random.below(STORIES.len()) } else { 0 }];
+        let story = STORIES[random.below(STORIES.len())];
         for method in story {
             let began = Instant::now();
             wait_until(&format!("{method} {post} is acknowledged"), TIMEOUT, || {

@@ -16,7 +16,7 @@ fn restart_with(cluster: &mut Growing, name: &str, voters: &str) {
 #[test]
 fn one_voter_after_the_other_is_exchanged_while_users_click() {
     let mut cluster = start(5);
-    let clickers = Clickers::start(&cluster, true);
+    let clickers = Clickers::start(&cluster);
     for voters in ["0-1,0-2,0-4", "0-1,0-4,0-5"] {
         clickers.go_on(&cluster);
         (1..=5).rev().for_each(|number| restart_with(&mut cluster, &format!("0-{number}"), voters));

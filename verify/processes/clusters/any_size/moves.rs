@@ -18,7 +18,7 @@ fn start_with_closed_shard() -> Growing {
 #[test]
 fn a_move_and_its_undoing_fail_no_click() {
     let cluster = start_with_closed_shard();
-    let clickers = Clickers::start(&cluster, true);
+    let clickers = Clickers::start(&cluster);
     for change in ["open", "close", "open"] {
         clickers.go_on(&cluster);
         cluster.shard(&[change, "b", "--wait"]);

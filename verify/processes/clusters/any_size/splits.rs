@@ -9,7 +9,7 @@ use crate::clicks::{like_path, liked_kinds};
 #[test]
 fn a_quick_unlike_at_another_node_stands() {
     let cluster = start(5);
-    let clickers = Clickers::start(&cluster, true);
+    let clickers = Clickers::start(&cluster);
     (0..5).for_each(|_| clickers.go_on(&cluster));
     clickers.finish(&cluster);
 }

@@ -11,7 +11,7 @@ use likewise_harness::cluster::wait_until_formed;
 use likewise_harness::command::output;
 use likewise_harness::follower::Follower;
 use likewise_harness::node::{ANY_PORT, Node, Setup};
-use likewise_harness::site::{CLAIM_FLAG, Site, pieces, set_flag, target};
+use likewise_harness::site::{Site, pieces, target};
 use likewise_harness::wait::TIMEOUT;
 use likewise_harness::writes::{monday, tuesday, wednesday};
 use serde_json::{Value, json};
@@ -128,7 +128,6 @@ fn assert_same_answers(world: &mut World) {
     let like = world.like();
     let clients = &world.nodes.clients;
     let assert_same = |request: &str, ask: &dyn Fn(&Client) -> Value| {
-        let ask = |client| without_deleted(ask(client));
         let expected = ask(&clients[0]);
         for client in &clients[1..] {
             assert_eq!(ask(client), expected, "{request} at {} and at a1", client.name);
@@ -155,17 +154,6 @@ fn assert_same_answers(world: &mut World) {
     let feed =
         json!({ "posts": posts, "user": like.user, "among": among, "kind": "*", "newest": 3 });
     assert_same("a feed", &|client| client.send("POST", "/v1/query", &feed.to_string()).ok());
-}
-
-/// The previous release lacks the field `deleted` in the answer about a post, and in the posts of a feed.
-fn without_deleted(mut answer: Value) -> Value {
-    if let Some(fields) = answer.as_object_mut() {
-        fields.remove("deleted");
-    }
-    for post in answer.get_mut("posts").and_then(Value::as_array_mut).into_iter().flatten() {
-        *post = without_deleted(post.take());
-    }
-    answer
 }
 
 /// Reads about the post and the user of a like, each for one kind and for all kinds.
@@ -400,8 +388,6 @@ fn the_previous_release_restores_and_continues_the_target_of_a_node() {
 fn a_node_with_its_own_backup_is_updated_and_taken_back() {
     for loses_disk in [false, true] {
         let mut site = Site::new(1);
-        // The previous release begins the target, and does not know this flag.
-        set_flag(site.node_mut(), CLAIM_FLAG, None);
         let days = [(previous(), monday()), (binary::path(), tuesday()), (previous(), wednesday())];
         for (release, writes) in days {
             site.node_mut().setup.binary = release;

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use likewise_harness::binary;
 use likewise_harness::bucket::Bucket;
-use likewise_harness::site::{CLAIM_FLAG, Site, set_flag};
+use likewise_harness::site::Site;
 use likewise_harness::writes::{Write, likes, monday, tuesday, wednesday};
 
 use super::in_bucket::{assert_restores, save, series, site_in};
@@ -20,8 +20,6 @@ fn take_turns(leave: fn(&mut Site, &Bucket, Vec<Write>)) {
     let days = [monday(), tuesday(), wednesday(), likes("blog", 0..2), Vec::new()];
     for (release, writes) in releases.iter().cycle().zip(days) {
         site.node_mut().setup.binary.clone_from(release);
-        // The previous release begins the target, and does not know this flag.
-        set_flag(site.node_mut(), CLAIM_FLAG, None);
         assert_restores(&mut site);
         // So the last writes are not in the first piece of the node.
         save(&mut site, &bucket, []);
