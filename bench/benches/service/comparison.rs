@@ -49,7 +49,7 @@ const IDLE_WINDOW: Duration = Duration::from_millis(50);
 
 pub(crate) fn run(folder: &Path, scale: Scale) {
     // The tables have about 70 cells, and the whole part should take only minutes.
-    let scale = Scale { runs: scale.long_runs, time: scale.time * 3 / 4, ..scale };
+    let scale = Scale { runs: scale.long_runs, time: scale.time * 3 / 5, ..scale };
     let cores = Cores::divide();
     let competitors = Competitors::find(folder);
     let comparison = Comparison { folder, scale, cores: &cores, competitors: &competitors };
