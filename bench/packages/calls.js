@@ -15,6 +15,7 @@ import { Likewise } from "likewise";
  * @property {string[]} readers
  * @property {string[][]} feeds
  * @property {string} popular
+ * @property {string} counters the key of Valkey's hash with the counts
  */
 /** @typedef {() => Promise<unknown>} Call */
 
@@ -43,22 +44,22 @@ const hurried = new Likewise(facts.url, { token: facts.token, deadline: 5000 });
  * @returns {Record<string, [Call, Call]>} a call of Likewise, and the commands of Valkey for the same job
  */
 function jobs(theirs) {
-  const theirLike = () => {
-    const post = nextPost();
-    const user = nextReader();
-    return theirs.pipeline().zadd(post, "NX", 1, user).zadd(user, "NX", 1, post).zcard(post).exec();
-  };
+  const theirLike = () => theirs.fcall("like", 3, facts.counters, nextPost(), nextReader(), Math.floor(Date.now() / 1000));
+  const ourFeed = () => ours.query(nextFeed(), { user: nextReader() });
   const theirFeed = () => {
-    const user = nextReader();
-    const pipeline = theirs.pipeline();
-    for (const post of nextFeed()) pipeline.zcard(post).zscore(post, user);
-    return pipeline.exec();
+    const posts = nextFeed();
+    return theirs.fcall("feed", 1 + posts.length, nextReader(), ...posts);
+  };
+  const theirFeedWithCounters = () => {
+    const posts = nextFeed();
+    return theirs.pipeline().hmget(facts.counters, ...posts).zmscore(nextReader(), ...posts).exec();
   };
   return {
     count: [() => ours.count(nextPost()), () => theirs.zcard(nextPost())],
     "count with a deadline": [() => hurried.count(nextPost()), () => theirs.zcard(nextPost())],
     like: [() => ours.like(nextPost(), nextReader()), theirLike],
-    "feed of 50": [() => ours.query(nextFeed(), { user: nextReader() }), theirFeed],
+    "feed of 50": [ourFeed, theirFeed],
+    "feed of 50, counters": [ourFeed, theirFeedWithCounters],
     "newest 50": [
       () => ours.likers(facts.popular, { order: "newest", limit: 50 }).page(),
       () => theirs.zrevrange(facts.popular, 0, 49, "WITHSCORES"),

@@ -14,6 +14,8 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from datetime import UTC, datetime
+from pathlib import Path
 from typing import Any
 
 import redis
@@ -22,6 +24,12 @@ from likewise import AsyncLikewise, Likewise
 
 LIKES = 200_000
 USERS = 60_000
+
+# The time of the first like, in seconds since 1970.
+START = int(time.time()) - LIKES
+
+# The key of Valkey's hash with the count of each post.
+COUNTERS = "counts"
 
 # The calls of a round, and how many of them are in flight at once for the rows "32 at once".
 CALLS = 320
@@ -53,6 +61,7 @@ def any_post() -> str:
 # The ids are drawn before the clock starts. The lengths are primes, so that pairs of a post and a user don't repeat.
 POSTS = [any_post() for _ in range(5003)]
 READERS = [user(dice.randrange(USERS)) for _ in range(4999)]
+POPULAR = post(1)
 FEEDS = [[any_post() for _ in range(50)] for _ in range(101)]
 next_post = itertools.cycle(POSTS).__next__
 next_reader = itertools.cycle(READERS).__next__
@@ -60,46 +69,73 @@ next_feed = itertools.cycle(FEEDS).__next__
 
 
 def fill(ours: Likewise, theirs: Any) -> None:
-    for _ in range(LIKES // 1000):
-        likes = [{"post": any_post(), "user": user(dice.randrange(USERS))} for _ in range(1000)]
+    """The likes are distinct and one second apart, so that both servers list them in the same order."""
+    theirs.function_load((Path(__file__).parent.parent / "valkey.lua").read_text())
+    # The keys of a dictionary are distinct, and keep their order.
+    distinct: dict[tuple[str, str], None] = {}
+    while len(distinct) < LIKES:
+        distinct[any_post(), user(dice.randrange(USERS))] = None
+    all_pairs = list(distinct)
+    for first in range(0, LIKES, 1000):
+        pairs = all_pairs[first : first + 1000]
+        times = range(START + first, START + first + len(pairs))
+        likes = [
+            {"post": liked, "user": liker, "at": datetime.fromtimestamp(at, UTC).isoformat()}
+            for (liked, liker), at in zip(pairs, times, strict=True)
+        ]
         ours.request("POST", "likes", body=likes)
-        pipeline = theirs.pipeline(transaction=False)
-        for like in likes:
-            add_like(pipeline, like["post"], like["user"])
-        pipeline.execute()
-    if [ours.count(name)["likes"] for name in FEEDS[0]] != [theirs.zcard(name) for name in FEEDS[0]]:
-        sys.exit("error: the two servers have different counts")
+        theirs.fcall("like", 1 + 2 * len(pairs), COUNTERS, *itertools.chain(*pairs), *times)
 
 
-def add_like(pipeline: Any, liked: str, liker: str) -> None:
-    """Valkey needs a second sorted set for the likes of a user."""
-    now = int(time.time())
-    pipeline.zadd(liked, {liker: now}, nx=True)
-    pipeline.zadd(liker, {liked: now}, nx=True)
+def their_like(theirs: Any, liked: str, liker: str) -> Any:
+    return theirs.fcall("like", 3, COUNTERS, liked, liker, int(time.time()))
+
+
+def their_feed(theirs: Any, posts: list[str], reader: str) -> Any:
+    return theirs.fcall("feed", 1 + len(posts), reader, *posts)
+
+
+def their_feed_with_counters(theirs: Any, posts: list[str], reader: str) -> Any:
+    return theirs.pipeline(transaction=False).hmget(COUNTERS, posts).zmscore(reader, posts).execute()
+
+
+def our_newest(ours: Likewise | AsyncLikewise) -> Any:
+    return ours.likers(POPULAR, order="newest", page_size=50).page()
+
+
+def their_newest(theirs: Any) -> Any:
+    return theirs.zrevrange(POPULAR, 0, 49, withscores=True)
+
+
+def check_answers(ours: Likewise, theirs: Any) -> None:
+    """Exits unless both servers give the same answers."""
+
+    def compare(what: str, our_answer: object, their_answer: object) -> None:
+        if our_answer != their_answer:
+            sys.exit(f"error: the servers disagree about {what}: {our_answer} and {their_answer}")
+
+    newest = [(like["user"], datetime.fromisoformat(like["at"]).timestamp()) for like in our_newest(ours).items]
+    compare("the newest likes", newest, [(liker, at) for liker, at in their_newest(theirs)])
+    posts, reader = FEEDS[0], user(USERS)
+    for liked in posts[:5]:
+        compare("the count after a like", ours.like(liked, reader)["likes"], their_like(theirs, liked, reader))
+    feed = [(entry["likes"], entry["liked"]) for entry in ours.query(posts, user=reader)]
+    for ask in (their_feed, their_feed_with_counters):
+        counts, times = ask(theirs, posts, reader)
+        compare("a feed", feed, [(int(count or 0), at is not None) for count, at in zip(counts, times, strict=True)])
 
 
 def jobs(ours: Likewise | AsyncLikewise, hurried: Likewise | AsyncLikewise, theirs: Any) -> dict[str, Job]:
-    def their_like() -> Any:
-        liked, pipeline = next_post(), theirs.pipeline(transaction=False)
-        add_like(pipeline, liked, next_reader())
-        return pipeline.zcard(liked).execute()
+    def our_feed() -> Any:
+        return ours.query(next_feed(), user=next_reader())
 
-    def their_feed() -> Any:
-        reader, pipeline = next_reader(), theirs.pipeline(transaction=False)
-        for name in next_feed():
-            pipeline.zcard(name).zscore(name, reader)
-        return pipeline.execute()
-
-    popular = post(1)
     return {
         "count": (lambda: ours.count(next_post()), lambda: theirs.zcard(next_post())),
         "count with a deadline": (lambda: hurried.count(next_post()), lambda: theirs.zcard(next_post())),
-        "like": (lambda: ours.like(next_post(), next_reader()), their_like),
-        "feed of 50": (lambda: ours.query(next_feed(), user=next_reader()), their_feed),
-        "newest 50": (
-            lambda: ours.likers(popular, order="newest", page_size=50).page(),
-            lambda: theirs.zrevrange(popular, 0, 49, withscores=True),
-        ),
+        "like": (lambda: ours.like(next_post(), next_reader()), lambda: their_like(theirs, next_post(), next_reader())),
+        "feed of 50": (our_feed, lambda: their_feed(theirs, next_feed(), next_reader())),
+        "feed of 50, counters": (our_feed, lambda: their_feed_with_counters(theirs, next_feed(), next_reader())),
+        "newest 50": (lambda: our_newest(ours), lambda: their_newest(theirs)),
     }
 
 
@@ -140,6 +176,7 @@ def main(url: str, port: int, rounds: int, script: str) -> None:
     ours = Likewise(url, token=token)
     theirs = redis.Redis("127.0.0.1", port, decode_responses=True, socket_timeout=5)
     fill(ours, theirs)
+    check_answers(ours, theirs)
     print("| client | call | Likewise | Valkey | Valkey ÷ Likewise |\n|---|---|---:|---:|---:|")
     measure("Python", jobs(ours, Likewise(url, token=token, deadline=5), theirs), rounds, one_at_a_time)
 
@@ -152,7 +189,7 @@ def main(url: str, port: int, rounds: int, script: str) -> None:
             runner.run(opened.aclose())
 
     # In reverse order, the readers give likes that the Python clients have not given.
-    ids = {"posts": POSTS, "readers": READERS[::-1], "feeds": FEEDS, "popular": post(1)}
+    ids = {"posts": POSTS, "readers": READERS[::-1], "feeds": FEEDS, "popular": POPULAR, "counters": COUNTERS}
     facts = {"url": url, "token": token, "port": port, "rounds": rounds, "calls": CALLS, "atOnce": AT_ONCE, **ids}
     output = subprocess.check_output(["node", script], input=json.dumps(facts), text=True)
     for line in output.splitlines():
