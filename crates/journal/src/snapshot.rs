@@ -10,6 +10,7 @@
 //!
 //! The chunks are the parts of an [image](likewise_state::image). [`older`] reads the versions without one.
 
+use std::convert::Infallible;
 use std::num::NonZeroUsize;
 
 use likewise_state::codec::{DecodeError, Format};
@@ -359,6 +360,10 @@ fn load_image<F: DiskFile>(
         let (offset, part) = chunk?;
         loader.load(&part).map_err(|error| corrupt(&name, invalid(offset, error)))
     })?;
+    let Ok(_) = parallel::sum(threads, 0..threads.get(), |share| {
+        loader.index(share, threads.get());
+        Ok::<_, Infallible>(0)
+    });
     let loaded = loader.loaded().map_err(|error| input.corrupt(invalid(0, error)))?;
     let linked = parallel::sum(threads, 0..threads.get(), |share| {
         loaded.link(share, threads.get()).map_err(|error| invalid(0, error))

@@ -5,12 +5,12 @@
 //! | `records`, `index`, `table`, [`table_key`] | records of bytes, found by number or by name |
 //! | [`short_id`], `ids` | ids as names of records |
 //! | `names`, `bag` | users and folders, each with the posts that use it |
-//! | [`slot`], `posts`, `kinds` | the posts of a 1,024th of the state, each with its kinds |
+//! | [`slot`], `post_key`, `posts`, `kinds` | the posts of a 1,024th of the state, each with its kinds |
 //! | `likers`, `gaps`, `large`, `section`, `time_column` | the entries of a post: packed into its record, or apart if they are many |
 //! | `recent_times`, `ranked_list` | the recent times of a very popular post, in order |
 //! | `holds`, `listed` | ids that have to stay because they are being read |
 //! | `user_floors`, `clean_snapshots` | users who were cleared or erased |
-//! | `prefetch` | overlapping cache misses |
+//! | `prefetch`, `round` | overlapping cache misses |
 
 pub(crate) mod records;
 mod index;
@@ -21,6 +21,7 @@ pub(crate) mod ids;
 pub(crate) mod names;
 pub(crate) mod bag;
 pub mod slot;
+pub(crate) mod post_key;
 pub(crate) mod posts;
 pub(crate) mod kinds;
 pub(crate) mod likers;
@@ -35,3 +36,4 @@ pub(crate) mod listed;
 pub(crate) mod user_floors;
 pub(crate) mod clean_snapshots;
 pub(crate) mod prefetch;
+pub(crate) mod round;

@@ -21,7 +21,10 @@ pub fn digits_of_u128(number: u128) -> [u8; 32] {
 pub fn append(bytes: &[u8], text: &mut String) {
     text.reserve(2 * bytes.len());
     for &byte in bytes {
-        text.extend(digits(byte).map(char::from));
+        for digit in digits(byte) {
+            // The mask tells the compiler that the character takes one byte.
+            text.push(char::from(digit & 0x7f));
+        }
     }
 }
 

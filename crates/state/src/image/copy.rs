@@ -24,6 +24,7 @@ pub fn load<E: From<DecodeError>>(
     for part in others {
         loader.load(&part?)?;
     }
+    loader.index(0, 1);
     let loaded = loader.loaded()?;
     loaded.link(0, 1)?;
     loaded.finish();

@@ -13,6 +13,7 @@ use crate::reads::like_list::LikeList;
 use crate::reads::page::{Order, PageRequest};
 use crate::state::State;
 use crate::storage::prefetch::GROUP_LEN;
+use crate::storage::round::ROUND_LEN;
 
 /// About the most bytes in the answer to a batch of [`PostBatchKinds`], or in a page of [`Reactions`], so that the answer
 /// fits a frame.
@@ -107,6 +108,12 @@ impl Query for PostBatch<'_, PostBatchKinds<'_>> {
     fn work(&self, state: &State) -> u64 {
         let lookups = 1 + self.among.as_ref().map_or(0, Vec::len) as u64 / LOOKUPS;
         let PostBatchKinds { kinds, newest } = self.kind;
+        // While all posts have few kinds, most queries are known to be short without a lookup.
+        let kinds_max = state.store.kinds_max().filter(|_| newest == 0);
+        let work_max = kinds_max.map(|kinds| (kinds * self.posts.len()) as u64 * lookups);
+        if let Some(work @ ..=SHORT_WORK_MAX) = work_max {
+            return work;
+        }
         let work_of_newest = |&post: &_| state.work_of_kinds(post, kinds, Order::Newest, newest);
         let mut work = 0;
         let mut posts = 0;
@@ -129,7 +136,7 @@ impl Query for PostBatch<'_, PostBatchKinds<'_>> {
         let friends = among.as_ref().map(|among| state.friends(among.iter().copied()));
         let mut items = Vec::with_capacity(posts.len());
         let mut bytes = 0;
-        let groups = posts.chunks(GROUP_LEN);
+        let groups = posts.chunks(ROUND_LEN);
         let counted = groups.flat_map(|group| state.kinds_of_each(group, self.kind.kinds, user));
         'posts: for (&post, mut item) in posts.iter().zip(counted) {
             for likes in &mut item.kinds {

@@ -24,6 +24,7 @@ pub(crate) fn load(parts: &[Vec<u8>], keys: Keys) -> Result<State, DecodeError> 
     for part in &parts[1..] {
         loader.load(part)?;
     }
+    loader.index(0, 1);
     let loaded = loader.loaded()?;
     for share in 0..3 {
         loaded.link(share, 3)?;

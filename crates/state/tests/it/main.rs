@@ -9,6 +9,7 @@ mod by_time;
 mod dropping;
 mod erasure;
 mod exclusive;
+mod feeds;
 mod generations;
 mod floors;
 mod golden;

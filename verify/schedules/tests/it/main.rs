@@ -18,6 +18,7 @@ use shuttle::{Config, Runner};
 
 mod clients;
 mod recovery;
+mod rounds;
 mod slots;
 mod slow_disk;
 mod sync;

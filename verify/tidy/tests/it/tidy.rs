@@ -8,7 +8,8 @@ const FUNCTION_LINES_MAX: usize = 70;
 
 /// The allowed dependencies of the pure crates. Before you add one, check that it reads no clock, opens no files or
 /// sockets, and uses no random source.
-const PURE_DEPENDENCIES: [&str; 12] = [
+const PURE_DEPENDENCIES: [&str; 14] = [
+    "arrayvec",
     "bytes",
     "compact_str",
     "foca",
@@ -20,6 +21,7 @@ const PURE_DEPENDENCIES: [&str; 12] = [
     "safe_arch",
     "serde",
     "siphasher",
+    "smallvec",
     "thiserror",
 ];
 
