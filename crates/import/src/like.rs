@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use likewise_api::time::At;
+use likewise_api::time::{At, TimeWriter};
 use likewise_state::exclusive;
 use likewise_state::id::{Kind, Like};
 use likewise_state::value::Value;
@@ -103,7 +103,7 @@ impl<'a> Line<'a> {
         }
         if let Some(at) = self.at {
             to.extend_from_slice(b",\"at\":\"");
-            to.extend_from_slice(&at.to_ascii());
+            TimeWriter::default().append(at, to);
             to.push(b'"');
         }
         to.extend_from_slice(b"}\n");
