@@ -18,6 +18,7 @@ pub(crate) const NOT_AN_INTEGER: &str = "ERR value is not an integer or out of r
 pub(crate) const SYNTAX_ERROR: &str = "ERR syntax error";
 
 /// Parses a key as a post.
+#[inline]
 pub(crate) fn post(key: &[u8]) -> Result<PostId<'_>, CommandError> {
     PostId::new(text("key", key)?).map_err(|error| format!("ERR the key: {error}").into())
 }

@@ -54,6 +54,7 @@ pub(crate) fn of(at: Option<Time>) -> u32 {
 }
 
 /// Writes the score of a member, or a null if there is none.
+#[inline]
 pub(crate) fn write(replies: &mut Replies, value: Value) {
     if value.liked() {
         replies.score(of(value.at()));

@@ -87,7 +87,7 @@ impl Session {
             None => {}
             Some(_) => self.replies.list(list.len()),
         }
-        Ok(Next::List(list))
+        Ok(Next::List(Box::new(list)))
     }
 
     pub(crate) async fn type_of(&mut self, arguments: Arguments<'_>) -> Result<(), CommandError> {
@@ -131,7 +131,7 @@ impl Session {
         let members = self.combined(&posts(arguments.from(1))?, combination).await?;
         let list = List::new(self, members)?;
         self.replies.set(list.len());
-        Ok(Next::List(list))
+        Ok(Next::List(Box::new(list)))
     }
 
     /// Counts the users who like all posts, up to a limit.
