@@ -8,6 +8,7 @@ import previous_tests
 import proxied_writes
 import seeded_calls
 import seeded_imports
+import seeded_replies
 from differences import compare
 from releases import Release
 
@@ -23,6 +24,9 @@ def check(part: str, previous: Release, today: Release, seed: int) -> bool:
     elif part == "proxy":
         print(f"seed {seed}")
         problems = proxied_writes.check(today, seed)
+    elif part == "replies":
+        print(f"seed {seed}")
+        problems = seeded_replies.check(previous.binary, today.binary, seed)
     else:
         print(f"seed {seed}")
         observe = OBSERVERS[part]
