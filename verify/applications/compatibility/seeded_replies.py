@@ -95,24 +95,25 @@ def running(binary: Path, data: Path, second: int) -> Iterator[Node]:
     addresses = ["--http", f"127.0.0.1:{http_port}", "--redis", f"127.0.0.1:{redis_port}"]
     settings = ["--name", "n", "--data", str(data), "--durability", "never", "--log", "error"]
     command = [str(binary), "serve", *addresses, *settings]
-    with subprocess.Popen(command, env=os.environ | clock, stdout=subprocess.DEVNULL) as process:
+    log = data.with_suffix(".log")
+    with log.open("w") as output, subprocess.Popen(command, env=os.environ | clock, stderr=output) as process:
         try:
-            wait_until_ready(process, http_port, redis_port)
+            assert gets_ready(process, http_port, redis_port), f"{binary} did not get ready: {log.read_text()}"
             yield Node(http_port, redis_port)
         finally:
             process.terminate()
 
 
-def wait_until_ready(process: subprocess.Popen[bytes], http_port: int, redis_port: int) -> None:
+def gets_ready(process: subprocess.Popen[bytes], http_port: int, redis_port: int) -> bool:
     deadline = time.monotonic() + TIMEOUT
     while process.poll() is None and time.monotonic() < deadline:
         try:
             if Node(http_port, redis_port).answer(Web("GET", "/readyz")).startswith(b"200"):
-                return
+                return True
         except ConnectionError:
             pass
         time.sleep(0.02)
-    raise AssertionError(f"the node did not get ready: {process.args!r}")
+    return False
 
 
 def encoded(*words: object) -> bytes:
@@ -244,9 +245,9 @@ def check(previous_binary: Path, today_binary: Path, seed: int) -> list[str]:
     compared = {Web: 0, Pipeline: 0}
     with tempfile.TemporaryDirectory() as work:
         folders = [Path(work, "one"), Path(work, "other")]
-        # Both folders begin as copies, so that they have the same keys.
-        with running(previous_binary, folders[0], FIRST_SECOND):
-            pass
+        # The first erasure draws a key on which ETags depend. So both folders begin as copies of one with an erasure.
+        with running(previous_binary, folders[0], FIRST_SECOND) as node:
+            node.answer(Web("DELETE", "/v1/users/first"))
         shutil.copytree(*folders)
         for chapter in range(CHAPTERS):
             with ExitStack() as stack:
