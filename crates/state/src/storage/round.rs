@@ -9,7 +9,7 @@
 use arrayvec::ArrayVec;
 use parking_lot::{RwLock, RwLockReadGuard};
 
-/// The most items in a round. A feed or a page usually has fewer. Writers wait for a few microseconds at most.
+/// The most items in a round. A feed or a page usually has fewer, and its round takes a few microseconds.
 pub(crate) const ROUND_LEN: usize = 64;
 
 /// A value for each item of a round.

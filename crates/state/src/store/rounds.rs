@@ -31,6 +31,11 @@ impl<'a, T> LockedPost<'a, T> {
     pub(crate) fn find(&self, ids: &Ids, kind: Kind<'_>) -> Found<'a> {
         self.slot.posts.kind_of(ids, self.default, kind)
     }
+
+    /// How many kinds the post has, up to the [limit](crate::storage::posts::Posts::kinds_len) of that count.
+    pub(crate) fn kinds_len(&self) -> usize {
+        self.default.map_or(0, |(number, _)| self.slot.posts.kinds_len(number))
+    }
 }
 
 impl Store {
