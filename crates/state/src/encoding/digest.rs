@@ -66,7 +66,8 @@ impl DigestKey {
     /// A keyed hash of an id. The slot of a post is this hash modulo the number of slots.
     #[inline]
     pub(crate) fn of_id(&self, id: &[u8]) -> u64 {
-        SipHasher13::new_with_key(&self.0).hash(id)
+        let key = u128::from_le_bytes(self.0);
+        SipHasher13::new_with_keys(key as u64, (key >> 64) as u64).hash(id)
     }
 }
 
