@@ -127,9 +127,22 @@ impl Node {
         PostBatch<'a, K>: Tagged<Answer = Vec<Item>>,
         Item: Clone + Default + DeserializeOwned + Send + 'static,
     {
-        if let Some(items) = self.read_at_once(batch, 0..SLOTS) {
-            return Ok(items);
+        match self.read_at_once(batch, 0..SLOTS) {
+            Some(items) => Ok(items),
+            // The box keeps the future of a feed small, which is copied for each request.
+            None => Box::pin(self.ask_for_post_batch(batch)).await,
         }
+    }
+
+    /// Asks each shard for its own posts of a batch.
+    async fn ask_for_post_batch<'a, K: Copy, Item>(
+        &self,
+        batch: &PostBatch<'a, K>,
+    ) -> Result<Vec<Item>, RequestError>
+    where
+        PostBatch<'a, K>: Tagged<Answer = Vec<Item>>,
+        Item: Clone + Default + DeserializeOwned + Send + 'static,
+    {
         let layout = self.layout();
         let slots = Vec::from_iter(batch.posts.iter().map(|&post| self.state().slot(post)));
         let mut by_shard: BTreeMap<&Shard, Vec<usize>> = BTreeMap::new();
