@@ -92,6 +92,7 @@ pub use reads::Reading;
 use reads::asking::WaitingPermits;
 use reads::bundling::Bundling;
 use reads::local::Lanes;
+pub use reads::local::PageToKeep;
 use refilling::Pause;
 use requests::Reply;
 pub use status::Status;

@@ -10,7 +10,7 @@
 //! | `ladders` | where a scope has posts with many likes in a period | at the first read |
 //! | `tallies` | what the posts of a large scope add up to | at the first read |
 //! | `timelines` | the likes of a large scope by time | at the first history or later page |
-//! | `cache` | which leaderboards, ladders, tallies and timelines are kept | |
+//! | `cache` | which leaderboards, ladders, tallies, timelines and pages are kept | |
 //!
 //! The [writer](crate::store::writer) updates the first three with each change, and logs the change for the orders. A
 //! [cut](crate::store::cut) does that for the likes of a deleted post. The cached indexes find their changes through the bounds.

@@ -8,6 +8,7 @@
 //! | [`like_list`] | the likes of such a page |
 //! | [`kinds`] | several kinds of a post at once |
 //! | `post_pages` | the likes of a post as one list |
+//! | [`kept_pages`] | the first pages of popular posts, as they were last sent |
 //! | [`scope`] | the posts with a prefix, and their total |
 //! | `scope_pages` | the likes of these posts as one list |
 //! | `timeline` | the index by time that the pages and the history of a large scope share |
@@ -25,6 +26,7 @@ pub mod page;
 pub mod like_list;
 pub mod kinds;
 mod post_pages;
+pub mod kept_pages;
 pub mod scope;
 mod scope_pages;
 mod timeline;

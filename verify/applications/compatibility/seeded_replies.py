@@ -199,18 +199,19 @@ class Story:
         post, user = self.post(), self.random.choice([viewer, viewer, self.user()])
         ranks = [self.random.choice([0, 0, 3, -20]), self.random.choice([0, 49, 49, -1])]
         scores = self.random.choice([[], ["WITHSCORES"]])
+        oldest = self.random.choice(["-inf", self.second()])
         choices: list[list[bytes]] = [
             [encoded("ZCARD", post), encoded("ZSCORE", post, user)],
             [encoded("scard", post), encoded("SIsMember", post, user)],
             [encoded("ZMSCORE", post, user, self.user())],
             [encoded(self.random.choice(["ZRANGE", "ZREVRANGE"]), post, *ranks, *scores)],
-            [encoded("ZREVRANGEBYSCORE", post, "+inf", self.second(), *scores, "LIMIT", 0, 50)],
+            [encoded("ZREVRANGEBYSCORE", post, "+inf", oldest, *scores, "LIMIT", 0, self.random.choice([0, 50, -1]))],
             [encoded("ZREVRANK", post, user), encoded("ZCOUNT", post, self.second(), "+inf")],
             [encoded("ZADD", post, "NX", self.second(), user)],
             [encoded(self.random.choice(["SADD", "SREM"]), post, user)],
             [encoded("ZCARD"), encoded("ZSCORE", "", user), encoded("ZCARDS", post), b"ZCARD post-1\r\n"],
         ]
-        return b"".join(self.random.choices(choices, [30, 6, 1, 3, 1, 1, 2, 2, 1])[0])
+        return b"".join(self.random.choices(choices, [30, 6, 1, 4, 2, 1, 1, 1, 1])[0])
 
     def pipeline(self) -> Pipeline:
         viewer = self.user()

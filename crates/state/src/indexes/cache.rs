@@ -1,4 +1,5 @@
 //! Keeps the boards, ladders, tallies and timelines of scopes from one query to the next, within limits of number and memory.
+//! The [first pages](crate::reads::kept_pages) of popular posts are kept in the same way.
 //!
 //! A writer never touches a cache, so a cached index adds nothing to the cost of a like. Each index remembers the
 //! [epoch](super::bounds::Epoch) of its last read, and the next reader brings the index up to date. So dropping an index
@@ -7,7 +8,7 @@
 //! The [orders](super::orders) don't use this cache. Writers must find an order to log their changes, and would queue up
 //! at the one lock of a cache.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -38,10 +39,16 @@ pub(crate) trait Cached: Default {
 
 /// Indexes by key.
 pub(crate) struct Cache<K, I> {
-    kept: Mutex<BTreeMap<K, Kept<I>>>,
+    kept: Mutex<AllKept<K, I>>,
     /// The bytes of all kept indexes, for callers that must not wait for the lock. Changed under the lock.
     bytes: AtomicUsize,
     bytes_max: AtomicUsize,
+}
+
+struct AllKept<K, I> {
+    by_key: BTreeMap<K, Kept<I>>,
+    /// The epoch and the key of each index whose first read has ended, so that the oldest one is found without a search.
+    by_epoch: BTreeSet<(u64, K)>,
 }
 
 #[derive(Default)]
@@ -50,6 +57,20 @@ struct Kept<I> {
     // These two are kept beside the index, so that the cache never waits for a reader that has locked the index.
     epoch: u64,
     bytes: usize,
+}
+
+impl<K, I> Default for AllKept<K, I> {
+    fn default() -> Self {
+        Self { by_key: BTreeMap::new(), by_epoch: BTreeSet::new() }
+    }
+}
+
+impl<K: Ord, I> AllKept<K, I> {
+    fn remove(&mut self, key: K) -> Option<Kept<I>> {
+        let kept = self.by_key.remove(&key)?;
+        self.by_epoch.remove(&(kept.epoch, key));
+        Some(kept)
+    }
 }
 
 impl<K, I> Default for Cache<K, I> {
@@ -88,28 +109,29 @@ impl<K: Clone + Ord, I> Cache<K, I> {
 
     /// The epoch of an index at the end of its last read, or 0.
     pub(crate) fn epoch(&self, key: &K) -> u64 {
-        self.kept.lock().get(key).map_or(0, |kept| kept.epoch)
+        self.kept.lock().by_key.get(key).map_or(0, |kept| kept.epoch)
     }
 
     pub(crate) fn get(&self, key: &K) -> Option<Arc<I>> {
-        self.kept.lock().get(key).map(|kept| kept.index.clone())
+        self.kept.lock().by_key.get(key).map(|kept| kept.index.clone())
     }
 
     /// Keeps an index that was read in this epoch. To make room, it drops the indexes whose last read is the oldest.
     pub(crate) fn put(&self, key: K, index: Arc<I>, epoch: u64, bytes: usize) {
         let bytes = EMPTY_INDEX_BYTES + bytes;
         let mut kept = self.kept.lock();
-        let mut dropped = Vec::from_iter(kept.remove(&key));
+        let mut dropped = Vec::from_iter(kept.remove(key.clone()));
         let room_for_others = self.bytes_max().saturating_sub(bytes);
-        let mut bytes_of_others: usize = kept.values().map(|other| other.bytes).sum();
-        while (kept.len() >= INDEXES_MAX || bytes_of_others > room_for_others)
-            && let Some((oldest_key, oldest)) = kept.iter().min_by_key(|(_, other)| other.epoch)
+        let mut bytes_of_others = self.bytes() - dropped.first().map_or(0, |old| old.bytes);
+        while (kept.by_key.len() >= INDEXES_MAX || bytes_of_others > room_for_others)
+            && let Some((_, oldest_key)) = kept.by_epoch.pop_first()
+            && let Some(oldest) = kept.by_key.remove(&oldest_key)
         {
             bytes_of_others -= oldest.bytes;
-            let oldest_key = oldest_key.clone();
-            dropped.extend(kept.remove(&oldest_key));
+            dropped.push(oldest);
         }
-        kept.insert(key, Kept { index, epoch, bytes });
+        kept.by_epoch.insert((epoch, key.clone()));
+        kept.by_key.insert(key, Kept { index, epoch, bytes });
         self.bytes.store(bytes_of_others + bytes, Ordering::Relaxed);
         // Freeing the dropped indexes takes time, so the lock is released first.
         drop(kept);
@@ -122,7 +144,7 @@ impl<K: Clone + Ord, I: Cached> Cache<K, Mutex<I>> {
     /// The index stays locked for the whole read, so this lock comes before that of any slot.
     pub(crate) fn read<T>(&self, key: K, read: impl FnOnce(&mut I) -> T) -> T {
         // The empty index goes into the cache at once. A second reader then waits for the first, and does not repeat its work.
-        let index = self.kept.lock().entry(key.clone()).or_default().index.clone();
+        let index = self.kept.lock().by_key.entry(key.clone()).or_default().index.clone();
         let mut locked = index.lock();
         let answer = read(&mut locked);
         let (epoch, bytes) = (locked.epoch(), locked.bytes());

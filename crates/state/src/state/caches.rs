@@ -1,7 +1,8 @@
 //! The *caches* of a state: all that a read builds and keeps to make later reads faster.
 //!
-//! These are the orders, leaderboards, ladders, tallies and timelines among the [indexes](crate::indexes), and the
-//! [sorted times](crate::storage::recent_times) of very popular posts. Dropping a cache changes no answer.
+//! These are the orders, leaderboards, ladders, tallies and timelines among the [indexes](crate::indexes), the
+//! [kept pages](crate::reads::kept_pages), and the [sorted times](crate::storage::recent_times) of very popular posts.
+//! Dropping a cache changes no answer.
 
 use crate::state::State;
 use crate::storage::recent_times;
@@ -11,7 +12,8 @@ impl State {
     ///
     /// Leaderboards are small, and sorted times take at most four bytes for a like. So these two get no share of the limit.
     pub fn limit_caches(&self, bytes: usize) {
-        self.store.likers.set_bytes_max(bytes / 4);
+        self.store.likers.set_bytes_max(bytes / 4 - bytes / 32);
+        self.store.pages.cache.set_bytes_max(bytes / 32);
         self.store.liked_posts.set_bytes_max(bytes / 4);
         self.store.timelines.set_bytes_max(bytes / 4);
         self.store.ladders.set_bytes_max(bytes / 8);
@@ -28,6 +30,7 @@ impl State {
             + store.ladders.bytes()
             + store.tallies.bytes()
             + store.timelines.bytes()
+            + store.pages.cache.bytes()
             + recent_times::bytes_in_process()
     }
 
@@ -40,6 +43,7 @@ impl State {
         store.ladders.clear();
         store.tallies.clear();
         store.timelines.clear();
+        store.pages.cache.clear();
         for slot in &store.slots {
             slot.read().posts.clear_recent_times();
         }

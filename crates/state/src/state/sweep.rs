@@ -440,6 +440,8 @@ impl State {
             Some(true) => {}
         }
         self.store.liked_posts.remove(user.into());
+        // Also for a user who is only idle, because a later erasure would not find that user.
+        self.store.pages.cache.clear();
         if is_closed(floor) {
             self.forgot(&id);
         }

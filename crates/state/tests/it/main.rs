@@ -17,6 +17,7 @@ mod huge_posts;
 mod image;
 mod image_copy;
 mod indexes;
+mod kept_pages;
 mod scopes;
 mod scores;
 mod sketches;

@@ -1,10 +1,11 @@
-//! Reads that hold the locks of several slots or users at once, beside writers.
+//! Reads that hold the locks of several slots or users at once, or that keep their page, beside writers.
 
 use std::sync::Arc;
 
 use likewise_schedules::thread;
 use likewise_state::floor::Floor;
 use likewise_state::id::{Kind, Kinds, UserId};
+use likewise_state::kept_pages::{Kept, PageForm};
 use likewise_state::length::CausalLength;
 use likewise_state::page::{Order, PageRequest};
 use likewise_state::scope::Scope;
@@ -92,5 +93,39 @@ fn a_feed_shows_the_like_of_its_viewer_exactly_if_it_counts_that_like() {
             }
         }
         assert!(writer.join().unwrap());
+    });
+}
+
+/// The users who like a post, as a server reads them: from the kept page, or else anew.
+fn first_page(state: &State, id: &str) -> Vec<u8> {
+    let form = PageForm { encoding: "test", order: Order::ById, len: 50 };
+    match state.kept_page(post(id), Kind::LIKE, form) {
+        Kept::Page(page) => page.as_ref().to_vec(),
+        Kept::Missing(missing) => {
+            let page = state.likers(post(id), Kind::LIKE, None, form.len).concat().into_bytes();
+            state.keep_page(missing, &page);
+            page
+        }
+        Kept::Never => panic!("the post has enough likes"),
+    }
+}
+
+#[test]
+fn no_kept_page_has_a_user_who_liked_the_post_and_was_erased_during_the_read() {
+    explore(600, || {
+        let state = Arc::new(state());
+        for fan in 0..16 {
+            raise_to(&state, POSTS[0], &format!("fan-{fan}"), 1);
+        }
+        let expected = state.likers(post(POSTS[0]), Kind::LIKE, None, 50).concat().into_bytes();
+        let reader = {
+            let state = state.clone();
+            thread::spawn(move || first_page(&state, POSTS[0]))
+        };
+        raise_to(&state, POSTS[0], "ann", 1);
+        let floor = CausalLength::new(2).unwrap();
+        state.merge_entry(Floor::User(user("ann")).into(), floor.into(), |_, _, _| {});
+        reader.join().unwrap();
+        assert_eq!(first_page(&state, POSTS[0]), expected);
     });
 }
