@@ -10,6 +10,7 @@
 //! | `ladders` | where a scope has posts with many likes in a period | at the first read |
 //! | `tallies` | what the posts of a large scope add up to | at the first read |
 //! | `timelines` | the likes of a large scope by time | at the first history or later page |
+//! | `pages` | the first pages of popular posts, as they were sent | at the first read after a change |
 //! | `cache` | which leaderboards, ladders, tallies, timelines and pages are kept | |
 //!
 //! The [writer](crate::store::writer) updates the first three with each change, and logs the change for the orders. A
@@ -24,4 +25,5 @@ pub(crate) mod leaderboards;
 pub(crate) mod ladders;
 pub(crate) mod tallies;
 pub(crate) mod timelines;
+pub(crate) mod pages;
 pub(crate) mod cache;

@@ -12,7 +12,7 @@ import socket
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -224,6 +224,7 @@ class Story:
         return Pipeline([*commands, self.damaged(encoded("ZSCORE", self.post(), viewer))])
 
     def request(self) -> Web | Pipeline:
+        sorts: list[Callable[[], Web | Pipeline]]
         sorts = [self.bulk, self.click, self.removal, self.feed, self.page, self.small_read, self.pipeline]
         return self.random.choices(sorts, [3, 15, 1, 30, 25, 10, 16])[0]()
 
@@ -249,7 +250,7 @@ def check(previous_binary: Path, today_binary: Path, seed: int) -> list[str]:
         # The first erasure draws a key on which ETags depend. So both folders begin as copies of one with an erasure.
         with running(previous_binary, folders[0], FIRST_SECOND) as node:
             node.answer(Web("DELETE", "/v1/users/first"))
-        shutil.copytree(*folders)
+        shutil.copytree(folders[0], folders[1])
         for chapter in range(CHAPTERS):
             with ExitStack() as stack:
                 nodes = [

@@ -7,6 +7,7 @@ mod client;
 mod clients;
 mod comparison;
 mod conversation;
+mod kept_pages;
 mod lists;
 mod removals;
 mod order;

@@ -4,11 +4,10 @@
 //! ids of users, so all pages are dropped whenever the state removes the id of a user.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::algebra::id::{Kind, PostId};
 use crate::encoding::digest::Digest;
-use crate::indexes::cache::Cache;
+use crate::indexes::pages::{Page, PageKey};
 use crate::reads::page::Order;
 use crate::state::State;
 use crate::storage::slot::PostRef;
@@ -17,7 +16,7 @@ use crate::storage::slot::PostRef;
 const PAGE_BYTES_MAX: usize = 16 << 10;
 
 /// Tells the first pages of one post apart.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy)]
 pub struct PageForm {
     /// A name for the way in which the caller encodes the page.
     pub encoding: &'static str,
@@ -49,17 +48,10 @@ pub struct MissingPage {
     changes: u64,
 }
 
-/// The pages of a state.
-#[derive(Default)]
-pub(crate) struct Pages {
-    pub(crate) cache: Cache<(u64, PageForm), Page>,
-    /// How many pages were ever kept. The cache drops the oldest first.
-    count: AtomicU64,
-}
-
-pub(crate) struct Page {
-    digest: Digest,
-    bytes: Box<[u8]>,
+impl PageForm {
+    fn key(self, post: PostRef) -> PageKey {
+        (post.to_link(), self.encoding, self.order as u8, self.len)
+    }
 }
 
 impl AsRef<[u8]> for KeptPage {
@@ -82,7 +74,7 @@ impl State {
         };
         let (post, changes) = (PostRef::new(key.slot, number), slot.changes);
         drop(slot);
-        match store.pages.cache.get(&(post.to_link(), form)) {
+        match store.pages.cache.get(&form.key(post)) {
             Some(page) if page.digest == digests.values => Kept::Page(KeptPage(page)),
             _ => Kept::Missing(MissingPage { post, form, digest: digests.values, changes }),
         }
@@ -94,14 +86,12 @@ impl State {
         if bytes.len() > PAGE_BYTES_MAX {
             return;
         }
-        let page = Arc::new(Page { digest, bytes: bytes.into() });
+        let page = Page { digest, bytes: bytes.into() };
         // An equal digest would prove too little, because an erasure can undo a like that the page has. The slot stays
         // locked, so that the page is in the cache before an erasure can remove one of its users.
         let slot = self.store.slots[post.slot()].read();
         if slot.changes == changes {
-            let Pages { cache, count } = &self.store.pages;
-            let age = count.fetch_add(1, Ordering::Relaxed);
-            cache.put((post.to_link(), form), page, age, bytes.len());
+            self.store.pages.put(form.key(post), page);
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::reads::by_time::Times;
 use crate::reads::like_list::LikeList;
 
 /// The order of a list. Likes with the same time are sorted by the bytes of their posts, then users, then kinds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Order {
     /// The newest like first, and those last whose time is unknown.
     Newest,
