@@ -1,7 +1,8 @@
 //! Keeps the boards, ladders, tallies and timelines of scopes from one query to the next, within limits of number and memory.
-//! The [first pages](crate::reads::kept_pages) of popular posts are kept in the same way.
+//! The [first pages](crate::reads::kept_pages) of popular posts are kept here too. A read does not renew a page, so
+//! the page that was kept first is dropped first.
 //!
-//! A writer never touches a cache, so a cached index adds nothing to the cost of a like. Each index remembers the
+//! A click never touches a cache, so a cached index adds nothing to the cost of a like. Each index remembers the
 //! [epoch](super::bounds::Epoch) of its last read, and the next reader brings the index up to date. So dropping an index
 //! costs that reader time, and changes no answer.
 //!

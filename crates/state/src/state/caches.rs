@@ -8,7 +8,8 @@ use crate::state::State;
 use crate::storage::recent_times;
 
 impl State {
-    /// Limits the memory of the caches. Beyond the limit, those that were not read recently are dropped.
+    /// Limits the memory of the caches. Beyond the limit, the oldest pages are dropped, and other caches that were not
+    /// read recently.
     ///
     /// Leaderboards are small, and sorted times take at most four bytes for a like. So these two get no share of the limit.
     pub fn limit_caches(&self, bytes: usize) {

@@ -224,7 +224,10 @@ fn costly_reads_are_refused_beyond_the_budget_of_work_and_clicks_go_on() {
     let query = json!({"posts": vec!["p"; 1_000], "among": users}).to_string();
     let feed = connect(&node, "ann").send("POST /v1/query", &query).json();
     assert_eq!(feed["posts"][999]["among"], json!({"likes": 300, "users": users[..10]}));
+    // The node keeps this page from now on.
+    admin.send("GET /v1/posts/p/likes?limit=5", "").json();
     let costly = [
+        ("GET /v1/posts/p/likes?limit=5", ""),
         ("POST /v1/query", &*query),
         ("POST /v1/query", r#"{"posts":["p"],"among":["bob"]}"#),
         ("POST /v1/query?consistency=linearizable&timeout=30s", r#"{"posts":["p"]}"#),
