@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use likewise_schedules::thread;
 use likewise_state::floor::Floor;
-use likewise_state::id::{Kind, Kinds, UserId};
+use likewise_state::id::{Kind, Kinds, Like, UserId};
 use likewise_state::kept_pages::{Kept, PageForm};
 use likewise_state::length::CausalLength;
 use likewise_state::page::{Order, PageRequest};
@@ -92,6 +92,20 @@ fn a_feed_shows_the_like_of_its_viewer_exactly_if_it_counts_that_like() {
                 assert_eq!(likes, u64::from(is_liked));
             }
         }
+        assert!(writer.join().unwrap());
+    });
+}
+
+#[test]
+fn the_first_like_of_a_prefix_of_users_is_shown_exactly_if_it_is_counted() {
+    explore(400, || {
+        let state = Arc::new(state());
+        let writer = {
+            let state = state.clone();
+            thread::spawn(move || raise_to(&state, POSTS[0], USERS[0], 1))
+        };
+        let (value, likes) = state.value_and_count(Like::new(POSTS[0], "like", USERS[0]).unwrap());
+        assert_eq!(likes, u64::from(value.liked()));
         assert!(writer.join().unwrap());
     });
 }
