@@ -8,7 +8,7 @@
 change=(dependencies tidy lint build test examples clients drills hiccups simulator)
 # These stages take long, rarely break, need the binary of a release, or check outside tools.
 release=(
-    smoke clusters long-clusters long-drills wheels npm nextjs wordpress mirror imports s3 browser firefox history fuzz harness
+    smoke clusters backups long-clusters long-drills wheels npm nextjs wordpress mirror imports s3 browser firefox history fuzz harness
     counts macos model schedules manifests proxies generated-clients redis-clients http2-clients bench update compatibility package
     image kubernetes cluster-guide long-simulator
 )
@@ -70,7 +70,7 @@ stage_lint() { .ci/lint; }
 stage_tidy() { cargo test -p likewise-tidy; }
 
 # The server and the simulator are each a chain of crates that wait for each other. In one build, the two chains run side by side.
-stage_build() { test_workspace --no-run --test corpus --test it --test drills --test clusters --test simulator; }
+stage_build() { test_workspace --no-run --test corpus --test it --test drills --test backups --test simulator; }
 
 stage_test() {
     install_for_nodes
@@ -93,7 +93,7 @@ stage_nextjs() { use_optimized_binary; verify/applications/nextjs/run; }
 
 stage_wordpress() { use_optimized_binary; verify/applications/wordpress/run; }
 
-# The tests of clusters that keep nodes under load for a long time, or that have so much data that they need an optimized binary.
+# The tests of clusters and backups that keep nodes under load for a long time, or that have so much data that they need an optimized binary.
 long_tests=(
     gray:: histories:: partition:: choices:: memory:: large_imports:: interrupted_joins:: clicks::balancer::
     images:: moving:: shards:: mixed::deletions:: _follow_the_model
@@ -104,14 +104,20 @@ long_tests=(
 stage_clusters() {
     install_for_nodes
     use_unoptimized_binary
-    test_workspace --test clusters -- --skip=own_backup::hiccups:: "${long_tests[@]/#/--skip=}"
+    test_workspace --test clusters -- "${long_tests[@]/#/--skip=}"
+}
+
+stage_backups() {
+    install_for_nodes
+    use_unoptimized_binary
+    test_workspace --test backups -- --skip=own_backup::hiccups:: "${long_tests[@]/#/--skip=}"
 }
 
 stage_long_clusters() {
     install_for_nodes
     from_debian nginx:nginx-light :libnginx-mod-stream
     use_optimized_binary
-    test_workspace --test clusters -- "${long_tests[@]}"
+    test_workspace --test clusters --test backups -- "${long_tests[@]}"
 }
 
 stage_mirror() {
@@ -137,7 +143,7 @@ stage_drills() {
 # A sample of the runs, unless LIKEWISE_HICCUPS names others.
 stage_hiccups() {
     use_unoptimized_binary
-    test_workspace --test clusters own_backup::hiccups:: -- --nocapture
+    test_workspace --test backups own_backup::hiccups:: -- --nocapture
 }
 
 stage_long_drills() {
@@ -157,7 +163,7 @@ stage_update() {
     use_release_binary
     LIKEWISE_PREVIOUS_BINARY=$(.ci/previous-release)
     export LIKEWISE_PREVIOUS_BINARY
-    test_workspace --features likewise-processes/update --test clusters -- mixed::update own_backup::update:: --test-threads 3
+    test_workspace --features likewise-processes/update --test clusters --test backups -- mixed::update own_backup::update:: --test-threads 3
 }
 
 stage_compatibility() { use_release_binary; verify/applications/compatibility/run; }

@@ -14,6 +14,7 @@ pub mod process;
 pub mod relay;
 pub mod node;
 pub mod proxy;
+pub mod intercept;
 pub mod cluster;
 pub mod growing;
 pub mod demo;

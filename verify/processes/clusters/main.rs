@@ -34,13 +34,6 @@ mod any_size;
 mod network;
 mod voters;
 mod backups;
-mod backup_commands;
-mod relay;
-mod continuous_backup;
-#[cfg(target_os = "linux")]
-mod own_backup;
-#[cfg(target_os = "linux")]
-mod backup_advice;
 mod large_imports;
 mod merges;
 mod rejected_peers;

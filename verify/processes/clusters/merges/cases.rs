@@ -6,12 +6,12 @@ use likewise_harness::binary;
 use likewise_harness::client::agent;
 use likewise_harness::cluster::Cluster;
 use likewise_harness::command::{output, run, run_with_input};
+use likewise_harness::intercept::{self, BULK_WRITE, Fate};
 use likewise_harness::node::Node;
 use likewise_harness::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
 
 use super::{SIZES, call, key, stored, time, write};
-use crate::relay::{self, BULK_WRITE, Fate};
 
 /// Gives the post `old` this many likes.
 fn fill(url: &str, likes: usize) {
@@ -74,7 +74,7 @@ fn likes_stay_at_the_old_id_if_the_new_id_is_cleared_or_deleted_before_the_copy(
         for path in ["posts/new/likes", "posts/new"] {
             let node = Node::in_memory();
             fill(&node.url, likes);
-            let code = relay::run(&node.url, &["merge", "post", "old", "new"], |request| {
+            let code = intercept::run(&node.url, &["merge", "post", "old", "new"], |request| {
                 if request.starts_with(BULK_WRITE) {
                     call(&node.url, "DELETE", path, "");
                 }
@@ -186,7 +186,7 @@ fn no_marked_answer_is_used_at_any_step_of_a_merge() {
         let node = Node::in_memory();
         fill(&node.url, likes);
         let mut routes = BTreeSet::new();
-        let code = relay::run(&node.url, &["merge", "post", "old", "new"], |request| {
+        let code = intercept::run(&node.url, &["merge", "post", "old", "new"], |request| {
             let route = request.split(['?', '\r']).next().unwrap();
             if routes.insert(route.to_owned()) { Fate::Marked } else { Fate::Delivered }
         });
@@ -209,7 +209,7 @@ fn votes_at_the_new_id_between_the_steps_of_a_long_merge_stay() {
     vote(0..USERS, "old", "vote:up", 0);
     let mut switched = 0;
     let mut has_written = false;
-    let code = relay::run(url, &["merge", "post", "old", "new"], |request| {
+    let code = intercept::run(url, &["merge", "post", "old", "new"], |request| {
         if has_written && request.starts_with("GET /v1/backup?") {
             vote(switched..switched + 100, "new", "vote:down", 1);
             switched += 100;

@@ -1,11 +1,11 @@
 //! A node dies during a merge, and the same run of the command finishes at the other nodes.
 
 use likewise_harness::cluster::{Cluster, form_with_shards};
+use likewise_harness::intercept::{self, BACKUP, BULK_WRITE, Fate};
 use likewise_harness::node::Node;
 use serde_json::{Value, json};
 
 use super::{Likes, SIZES, stored, time, write};
-use crate::relay::{self, BACKUP, BULK_WRITE, Fate};
 
 /// So many votes take several steps, with a page of changes before each step.
 const VOTES: usize = 12_000;
@@ -45,7 +45,7 @@ fn a_merge_finishes_if_its_first_node_dies() {
         cluster.nodes[0].wait_until_replicated();
         let expected = merged(stored(&urls[0]));
         let mut is_due = nth_request(start, number);
-        let code = relay::run_with_others(&urls[0], &urls[1..], &MERGE_POSTS, |request| {
+        let code = intercept::run_with_others(&urls[0], &urls[1..], &MERGE_POSTS, |request| {
             if !is_due(request) {
                 return Fate::Delivered;
             }
@@ -68,7 +68,7 @@ fn a_merge_finishes_if_a_node_of_another_shard_dies() {
         write(&url, &(0..SIZES[1]).map(line).collect::<Vec<Value>>());
         nodes.iter().for_each(Node::wait_until_replicated);
         let mut is_due = nth_request(BACKUP, 1);
-        let code = relay::run(&url, &["merge", "user", "old", "new"], |request| {
+        let code = intercept::run(&url, &["merge", "user", "old", "new"], |request| {
             if is_due(request) {
                 nodes[victim].kill();
             }
@@ -92,7 +92,7 @@ fn no_like_is_lost_with_the_writes_that_only_the_dead_node_had() {
             let expected = merged(stored(&other.url));
             let mut is_due = nth_request(BULK_WRITE, number);
             let others = std::slice::from_ref(&other.url);
-            let code = relay::run_with_others(&dying.url, others, &MERGE_POSTS, |request| {
+            let code = intercept::run_with_others(&dying.url, others, &MERGE_POSTS, |request| {
                 if is_due(request) { Fate::NodeLost } else { Fate::Delivered }
             });
             assert_eq!(code, Some(0));

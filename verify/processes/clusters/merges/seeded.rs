@@ -2,12 +2,12 @@
 
 use likewise_harness::client::get;
 use likewise_harness::cluster::{form_with_shards, wait_until_formed};
+use likewise_harness::intercept::{self, BACKUP, BULK_WRITE, Fate};
 use likewise_harness::random::Random;
 use likewise_harness::wait::{TIMEOUT, wait_until};
 use serde_json::{Value, json};
 
 use super::{Key, Likes, SIZES, call, key, stored, time, write};
-use crate::relay::{self, BACKUP, BULK_WRITE, Fate};
 
 const IDS: [&str; 8] = ["a", "b", "c", "d", "x", "y", "z", "bystander"];
 const KINDS: [&str; 4] = ["like", "🎉", "vote:up", "vote:down"];
@@ -176,7 +176,7 @@ fn compare_with_model(seed: u64, side: &'static str, partners: usize) {
         for fatal_write in [Some(1), Some(2), None] {
             let mut writes = 0;
             let mut is_scan = false;
-            let code = relay::run(&url, &arguments, |request| {
+            let code = intercept::run(&url, &arguments, |request| {
                 is_scan |= request.starts_with(BACKUP);
                 if !request.starts_with(BULK_WRITE) {
                     // A copy that is on its way may replace a vote. During other reads of a scan, a second lane can have such a copy.
@@ -207,7 +207,7 @@ fn compare_with_model(seed: u64, side: &'static str, partners: usize) {
             wait_until_formed(&[&nodes[0], &nodes[1]]);
             wait_for_shards();
         }
-        assert_eq!(relay::run(&url, &arguments, |_| Fate::Delivered), Some(0));
+        assert_eq!(intercept::run(&url, &arguments, |_| Fate::Delivered), Some(0));
         site.assert_agrees(&stored(&url), "after the last run");
     }
 }

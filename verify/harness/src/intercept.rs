@@ -5,17 +5,19 @@ use std::process::{Command, Stdio};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use likewise_harness::binary;
-use likewise_harness::client::{agent, send};
-use likewise_harness::log::Log;
-use likewise_harness::process::Process;
-use likewise_harness::proxy::{self, Request};
-use likewise_harness::wait::{SetOnDrop, TIMEOUT, wait_until};
 use rustix::process::Signal;
 
+use crate::binary;
+use crate::client::{agent, send};
+use crate::log::Log;
+use crate::process::Process;
+use crate::proxy::{self, Request};
+use crate::wait::{SetOnDrop, TIMEOUT, wait_until};
+
 /// What happens to a request.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Fate {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fate {
+    /// The node gets the request, and the command gets the answer.
     Delivered,
     /// The node gets a bulk write twice, as after a lost answer.
     Repeated,
@@ -28,10 +30,10 @@ pub(crate) enum Fate {
 }
 
 /// How the request of a bulk write begins.
-pub(crate) const BULK_WRITE: &str = "POST /v1/likes";
+pub const BULK_WRITE: &str = "POST /v1/likes";
 
 /// How the request for a whole backup begins.
-pub(crate) const BACKUP: &str = "GET /v1/backup ";
+pub const BACKUP: &str = "GET /v1/backup ";
 
 /// An empty response from a node that is not current.
 const MARKED: &[u8] =
@@ -41,16 +43,12 @@ const MARKED: &[u8] =
 ///
 /// `decide` gets the head of each request before the node does, while no bulk write is in flight. Only a [`BACKUP`] is
 /// downloaded first, so that the backup lacks the clicks of `decide`.
-pub(crate) fn run(
-    url: &str,
-    arguments: &[&str],
-    decide: impl FnMut(&str) -> Fate + Send,
-) -> Option<i32> {
+pub fn run(url: &str, arguments: &[&str], decide: impl FnMut(&str) -> Fate + Send) -> Option<i32> {
     run_with_others(url, &[], arguments, decide)
 }
 
 /// Like [`run`], with the URLs of further nodes, which the command reaches without the relay.
-pub(crate) fn run_with_others(
+pub fn run_with_others(
     url: &str,
     others: &[String],
     arguments: &[&str],
@@ -121,7 +119,6 @@ pub(crate) fn run_with_others(
 }
 
 /// Runs the command until it ends or `is_killed` is set.
-#[expect(clippy::print_stderr, reason = "a failed test must show the output of the command")]
 fn supervise(command: &mut Command, is_killed: &AtomicBool) -> Option<i32> {
     let log = Log::default();
     let mut process =

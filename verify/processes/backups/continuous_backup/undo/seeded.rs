@@ -10,13 +10,13 @@ use std::time::{Duration, UNIX_EPOCH};
 use likewise_harness::client::{agent, send};
 use likewise_harness::cluster::{form_with_shards, wait_until_formed};
 use likewise_harness::command::run;
+use likewise_harness::intercept::{self, Fate};
 use likewise_harness::node::Node;
 use likewise_harness::random::Random;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
 
 use super::{Site, export};
-use crate::relay::{self, Fate};
 
 const SEEDS: Range<u64> = 0..3;
 const POSTS: usize = 12;
@@ -137,8 +137,8 @@ impl World {
     /// Runs the undo, and kills it after this many writes. Users click after the undo has read the state of the cluster.
     fn undo(&mut self, arguments: &[&str], writes_max: usize) -> ControlFlow<()> {
         let mut writes = 0;
-        let code = relay::run(&self.site.node.url.clone(), arguments, |request| {
-            if request.starts_with(relay::BACKUP) {
+        let code = intercept::run(&self.site.node.url.clone(), arguments, |request| {
+            if request.starts_with(intercept::BACKUP) {
                 self.click(4, true);
             }
             writes += usize::from(!request.starts_with("GET"));
