@@ -10,7 +10,10 @@ use crate::binary;
 use crate::node::{Node, Setup};
 use crate::wait::TIMEOUT;
 
-/// A cluster. The names of the nodes are "a", "b" and so on.
+/// How many nodes of a shard are its voters, unless a test names others.
+const VOTERS: usize = 3;
+
+/// A cluster. The names of the nodes are "a", "b" and so on, and the first three are the voters.
 #[derive(Debug)]
 pub struct Cluster {
     /// The nodes, in the order of their names.
@@ -44,6 +47,11 @@ impl Cluster {
         self.folder.path()
     }
 
+    /// A further node with the voters of the cluster, or with its one copy. It has no address to join yet.
+    pub fn newcomer(&self, name: &str) -> Setup {
+        Setup::new(name, self.folder()).agreeing_with(&self.nodes[0].setup)
+    }
+
     /// The URLs of the running nodes.
     pub fn urls(&self) -> Vec<String> {
         urls(&self.nodes)
@@ -61,27 +69,56 @@ impl Cluster {
     }
 }
 
-/// Starts nodes that all join the first one, and waits until they form a cluster.
+/// Makes the first three nodes of each shard its voters. A node that names voters or has one copy stays as it is.
+pub fn with_voters(setups: impl IntoIterator<Item = Setup>) -> Vec<Setup> {
+    let setups = Vec::from_iter(setups);
+    let complete = |setup: &Setup| {
+        if setup.value("--voters").is_some() || setup.has_one_copy() {
+            return setup.clone();
+        }
+        let of_shard = setups.iter().filter(|it| it.value("--shard") == setup.value("--shard"));
+        let names = Vec::from_iter(of_shard.take(VOTERS).map(|it| it.name.as_str()));
+        setup.clone().voters(&names.join(","))
+    };
+    setups.iter().map(complete).collect()
+}
+
+/// Starts nodes [with voters](with_voters) that all join the first one, and waits until they form a cluster.
 pub fn form(setups: impl IntoIterator<Item = Setup>) -> Vec<Node> {
     let mut nodes: Vec<Node> = Vec::new();
-    for mut setup in setups {
+    for mut setup in with_voters(setups) {
         setup.joins.extend(nodes.first().map(|first| first.address.clone()));
         nodes.push(setup.start());
     }
-    wait_until_formed(&Vec::from_iter(&nodes));
+    wait_until_founded(&Vec::from_iter(&nodes));
     nodes
 }
 
-/// Forms a cluster with a list of shards, such as `a,b`. The shard of each node is the first letter of its name.
+/// Nodes with a list of shards, such as `a,b`. The shard of each node is the first letter of its name.
+pub fn in_shards(folder: &Path, shards: &str, names: &[&str]) -> impl Iterator<Item = Setup> {
+    names.iter().map(move |name| {
+        Setup::new(name, folder).with(&["--shards", shards, "--shard", &name[..1]])
+    })
+}
+
+/// Forms a cluster of nodes [in shards](in_shards).
 pub fn form_with_shards(folder: &Path, shards: &str, names: &[&str]) -> Vec<Node> {
-    let setup =
-        |name: &&str| Setup::new(name, folder).with(&["--shards", shards, "--shard", &name[..1]]);
-    form(names.iter().map(setup))
+    form(in_shards(folder, shards, names))
 }
 
 /// The URLs of those nodes that are running.
 pub fn urls<'a>(nodes: impl IntoIterator<Item = &'a Node>) -> Vec<String> {
     nodes.into_iter().filter(|node| node.is_running()).map(|node| node.url.clone()).collect()
+}
+
+/// Like [`wait_until_formed`], but also waits until each voter that writes wait for is active. Any one of three may then fail.
+pub fn wait_until_founded(nodes: &[&Node]) {
+    wait_until_formed(nodes);
+    for node in nodes.iter().filter(|node| !node.setup.has_one_copy()) {
+        node.wait_for_view("it is no voter, or an active one", TIMEOUT, |view| {
+            view.standing.is_none() || view.is_voting()
+        });
+    }
 }
 
 /// Waits until each node is ready, and lists exactly `nodes` as alive.

@@ -8,12 +8,13 @@ use std::time::Duration;
 use serde::Deserialize;
 use tempfile::TempDir;
 
-use crate::cluster::wait_until_formed;
+use crate::cluster::{wait_until_formed, wait_until_founded, with_voters};
 use crate::node::{Node, Setup};
 use crate::wait::{TIMEOUT, check, wait_until};
 use crate::{binary, client};
 
-/// A cluster that gets its nodes shard by shard. The nodes of shard `b` are named `b-1`, `b-2` and so on.
+/// A cluster that gets its nodes shard by shard. The nodes of shard `b` are named `b-1`, `b-2` and so on, and
+/// the first three are its voters.
 #[derive(Debug)]
 pub struct Growing {
     /// The nodes, in the order of their starts.
@@ -91,7 +92,9 @@ impl Growing {
         Self { _temporary: Some(folder), ..cluster }
     }
 
-    /// Starts nodes of a shard, and waits until the cluster is complete. Those of shard `0` get no `--shard`.
+    /// Starts nodes of a shard. Those of shard `0` get no `--shard`.
+    ///
+    /// Waits until the cluster is complete, unless a shard in `--shards` has no nodes yet.
     pub fn add(&mut self, shard: &str, count: usize, more: &[&str]) {
         self.add_each(shard, count, |_, setup| setup.with(more));
     }
@@ -104,15 +107,20 @@ impl Growing {
     }
 
     fn add_each(&mut self, shard: &str, count: usize, adapt: impl Fn(usize, Setup) -> Setup) {
-        for number in 1..=count {
-            let mut setup = adapt(number, Setup::new(&format!("{shard}-{number}"), &self.folder));
-            if shard != "0" {
-                setup = setup.with(&["--shard", shard]);
-            }
+        let setup = |number| {
+            let setup = adapt(number, Setup::new(&format!("{shard}-{number}"), &self.folder));
+            if shard == "0" { setup } else { setup.with(&["--shard", shard]) }
+        };
+        for mut setup in with_voters((1..=count).map(setup)) {
             setup.joins.extend(self.running().map(|node| node.address.clone()));
             self.nodes.push(setup.start());
         }
-        self.wait_until_formed();
+        // Empty voters wait to hear from another shard, which could know that their shard had likes.
+        let mut listed =
+            self.nodes[0].setup.value("--shards").into_iter().flat_map(|it| it.split(','));
+        if listed.all(|shard| self.of(shard).next().is_some()) {
+            wait_until_founded(&Vec::from_iter(self.running()));
+        }
     }
 
     /// The running nodes.

@@ -19,7 +19,7 @@ use crate::wait::{TIMEOUT, check, wait_until};
 
 use client::Client;
 use likes::Likes;
-pub use outcomes::{Click, Outcomes};
+pub use outcomes::Outcomes;
 
 /// Which requests the clients send.
 #[derive(Clone, Copy, Debug)]
@@ -191,7 +191,7 @@ impl Load {
     pub fn acknowledgements(&self) -> usize {
         let has_failed = self.clients.iter().any(JoinHandle::is_finished);
         assert!(!has_failed, "a client received an invalid response");
-        self.shared.outcomes().clicks.len()
+        self.shared.outcomes().clicks
     }
 
     /// The record of all clients so far.

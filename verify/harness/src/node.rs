@@ -19,6 +19,10 @@ use crate::{binary, client, port};
 /// The flag that makes a node read from standard input which links to cut.
 pub const FAULTS: &str = "--faults-from-stdin";
 
+/// The flag with which a node of a cluster acknowledges writes alone, and needs no voters. It is for tests of that setting, and
+/// for tests whose faults need it.
+pub const ONE_COPY: &str = "--min-copies=1";
+
 /// A loopback address with a port that the system chooses.
 pub const ANY_PORT: &str = "127.0.0.1:0";
 
@@ -41,7 +45,7 @@ pub struct Setup {
     pub cluster: Option<String>,
     /// The addresses of nodes to join.
     pub joins: Vec<String>,
-    /// Additional arguments. A node of a cluster also gets `--min-copies 1` if these name neither voters nor copies.
+    /// Additional arguments.
     pub more: Vec<String>,
     /// The network namespace of the node, if it differs from that of the test.
     pub namespace: Option<String>,
@@ -53,6 +57,8 @@ pub struct Setup {
 
 impl Setup {
     /// A node on loopback with a cluster port. Its data folder is in `folder`.
+    ///
+    /// Such a node needs [voters](Self::voters) or [one copy](Self::one_copy). [`crate::cluster::form`] names the voters itself.
     #[must_use]
     pub fn new(name: &str, folder: &Path) -> Self {
         Self {
@@ -89,6 +95,34 @@ impl Setup {
         self
     }
 
+    /// Names the voters, such as `a,b,c`.
+    #[must_use]
+    pub fn voters(self, names: &str) -> Self {
+        self.with(&[&format!("--voters={names}")])
+    }
+
+    /// Makes the node its own only voter, so that it takes writes without a peer.
+    #[must_use]
+    pub fn sole_voter(self) -> Self {
+        let name = self.name.clone();
+        self.voters(&name)
+    }
+
+    /// Gives the node the voters and the copies of a peer.
+    #[must_use]
+    pub fn agreeing_with(mut self, peer: &Self) -> Self {
+        for flag in ["--voters", "--min-copies"] {
+            self.more.extend(peer.value(flag).map(|value| format!("{flag}={value}")));
+        }
+        self
+    }
+
+    /// Adds [`ONE_COPY`].
+    #[must_use]
+    pub fn one_copy(self) -> Self {
+        self.with(&[ONE_COPY])
+    }
+
     /// Adds a target, which the node may begin without having likes.
     #[must_use]
     pub fn with_first_backup(self, target: &str) -> Self {
@@ -106,10 +140,15 @@ impl Setup {
         self.more.iter().any(|word| word.split('=').next() == Some(flag))
     }
 
-    /// Whether the node would refuse to start, because `--cluster` needs `--voters` or `--min-copies`.
-    fn lacks_voters(&self) -> bool {
-        let is_in_cluster = self.cluster.is_some() || self.has("--cluster");
-        is_in_cluster && !self.has("--voters") && !self.has("--min-copies")
+    /// The value of a flag among the additional arguments.
+    pub(crate) fn value(&self, flag: &str) -> Option<&str> {
+        let at = self.more.iter().position(|word| word.split('=').next() == Some(flag))?;
+        let attached = self.more[at].split_once('=').map(|(_, value)| value);
+        attached.or_else(|| self.more.get(at + 1).map(String::as_str))
+    }
+
+    pub(crate) fn has_one_copy(&self) -> bool {
+        self.value("--min-copies") == Some("1")
     }
 
     /// Copies the data folder, which has no subfolders. The node must not be running.
@@ -136,8 +175,9 @@ impl Setup {
         command.arg("--data").arg(&self.data);
         command.args(self.joins.iter().flat_map(|address| ["--join", address]));
         command.args(&self.more);
-        if self.lacks_voters() {
-            command.args(["--min-copies", "1"]);
+        // A node without a disk can keep no second copy, so `--in-memory` stands for one copy too.
+        if self.has("--in-memory") && self.has("--cluster") && !self.has("--min-copies") {
+            command.arg(ONE_COPY);
         }
         command.stdin(if self.has(FAULTS) { Stdio::piped() } else { Stdio::null() });
         command.stdout(Stdio::null()).stderr(Stdio::piped());

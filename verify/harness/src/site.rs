@@ -7,6 +7,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::client::{agent, fetch, get, send};
+use crate::cluster::with_voters;
 use crate::command::run;
 use crate::node::{Node, Setup};
 use crate::record::wait_until_equal;
@@ -28,7 +29,7 @@ const FILLER: &str = "filler/";
 /// The likes in one request: few enough that a node reads a refused request completely, so that the response arrives.
 const FILLER_PER_REQUEST: usize = 250;
 
-/// One node, or a cluster that keeps two copies of each write.
+/// One node, or a cluster whose first three nodes are its voters.
 #[derive(Debug)]
 pub struct Site {
     /// The nodes. Clients use the first one that runs.
@@ -47,13 +48,12 @@ impl Site {
     pub fn new(size: usize) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let mut site = Self { nodes: Vec::new(), history: Vec::new(), filler: 0, marks: 0, folder };
-        for number in 1..=size {
-            let mut setup = Setup::new(&format!("likes-{number}"), &site.new_folder());
-            if size == 1 {
-                setup.cluster = None;
-            } else {
-                setup = setup.with(&["--min-copies=2", "--expect-nodes", &size.to_string()]);
-            }
+        let setup = |number| Setup::new(&format!("likes-{number}"), &site.new_folder());
+        let setups = match size {
+            1 => vec![Setup { cluster: None, ..setup(1) }],
+            _ => with_voters((1..=size).map(setup)),
+        };
+        for setup in setups {
             let mut node = setup.node();
             set_flag(&mut node, "--backup", site.new_folder().to_str());
             set_flag(&mut node, CLAIM_FLAG, Some(&today()));

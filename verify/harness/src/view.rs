@@ -41,10 +41,6 @@ pub struct Member {
     pub outbox: u64,
     /// The number of entries that the member has not acknowledged.
     pub lag_entries: u64,
-    /// The age of the oldest unacknowledged entry in milliseconds.
-    pub lag_ms: f64,
-    /// Whether the member may lack entries that only a repair brings.
-    pub owed: bool,
 }
 
 impl View {

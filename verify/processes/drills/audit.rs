@@ -25,7 +25,9 @@ impl Tally {
 
     /// Waits until all of `nodes` are equal, then audits each of them and its counts.
     pub(crate) fn audit_all(&mut self, nodes: &[&Node], record: &Record) {
-        wait_until_equal(nodes);
+        if nodes.len() > 1 {
+            wait_until_equal(nodes);
+        }
         for node in nodes {
             let held = self.export(&node.url);
             self.compare(&node.url, &held, record, record);

@@ -16,7 +16,7 @@ use super::tally::Tally;
 
 pub(crate) const FAILED_DISK: Drill = Drill {
     name: "closed-shard",
-    fault: "disk of one of four nodes fails, then its shard is closed",
+    fault: "disk of one of six voters fails, then its shard is closed",
     waits: false,
     run: close_with_a_failed_disk,
 };
@@ -35,7 +35,7 @@ fn close_with_a_failed_disk(tally: &mut Tally) -> Result<(), String> {
         std::os::unix::fs::symlink(&data, folder.path().join(FAULTY)).unwrap();
         let mut cluster = Growing::new(folder.path());
         for shard in ["a", "b"] {
-            cluster.add_in_zones(shard, 2, &["--shards", "a,b"]);
+            cluster.add_in_zones(shard, 3, &["--shards", "a,b"]);
         }
         let mut record = Record::default();
         write_all(cluster.node("a-2"), 0, WRITES, &mut record);
@@ -66,7 +66,7 @@ fn close_with_a_failed_disk(tally: &mut Tally) -> Result<(), String> {
     Ok(())
 }
 
-/// Waits until the nodes of shard `a` hold all slots, and the healthy node of shard `b` serves none.
+/// Waits until the nodes of shard `a` hold all slots, and the healthy nodes of shard `b` serve none.
 fn wait_until_the_others_have_moved(cluster: &Growing) {
     wait_until("the healthy nodes have moved the slots", TIMEOUT, || {
         let survey = cluster.survey()?;

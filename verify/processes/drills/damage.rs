@@ -9,7 +9,7 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 use likewise_harness::bulk::Ballast;
-use likewise_harness::cluster::Cluster;
+use likewise_harness::cluster::{Cluster, form, wait_until_founded};
 use likewise_harness::load::Load;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::random::Random;
@@ -35,7 +35,7 @@ pub(crate) const SNAPSHOTS: Drill = Drill {
 
 pub(crate) const REJOIN: Drill = Drill {
     name: "damage-rejoin",
-    fault: "one of three nodes refuses to start with a damaged segment; the suggested remedy applied (folder emptied, rejoined)",
+    fault: "one of three voters refuses to start with a damaged segment; the suggested remedy applied (folder emptied, rejoined)",
     waits: false,
     run: rejoin,
 };
@@ -148,9 +148,8 @@ fn files_with_prefix(folder: &Path, prefix: &str) -> Vec<PathBuf> {
 
 fn files(tally: &mut Tally) -> Result<(), String> {
     let folder = tempfile::tempdir().unwrap();
-    let other = Setup::new("other", folder.path()).start();
-    let mut node = Setup::new("damaged", folder.path()).join(&other.address).start();
-    node.wait_until_ready();
+    let setups = ["other", "damaged"].map(|name| Setup::new(name, folder.path()));
+    let [other, mut node] = form(setups).try_into().unwrap();
     let load = Load::start(vec![node.url.clone()], 0);
     load.wait_for_writes(WRITES);
     let record = tally.stop(load);
@@ -175,7 +174,7 @@ fn files(tally: &mut Tally) -> Result<(), String> {
 fn snapshots(tally: &mut Tally) -> Result<(), String> {
     let folder = tempfile::tempdir().unwrap();
     // These writes need not survive a kill, so they don't wait for the disk.
-    let mut node = Setup::new("damaged", folder.path()).with(&["--durability", "never"]).start();
+    let mut node = Node::start(folder.path(), &["--durability", "never"]);
     let load = Load::start(vec![node.url.clone()], 0);
     load.wait_for_writes(WRITES);
     let mut ballast = Ballast::default();
@@ -229,8 +228,6 @@ fn rejoin(tally: &mut Tally) -> Result<(), String> {
         load.wait_for_writes(WRITES);
         let others = [0, 2].map(|number: usize| cluster.nodes[number].url.clone());
         load.set_targets(others.to_vec());
-        // The folder is deleted below, so other nodes must hold all its likes.
-        cluster.nodes[1].wait_until_replicated();
         cluster.nodes[1].kill();
         let node = &mut cluster.nodes[1];
         let segment = files_with_prefix(&node.setup.data, "journal-").pop().unwrap();
@@ -242,7 +239,7 @@ fn rejoin(tally: &mut Tally) -> Result<(), String> {
         fs::remove_dir_all(&node.setup.data).unwrap();
         load.wait_for_writes(WRITES);
         cluster.nodes[1].restart();
-        cluster.wait_until_formed();
+        wait_until_founded(&Vec::from_iter(cluster.running()));
         load.continue_at(cluster.urls(), WRITES);
         record.merge(&tally.stop(load));
         tally.audit_all(&cluster.running().collect::<Vec<&Node>>(), &record);

@@ -1,10 +1,10 @@
-//! Clients use up the file descriptors of a node while its journal needs a new segment and its peer restarts.
+//! Clients use up the file descriptors of a node while its journal needs a new segment and a peer restarts.
 
 use std::net::TcpStream;
 use std::time::Instant;
 
 use likewise_harness::bulk::{Ballast, Refusal};
-use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::cluster::{form, wait_until_formed};
 use likewise_harness::load::Load;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::record::Record;
@@ -17,7 +17,7 @@ use super::tally::Tally;
 
 pub(crate) const EXHAUSTED: Drill = Drill {
     name: "no-descriptors",
-    fault: "one of two nodes out of file descriptors because of 100 connections, while its journal needs files and its peer restarts; connections closed; no descriptor at all; `kill -9`",
+    fault: "one of three voters out of file descriptors because of 100 connections, while its journal needs files and a peer restarts; connections closed; no descriptor at all; `kill -9`",
     waits: false,
     run: exhausted,
 };
@@ -39,9 +39,8 @@ fn open_files(node: &Node) -> usize {
 
 fn exhausted(tally: &mut Tally) -> Result<(), String> {
     let folder = tempfile::tempdir().unwrap();
-    let mut node = Setup::new("a", folder.path()).start();
-    let mut peer = Setup::new("b", folder.path()).join(&node.address).start();
-    wait_until_formed(&[&node, &peer]);
+    let setups = ["a", "b", "c"].map(|name| Setup::new(name, folder.path()));
+    let [mut node, mut peer, third] = form(setups).try_into().unwrap();
     let mut ballast = Ballast::default();
     let mut all = Record::default();
     for round in 0..tally.rounds_wanted {
@@ -52,14 +51,14 @@ fn exhausted(tally: &mut Tally) -> Result<(), String> {
         ballast.grow(&node.url).unwrap();
         exhaust(&node, &mut peer, &mut ballast, tally);
         tally.worst("p99 of reads during the fault", reader.stop().p99);
-        wait_until_formed(&[&node, &peer]);
+        wait_until_formed(&[&node, &peer, &third]);
         wait_until("a new connection is served", DETECTION_TIMEOUT, || node.check_ready());
         load.wait_for_writes(WRITES);
         node.kill();
         node.restart();
         node.wait_until_ready();
         all.merge(&tally.stop(load));
-        tally.audit_all(&[&node, &peer], &all);
+        tally.audit_all(&[&node, &peer, &third], &all);
         tally.audit_ballast(&node.url, &ballast);
         tally.rounds += 1;
     }

@@ -13,9 +13,9 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 use super::Drill;
 use super::disks::MountedDisk;
-use super::pair::Pair;
 use super::reader::Reader;
 use super::tally::Tally;
+use super::trio::Trio;
 
 pub(crate) const FULL: Drill = Drill {
     name: "full-disk",
@@ -36,49 +36,49 @@ fn full(tally: &mut Tally) -> Result<(), String> {
         let filler = disk.path().join("filler");
         let mut file = File::create(&filler).unwrap();
         file.write_all(&vec![1; FILLER_BYTES]).unwrap();
-        let mut pair = Pair::start(&disk.path());
-        pair.load.wait_for_writes(WRITES);
+        let mut trio = Trio::start(&disk.path());
+        trio.load.wait_for_writes(WRITES);
         let mut ballast = Ballast::default();
         let refused = loop {
-            if let Err(refused) = ballast.grow(&pair.faulty.url) {
+            if let Err(refused) = ballast.grow(&trio.faulty.url) {
                 break refused;
             }
         };
         tally.rounds += 1;
-        for refusal in [refused, pair.refused()] {
+        for refusal in [refused, trio.refused()] {
             assert_eq!((refusal.status, &*refusal.problem), (503, "/problems/read-only"));
             for word in ["no space for", "free space", "reads go on", "safe"] {
                 assert!(refusal.detail.contains(word), "{refusal:?} does not contain {word:?}");
             }
             tally.note(format!("refused with {}", refusal.status));
         }
-        assert_eq!(pair.faulty.readiness().unwrap(), 503, "/readyz of a node with a full disk");
-        let reader = Reader::start(&pair.faulty.url);
-        pair.assert_served(WRITES);
+        assert_eq!(trio.faulty.readiness().unwrap(), 503, "/readyz of a node with a full disk");
+        let reader = Reader::start(&trio.faulty.url);
+        trio.assert_served(WRITES);
         tally.worst("p99 of reads while full", reader.stop().p99);
         if round % 2 == 1 {
-            let before = pair.load.record();
-            pair.faulty.kill();
-            pair.faulty.restart();
-            pair.assert_served(WRITES);
+            let before = trio.load.record();
+            trio.faulty.kill();
+            trio.faulty.restart();
+            trio.assert_served(WRITES);
             let folder = tempfile::tempdir().unwrap();
-            let copy = rescue(&pair.faulty, folder.path());
-            pair.audit_faulty(&copy, tally, &before);
+            let copy = rescue(&trio.faulty, folder.path());
+            trio.audit_faulty(&copy, tally, &before);
             tally.audit_ballast(&copy.url, &ballast);
         }
         // Later writes must succeed because of the freed space, so the disk must still be full.
-        pair.refused();
+        trio.refused();
         std::fs::remove_file(&filler).unwrap();
         drop(file);
         let began = Instant::now();
-        wait_until_writable(&pair);
+        wait_until_writable(&trio);
         tally.worst("writes resumed after space was freed", began.elapsed());
-        pair.load.wait_for_writes(WRITES);
-        while let Err(refused) = ballast.grow(&pair.faulty.url) {
+        trio.load.wait_for_writes(WRITES);
+        while let Err(refused) = ballast.grow(&trio.faulty.url) {
             assert!(began.elapsed() < TIMEOUT, "{refused:?}");
         }
-        let (faulty, other, _folder) = pair.finish(tally);
-        for node in [&faulty, &other] {
+        let (nodes, _folder) = trio.finish(tally);
+        for node in &nodes {
             tally.audit_ballast(&node.url, &ballast);
         }
         tally.count_ballast(&ballast);
@@ -87,8 +87,8 @@ fn full(tally: &mut Tally) -> Result<(), String> {
 }
 
 /// Waits until the node accepts writes again.
-fn wait_until_writable(pair: &Pair) {
-    let url = format!("{}/v1/posts/probe/likes/ann?seen=0", pair.faulty.url);
+fn wait_until_writable(trio: &Trio) {
+    let url = format!("{}/v1/posts/probe/likes/ann?seen=0", trio.faulty.url);
     wait_until("writes succeed again", TIMEOUT, || {
         let answer = agent(TIMEOUT).put(&url).send_empty().map_err(|error| error.to_string())?;
         check(answer.status() == 200, || answer.status().to_string())

@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
 use likewise_harness::load::Load;
-use likewise_harness::node::Setup;
+use likewise_harness::node::Node;
 use likewise_harness::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
@@ -68,7 +68,7 @@ fn idle(tally: &mut Tally) -> Result<(), String> {
     for _ in 0..tally.rounds_wanted.div_ceil(4) {
         let folder = tempfile::tempdir().unwrap();
         let more = ["--connections-max", "10100"];
-        let node = Setup::new("a", folder.path()).with(&more).start();
+        let node = Node::start(folder.path(), &more);
         let load = Load::start(vec![node.url.clone()], 0);
         load.wait_for_writes(300);
         let before = node.process().resident_bytes();

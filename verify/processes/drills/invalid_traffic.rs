@@ -22,14 +22,14 @@ use super::tally::Tally;
 
 pub(crate) const MALFORMED: Drill = Drill {
     name: "malformed",
-    fault: "random, truncated and flipped packets and streams, huge lengths, random bytes after a valid preamble and after a valid first message, sent to the cluster port of one of two nodes",
+    fault: "random, truncated and flipped packets and streams, huge lengths, random bytes after a valid preamble and after a valid first message, sent to the cluster port of one of two voters",
     waits: false,
     run: malformed,
 };
 
 pub(crate) const WRONG_KEY: Drill = Drill {
     name: "wrong-key",
-    fault: "a node with another cluster key and one without a key try to join two nodes",
+    fault: "a node with another cluster key and one without a key try to join two voters",
     waits: false,
     run: wrong_key,
 };
@@ -167,7 +167,8 @@ fn wrong_key(tally: &mut Tally) -> Result<(), String> {
         let before = metric(&a.url, secret).unwrap_or(0.0);
         let other_key = keygen(cluster.folder.path(), &format!("other-{round}"));
         let join = |name: &str| Setup::new(&format!("{name}{round}"), cluster.folder.path());
-        let join = |name: &str| join(name).join(&a.address).join(&b.address);
+        // With one copy, a node takes a like although no peer answers.
+        let join = |name: &str| join(name).one_copy().join(&a.address).join(&b.address);
         let other = join("x").with(&["--cluster-key-file", &other_key]).start();
         let open = join("y").start();
         for outsider in [&other, &open] {

@@ -1,4 +1,4 @@
-//! Two nodes with a cluster key and a relay between them that records their traffic, and a client without the key.
+//! Two voters with a cluster key and a relay between them that records their traffic, and a client without the key.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -37,8 +37,9 @@ impl KeyedCluster {
     pub(crate) fn start() -> Self {
         let folder = tempfile::tempdir().unwrap();
         let key = keygen(folder.path(), "key");
-        let setup_with_key =
-            |name| Setup::new(name, folder.path()).with(&["--cluster-key-file", &key]);
+        let setup_with_key = |name| {
+            Setup::new(name, folder.path()).voters("a,b").with(&["--cluster-key-file", &key])
+        };
         let a = setup_with_key("a").start();
         let b_address = free_address();
         let relay = Relay::recording(b_address);

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use likewise_harness::cluster::Cluster;
 use likewise_harness::load::Load;
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::node::Node;
 use likewise_harness::record::Record;
 
 use super::Drill;
@@ -19,7 +19,7 @@ pub(crate) const ONE: Drill = Drill {
 
 pub(crate) const THREE: Drill = Drill {
     name: "kill-three",
-    fault: "`kill -9` of a random node of three and then of all three, each with restart and audit",
+    fault: "`kill -9` of a random voter of three and then of all three, each with restart and audit",
     waits: false,
     run: three,
 };
@@ -38,7 +38,7 @@ const USERS_PER_KILL: usize = 100_000;
 fn one(tally: &mut Tally) -> Result<(), String> {
     for durability in DURABILITIES {
         let folder = tempfile::tempdir().unwrap();
-        let mut node = Setup::new("a", folder.path()).with(&["--durability", durability]).start();
+        let mut node = Node::start(folder.path(), &["--durability", durability]);
         let load = Load::start(vec![node.url.clone()], 0);
         for _ in 0..tally.rounds_wanted * KILLS_A_ROUND {
             load.wait_for_writes(1 + tally.random.below(WRITES_MAX));

@@ -13,7 +13,7 @@ mod tally;
 mod audit;
 mod reader;
 mod disks;
-mod pair;
+mod trio;
 mod keyed_cluster;
 mod kills;
 mod full_disk;

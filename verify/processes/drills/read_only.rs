@@ -2,9 +2,9 @@
 
 use super::Drill;
 use super::disks::MountedDisk;
-use super::pair::Pair;
 use super::reader::Reader;
 use super::tally::Tally;
+use super::trio::Trio;
 
 pub(crate) const READ_ONLY: Drill = Drill {
     name: "read-only-disk",
@@ -21,12 +21,12 @@ const WRITES: usize = 100;
 fn read_only(tally: &mut Tally) -> Result<(), String> {
     for _ in 0..tally.rounds_wanted {
         let mut disk = MountedDisk::in_a_file(DISK_BYTES)?;
-        let mut pair = Pair::start(&disk.path());
-        pair.load.wait_for_writes(1 + tally.random.below(3 * WRITES));
+        let mut trio = Trio::start(&disk.path());
+        trio.load.wait_for_writes(1 + tally.random.below(3 * WRITES));
         // After an error of the device, ext4 becomes read-only and every write fails.
         disk.remount("abort");
         tally.rounds += 1;
-        let refusal = pair.refused();
+        let refusal = trio.refused();
         assert_eq!((refusal.status, &*refusal.problem), (503, "/problems/read-only"));
         // ext4 gives another error to a sync that is already waiting for the disk at that moment.
         let is_sync = refusal.detail.contains("can't sync");
@@ -37,30 +37,30 @@ fn read_only(tally: &mut Tally) -> Result<(), String> {
             assert!(refusal.detail.contains(word), "{refusal:?} does not contain {word:?}");
         }
         tally.note(format!("refused with {}", refusal.status));
-        let reader = Reader::start(&pair.faulty.url);
-        pair.assert_served(WRITES);
+        let reader = Reader::start(&trio.faulty.url);
+        trio.assert_served(WRITES);
         tally.worst("p99 of reads while read-only", reader.stop().p99);
-        let before = pair.load.record();
-        pair.faulty.kill();
+        let before = trio.load.record();
+        trio.faulty.kill();
 
         // The journal of the file system must be replayed while the device is writable.
         disk.unmount();
         disk.mount(&["-o", "loop"])?;
         disk.remount("ro");
-        let http = pair.faulty.url.trim_start_matches("http://").to_owned();
-        pair.faulty.setup.http = http;
-        pair.faulty.setup.cluster = Some(pair.faulty.address.clone());
-        let log = pair.faulty.try_start().expect_err("the node started on a read-only disk");
+        let http = trio.faulty.url.trim_start_matches("http://").to_owned();
+        trio.faulty.setup.http = http;
+        trio.faulty.setup.cluster = Some(trio.faulty.address.clone());
+        let log = trio.faulty.try_start().expect_err("the node started on a read-only disk");
         for word in ["Read-only file system", "check the disk", "faulty"] {
             assert!(log.contains(word), "{log:?} does not contain {word:?}");
         }
         tally.note("start refused with folder and cause".to_owned());
 
         disk.remount("rw");
-        pair.faulty.restart();
-        pair.audit_faulty(&pair.faulty, tally, &before);
-        pair.load.wait_for_writes(WRITES);
-        drop(pair.finish(tally));
+        trio.faulty.restart();
+        trio.audit_faulty(&trio.faulty, tally, &before);
+        trio.load.wait_for_writes(WRITES);
+        drop(trio.finish(tally));
     }
     Ok(())
 }

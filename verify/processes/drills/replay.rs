@@ -14,7 +14,7 @@ use super::tally::Tally;
 
 pub(crate) const REPLAYED: Drill = Drill {
     name: "replay",
-    fault: "all packets and streams to one of two nodes recorded and replayed to both from another address: at once, after `kill -9` and restart, and after more than a minute",
+    fault: "all packets and streams to one of two voters recorded and replayed to both from another address: at once, after `kill -9` and restart, and after more than a minute",
     waits: true,
     run: replay,
 };

@@ -30,8 +30,6 @@ const NODES: u8 = 5;
 /// The log filter under which nodes log the version of each link.
 const LOG: &str = "info,likewise::cluster::link=debug";
 
-const VOTERS: [&str; 3] = ["a", "b", "c"];
-
 /// The version of the protocol that only the next release knows.
 const NEXT: u8 = Versions::SPOKEN.newest + 1;
 
@@ -82,11 +80,7 @@ fn rolling(tally: &mut Tally) -> Result<(), String> {
 
 /// A cluster of the old version.
 fn start(releases: &Releases) -> Cluster {
-    let settings = ["--voters", &VOTERS.join(","), "--log", LOG];
-    let cluster = Cluster::start_binary(&releases.old, NODES, &settings);
-    let voters = cluster.running().filter(|node| VOTERS.contains(&&*node.setup.name));
-    voters.for_each(Node::wait_until_voting);
-    cluster
+    Cluster::start_binary(&releases.old, NODES, &["--log", LOG])
 }
 
 /// The two versions.

@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
 use likewise_harness::load::Load;
-use likewise_harness::node::Setup;
+use likewise_harness::node::Node;
 
 use super::Drill;
 use super::reader::Reader;
@@ -81,7 +81,7 @@ fn assert_closed(clients: &[SlowClient], timeout: Duration, status: &str) -> Dur
 
 fn slow(tally: &mut Tally) -> Result<(), String> {
     let folder = tempfile::tempdir().unwrap();
-    let node = Setup::new("a", folder.path()).start();
+    let node = Node::start(folder.path(), &[]);
     let load = Load::start(vec![node.url.clone()], 0);
     // A round takes half a minute.
     for _ in 0..tally.rounds_wanted.div_ceil(10) {

@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::Duration;
 
-use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::cluster::{form, wait_until_formed};
 use likewise_harness::load::{Load, Options};
 use likewise_harness::node::Setup;
 use likewise_harness::record::Record;
@@ -14,7 +14,7 @@ use super::tally::Tally;
 
 pub(crate) const SLOW: Drill = Drill {
     name: "slow-disk",
-    fault: "each `fdatasync` of one of two nodes delayed by 200 ms (strace), then `kill -9` and restart",
+    fault: "each `fdatasync` of one of three voters delayed by 200 ms (strace), then `kill -9` and restart",
     waits: false,
     run: slow,
 };
@@ -53,9 +53,9 @@ fn check_tracer() -> Result<(), String> {
 fn slow(tally: &mut Tally) -> Result<(), String> {
     check_tracer()?;
     let folder = tempfile::tempdir().unwrap();
-    let other = Setup::new("other", folder.path()).start();
-    let mut node = Setup::new("slow", folder.path()).join(&other.address).under(&TRACER).start();
-    wait_until_formed(&[&node, &other]);
+    let setup = |name| Setup::new(name, folder.path());
+    let setups = [setup("other"), setup("third"), setup("slow").under(&TRACER)];
+    let [other, third, mut node] = form(setups).try_into().unwrap();
     let mut all = Record::default();
     for round in 0..tally.rounds_wanted.div_ceil(2) {
         let patient = Options { timeout: RESPONSE_TIMEOUT, ..Options::shuffled(round * 200_000) };
@@ -84,10 +84,10 @@ fn slow(tally: &mut Tally) -> Result<(), String> {
             now
         });
         load.wait_for_writes(1);
-        wait_until_formed(&[&node, &other]);
+        wait_until_formed(&[&node, &other, &third]);
         all.merge(&tally.stop(load));
         all.merge(&tally.stop(fast));
-        tally.audit_all(&[&node, &other], &all);
+        tally.audit_all(&[&node, &other, &third], &all);
         tally.rounds += 1;
     }
     Ok(())

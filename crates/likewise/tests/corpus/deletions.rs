@@ -56,7 +56,7 @@ fn assert_deletions_stand(node: &Node) {
 fn the_cluster_opens_with_the_same_likes_and_deletions() {
     let (recording, folder) = (recording(), tempfile::tempdir().unwrap());
     let unpacked = |name: &str| {
-        let setup = with_key(&recording, name, folder.path());
+        let setup = with_key(&recording, name, folder.path()).one_copy();
         unpack(&recording, name, &setup.data);
         setup
     };
@@ -73,7 +73,7 @@ fn the_cluster_opens_with_the_same_likes_and_deletions() {
 #[test]
 fn its_backup_restores_the_same_likes_and_deletions() {
     let (recording, folder) = (recording(), tempfile::tempdir().unwrap());
-    let node = with_key(&recording, "new", folder.path()).start();
+    let node = with_key(&recording, "new", folder.path()).sole_voter().start();
     node.wait_until_ready();
     let backup = recording.file("likes.backup");
     let restored = binary::run(&["restore", backup.to_str().unwrap(), "--url", &node.url]);

@@ -88,7 +88,7 @@ pub(crate) fn member(name: &str, folder: &Path, key_file: &Path) -> Setup {
     let key_file = key_file.to_str().unwrap();
     let more = ["--cluster-name", CLUSTER, "--cluster-key-file", key_file, "--voters", VOTERS];
     // The tests start a recorded voter without the other voters.
-    Setup::new(name, folder).with(&more).with(&["--min-copies", "1"])
+    Setup::new(name, folder).with(&more).one_copy()
 }
 
 /// The node that wrote the recorded folder, not started yet.

@@ -35,7 +35,7 @@ fn releases_with_members() -> Vec<Version> {
 /// Starts a node on a recorded folder. The recorded ports may belong to other programs, so the node gets `own` as its
 /// previous address, and `of_peer` as the address of its peer.
 fn start(release: &Version, name: &str, folder: &Path, own: &str, of_peer: &str) -> Node {
-    let setup = with_key(release, ORIGINAL, folder);
+    let setup = with_key(release, ORIGINAL, folder).one_copy();
     unpack(release, name, &setup.data);
     let mut content: Value =
         serde_json::from_str(&release.text(&format!("{name}/members"))).unwrap();

@@ -42,9 +42,9 @@ pub(crate) fn with_key(release: &Version, name: &str, folder: &Path) -> Setup {
     Setup::new(name, folder).with(&flags)
 }
 
-/// A node of the recorded cluster. The cluster began with the shards `a` and `b`, and `c` was opened later.
+/// A node of the recorded cluster, which has one copy. The cluster began with the shards `a` and `b`, and `c` was opened later.
 fn in_shard(release: &Version, name: &str, folder: &Path) -> Setup {
-    with_key(release, name, folder).with(&["--shards", "a,b", "--shard", name])
+    with_key(release, name, folder).one_copy().with(&["--shards", "a,b", "--shard", name])
 }
 
 /// Starts the nodes of the recorded cluster.
@@ -215,7 +215,7 @@ fn a_backup_and_the_target_of_a_continuous_backup_are_restored_whole() {
     for release in releases() {
         for name in ["likes.backup", "continuous"] {
             let folder = tempfile::tempdir().unwrap();
-            let setup = with_key(&release, "new", folder.path());
+            let setup = with_key(&release, "new", folder.path()).sole_voter();
             assert_whole(&release, &node_after("restore", &release.file(name), setup));
         }
     }
@@ -248,7 +248,8 @@ fn a_follower_continues_the_series_in_a_target_if_it_records_node_ids() {
         let series = std::fs::read_dir(&target).unwrap().count();
         assert_eq!(series, if has_node_ids { 1 } else { 2 });
 
-        let restored = node_after("restore", &target, with_key(&release, "new", folder.path()));
+        let restored =
+            node_after("restore", &target, with_key(&release, "new", folder.path()).sole_voter());
         let found = export(&restored);
         let recorded = recorded_export(&release);
         assert!(found.is_superset(&recorded), "{found:?}");
@@ -264,7 +265,7 @@ pub(crate) fn anonymous_setups(release: &Version, folder: &Path) -> [(&'static s
     let flags = ["--anonymous", "--tokens-file", tokens.to_str().unwrap()];
     [
         ("visitor-of-single.json", Setup::single(&folder.join("single")).with(&flags)),
-        ("visitor-of-cluster.json", with_key(release, "member", folder).with(&flags)),
+        ("visitor-of-cluster.json", with_key(release, "member", folder).sole_voter().with(&flags)),
     ]
 }
 

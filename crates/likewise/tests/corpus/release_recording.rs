@@ -152,8 +152,8 @@ fn write_round(node: &Node, round: u32) {
 
 /// Records the folder of a node that knows a peer, and a copy of that folder on which a node has gone silent.
 fn record_members(release: &Version, scratch: &Path) {
-    let mut peer = with_key(release, PEER, scratch).start();
-    let mut original = with_key(release, ORIGINAL, scratch).join(&peer.address).start();
+    let mut peer = with_key(release, PEER, scratch).one_copy().start();
+    let mut original = with_key(release, ORIGINAL, scratch).one_copy().join(&peer.address).start();
     wait_until_formed(&[&peer, &original]);
     wait_for_text(&original.setup.data.join("members"), &format!("\"{PEER}\""));
     let data = scratch.join(COPY);

@@ -92,7 +92,7 @@ fn no_command_takes_a_part_of_a_long_answer_for_all() {
 fn commands_go_on_to_a_node_that_answers() {
     let folder = tempfile::tempdir().unwrap();
     let healthy = in_memory();
-    let joining = Node::start(folder.path(), &["--cluster=127.0.0.1:0", "--expect-nodes=3"]);
+    let joining = Node::start(folder.path(), &["--cluster=127.0.0.1:0", "--voters=tested,b,c"]);
     let (mut dead, file) = (in_memory(), folder.path().join("likes.backup"));
     let of_dead = proxy(&dead.url, u64::MAX);
     dead.kill();

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use likewise_backup::reader::{Content, Reader};
-use likewise_harness::cluster::Cluster;
-use likewise_harness::node::Node;
+use likewise_harness::cluster::{Cluster, wait_until_founded};
+use likewise_harness::node::{Node, ONE_COPY};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
 
@@ -176,7 +176,8 @@ fn a_bulk_write_arrives_whole_after_a_killed_process_without_a_replay() {
 
 #[test]
 fn a_consumer_keeps_its_node_while_it_asks_others_until_that_node_is_lost() {
-    let mut cluster = Cluster::start(3);
+    // Only with one copy can an acknowledged like be lost with its node.
+    let mut cluster = Cluster::start_with(3, &[ONE_COPY]);
     cluster.nodes.iter().for_each(Node::wait_until_ready);
     let mut consumer = Consumer::default();
     consumer.catch_up(&cluster.nodes[0]);
@@ -205,8 +206,8 @@ fn a_consumer_keeps_its_node_while_it_asks_others_until_that_node_is_lost() {
 
 #[test]
 fn one_shard_goes_on_while_another_is_waited_for_and_then_replayed() {
-    let (mut nodes, _folder) = sharded::start(&["a1", "b1", "b2"], &[]);
-    nodes.iter().for_each(Node::wait_until_ready);
+    let (mut nodes, _folder) = sharded::start(&["a1", "b1", "b2", "b3", "a2"], &[]);
+    wait_until_founded(&Vec::from_iter(&nodes));
     let mut consumer = Consumer::default();
     consumer.catch_up(&nodes[1]);
     write_many(&nodes[1], 500);
@@ -214,7 +215,7 @@ fn one_shard_goes_on_while_another_is_waited_for_and_then_replayed() {
     assert_eq!((consumer.rows.len(), consumer.sweeps), (500, 1));
     nodes[1].wait_until_replicated();
     nodes[1].kill();
-    wait_until("the other node of the shard is asked", TIMEOUT, || {
+    wait_until("another node of the shard is asked", TIMEOUT, || {
         let answer = client(&nodes[0]).delete("/v1/users/u0");
         check(answer.status == 200, || answer.text().to_owned())
     });
@@ -234,7 +235,7 @@ fn write_many_kinds(node: &Node) {
 
 #[test]
 fn a_request_waits_for_a_change_in_any_shard() {
-    let (nodes, _folder) = sharded::start(&["a1", "b1"], &[]);
+    let (nodes, _folder) = sharded::start(sharded::PAIRS, &[]);
     nodes.iter().for_each(Node::wait_until_ready);
     let mut consumer = Consumer::default();
     consumer.catch_up(&nodes[0]);

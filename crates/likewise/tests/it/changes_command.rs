@@ -9,7 +9,7 @@ use std::process::{Command, Output, Stdio};
 use likewise_harness::binary;
 use likewise_harness::cluster::Cluster;
 use likewise_harness::log::Log;
-use likewise_harness::node::{FAULTS, Node};
+use likewise_harness::node::{FAULTS, Node, ONE_COPY};
 use likewise_harness::process::Process;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::Value;
@@ -120,7 +120,8 @@ fn a_follower_outlasts_a_restart_and_has_its_file_to_itself() {
 
 #[test]
 fn a_node_that_is_cut_off_is_left_for_another_unless_it_is_the_last() {
-    let mut cluster = Cluster::start_with(3, &[FAULTS]);
+    // The last node takes a like alone.
+    let mut cluster = Cluster::start_with(3, &[FAULTS, ONE_COPY]);
     cluster.nodes.iter().for_each(Node::wait_until_ready);
     let (feed, urls) = (Feed::start(), cluster.urls());
     let flags = ["--url", &urls.join(","), "--patience", "0s"];

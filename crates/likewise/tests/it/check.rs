@@ -213,7 +213,7 @@ fn an_open_node_on_loopback_is_found_if_a_setting_lets_strangers_in() {
     ];
     for (flag, expected) in cases {
         let folder = tempfile::tempdir().unwrap();
-        let node = Setup::new("open", folder.path()).with(&[flag]).start();
+        let node = Setup::new("open", folder.path()).sole_voter().with(&[flag]).start();
         node.wait_until_ready();
         assert_eq!(findings(&node, &["--accept=no-backup"]), expected, "{flag}");
         if expected == ["open-node"] {
@@ -254,9 +254,9 @@ fn only_admins_and_the_log_learn_which_node_is_open() {
             .unwrap();
         format!("--token-file={file}")
     });
-    let mut guarded =
-        Setup::new("guarded", folder.path()).with(&["--tokens-file", &tokens]).start();
-    let open = Setup::new("forgotten", folder.path()).join(&guarded.address).start();
+    let setup = |name| Setup::new(name, folder.path()).voters("guarded,forgotten");
+    let mut guarded = setup("guarded").with(&["--tokens-file", &tokens]).start();
+    let open = setup("forgotten").join(&guarded.address).start();
     guarded.wait_for_log("A client needs no token at forgotten.");
     assert!(findings(&guarded, &[&admin]).contains(&"open-node".to_owned()));
 

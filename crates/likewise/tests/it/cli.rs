@@ -9,7 +9,7 @@ use likewise_harness::binary;
 use likewise_harness::cluster::Cluster;
 use likewise_harness::command::{output, run, run_with_input};
 use likewise_harness::log::Log;
-use likewise_harness::node::Node;
+use likewise_harness::node::{Node, ONE_COPY};
 use likewise_harness::process::Process;
 use likewise_harness::wait::TIMEOUT;
 use serde_json::{Value, json};
@@ -360,15 +360,15 @@ fn a_waiting_erasure_says_that_a_disk_has_the_id() {
 #[test]
 fn a_waiting_erasure_names_a_voter_that_is_no_member() {
     // With two copies, no node would be ready before it has met all voters.
-    let flags = ["--erase-within", "1s", "--voters", "a,b,c", "--min-copies", "1"];
+    let flags = ["--erase-within", "1s", "--voters", "a,b,c", ONE_COPY];
     let cluster = Cluster::start_with(2, &flags);
     assert_erasure_waits(&cluster.nodes[0], "waiting for c (a voter");
 }
 
 #[test]
 fn a_waiting_erasure_outlasts_a_reopening_and_a_forgotten_member() {
-    let mut cluster = Cluster::start_with(2, &["--erase-within", "1s"]);
-    let [node, absent] = &mut cluster.nodes[..] else { panic!("two nodes") };
+    let mut cluster = Cluster::start_with(3, &["--erase-within", "1s", "--voters=a,b"]);
+    let [node, _, absent] = &mut cluster.nodes[..] else { panic!("three nodes") };
     output(&absent.url, &["like", "p", "carl"]);
     let absent_id = absent.id();
     absent.stop();

@@ -12,8 +12,10 @@ use crate::api::client::{Answer, Client};
 use crate::sharded;
 
 /// A node that waits for two copies. The first letter of its name is its zone.
+///
+/// The only voter is `a1`. So that node has its majority at once, and only the zones decide whether it takes writes.
 pub(crate) fn setup(name: &str, folder: &Path) -> Setup {
-    Setup::new(name, folder).with(&["--min-copies", "2", "--zone", &name[..1]])
+    Setup::new(name, folder).voters("a1").with(&["--min-copies", "2", "--zone", &name[..1]])
 }
 
 fn client(node: &Node) -> Client {
@@ -106,7 +108,8 @@ fn a_write_that_no_other_zone_confirms_has_an_unknown_outcome() {
 fn commands_go_on_to_a_node_that_takes_writes_and_different_settings_are_reported() {
     let folder = tempfile::tempdir().unwrap();
     let strict = setup("a1", folder.path()).start();
-    let lax = Setup::new("a2", folder.path()).with(&["--zone", "a"]).join(&strict.address).start();
+    let lax = Setup::new("a2", folder.path()).voters("a1").one_copy().with(&["--zone", "a"]);
+    let lax = lax.join(&strict.address).start();
     lax.wait_until_ready();
     let cluster =
         cluster_when(&lax, "it notices", |view| view["copies"]["settings_differ"] == true);

@@ -139,7 +139,7 @@ fn measured() -> Known {
     let _other = Setup { name: "other".to_owned(), ..Setup::single(folders[1].path()) }
         .with(&joining)
         .start();
-    let shards = ["--cluster", "127.0.0.1:0", "--shards", "a,b", "--shard", "a"];
+    let shards = ["--cluster", "127.0.0.1:0", "--shards", "a,b", "--shard", "a", "--voters=tested"];
     let mut known = Known::default();
     known.add(&page(&Node::start(folders[2].path(), &shards)));
     let target = folders[3].path().to_str().unwrap();

@@ -11,7 +11,7 @@ use tokio::net::TcpStream;
 fn a_seed_that_does_not_resolve_is_a_warning() {
     let folder = tempfile::tempdir().unwrap();
     // The resolver rejects an empty label without asking a name server.
-    let mut node = Setup::new("a", folder.path()).join("no..seed:9293").start();
+    let mut node = Setup::new("a", folder.path()).sole_voter().join("no..seed:9293").start();
     let line = node.wait_for_log("can't resolve a seed");
     assert!(line.contains("WARN") && line.contains("no..seed:9293"), "{line}");
 }
@@ -35,7 +35,7 @@ async fn dial(node: &Node, hello: &[u8]) -> SecureChannel<TcpStream> {
 #[tokio::test]
 async fn a_handshake_that_the_peer_abandons_does_not_replace_its_link() {
     let folder = tempfile::tempdir().unwrap();
-    let node = Setup::new("a", folder.path()).start();
+    let node = Setup::new("a", folder.path()).sole_voter().start();
     let hello = hello_of_peer();
     let mut link = dial(&node, &hello).await;
     // More frames than a node sends when a link opens.
@@ -55,7 +55,7 @@ fn assert_refused_with_the_remedy(node: &mut Node) {
 #[tokio::test]
 async fn a_peer_with_an_older_protocol_is_refused_in_the_handshake() {
     let folder = tempfile::tempdir().unwrap();
-    let mut node = Setup::new("a", folder.path()).start();
+    let mut node = Setup::new("a", folder.path()).sole_voter().start();
     let stream = TcpStream::connect(&node.address).await.unwrap();
     let versions = Versions { oldest: 3, newest: 3 };
     let opened = handshake::open(stream, &secret(), &hello_of_peer(), versions).await;
@@ -67,7 +67,7 @@ async fn a_peer_with_an_older_protocol_is_refused_in_the_handshake() {
 #[tokio::test]
 async fn a_peer_of_an_older_release_is_refused_after_its_hello() {
     let folder = tempfile::tempdir().unwrap();
-    let mut node = Setup::new("a", folder.path()).start();
+    let mut node = Setup::new("a", folder.path()).sole_voter().start();
     let hello = String::from_utf8(hello_of_peer()).unwrap();
     let hello = hello.replace(env!("CARGO_PKG_VERSION"), "0.9.0");
     let mut link = dial(&node, hello.as_bytes()).await;

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use likewise_harness::binary;
+use likewise_harness::cluster::form;
 use likewise_harness::command::{output, run};
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
@@ -137,10 +138,9 @@ fn only_the_files_that_a_start_needs_are_missed() {
 #[test]
 fn the_watch_follows_the_journal_into_a_new_segment_and_the_peers_hear_of_its_loss() {
     let folder = tempfile::tempdir().unwrap();
-    let mut harmed = Setup::new("harmed", folder.path()).with(&["--erase-within=1s"]).start();
-    let mut peer = Setup::new("peer", folder.path()).join(&harmed.address).start();
-    harmed.wait_until_ready();
-    peer.wait_until_ready();
+    let setup = |name| Setup::new(name, folder.path());
+    let setups = [setup("harmed").with(&["--erase-within=1s"]), setup("peer"), setup("third")];
+    let [mut harmed, mut peer, _third] = form(setups).try_into().unwrap();
     output(&harmed.url, &["like", "p", "ann"]);
     output(&harmed.url, &["erase", "ann"]);
     // An erasure takes three snapshots. After them, the journal begins no further segment.
@@ -173,8 +173,14 @@ fn the_secret_for_visitors_and_the_files_of_a_shard_are_missed_too() {
     let token_file = folder.path().join("token").display().to_string();
     fs::write(&token_file, token).unwrap();
     let with_visitors = ["--tokens-file", &tokens, "--anonymous"];
-    let with_shards =
-        ["--tokens-file", &tokens, "--shards=a,b", "--shard=a", "--cluster=127.0.0.1:0"];
+    let with_shards = [
+        "--tokens-file",
+        &tokens,
+        "--shards=a,b",
+        "--shard=a",
+        "--cluster=127.0.0.1:0",
+        "--voters=tested",
+    ];
     for (name, flags) in [("anonymous.key", &with_visitors[..]), ("shards", &with_shards)] {
         let data = folder.path().join(name);
         let node = Node::start(&data, flags);

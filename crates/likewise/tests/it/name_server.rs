@@ -34,7 +34,7 @@ fn a_name_server_that_never_answers_does_not_delay_shutdown() {
     let text = format!("nameserver {SERVER}\noptions {OPTIONS}\n");
     std::fs::write(&resolver, text).unwrap();
     let data = folder.path().join("data");
-    let more = ["--cluster", ANY_PORT, "--join", "likes-9.likes.test:9293"];
+    let more = ["--cluster", ANY_PORT, "--voters=tested", "--join", "likes-9.likes.test:9293"];
     // In its own mount namespace, only the node uses this name server.
     let mount = "mount --bind \"$0\" /etc/resolv.conf && exec \"$@\"";
     let under = ["unshare", "--mount", "sh", "-c", mount, resolver.to_str().unwrap()];

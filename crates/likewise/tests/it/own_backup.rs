@@ -350,7 +350,7 @@ fn the_check_and_the_metrics_know_the_last_restore_point() {
 fn settings_with_which_a_backup_would_lack_something_are_refused() {
     let folder = tempfile::tempdir().unwrap();
     let alone = Setup::single(&folder.path().join("data"));
-    let member = Setup::new("member", folder.path());
+    let member = Setup::new("member", folder.path()).sole_voter();
     for (setup, remedy) in [
         (alone.with(&["--anonymous"]), "likewise keygen FILE"),
         (member.with(&["--shards", "a,b", "--shard", "a"]), "likewise backup --follow"),

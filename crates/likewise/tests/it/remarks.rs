@@ -7,7 +7,7 @@ use std::process::{Command, Output, Stdio};
 use likewise_harness::binary;
 use likewise_harness::command::{output, run, run_with_input};
 use likewise_harness::log::Log;
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::node::{Node, ONE_COPY, Setup};
 use likewise_harness::process::Process;
 use likewise_harness::wait::TIMEOUT;
 use rustix::fs::{Mode, OFlags, open};
@@ -162,7 +162,7 @@ fn a_node_of_a_cluster_says_that_it_waits_for_no_copy() {
             .is_some()
     };
     let start = |name, flags| Setup::new(name, folder.path()).with(flags).start();
-    assert!(names_flag(start("one", &["--min-copies", "1"])));
+    assert!(names_flag(start("one", &[ONE_COPY])));
     assert!(!names_flag(start("a", &["--voters", "a,b,c"])));
     assert!(!names_flag(copies::setup("a1", folder.path()).start()));
     assert!(!names_flag(Setup::single(&folder.path().join("single")).start()));

@@ -7,7 +7,6 @@ use std::time::{Instant, SystemTime};
 use serde::Deserialize;
 
 use super::likes::{RISING_POSTS, last_version};
-use super::outcomes::Click;
 use super::{Pattern, Shared};
 use crate::bulk::Refusal;
 use crate::client::{agent, send};
@@ -98,7 +97,6 @@ impl Client {
 
     /// Raises a like to `version`, and returns whether a node has acknowledged that.
     fn click(&mut self, like: usize, version: u32) -> bool {
-        let start = Instant::now();
         // The attempt is recorded first. Otherwise an audit could find the version at a node, and report it as never sent.
         self.shared.outcomes().record.attempted(like, version);
         let method = if version % 2 == 1 { "PUT" } else { "DELETE" };
@@ -125,7 +123,7 @@ impl Client {
         assert!(is_right, "version {version} of like {like} was answered with {answer:?}");
         let mut outcomes = self.shared.outcomes();
         outcomes.record.acknowledged(like, version);
-        outcomes.clicks.push(Click { like, version, time: start..Instant::now() });
+        outcomes.clicks += 1;
         true
     }
 

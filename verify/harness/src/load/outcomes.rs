@@ -1,8 +1,7 @@
 //! What the clients of a load have done and seen, and the checks of it.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::record::Record;
 use crate::stock::{Rows, Stock};
@@ -12,8 +11,8 @@ use crate::stock::{Rows, Stock};
 pub struct Outcomes {
     /// The attempted and the acknowledged version of each like.
     pub record: Record,
-    /// The acknowledged writes.
-    pub clicks: Vec<Click>,
+    /// The number of acknowledged writes.
+    pub clicks: usize,
     /// The number of requests, without retries.
     pub requests: u64,
     /// The requests of which all attempts failed.
@@ -26,15 +25,6 @@ pub struct Outcomes {
     pub linearizable: usize,
     /// The longest time until a response, including the retry.
     pub slowest: Duration,
-}
-
-/// An acknowledged write.
-#[derive(Debug)]
-pub struct Click {
-    pub(super) like: usize,
-    pub(super) version: u32,
-    /// The time from the request to the response.
-    pub(super) time: Range<Instant>,
 }
 
 impl Outcomes {
@@ -50,31 +40,11 @@ impl Outcomes {
 
     /// Asserts that the last acknowledged click on each like stands, and that the other likes are those of the stock.
     pub fn assert_standing(&self, stock: Stock, export: &Rows) {
-        self.assert_standing_except(stock, export, None);
-    }
-
-    /// Like [`Self::assert_standing`], but clicks during the time `unreplicated` may be lost. Returns how many likes had such a
-    /// click as their last one, and how many of those have lost it.
-    pub fn assert_standing_except(
-        &self,
-        stock: Stock,
-        export: &Rows,
-        unreplicated: Option<&Range<Instant>>,
-    ) -> (usize, usize) {
-        // The highest version of each like that was acknowledged outside of that time.
-        let mut safe = Record::default();
-        for Click { like, version, time } in &self.clicks {
-            if unreplicated.is_none_or(|risk| time.end < risk.start || time.start > risk.end) {
-                safe.acknowledged(*like, *version);
-            }
-        }
-        let (mut wrong, mut at_risk, mut lost) = (Vec::new(), 0, 0);
+        let mut wrong = Vec::new();
         for (&like, sent) in &self.record.likes {
             let number = like as u64;
-            let least = safe.of(like).acknowledged.max(stock.first_version(number));
+            let least = sent.acknowledged.max(stock.first_version(number));
             let version = export.row(number).version;
-            at_risk += usize::from(least < sent.acknowledged);
-            lost += usize::from(version < sent.acknowledged);
             if !(least..=sent.attempted).contains(&version) {
                 wrong.push(format!("{:?} has version {version}: {sent:?}", stock.ids(number)));
             }
@@ -86,7 +56,6 @@ impl Outcomes {
             }
         }
         assert!(wrong.is_empty(), "wrong likes: {}", summary(&wrong));
-        (at_risk, lost)
     }
 }
 

@@ -156,7 +156,7 @@ fn random_requests_have_the_responses_of_a_single_node() {
 /// One of the two nodes holds the post, and the other one forwards the writes.
 #[test]
 fn a_write_names_the_choice_that_it_has_replaced() {
-    let (nodes, _folder) = sharded::start(&["a1", "b1"], &["--in-memory"]);
+    let (nodes, _folder) = sharded::start(sharded::PAIRS, &[]);
     wait_until_formed(&nodes.iter().collect::<Vec<_>>());
     for (number, user) in [(0_u64, "ann"), (1, "bob")] {
         let mut client = Client::connect(sharded::address(&nodes[number as usize]));
@@ -179,7 +179,7 @@ fn a_write_names_the_choice_that_it_has_replaced() {
 /// The lines of a body take effect in their order, although the node sends them on in chunks.
 #[test]
 fn a_bulk_write_unlikes_what_it_has_liked_before() {
-    let (nodes, _folder) = sharded::start(&["a1", "b1"], &["--in-memory"]);
+    let (nodes, _folder) = sharded::start(sharded::PAIRS, &[]);
     wait_until_formed(&nodes.iter().collect::<Vec<_>>());
     let mut clients = [0, 1].map(|node| Client::connect(sharded::address(&nodes[node])));
     for round in 0..10 {
@@ -203,7 +203,7 @@ fn a_bulk_write_unlikes_what_it_has_liked_before() {
 
 #[test]
 fn every_node_lists_reactions_that_exceed_a_message_between_nodes() {
-    let (nodes, _folder) = sharded::start(&["a1", "b1"], &["--in-memory"]);
+    let (nodes, _folder) = sharded::start(sharded::PAIRS, &[]);
     wait_until_formed(&nodes.iter().collect::<Vec<_>>());
     let mut writer = Client::connect(sharded::address(&nodes[0]));
     let kinds = Vec::from_iter((0..15_000).map(|number| format!("{number:k>250}")));

@@ -273,7 +273,7 @@ fn only_a_token_can_date_a_like() {
 
 #[test]
 fn no_future_like_counts_in_a_window_of_any_shard() {
-    let (nodes, _folder) = sharded::start(&["a1", "b1"], &[]);
+    let (nodes, _folder) = sharded::start(sharded::PAIRS, &[]);
     wait_until_formed(&nodes.iter().collect::<Vec<_>>());
     let soon = humantime::format_rfc3339(SystemTime::now() + 10 * TIMEOUT).to_string();
     let lines =

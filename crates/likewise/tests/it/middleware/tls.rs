@@ -232,8 +232,9 @@ fn after_a_pause_the_click_of_a_cancelled_http2_stream_does_not_run() {
     let cancel = |stream: u8| frame(3, 0, stream, &[0, 0, 0, 8]);
     let folder = tempfile::tempdir().unwrap();
     // A node that knows of no other node never drops a click.
-    let (node, pair, _) = node_with(folder.path(), "localhost", &["--cluster", ANY_PORT]);
-    let _peer = Setup::new("peer", folder.path()).join(&node.address).start();
+    let voters = "--voters=tested,peer";
+    let (node, pair, _) = node_with(folder.path(), "localhost", &["--cluster", ANY_PORT, voters]);
+    let _peer = Setup::new("peer", folder.path()).with(&[voters]).join(&node.address).start();
     wait_until("the node knows its peer", TIMEOUT, || {
         let answer = Secure::connect(&node.url, &pair).unwrap().get("/v1/cluster").unwrap();
         check(answer.contains(r#""name":"peer""#), || answer)

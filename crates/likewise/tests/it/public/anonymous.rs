@@ -45,10 +45,15 @@ fn a_token_is_valid_on_all_nodes_and_after_the_cluster_key_was_replaced() {
     let keys = key_file::generate().unwrap();
     let (file, argument) = written(folder.path(), "cluster.key", &keys);
     let setup = |name| {
-        Setup::new(name, folder.path()).with(&["--anonymous", "--cluster-key-file", &argument])
+        Setup::new(name, folder.path()).voters("a,b").with(&[
+            "--anonymous",
+            "--cluster-key-file",
+            &argument,
+        ])
     };
     let a = setup("a").start();
     let mut b = setup("b").join(&a.address).start();
+    [&a, &b].into_iter().for_each(Node::wait_until_ready);
     let visitor = Caller::anonymous(&a);
     visitor.expect(&b, 200, &["PUT /v1/posts/p/likes/<ME>"]);
     wait_until("the like is replicated", TIMEOUT, || {
@@ -70,8 +75,9 @@ fn a_token_is_valid_on_all_nodes_and_after_the_cluster_key_was_replaced() {
 fn tokens_outlive_the_growth_into_a_cluster_and_a_node_without_their_secret_is_named() {
     let folder = tempfile::tempdir().unwrap();
     let (_, key) = written(folder.path(), "cluster.key", &key_file::generate().unwrap());
-    let setup =
-        |name| Setup::new(name, folder.path()).with(&["--anonymous", "--cluster-key-file", &key]);
+    // The first node stays the only voter, as in the first step of the growth.
+    let flags = ["--anonymous", "--cluster-key-file", &key];
+    let setup = |name| Setup::new(name, folder.path()).voters("a").with(&flags);
     let alone = Setup { cluster: None, ..Setup::new("a", folder.path()) };
     let alone = alone.with(&["--anonymous"]).start();
     let early = Caller::anonymous(&alone);
@@ -164,8 +170,8 @@ fn an_identity_provider_can_not_issue_the_id_of_an_anonymous_visitor() {
 fn the_last_node_of_a_cluster_warns_without_the_key_and_keeps_its_visitors_with_it() {
     let folder = tempfile::tempdir().unwrap();
     let (_, key) = written(folder.path(), "cluster.key", &key_file::generate().unwrap());
-    let setup =
-        |name| Setup::new(name, folder.path()).with(&["--anonymous", "--cluster-key-file", &key]);
+    let flags = ["--anonymous", "--cluster-key-file", &key];
+    let setup = |name| Setup::new(name, folder.path()).voters("a,b").with(&flags);
     let mut a = setup("a").start();
     let mut b = setup("b").join(&a.address).start();
     b.wait_until_ready();

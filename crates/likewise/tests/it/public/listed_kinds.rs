@@ -1,5 +1,6 @@
 //! `--kinds`: what clients can write, and how an emoji is spelled.
 
+use likewise_harness::cluster::form;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
@@ -107,8 +108,8 @@ fn a_user_removes_likes_from_before_the_list_and_leaves_no_new_entry() {
 #[test]
 fn replication_and_restores_ignore_the_list() {
     let folder = tempfile::tempdir().unwrap();
-    let free = Setup::new("a", folder.path()).start();
-    let strict = Setup::new("b", folder.path()).with(&[LIST]).join(&free.address).start();
+    let setup = |name| Setup::new(name, folder.path());
+    let [free, strict] = form([setup("a"), setup("b").with(&[LIST])]).try_into().unwrap();
     Caller::admin().expect(&free, 200, &["PUT /v1/posts/p/likes/ann?kind=x"]);
     wait_until("the like is replicated", TIMEOUT, || {
         check(kinds(&strict) == json!({"x": 1}), String::new)

@@ -89,7 +89,8 @@ fn a_stream_of_all_kinds_has_no_private_changes_of_other_users_from_any_shard() 
     let flags = credentials(&folder);
     let private = ["--private-kinds=vote:", ANY_WORK];
     let flags: Vec<&str> = flags.iter().map(String::as_str).chain(private).collect();
-    let (nodes, _folder) = sharded::start(&["a1", "b1"], &flags);
+    let (nodes, _folder) = sharded::start(sharded::PAIRS, &flags);
+    nodes.iter().for_each(Node::wait_until_ready);
     let (single, _folder) = start(&private);
     for node in [&single, &nodes[0], &nodes[1]] {
         wait_until("all shards answer", TIMEOUT, || {
@@ -166,9 +167,9 @@ fn nodes_with_different_lists_link_and_warn() {
     use likewise_harness::node::Setup;
 
     let folder = tempfile::tempdir().unwrap();
-    let mut hiding =
-        Setup::new("a", folder.path()).with(&["--public=likers", "--private-kinds=vote:"]).start();
-    let open = Setup::new("b", folder.path()).join(&hiding.address).start();
+    let setup = |name| Setup::new(name, folder.path()).voters("a,b");
+    let mut hiding = setup("a").with(&["--public=likers", "--private-kinds=vote:"]).start();
+    let open = setup("b").join(&hiding.address).start();
     open.wait_until_ready();
     hiding.wait_for_log("differ in private-kinds: compare b with a");
     assert!(

@@ -13,7 +13,7 @@ use crate::api::access::token;
 const LOCAL: &str = "host: localhost";
 
 /// A part of the reason of a node that waits for its peers.
-const REASON: &str = "expect-nodes";
+const REASON: &str = "waits for the voters";
 
 /// The reply to `SCARD` after a login with this token.
 fn count_on_redis_port(url: &str, token: &str) -> String {
@@ -30,7 +30,8 @@ fn a_stranger_learns_that_a_node_cannot_serve_but_not_why() {
     let keys = folder.path().join("jwks.json");
     std::fs::write(&keys, JWKS).unwrap();
     let node = Setup::new("lonely", folder.path())
-        .with(&["--expect-nodes", "3", "--monitoring", "127.0.0.1:0", "--redis", "127.0.0.1:0"])
+        .voters("lonely,second,third")
+        .with(&["--monitoring", "127.0.0.1:0", "--redis", "127.0.0.1:0"])
         .with(&["--tokens", &reader(), "--jwks-file", keys.to_str().unwrap()])
         .with(&["--jwt-audience", "likewise"])
         .start();

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::iter::repeat_with;
 
 use likewise_harness::client::fetch;
-use likewise_harness::node::Node;
+use likewise_harness::node::{Node, ONE_COPY};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use tempfile::TempDir;
 
@@ -22,8 +22,8 @@ struct Sharded {
 
 impl Sharded {
     /// Starts nodes, and waits until they answer for all posts.
-    fn start(names: &[&str]) -> Self {
-        let (nodes, folder) = sharded::start(names, &[]);
+    fn start(names: &[&str], settings: &[&str]) -> Self {
+        let (nodes, folder) = sharded::start(names, settings);
         nodes.iter().for_each(until_complete);
         Self { nodes, _folder: folder }
     }
@@ -88,7 +88,7 @@ fn assert_shard_b_is_lost(gap: &Event) {
 
 #[test]
 fn every_node_streams_the_posts_of_all_shards() {
-    let cluster = Sharded::start(&["a1", "a2", "b1", "b2"]);
+    let cluster = Sharded::start(&["a1", "a2", "b1", "b2"], &[]);
     let streams = cluster.nodes.iter().map(|node| {
         let one = POSTS.map(|post| open(node, &format!("/v1/posts/{post}/events")));
         one.iter()
@@ -121,7 +121,7 @@ fn every_node_streams_the_posts_of_all_shards() {
 
 #[test]
 fn a_stream_has_each_change_after_its_headers_or_reports_a_gap() {
-    let (nodes, _folder) = sharded::start(&["a1", "b1"], &["--in-memory"]);
+    let (nodes, _folder) = sharded::start(sharded::PAIRS, &[]);
     nodes.iter().for_each(until_complete);
     let mut client = Client::connect(address(&nodes[1]));
     for round in 0..20 {
@@ -131,13 +131,13 @@ fn a_stream_has_each_change_after_its_headers_or_reports_a_gap() {
         stream.expect("change", change(&post, "ann", 1));
     }
 
-    nodes[1].pause();
+    [1, 3].into_iter().for_each(|of_shard_b| nodes[of_shard_b].pause());
     assert_shard_b_is_lost(&open(&nodes[0], "/v1/events").next());
 }
 
 #[test]
 fn a_client_that_reconnects_receives_every_change_of_all_shards_once() {
-    let cluster = Sharded::start(&["a1", "b1"]);
+    let cluster = Sharded::start(sharded::PAIRS, &[]);
     let node = &cluster.nodes[0];
     let mut client = Client::connect(address(node));
     let (mut received, mut sent, mut id): (Vec<String>, Vec<String>, Option<String>) =
@@ -178,7 +178,7 @@ fn a_client_that_reconnects_receives_every_change_of_all_shards_once() {
 
 #[test]
 fn a_client_that_was_away_for_a_bulk_write_receives_all_of_it_from_all_shards() {
-    let Sharded { nodes, _folder } = Sharded::start(&["a1", "b1"]);
+    let Sharded { nodes, _folder } = Sharded::start(sharded::PAIRS, &[]);
     let _other = open(&nodes[0], "/v1/events");
     let stream = open(&nodes[0], &named(""));
     let id = repeat_with(|| stream.next()).find_map(|event| event.id);
@@ -190,7 +190,8 @@ fn a_client_that_was_away_for_a_bulk_write_receives_all_of_it_from_all_shards() 
 
 #[test]
 fn a_stream_tells_of_a_shard_that_does_not_answer_and_recovers_with_it() {
-    let mut cluster = Sharded::start(&["a1", "b1", "b2"]);
+    // The last node of shard b takes likes alone.
+    let mut cluster = Sharded::start(&["a1", "b1", "b2"], &[ONE_COPY]);
     let [changes, counts] =
         ["", "&changes=false"].map(|more| open(&cluster.nodes[0], &named(more)));
     for stream in [&changes, &counts] {

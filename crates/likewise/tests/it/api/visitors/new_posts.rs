@@ -1,5 +1,7 @@
 //! The posts that a visitor invents take little of a small node, and real readers don't notice that limit.
 
+use likewise_harness::node::ONE_COPY;
+
 use super::*;
 
 const SMALLEST_NODE: [&str; 3] = ["--memory-max=64MiB", "--durability=never", ANY_WORK];
@@ -105,7 +107,8 @@ fn the_anonymous_ids_of_an_address_share_the_bytes() {
 
 #[test]
 fn only_the_first_like_of_a_post_is_charged_in_any_shard() {
-    let (nodes, _folders) = start_two_shards(&SMALLEST_NODE);
+    // A node that does not sync can't be a voter.
+    let (nodes, _folders) = start_two_shards(&[&SMALLEST_NODE[..], &[ONE_COPY]].concat());
     let like = |user: &str, number| json!({"post": long_post("ann", number), "user": user});
     let mut ann = connect(&nodes[0], "ann");
     assert_limited("shards", 512, |number| is_accepted(&ann.bulk([like("ann", number)])));

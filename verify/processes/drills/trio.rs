@@ -1,11 +1,11 @@
-//! Two nodes, one of them with a failing disk. Each has its own clients, and must hold on its own disk what it
+//! Three voters, one of them with a failing disk. That node has its own clients, and must hold on its own disk what it
 //! acknowledged to them.
 
 use std::path::Path;
 
 use likewise_harness::bulk::Refusal;
 use likewise_harness::client::{agent, fetch, send};
-use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::cluster::{form, urls, wait_until_formed};
 use likewise_harness::load::Load;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::record::Record;
@@ -15,29 +15,29 @@ use tempfile::TempDir;
 
 use super::tally::Tally;
 
-/// The first user of the clients of the healthy node.
+/// The first user of the clients of the healthy nodes.
 const OTHER_USERS: usize = 1_000_000;
 
-/// Two nodes under load.
-pub(crate) struct Pair {
+/// Three voters under load.
+pub(crate) struct Trio {
     /// The node with the failing disk.
     pub(crate) faulty: Node,
-    pub(crate) other: Node,
+    others: [Node; 2],
     pub(crate) load: Load,
     pub(crate) other_load: Load,
     _folder: TempDir,
 }
 
-impl Pair {
-    /// Starts both nodes, the faulty one with its data on `disk`.
+impl Trio {
+    /// Starts the nodes, the faulty one with its data on `disk`.
     pub(crate) fn start(disk: &Path) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let faulty = Setup::new("faulty", disk).start();
-        let other = Setup::new("other", folder.path()).join(&faulty.address).start();
-        wait_until_formed(&[&faulty, &other]);
+        let homes = [("faulty", disk), ("second", folder.path()), ("third", folder.path())];
+        let setups = homes.map(|(name, home)| Setup::new(name, home));
+        let [faulty, others @ ..]: [Node; 3] = form(setups).try_into().unwrap();
         let load = Load::start(vec![faulty.url.clone()], 0);
-        let other_load = Load::start(vec![other.url.clone()], OTHER_USERS);
-        Self { faulty, other, load, other_load, _folder: folder }
+        let other_load = Load::start(urls(&others), OTHER_USERS);
+        Self { faulty, others, load, other_load, _folder: folder }
     }
 
     /// Writes to the faulty node until it refuses, and returns the response.
@@ -50,10 +50,10 @@ impl Pair {
         })
     }
 
-    /// Asserts that both nodes serve reads, and that the healthy one accepts writes.
+    /// Asserts that all nodes serve reads, and that the healthy ones accept writes.
     pub(crate) fn assert_served(&self, count: usize) {
         self.other_load.wait_for_writes(count);
-        for node in [&self.faulty, &self.other] {
+        for node in self.others.iter().chain([&self.faulty]) {
             let (status, body) = fetch(&format!("{}/v1/posts/post-0", node.url)).unwrap();
             assert_eq!(status, 200, "{body}");
             assert!(serde_json::from_str::<Value>(&body).unwrap()["likes"].is_u64(), "{body}");
@@ -70,12 +70,13 @@ impl Pair {
         tally.audit(&holder.url, before, now);
     }
 
-    /// Stops the clients and audits both nodes.
-    pub(crate) fn finish(self, tally: &mut Tally) -> (Node, Node, TempDir) {
+    /// Stops the clients and audits all nodes.
+    pub(crate) fn finish(self, tally: &mut Tally) -> (Vec<Node>, TempDir) {
         let mut record = tally.stop(self.load);
         record.merge(&tally.stop(self.other_load));
-        wait_until_formed(&[&self.faulty, &self.other]);
-        tally.audit_all(&[&self.faulty, &self.other], &record);
-        (self.faulty, self.other, self._folder)
+        let nodes = Vec::from_iter(self.others.into_iter().chain([self.faulty]));
+        wait_until_formed(&Vec::from_iter(&nodes));
+        tally.audit_all(&Vec::from_iter(&nodes), &record);
+        (nodes, self._folder)
     }
 }
