@@ -105,7 +105,8 @@ fn a_restored_node_has_the_same_likes_and_versions() {
     // Another cluster has another digest key, and distributes posts over slots differently.
     let key = path("key");
     output("http://127.0.0.1:1", &["keygen", key.to_str().unwrap()]);
-    let other_cluster = ["--cluster", "127.0.0.1:0", "--cluster-key-file", key.to_str().unwrap()];
+    let other_cluster =
+        ["--cluster=127.0.0.1:0", "--voters=tested", "--cluster-key-file", key.to_str().unwrap()];
     let other = Node::start(&path("c"), &other_cluster);
     output(&other.url, &["restore", file]);
     assert_ne!(other.digest(), before);

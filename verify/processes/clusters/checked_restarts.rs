@@ -68,7 +68,7 @@ fn a_node_that_restarts_with_a_wrong_key_is_down_and_rejected() {
         check(members.contains(r#""name": "a""#), || members)
     });
     b.kill();
-    b.setup.more = vec!["--cluster-key-file".to_owned(), keygen(folder.path(), "wrong")];
+    b.setup.more[1] = keygen(folder.path(), "wrong");
     b.restart();
     let warning = a.wait_for_log(REJECTED);
     assert!(warning.contains("WARN") && warning.contains("another cluster secret"), "{warning}");
@@ -79,7 +79,7 @@ fn a_node_that_restarts_with_a_wrong_key_is_down_and_rejected() {
 #[test]
 fn a_handshake_that_the_other_end_gives_up_is_counted_and_causes_no_warning() {
     let folder = tempfile::tempdir().unwrap();
-    let mut node = Setup::new("a", folder.path()).start();
+    let mut node = Setup::new("a", folder.path()).sole_voter().start();
     drop(TcpStream::connect(&node.address).unwrap());
     let given_up = "likewise_link_refused_total{reason=\"cut_off\"}";
     node.wait_for_metric(given_up, TIMEOUT, |count| count >= 1.0);

@@ -6,7 +6,7 @@ use std::thread;
 
 use likewise_harness::client::{agent, get};
 use likewise_harness::cluster::Cluster;
-use likewise_harness::node::FAULTS;
+use likewise_harness::node::{FAULTS, ONE_COPY};
 use likewise_harness::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
 
 const SWITCHES: usize = 10_000;
@@ -34,7 +34,8 @@ fn switch(agent: &ureq::Agent, url: &str, number: usize) {
 
 #[test]
 fn concurrent_switches_never_leave_two_choices() {
-    let mut cluster = Cluster::start_with(3, &[FAULTS]);
+    // Both sides of each split take votes.
+    let mut cluster = Cluster::start_with(3, &[FAULTS, ONE_COPY]);
     let (urls, next) = (cluster.urls(), AtomicUsize::new(0));
     let addresses = Vec::from_iter(cluster.nodes.iter().map(|node| node.address.clone()));
     for phase in 0..PHASES {

@@ -15,20 +15,16 @@ use likewise_harness::growing::Growing;
 use likewise_harness::node::{ANY_PORT, FAULTS, Node};
 use serde_json::Value;
 
-/// The flags for two copies without voters, with links that can be cut, and without the ten seconds that a new cluster waits.
-pub(crate) const RECIPE: [&str; 6] =
-    ["--min-copies", "2", "--expect-nodes", "3", FAULTS, "--test-join-timeout=1s"];
-
 const REDIS: [&str; 2] = ["--redis", ANY_PORT];
 
 /// The user of all clicks. Each story has a post of its own.
 const USER: &str = "ann";
 
-/// Three nodes with two copies, each with a zone and a Redis port.
+/// Three voters, each with a zone, a Redis port, and links that can be cut.
 fn start_cluster() -> Growing {
     let mut cluster = Growing::temporary();
     // Without tokens, a node serves the clients of a balancer only with `--open`.
-    cluster.add_in_zones("0", 3, &[&RECIPE[..], &REDIS, &["--open"]].concat());
+    cluster.add_in_zones("0", 3, &[REDIS, [FAULTS, "--open"]].concat());
     cluster
 }
 

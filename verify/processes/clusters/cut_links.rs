@@ -1,9 +1,9 @@
-//! Links that a node cuts after a command on its standard input.
+//! Links that a node cuts after a command on its standard input. The nodes have one copy, so that both sides take likes.
 
 use likewise_harness::binary::run;
 use likewise_harness::client::{agent, get, metric};
 use likewise_harness::cluster::Cluster;
-use likewise_harness::node::{FAULTS, Node};
+use likewise_harness::node::{FAULTS, Node, ONE_COPY};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
 const POST: &str = "/v1/posts/of-both-sides";
@@ -30,7 +30,7 @@ fn wait_until_all_count(cluster: &Cluster, count: u64) {
 /// Only one side cuts the links. The partition lasts until both sides have marked each other as down.
 #[test]
 fn two_partitions_differ_until_the_network_heals() {
-    let mut cluster = Cluster::start_with(3, &[FAULTS]);
+    let mut cluster = Cluster::start_with(3, &[FAULTS, ONE_COPY]);
     like(&cluster.nodes[0], "before");
     wait_until_all_count(&cluster, 1);
     let [first, others @ ..] = &mut cluster.nodes[..] else { unreachable!() };
@@ -53,7 +53,7 @@ fn two_partitions_differ_until_the_network_heals() {
 
 #[test]
 fn a_link_survives_a_short_interruption() {
-    let mut cluster = Cluster::start_with(2, &[FAULTS]);
+    let mut cluster = Cluster::start_with(2, &[FAULTS, ONE_COPY]);
     like(&cluster.nodes[0], "before");
     wait_until_all_count(&cluster, 1);
     let attempts = |cluster: &Cluster| {

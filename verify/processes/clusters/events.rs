@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use likewise_harness::binary::run;
 use likewise_harness::client::metric;
 use likewise_harness::cluster::Cluster;
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::node::Node;
 use likewise_harness::record::wait_until_equal;
 use likewise_harness::wait::{DETECTION_TIMEOUT, TIMEOUT, wait_until};
 use serde_json::Value;
@@ -65,9 +65,7 @@ impl Events {
 fn joins_failures_and_leaves_are_sent_as_events() {
     let mut cluster = Cluster::start(2);
     let events = Events::of(&cluster.nodes[0].url);
-    let setup = |name, cluster: &Cluster| {
-        Setup::new(name, cluster.folder()).join(&cluster.nodes[0].address)
-    };
+    let setup = |name, cluster: &Cluster| cluster.newcomer(name).join(&cluster.nodes[0].address);
     for name in ["c", "d"] {
         let setup = setup(name, &cluster);
         cluster.nodes.push(setup.start());

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use likewise_harness::cluster::Cluster;
 use likewise_harness::load::Load;
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::node::Node;
 use likewise_harness::record::Record;
 use likewise_harness::wait::DETECTION_TIMEOUT;
 
@@ -85,9 +85,6 @@ fn a_wiped_node_is_not_ready_until_it_has_everything() {
     let mut cluster = Cluster::start(3);
     let old = cluster.nodes[1].id();
     let load = start_load(&cluster);
-    // Likes that no other node has would be lost with the disk.
-    load.set_targets(urls_except(&cluster, 1));
-    cluster.nodes[1].wait_until_replicated();
     cluster.nodes[1].wipe();
     load.wait_for_writes(WRITES);
     let record = load.stop();
@@ -191,11 +188,8 @@ fn another_node_may_take_the_address_of_a_dead_one() {
     let mut cluster = Cluster::start(3);
     let dead = cluster.nodes[2].id();
     let load = start_load(&cluster);
-    // The node is not restarted, so it must not have likes that the others lack.
-    load.set_targets(urls_except(&cluster, 2));
-    cluster.nodes[2].wait_until_replicated();
     cluster.nodes[2].kill();
-    let mut setup = Setup::new("d", cluster.folder()).join(&cluster.nodes[0].address);
+    let mut setup = cluster.newcomer("d").join(&cluster.nodes[0].address);
     setup.cluster = Some(cluster.nodes[2].address.clone());
     cluster.nodes.push(setup.start());
     cluster.nodes[3].wait_until_ready();
@@ -212,13 +206,13 @@ fn another_node_may_take_the_address_of_a_dead_one() {
 
 #[test]
 fn a_node_joins_through_any_seed_that_is_alive() {
-    let mut cluster = Cluster::start(2);
+    let mut cluster = Cluster::start(3);
     let load = start_load(&cluster);
     cluster.nodes[0].kill();
-    let setup = Setup::new("c", cluster.folder());
+    let setup = cluster.newcomer("d");
     let setup = setup.join(&cluster.nodes[0].address).join(&cluster.nodes[1].address);
     cluster.nodes.push(setup.start());
-    cluster.nodes[2].wait_until_ready();
+    cluster.nodes[3].wait_until_ready();
     load.continue_at(cluster.urls(), WRITES);
     cluster.nodes[0].restart();
     cluster.nodes[0].wait_until_ready();
@@ -231,8 +225,6 @@ fn five_nodes_tolerate_a_kill_a_wipe_and_a_pause_at_once() {
     let mut cluster = Cluster::start(5);
     let ids: Vec<String> = cluster.nodes.iter().map(Node::id).collect();
     let load = start_load(&cluster);
-    load.set_targets(urls_except(&cluster, 3));
-    cluster.nodes[3].wait_until_replicated();
     cluster.nodes[4].pause();
     cluster.nodes[3].wipe();
     cluster.nodes[0].kill();

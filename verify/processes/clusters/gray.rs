@@ -1,4 +1,4 @@
-//! Gray failures under load: in each round one of three nodes with two copies gets a hung disk, a freeze or a one-way cut.
+//! Gray failures under load: in each round one of three voters gets a hung disk, a freeze or a one-way cut.
 //! Meanwhile a script empties one of the other nodes whenever all nodes are ready. `LIKEWISE_DRILL_ROUNDS` sets the rounds.
 
 use std::io::Write;
@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use likewise_harness::client::agent;
-use likewise_harness::cluster::wait_until_formed;
+use likewise_harness::cluster::wait_until_founded;
 use likewise_harness::export::{export, missing};
 use likewise_harness::load::{Load, Options};
 use likewise_harness::node::{Node, Setup};
@@ -105,7 +105,7 @@ fn drill(shards: &[&str], seed: u64) {
         "{} nodes, {rounds} rounds, {replaced} nodes replaced: {} clicks acknowledged, {} lost; reads: {current} current, \
          {marked} marked, {refused} refused\n",
         nodes.len(),
-        outcomes.clicks.len(),
+        outcomes.clicks,
         lost.len()
     );
     // Write directly, because libtest hides the output of successful tests.
@@ -120,9 +120,9 @@ impl Drill {
         let (mut nodes, mut disks) = (Vec::new(), Vec::new());
         for (number, namespace) in network.namespaces.iter().enumerate() {
             let (shard, zone) = (shards[number / ZONES], format!("zone-{}", number % ZONES));
-            let recipe =
-                ["--min-copies", "2", "--expect-nodes", "3", "--zone", &zone, "--insecure"];
-            let mut setup = Setup::new(&format!("{shard}-{zone}"), folder).with(&recipe);
+            let mut setup = Setup::new(&format!("{shard}-{zone}"), folder)
+                .voters(&format!("{shard}-zone-0,{shard}-zone-1,{shard}-zone-2"))
+                .with(&["--zone", &zone, "--insecure"]);
             if shards.len() > 1 {
                 setup = setup.with(&["--shards", &shards.join(","), "--shard", shard]);
             }
@@ -131,7 +131,7 @@ impl Drill {
             disks.push(HangingDisk::attach(&mut setup));
             nodes.push(setup.start());
         }
-        wait_until_formed(&Vec::from_iter(&nodes));
+        wait_until_founded(&Vec::from_iter(&nodes));
         let (random, agent) = (Random::new(seed), agent(REQUEST_TIMEOUT));
         let (probes, probes_sent, replaced, reads) = Default::default();
         Self { nodes, disks, network, random, agent, probes, probes_sent, replaced, reads }

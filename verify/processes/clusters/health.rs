@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use likewise_harness::binary;
 use likewise_harness::client::{agent, fetch, get, metric};
-use likewise_harness::cluster::{Cluster, wait_until_formed};
+use likewise_harness::cluster::{Cluster, wait_until_formed, wait_until_founded};
 use likewise_harness::command::{output, run};
 use likewise_harness::follower::Follower;
 use likewise_harness::log::Log;
-use likewise_harness::node::{FAULTS, Node, Setup};
+use likewise_harness::node::{FAULTS, Node, ONE_COPY, Setup};
 use likewise_harness::process::{Process, free_address};
 use likewise_harness::record::wait_until_equal;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
@@ -64,13 +64,13 @@ fn isolate_last(cluster: &mut Cluster) {
 #[test]
 fn a_node_whose_disk_hangs_names_its_disk_and_is_avoided() {
     let folder = tempfile::tempdir().unwrap();
-    let setup = |name| Setup::new(name, folder.path()).with(&["--min-copies", "2"]);
+    let setup = |name| Setup::new(name, folder.path()).voters("a,b,c");
     let a = setup("a").start();
     let b = setup("b").join(&a.address).start();
     let mut sick = setup("c").join(&a.address);
     let disk = HangingDisk::attach(&mut sick);
     let mut sick = sick.start();
-    wait_until_formed(&[&a, &b, &sick]);
+    wait_until_founded(&[&a, &b, &sick]);
 
     disk.hang();
     let (status, problem) = request("PUT", &sick, "/v1/posts/p/likes/ann");
@@ -106,7 +106,8 @@ fn a_node_whose_disk_hangs_names_its_disk_and_is_avoided() {
 #[test]
 fn a_node_that_is_stuck_in_a_write_leaves_the_load_balancer_unless_all_are() {
     let folder = tempfile::tempdir().unwrap();
-    let setup = |name| Setup::new(name, folder.path()).with(&["--durability", "interval"]);
+    let setup =
+        |name| Setup::new(name, folder.path()).with(&["--durability", "interval", ONE_COPY]);
     let start = |mut setup: Setup| (HangingDisk::attach(&mut setup), setup.start());
     let (disk_of_a, a) = start(setup("a"));
     let (disk_of_c, c) = start(setup("c").join(&a.address));
@@ -134,7 +135,8 @@ fn fetch_status(node: &Node, path: &str) -> u16 {
 
 #[test]
 fn a_node_that_is_cut_off_keeps_serving_and_marks_its_answers() {
-    let mut cluster = Cluster::start_with(3, &[FAULTS]);
+    // The node that is cut off takes likes too.
+    let mut cluster = Cluster::start_with(3, &[FAULTS, ONE_COPY]);
     like(&cluster.nodes[0], "ann");
     wait_until_equal(&Vec::from_iter(&cluster.nodes));
     let target = cluster.folder().join("backup").display().to_string();
@@ -180,7 +182,7 @@ fn a_node_that_is_cut_off_keeps_serving_and_marks_its_answers() {
 
 #[test]
 fn a_node_that_returns_breaks_no_link_between_the_others() {
-    let mut cluster = Cluster::start_with(3, &[FAULTS, "--min-copies", "2"]);
+    let mut cluster = Cluster::start_with(3, &[FAULTS]);
     let ids = Vec::from_iter(cluster.nodes.iter().map(Node::id));
     let refusals = |cluster: &Cluster| {
         [0, 1].map(|node| cluster.nodes[node].count_log(|line| line.contains("writes are refused")))
@@ -221,7 +223,7 @@ fn a_member_that_is_down_stays_known_and_keeps_an_erasure_unconfirmed() {
 
 #[test]
 fn leave_fails_if_it_takes_the_only_copy_along() {
-    let mut cluster = Cluster::start_with(2, &[FAULTS]);
+    let mut cluster = Cluster::start_with(2, &[FAULTS, ONE_COPY]);
     isolate_last(&mut cluster);
     like(&cluster.nodes[1], "ann");
     let ended = run(&cluster.nodes[1].url, &["leave"]);

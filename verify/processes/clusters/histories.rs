@@ -24,8 +24,7 @@ const APART: Duration = Duration::from_secs(8);
 /// Four nodes, three of them voters. Clients use both levels concurrently during all faults.
 #[test]
 fn histories_are_linearizable_while_voters_fail() {
-    let mut cluster = Cluster::start_with(4, &["--voters", "a,b,c"]);
-    cluster.nodes[..3].iter().for_each(Node::wait_until_voting);
+    let mut cluster = Cluster::start(4);
     let targets = urls(&cluster.nodes);
     let clients =
         ["linearizable", "quorum"].map(|level| RecordedClients::start(targets.clone(), level));

@@ -20,6 +20,11 @@ const ERASED: &str = "john.smith";
 
 pub(crate) const COPIED: &str = "copied the image of a peer";
 
+/// A node of a cluster that has begun with the node "donor", which is still its only voter.
+pub(crate) fn member(name: &str, folder: &Path) -> Setup {
+    Setup::new(name, folder).voters("donor")
+}
+
 /// Writes the likes with these numbers. `ids` returns the post and the user of each.
 pub(crate) fn write(node: &Node, likes: usize, ids: impl Fn(usize) -> (String, String)) {
     let line = |number| {
@@ -70,12 +75,12 @@ fn likes(node: &Node) -> usize {
 #[test]
 fn a_new_node_gets_an_image_without_erased_ids_and_keeps_it_through_a_crash() {
     let folder = tempfile::tempdir().unwrap();
-    let donor = Setup::new("donor", folder.path()).start();
+    let donor = member("donor", folder.path()).start();
     fill(&donor, 1);
     erase(&donor);
     assert!(has_erased_id(&donor.setup.data), "the files of the donor still have the id");
 
-    let mut new = Setup::new("new", folder.path()).join(&donor.address).start();
+    let mut new = member("new", folder.path()).join(&donor.address).start();
     new.wait_for_log(COPIED);
     new.wait_until_ready();
     assert_eq!(new.digest(), donor.digest());
@@ -91,15 +96,13 @@ fn a_new_node_gets_an_image_without_erased_ids_and_keeps_it_through_a_crash() {
 #[test]
 fn a_node_with_an_image_is_not_ready_before_it_has_met_the_expected_nodes() {
     let folder = tempfile::tempdir().unwrap();
-    let donor = Setup::new("donor", folder.path()).start();
+    let setup = |name| Setup::new(name, folder.path()).one_copy();
+    let donor = setup("donor").start();
     fill(&donor, 1);
-    let mut other = Setup::new("other", folder.path()).join(&donor.address).start();
+    let mut other = setup("other").join(&donor.address).start();
     other.wait_until_ready();
     other.kill();
-    let mut new = Setup::new("new", folder.path())
-        .join(&donor.address)
-        .with(&["--expect-nodes", "3"])
-        .start();
+    let mut new = setup("new").join(&donor.address).with(&["--expect-nodes", "3"]).start();
     new.wait_for_log(COPIED);
     new.kill();
     new.restart();
@@ -112,8 +115,11 @@ fn a_node_with_an_image_is_not_ready_before_it_has_met_the_expected_nodes() {
 #[test]
 fn an_image_comes_from_the_shard_of_the_new_node_whichever_seed_it_has() {
     let folder = tempfile::tempdir().unwrap();
-    let setup =
-        |name, shard| Setup::new(name, folder.path()).with(&["--shards", "a,b", "--shard", shard]);
+    let setup = |name, shard| {
+        Setup::new(name, folder.path())
+            .voters(&format!("of-{shard}"))
+            .with(&["--shards", "a,b", "--shard", shard])
+    };
     let of_a = setup("of-a", "a").start();
     let of_b = setup("of-b", "b").join(&of_a.address).start();
     [&of_a, &of_b].into_iter().for_each(Node::wait_until_ready);
@@ -127,7 +133,7 @@ fn an_image_comes_from_the_shard_of_the_new_node_whichever_seed_it_has() {
 /// Starts a node whose copy stands still, checks what operators and clients see of it, and asks it to leave.
 fn check_copying_node(donor: &Node, folder: &Path) {
     let [http, redis] = [(); 2].map(|()| free_address().to_string());
-    let setup = Setup::new("copying", folder).join(&donor.address).with(&["--redis", &redis]);
+    let setup = member("copying", folder).join(&donor.address).with(&["--redis", &redis]);
     let (url, setup) = (format!("http://{http}"), Setup { http, ..setup });
     let mut copying = Process::start(&mut setup.command(), &Log::default()).unwrap();
     let is_for_it = |line: &str| line.contains("sending an image") && line.contains("copying");
@@ -174,10 +180,10 @@ fn check_copying_node(donor: &Node, folder: &Path) {
 #[test]
 fn a_node_that_copies_is_visible_holds_up_no_erasure_and_needs_room() {
     let folder = tempfile::tempdir().unwrap();
-    let mut donor = Setup::new("donor", folder.path()).with(&["--erase-within", "1s"]).start();
+    let mut donor = member("donor", folder.path()).with(&["--erase-within", "1s"]).start();
     fill(&donor, 400);
 
-    let (setup, log) = (Setup::new("frozen", folder.path()).join(&donor.address), Log::default());
+    let (setup, log) = (member("frozen", folder.path()).join(&donor.address), Log::default());
     let frozen = Process::start(&mut setup.command(), &log).unwrap();
     donor.wait_for_log("sending an image");
     frozen.pause();
@@ -193,7 +199,7 @@ fn a_node_that_copies_is_visible_holds_up_no_erasure_and_needs_room() {
 
     check_copying_node(&donor, folder.path());
 
-    let mut small = Setup::new("small", folder.path())
+    let mut small = member("small", folder.path())
         .join(&donor.address)
         .with(&["--memory-max", "64MiB"])
         .start();
@@ -206,13 +212,13 @@ fn a_node_that_copies_is_visible_holds_up_no_erasure_and_needs_room() {
 #[test]
 fn a_slow_image_goes_on_unless_it_holds_up_an_erasure() {
     let folder = tempfile::tempdir().unwrap();
-    let donor = Setup::new("donor", folder.path()).with(&["--erase-within", "1s"]).start();
+    let donor = member("donor", folder.path()).with(&["--erase-within", "1s"]).start();
     fill(&donor, 200);
     let copy_slowly = |name: &str, donor: &Node, bytes: usize| {
         let line = Relay::tcp_only(donor.address.parse().unwrap());
         let log = Log::default();
         line.set_slow(true);
-        let setup = Setup::new(name, folder.path()).join(&line.address.to_string());
+        let setup = member(name, folder.path()).join(&line.address.to_string());
         let process = Process::start(&mut setup.command(), &log).unwrap();
         wait_until("the image flows", TIMEOUT, || {
             check(line.bytes() > bytes, || log.from(0).join("\n"))

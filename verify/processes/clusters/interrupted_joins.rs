@@ -14,7 +14,7 @@ use likewise_harness::process::{Process, free_address};
 use likewise_harness::random::Random;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
-use crate::images::write;
+use crate::images::{member, write};
 
 const JOINS: usize = 50;
 
@@ -27,7 +27,7 @@ const DOOMED_LIKES: usize = 300_000;
 #[test]
 fn no_node_is_ready_with_a_part_and_all_clusters_end_equal() {
     let folder = tempfile::tempdir().unwrap();
-    let mut donor = Setup::new("donor", folder.path()).start();
+    let mut donor = member("donor", folder.path()).start();
     write(&donor, KEPT_POSTS, |number| (format!("kept-{number}"), "everywhere".to_owned()));
     write(&donor, DOOMED_LIKES, |number| {
         (format!("post-{}", number % 59_999), format!("user-{}", number / 5))
@@ -66,8 +66,7 @@ fn join(
     kill: Option<Kill>,
 ) -> (Duration, &'static str) {
     let [http, cluster] = [(); 2].map(|()| free_address().to_string());
-    let setup =
-        Setup { http, cluster: Some(cluster), ..Setup::new(name, folder).join(&donor.address) };
+    let setup = Setup { http, cluster: Some(cluster), ..member(name, folder).join(&donor.address) };
     let (url, donor_url, log) =
         (format!("http://{}", setup.http), donor.url.clone(), Log::default());
     let start = || Process::start(&mut setup.command(), &log).unwrap();

@@ -1,11 +1,13 @@
 //! A node that has not caught up does not pass its likes off as those of the cluster.
+//!
+//! `--expect-nodes` counts only with one copy. The tests in `any_size` and `faults` let nodes join voters.
 
 use std::time::{Duration, Instant};
 
 use likewise_harness::binary;
 use likewise_harness::client::{agent, fetch, get};
 use likewise_harness::cluster::Cluster;
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::node::{Node, ONE_COPY, Setup};
 use likewise_harness::process::free_address;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
@@ -20,7 +22,7 @@ fn assert_not_ready(node: &Node, path: &str, why: &str) {
 #[test]
 fn a_new_node_serves_no_likes_until_it_has_met_the_expected_nodes() {
     let folder = tempfile::tempdir().unwrap();
-    let setup = |name| Setup::new(name, folder.path());
+    let setup = |name| Setup::new(name, folder.path()).one_copy();
     let mut old = setup("old").start();
     agent(TIMEOUT).put(format!("{}/v1/posts/p/likes/ann", old.url)).send_empty().unwrap();
     let expecting = ["--expect-nodes", "3"];
@@ -57,7 +59,7 @@ fn a_new_node_serves_no_likes_until_it_has_met_the_expected_nodes() {
 #[test]
 fn new_nodes_that_expect_each_other_form_a_cluster() {
     let folder = tempfile::tempdir().unwrap();
-    let setup = |name| Setup::new(name, folder.path()).with(&["--expect-nodes", "2"]);
+    let setup = |name| Setup::new(name, folder.path()).one_copy().with(&["--expect-nodes", "2"]);
     let first = setup("a").start();
     assert_not_ready(&first, "/readyz", "expect-nodes is 2");
     let second = setup("b").join(&first.address).start();
@@ -67,12 +69,12 @@ fn new_nodes_that_expect_each_other_form_a_cluster() {
 
 #[test]
 fn new_nodes_wait_for_an_older_member_until_it_is_forgotten() {
-    let mut cluster = Cluster::start(2);
+    let mut cluster = Cluster::start_with(2, &[ONE_COPY]);
     // The first node was never new, so its peer knows from the first link on that it may have likes.
     let id = cluster.nodes[0].id();
     cluster.nodes[0].kill();
     let gone = &cluster.nodes[0].setup.name;
-    let setup = |name| Setup::new(name, cluster.folder()).join(&cluster.nodes[1].address);
+    let setup = |name| cluster.newcomer(name).join(&cluster.nodes[1].address);
     let new =
         ["replacement", "spare"].map(|name| setup(name).with(&["--expect-nodes", "3"]).start());
     for node in &new {
@@ -90,20 +92,23 @@ fn new_nodes_wait_for_an_older_member_until_it_is_forgotten() {
 
 #[test]
 fn a_cluster_that_was_scaled_down_grows_again() {
-    let mut cluster = Cluster::start(2);
+    let mut cluster = Cluster::start_with(2, &[ONE_COPY]);
     cluster.nodes[1].stop();
-    let setup = |name| Setup::new(name, cluster.folder()).join(&cluster.nodes[0].address);
+    let setup = |name| cluster.newcomer(name).join(&cluster.nodes[0].address);
     let new = ["second", "third"].map(|name| setup(name).with(&["--expect-nodes", "3"]).start());
     new.iter().for_each(Node::wait_until_ready);
 }
 
 #[test]
 fn a_node_that_catches_up_refuses_backups_and_exports() {
-    let folder = tempfile::tempdir().unwrap();
-    let node = Setup::new("a", folder.path()).join(&free_address().to_string()).start();
-    assert_not_ready(&node, "/v1/backup", "may lack likes");
-    assert_not_ready(&node, "/v1/export", "may lack likes");
-    let file = folder.path().join("backup");
-    let output = binary::run(&["backup", file.to_str().unwrap(), "--url", &node.url]);
-    assert!(output.status.code() == Some(1) && !file.exists(), "{output:?}");
+    for (flag, why) in [("--voters=a,b,c", "waits for the voters"), (ONE_COPY, "may lack likes")] {
+        let folder = tempfile::tempdir().unwrap();
+        let setup = Setup::new("a", folder.path()).with(&[flag]);
+        let node = setup.join(&free_address().to_string()).start();
+        assert_not_ready(&node, "/v1/backup", why);
+        assert_not_ready(&node, "/v1/export", why);
+        let file = folder.path().join("backup");
+        let output = binary::run(&["backup", file.to_str().unwrap(), "--url", &node.url]);
+        assert!(output.status.code() == Some(1) && !file.exists(), "{output:?}");
+    }
 }

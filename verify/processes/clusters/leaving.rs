@@ -6,7 +6,7 @@ use likewise_harness::binary::run;
 use likewise_harness::bulk::write_all;
 use likewise_harness::cluster::Cluster;
 use likewise_harness::load::Load;
-use likewise_harness::node::Node;
+use likewise_harness::node::{Node, ONE_COPY};
 use likewise_harness::record::Record;
 use likewise_harness::wait::{DETECTION_TIMEOUT, check, wait_until};
 use likewise_replica::limits::{FRAMES_IN_FLIGHT_MAX, TICK_MIN};
@@ -66,11 +66,11 @@ fn a_node_that_gets_a_leave_request_replicates_everything_first() {
     });
 }
 
-/// The operator may delete the disk of a node that has left. So it must wait until its peers have every acknowledged
-/// like.
+/// The operator may delete the disk of a node that has left. With one copy, the node must therefore wait until its
+/// peers have every acknowledged like.
 #[test]
 fn a_leaving_node_waits_for_slow_peers() {
-    let mut cluster = Cluster::start(3);
+    let mut cluster = Cluster::start_with(3, &[ONE_COPY]);
     let mut record = Record::default();
     cluster.nodes[..2].iter().for_each(Node::pause);
     let paused = Instant::now();
@@ -93,7 +93,7 @@ fn a_leaving_node_waits_for_slow_peers() {
 
 #[test]
 fn a_node_that_stops_with_likes_that_no_peer_has_says_how_many() {
-    let mut cluster = Cluster::start(2);
+    let mut cluster = Cluster::start_with(2, &[ONE_COPY]);
     cluster.nodes[1].kill();
     let node = &mut cluster.nodes[0];
     write_all(node, 0, 100, &mut Record::default());
@@ -107,7 +107,7 @@ fn a_node_that_stops_with_likes_that_no_peer_has_says_how_many() {
 
 #[test]
 fn a_node_that_left_can_join_again() {
-    let mut cluster = Cluster::start(2);
+    let mut cluster = Cluster::start(3);
     let id = cluster.nodes[1].id();
     let mut record = Record::default();
     assert!(cluster.nodes[1].stop().success());

@@ -79,19 +79,24 @@ fn a_full_node_serves_reads_removals_and_backups_and_starts_again() {
 #[test]
 fn a_node_that_is_full_of_one_post_can_export_sort_and_transfer_it() {
     let folder = tempfile::tempdir().unwrap();
-    let node = Setup::new("full", folder.path()).under(&LIMITED).start();
+    let node = Setup::new("full", folder.path()).sole_voter().under(&LIMITED).start();
     fill(&node, Some("popular"));
     let (_, exported) = fetch(&format!("{}/v1/export", node.url)).unwrap();
     assert_eq!(exported.lines().count() as f64, likes(&node));
     get(&format!("{}/v1/posts/popular/likes", node.url)).unwrap();
-    let peer = Setup::new("peer", folder.path()).join(&node.address).under(&LIMITED).start();
+    let peer = Setup::new("peer", folder.path())
+        .voters("full")
+        .join(&node.address)
+        .under(&LIMITED)
+        .start();
     peer.wait_for_metric("likewise_likes", TIMEOUT, |at_peer| at_peer == likes(&node));
 }
 
 #[test]
 fn a_node_above_its_limit_gives_a_new_node_all_likes_and_needs_little_memory_for_that() {
     let folder = tempfile::tempdir().unwrap();
-    let mut peer = Setup::new("peer", folder.path()).with(&["--memory-max", "256MiB"]).start();
+    let mut peer =
+        Setup::new("peer", folder.path()).sole_voter().with(&["--memory-max", "256MiB"]).start();
     fill(&peer, None);
     peer.stop();
     peer.setup.more.pop();
@@ -100,11 +105,11 @@ fn a_node_above_its_limit_gives_a_new_node_all_likes_and_needs_little_memory_for
     peer.wait_for_log("all changes are refused");
     let used = || metric(&peer.url, "likewise_memory_used_bytes").unwrap();
     let used_max = used() + f64::from(8 << 20);
-    let setup = Setup::new("new", folder.path()).join(&peer.address);
-    let new = setup.with(&["--expect-nodes", "2"]).start();
+    let new = Setup::new("new", folder.path()).voters("peer").join(&peer.address).start();
+    // The only voter takes no writes, so the new node gets ready only for reads.
     wait_until("the new node is ready", 2 * TIMEOUT, || {
         assert!(used() < used_max, "{} bytes are used, of at most {used_max}", used());
-        new.check_ready()
+        get(&format!("{}/readyz/reads", new.url))
     });
     assert_eq!(likes(&new), likes(&peer));
 }
@@ -112,8 +117,13 @@ fn a_node_above_its_limit_gives_a_new_node_all_likes_and_needs_little_memory_for
 #[test]
 fn a_node_smaller_than_its_peer_says_that_it_is_behind() {
     let folder = tempfile::tempdir().unwrap();
-    let large = Setup::new("large", folder.path()).with(&["--memory-max", "256MiB"]).start();
-    let mut small = Setup::new("small", folder.path()).join(&large.address).under(&LIMITED).start();
+    let large =
+        Setup::new("large", folder.path()).sole_voter().with(&["--memory-max", "256MiB"]).start();
+    let mut small = Setup::new("small", folder.path())
+        .voters("large")
+        .join(&large.address)
+        .under(&LIMITED)
+        .start();
     small.wait_until_ready();
     let acknowledged = fill(&large, None);
     for node in [&large, &small] {

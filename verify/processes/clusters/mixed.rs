@@ -46,7 +46,7 @@ fn one_node_follows_the_model() {
 
 #[test]
 fn three_nodes_with_one_copy_follow_the_model() {
-    run(Shape::Plain);
+    run(Shape::OneCopy);
 }
 
 #[test]
@@ -55,6 +55,11 @@ fn three_voters_follow_the_model() {
 }
 
 #[test]
-fn two_shards_follow_the_model() {
+fn two_shards_of_three_voters_follow_the_model() {
     run(Shape::Shards);
+}
+
+#[test]
+fn two_shards_with_one_copy_follow_the_model() {
+    run(Shape::ShardsWithOneCopy);
 }

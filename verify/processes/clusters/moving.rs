@@ -11,7 +11,7 @@ use std::path::Path;
 
 use likewise_harness::growing::{Growing, shard};
 use likewise_harness::load::{Load, Outcomes};
-use likewise_harness::node::FAULTS;
+use likewise_harness::node::{FAULTS, ONE_COPY};
 use likewise_harness::stock::Stock;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
@@ -45,11 +45,12 @@ fn assert_standing(cluster: &Growing, clicks: &Outcomes) {
     }
 }
 
-/// Starts two nodes without shards and two of shard `b`, whose links can be cut.
+/// Starts two nodes without shards and two of shard `b`, whose links can be cut. They have one copy, so that both shards take
+/// writes while a move is held.
 fn start_with_faults(folder: &Path) -> Growing {
     let mut cluster = Growing::new(folder);
-    cluster.add("0", 2, &[FAULTS]);
-    cluster.add("b", 2, &[FAULTS]);
+    cluster.add("0", 2, &[FAULTS, ONE_COPY]);
+    cluster.add("b", 2, &[FAULTS, ONE_COPY]);
     cluster
 }
 

@@ -4,9 +4,9 @@ use std::io::Write;
 use std::time::{Duration, Instant};
 
 use likewise_harness::binary::keygen;
-use likewise_harness::cluster::{urls, wait_until_formed};
+use likewise_harness::cluster::{urls, wait_until_formed, wait_until_founded, with_voters};
 use likewise_harness::load::Load;
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::node::{Node, ONE_COPY, Setup};
 use likewise_harness::record::{Record, wait_until_equal};
 use likewise_harness::wait::{DETECTION_TIMEOUT, check, wait_until, wait_until_elapsed};
 
@@ -50,14 +50,15 @@ pub(crate) fn check_down(nodes: &[Node], others: &[Node]) -> Result<(), String> 
 /// Starts a node in each namespace of the network, with a cluster key and these arguments.
 pub(crate) fn start(network: &Network, folder: &std::path::Path, more: &[&str]) -> Vec<Node> {
     let key = keygen(folder, "key");
-    let mut nodes = Vec::new();
-    for (number, namespace) in network.namespaces.iter().enumerate() {
+    let setup = |(number, namespace): (usize, &String)| {
         let name = char::from(b"abcde"[number]).to_string();
         let mut setup = Setup::new(&name, folder).with(&["--cluster-key-file", &key]).with(more);
         place(&mut setup, number, namespace, [0, 4]);
-        nodes.push(setup.start());
-    }
-    wait_until_formed(&nodes.iter().collect::<Vec<_>>());
+        setup
+    };
+    let setups = with_voters(network.namespaces.iter().enumerate().map(setup));
+    let nodes = Vec::from_iter(setups.into_iter().map(Setup::start));
+    wait_until_founded(&Vec::from_iter(&nodes));
     nodes
 }
 
@@ -77,7 +78,7 @@ fn both_partitions_accept_likes_and_merge_when_the_network_heals() {
     }
     let folder = tempfile::tempdir().unwrap();
     let network = Network::new(5);
-    let nodes = start(&network, folder.path(), &[]);
+    let nodes = start(&network, folder.path(), &[ONE_COPY]);
     let (majority, minority) = nodes.split_at(3);
     let loads = [Load::start(urls(majority), 0), Load::start(urls(minority), SHIFT)];
     loads.iter().for_each(|load| load.wait_for_writes(WRITES));

@@ -53,8 +53,8 @@ fn assert_separate(one: &Node, other: &Node) {
 #[test]
 fn a_node_of_another_cluster_is_rejected_and_the_log_says_why() {
     let folder = tempfile::tempdir().unwrap();
-    let a = Setup::new("a", folder.path()).start();
-    let other = Setup::new("x", folder.path()).join(&a.address);
+    let a = Setup::new("a", folder.path()).voters("a,x").start();
+    let other = Setup::new("x", folder.path()).voters("a,x").join(&a.address);
     let x = other.with(&["--cluster-name", "elsewhere"]).start();
     let line = wait_for_log(&[&a, &x], &["another cluster", "--cluster-name"]);
     assert!(!line.contains("key"), "{line}");
@@ -74,8 +74,9 @@ fn nodes_can_communicate_during_a_key_rotation() {
     };
     let (before, after) =
         (write("before", [&old.key, &new.key]), write("after", [&new.key, &old.key]));
-    let a = Setup::new("a", folder.path()).with(&["--cluster-key-file", &before]).start();
-    let b = Setup::new("b", folder.path()).join(&a.address);
+    let a =
+        Setup::new("a", folder.path()).voters("a,b").with(&["--cluster-key-file", &before]).start();
+    let b = Setup::new("b", folder.path()).voters("a,b").join(&a.address);
     let b = b.with(&["--cluster-key-file", &after]).start();
     wait_until_formed(&[&a, &b]);
     let mut record = Record::default();
@@ -87,7 +88,7 @@ fn nodes_can_communicate_during_a_key_rotation() {
 #[test]
 fn a_cluster_port_on_other_interfaces_than_loopback_requires_a_key() {
     let folder = tempfile::tempdir().unwrap();
-    let mut setup = Setup::new("a", folder.path());
+    let mut setup = Setup::new("a", folder.path()).sole_voter();
     setup.cluster = Some("0.0.0.0:0".to_owned());
     let refused = setup.command().output().unwrap();
     assert_eq!(refused.status.code(), Some(2), "{refused:?}");
@@ -113,7 +114,7 @@ fn idle_connections_of_one_machine_do_not_block_peers() {
             })
         })
         .collect();
-    let late = Setup::new("c", cluster.folder()).join(&a.address).start();
+    let late = cluster.newcomer("c").join(&a.address).start();
     wait_until_formed(&[a, b, &late]);
     let refusals = "likewise_link_refused_total{reason=\"too-many\"}";
     a.wait_for_metric(refusals, TIMEOUT, |refused| refused >= 1.0);

@@ -1,5 +1,5 @@
-//! A rolling restart with `--min-copies 2`: clients that retry a failed request once, at another node, get no errors. The
-//! drill `rolling` does the same with voters and with different versions.
+//! A rolling restart of three voters: clients that retry a failed request once, at another node, get no errors. The
+//! drill `rolling` does the same with further nodes and with different versions.
 
 use likewise_harness::cluster::Cluster;
 use likewise_harness::load::{Load, Options};
@@ -8,9 +8,8 @@ use likewise_harness::rolling::restart;
 
 #[test]
 fn one_retry_is_enough_while_every_node_restarts_with_two_copies() {
-    let mut cluster = Cluster::start_with(3, &["--min-copies", "2"]);
-    let options = Options { linearizable: false, ..Options::retrying(0) };
-    let clients = Load::start_with(cluster.urls(), options);
+    let mut cluster = Cluster::start(3);
+    let clients = Load::start_with(cluster.urls(), Options::retrying(0));
     for number in 0..cluster.nodes.len() {
         restart(&mut cluster, number, &clients);
     }

@@ -1,7 +1,8 @@
 //! What operators see of a cluster with shards.
 
 use likewise_harness::client::{fetch, get};
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::cluster::form;
+use likewise_harness::node::Setup;
 use likewise_harness::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
 
@@ -14,14 +15,10 @@ fn members(cluster: &Value) -> Value {
 #[test]
 fn a_node_compares_itself_with_its_shard_and_reports_others_that_are_lost() {
     let folder = tempfile::tempdir().unwrap();
-    let mut nodes: Vec<Node> = Vec::new();
     // The order of names is not that of shards.
-    for (name, shard) in [("n1", "a"), ("n2", "b"), ("n3", "a")] {
-        let mut setup =
-            Setup::new(name, folder.path()).with(&["--shards", "a,b", "--shard", shard]);
-        setup.joins.extend(nodes.first().map(|first| first.address.clone()));
-        nodes.push(setup.start());
-    }
+    let mut nodes = form([("n1", "a"), ("n2", "b"), ("n3", "a")].map(|(name, shard)| {
+        Setup::new(name, folder.path()).with(&["--shards", "a,b", "--shard", shard])
+    }));
     let url = format!("{}/v1/cluster", nodes[0].url);
     let says = |sentence: &str, timeout| {
         wait_until(sentence, timeout, || {

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use likewise_harness::binary::{keygen, run};
 use likewise_harness::bulk::write_all;
 use likewise_harness::client::{agent, fetch};
-use likewise_harness::cluster::{form, urls, wait_until_formed};
+use likewise_harness::cluster::{form, in_shards, urls, wait_until_formed};
 use likewise_harness::load::Load;
 use likewise_harness::node::{Node, Setup};
 use likewise_harness::record::{POSTS, Record};
@@ -71,14 +71,11 @@ fn each_shard_loses_a_node_and_one_is_wiped() {
     let mut nodes = start(folder.path(), &["a", "b", "c"], 3);
     let load = Load::start(urls(&nodes), 0);
     load.wait_for_writes(WRITES);
-    ["a1", "b2", "c3"].iter().for_each(|name| named(&mut nodes, name).kill());
-    load.continue_at(urls(&nodes), WRITES);
-    // Likes that no other node has would be lost with the disk, so it leaves first.
-    assert!(named(&mut nodes, "b1").stop().success());
+    ["a1", "c3"].iter().for_each(|name| named(&mut nodes, name).kill());
     named(&mut nodes, "b1").wipe();
     load.continue_at(urls(&nodes), WRITES);
     let seed = named(&mut nodes, "c1").address.clone();
-    for name in ["a1", "b2", "c3", "b1"] {
+    for name in ["a1", "c3", "b1"] {
         let node = named(&mut nodes, name);
         node.setup.joins.push(seed.clone());
         node.restart();
@@ -91,7 +88,7 @@ fn each_shard_loses_a_node_and_one_is_wiped() {
 #[test]
 fn the_posts_of_other_shards_go_on_without_a_shard() {
     let folder = tempfile::tempdir().unwrap();
-    let mut nodes = start(folder.path(), &["a", "b"], 2);
+    let mut nodes = start(folder.path(), &["a", "b"], 3);
     let load = Load::start(urls(&nodes), 0);
     load.wait_for_writes(WRITES);
     named(&mut nodes, "b1").kill();
@@ -101,7 +98,7 @@ fn the_posts_of_other_shards_go_on_without_a_shard() {
         let statuses = statuses(a1);
         check(statuses.iter().all(|&status| status == 200), || format!("{statuses:?}"))
     });
-    named(&mut nodes, "b2").kill();
+    ["b2", "b3"].iter().for_each(|name| named(&mut nodes, name).kill());
     load.set_targets(urls(&nodes));
     let a1 = named(&mut nodes, "a1");
     wait_until("the posts of one shard can't be read", TIMEOUT, || {
@@ -113,7 +110,7 @@ fn the_posts_of_other_shards_go_on_without_a_shard() {
     let backup = run(&["backup", file.to_str().unwrap(), "--url", &url]);
     let problem = String::from_utf8_lossy(&backup.stderr).into_owned();
     assert!(!backup.status.success() && problem.contains("\"b\""), "{problem}");
-    for name in ["b1", "b2"] {
+    for name in ["b1", "b2", "b3"] {
         named(&mut nodes, name).restart();
     }
     wait_until_formed(&nodes.iter().collect::<Vec<_>>());
@@ -121,11 +118,12 @@ fn the_posts_of_other_shards_go_on_without_a_shard() {
     assert_exactly(&nodes, &load.stop());
 }
 
-/// The node that is down has all likes of its shard, so the zeros of the empty node would be wrong answers.
+/// With one copy, the node that is down has all likes of its shard, so the zeros of the empty node would be wrong answers.
 #[test]
 fn an_empty_node_does_not_answer_for_its_shard_while_the_other_node_is_down() {
     let folder = tempfile::tempdir().unwrap();
-    let mut nodes = start(folder.path(), &["a", "b"], 2);
+    let setups = in_shards(folder.path(), "a,b", &["a1", "b1", "a2", "b2"]);
+    let mut nodes = form(setups.map(Setup::one_copy));
     let mut record = Record::default();
     write_all(&nodes[0], 0, WRITES, &mut record);
     assert_exactly(&nodes, &record);
@@ -173,7 +171,7 @@ fn both_sides_of_a_partition_with_all_shards_accept_likes() {
     let mut nodes = Vec::new();
     for (number, namespace) in network.namespaces.iter().enumerate() {
         let setup = setup(folder.path(), &shards, shards[number % 3], 1 + number / 3);
-        let mut setup = setup.with(&["--cluster-key-file", &key]);
+        let mut setup = setup.one_copy().with(&["--cluster-key-file", &key]);
         partition::place(&mut setup, number, namespace, [0, 8]);
         nodes.push(setup.start());
     }

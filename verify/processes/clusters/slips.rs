@@ -245,21 +245,6 @@ fn a_disk_that_hangs_is_found_at_every_node() {
 }
 
 #[test]
-fn a_cluster_without_voters_is_told_the_line_to_paste() {
-    let mut site = Site::start(&[]);
-    for node in &mut site.nodes {
-        set(&mut node.setup, "--min-copies", Some("2"));
-        set(&mut node.setup, "--expect-nodes", Some("3"));
-    }
-    site.restart_last("--voters", None);
-    site.expect(&["voters-differ"], "with the same --voters");
-    site.restart_all("--voters", None);
-    site.expect(&["no-voters"], r#"`voters = ["last", "n0", "n1"]`"#);
-    site.restart_all("--voters", Some(site.last_voters()));
-    site.expect_none();
-}
-
-#[test]
 fn a_shard_whose_voters_return_empty_is_a_finding_until_it_is_opened() {
     let mut site = Site::start(&["a", "b"]);
     site.nodes[3..].iter_mut().for_each(Node::kill);

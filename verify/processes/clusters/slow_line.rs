@@ -27,8 +27,7 @@ fn an_import_and_a_restore_finish_and_no_click_fails() {
     drop(source);
 
     let network = Network::new(2);
-    let nodes = start(&network, folder.path(), &["--min-copies", "2"]);
-    nodes.iter().for_each(Node::wait_until_ready);
+    let nodes = start(&network, folder.path(), &[]);
     network.limit_rate(0, "500kbit");
     let url = &nodes[0].url;
     std::thread::scope(|scope| {

@@ -105,7 +105,7 @@ fn one_trace_shows_a_like_on_every_node() {
 #[test]
 fn the_trace_of_a_linearizable_request_shows_its_rounds() {
     let (folder, collector) = (tempfile::tempdir().unwrap(), Collector::start());
-    let mut nodes = cluster(&["a", "b"], &folder, &collector, &["--voters", "a,b,untraced"]);
+    let mut nodes = cluster(&["a", "b"], &folder, &collector, &[]);
     nodes[0].wait_for_metric("likewise_votes_voters_askable", TIMEOUT, |online| online == 3.0);
     let headers = [("traceparent", &*traceparent(TRACE, "01"))];
     let path = "/v1/posts/p/likes/u?consistency=linearizable&timeout=30s";
@@ -126,7 +126,7 @@ fn the_trace_of_a_linearizable_request_shows_its_rounds() {
 #[test]
 fn requests_start_traces_except_for_health_and_metrics() {
     let (folder, collector) = (tempfile::tempdir().unwrap(), Collector::start());
-    let mut node = setup("a", &folder, &collector.url, &[]).start();
+    let mut node = setup("a", &folder, &collector.url, &[]).sole_voter().start();
     node.wait_until_ready();
     for path in ["/livez", "/metrics", "/v1/cluster", "/nowhere/hidden", "/v1/top"] {
         fetch(&format!("{}{path}", node.url)).unwrap();
@@ -149,7 +149,7 @@ fn an_unreachable_collector_only_loses_spans() {
     let unresponsive = TcpListener::bind("127.0.0.1:0").unwrap();
     for endpoint in [closed, unresponsive.local_addr().unwrap()] {
         let folder = tempfile::tempdir().unwrap();
-        let mut node = setup("a", &folder, &format!("http://{endpoint}"), &[]).start();
+        let mut node = setup("a", &folder, &format!("http://{endpoint}"), &[]).sole_voter().start();
         node.wait_until_ready();
         let began = Instant::now();
         for user in 0..50 {

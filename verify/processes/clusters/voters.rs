@@ -5,11 +5,9 @@ use std::time::{Duration, Instant};
 use likewise_harness::binary::run;
 use likewise_harness::client::{agent, metric, send};
 use likewise_harness::cluster::Cluster;
-use likewise_harness::node::Node;
+use likewise_harness::node::{Node, ONE_COPY};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
-
-const VOTERS: [&str; 2] = ["--voters", "a,b,c"];
 
 /// The parameters of a linearizable request. The timeout is long, for a busy machine.
 pub(crate) const LINEARIZABLE: &str = "consistency=linearizable&timeout=30s";
@@ -48,7 +46,7 @@ pub(crate) fn cluster() -> Cluster {
 }
 
 fn cluster_with(more: &[&str]) -> Cluster {
-    let cluster = Cluster::start_with(3, &[&VOTERS, more].concat());
+    let cluster = Cluster::start_with(3, more);
     cluster.running().for_each(|node| wait_until_voters_online(node, 3));
     cluster
 }
@@ -84,7 +82,7 @@ fn a_linearizable_write_is_visible_at_every_node_at_once() {
 #[test]
 fn one_voter_may_fail_and_the_error_names_the_missing_voters_if_two_fail() {
     // With two copies, a node that reaches too few voters refuses each write at once.
-    let mut cluster = cluster_with(&["--min-copies", "1"]);
+    let mut cluster = cluster_with(&["--voters=a,b,c", ONE_COPY]);
     like(&cluster.nodes[0], "ann");
     cluster.nodes[2].kill();
     // The request succeeds before and after the others mark the node as down.

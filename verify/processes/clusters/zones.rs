@@ -1,4 +1,4 @@
-//! One zone after the other is cut off under load, and then destroyed. With `--min-copies 2`, no acknowledged click is
+//! One zone after the other is cut off under load, and then destroyed. With voters, no acknowledged click is
 //! lost. `LIKEWISE_DRILL_ROUNDS` sets how many zones each test destroys.
 
 use std::io::Write;
@@ -8,7 +8,7 @@ use likewise_harness::client::{fetch, get};
 use likewise_harness::export::{export, missing};
 use likewise_harness::growing::Growing;
 use likewise_harness::load::{Load, Options};
-use likewise_harness::node::{FAULTS, Node};
+use likewise_harness::node::{FAULTS, Node, ONE_COPY};
 use likewise_harness::record::Record;
 use likewise_harness::wait::{TIMEOUT, wait_until};
 
@@ -26,17 +26,15 @@ const CLICKS: usize = 200;
 /// Each load has this many users of its own, so that no later click can hide a lost one.
 const USERS_PER_LOAD: usize = 1_000_000;
 
-const TWO_COPIES: [&str; 3] = [FAULTS, "--min-copies", "2"];
-
 #[test]
-fn three_nodes_with_two_copies_lose_no_click_with_a_zone() {
-    let lost = destroy_zones(&["0"], &TWO_COPIES, assert_only_reads);
+fn three_voters_lose_no_click_with_a_zone() {
+    let lost = destroy_zones(&["0"], &[FAULTS], assert_only_reads);
     assert!(lost.is_empty(), "{lost:?}");
 }
 
 #[test]
-fn two_shards_with_two_copies_lose_no_click_with_a_zone() {
-    let flags = [&TWO_COPIES[..], &["--shards", "a,b"]].concat();
+fn two_shards_with_voters_lose_no_click_with_a_zone() {
+    let flags = [FAULTS, "--shards", "a,b"];
     let lost = destroy_zones(&["a", "b"], &flags, assert_only_reads);
     assert!(lost.is_empty(), "{lost:?}");
 }
@@ -44,7 +42,8 @@ fn two_shards_with_two_copies_lose_no_click_with_a_zone() {
 /// This shows that the drill is hard enough to lose clicks, and that it notices a loss.
 #[test]
 fn three_nodes_with_one_copy_lose_clicks_with_a_zone() {
-    let lost = destroy_zones(&["0"], &[FAULTS], |_, clients| clients.wait_for_writes(CLICKS));
+    let lost =
+        destroy_zones(&["0"], &[FAULTS, ONE_COPY], |_, clients| clients.wait_for_writes(CLICKS));
     assert!(!lost.is_empty(), "no click was lost");
 }
 
@@ -93,7 +92,7 @@ fn destroy_zones(
         cluster.wait_until_formed();
         loads.iter().for_each(|load| load.wait_for_writes(CLICKS));
         for outcomes in loads.map(Load::finish) {
-            acknowledged += outcomes.clicks.len();
+            acknowledged += outcomes.clicks;
             record.merge(&outcomes.record);
         }
         // A node that is only ready may still lack a like whose other copy is in the next zone.

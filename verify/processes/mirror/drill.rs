@@ -5,9 +5,9 @@
 use std::time::Duration;
 
 use likewise_harness::client::{agent, send};
-use likewise_harness::cluster::{form_with_shards, wait_until_formed};
+use likewise_harness::cluster::{form, in_shards, wait_until_formed};
 use likewise_harness::mirror::{self, Mirror};
-use likewise_harness::node::Node;
+use likewise_harness::node::{Node, Setup};
 use likewise_harness::postgres::{Postgres, open_folder};
 use likewise_harness::random::Random;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
@@ -80,7 +80,8 @@ fn both_tables_equal_the_export_after_kills_and_the_loss_of_a_disk() {
 impl Drill {
     fn start(changes: u64) -> Self {
         let folder = open_folder();
-        let nodes = form_with_shards(folder.path(), "a,b", &NAMES);
+        // Only with one copy can the mirror get a change that the cluster then loses.
+        let nodes = form(in_shards(folder.path(), "a,b", &NAMES).map(Setup::one_copy));
         let postgres = Postgres::start(folder.path(), &[]);
         Self {
             mirror: None,

@@ -1,8 +1,7 @@
-//! A cluster goes from one shard of two nodes to two, three and two again, while users toggle at all nodes and a mirror follows.
+//! A cluster goes from one shard of three voters to two, three and two again, while users toggle at all nodes and a mirror follows.
 //!
 //! `LIKEWISE_DRILL_LIKES` is the number of likes at the start, 100,000 by default.
 
-use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use likewise_harness::growing::{Growing, Survey};
@@ -15,9 +14,6 @@ use tempfile::TempDir;
 
 /// The number of acknowledged clicks between two steps.
 const CLICKS: usize = 300;
-
-/// A click may be acknowledged this long before its entry counts towards the lag of an outbox.
-const LAG_MARGIN: Duration = Duration::from_millis(100);
 
 /// The drill does not kill PostgreSQL, so its disk need not keep up.
 const POSTGRES: [&str; 4] =
@@ -53,7 +49,7 @@ fn no_request_fails_and_every_last_click_stands() {
 }
 
 #[test]
-fn replicated_clicks_stand_after_a_kill_on_each_side_and_the_loss_of_a_disk() {
+fn every_last_click_stands_after_a_kill_on_each_side_and_the_loss_of_a_disk() {
     let mut drill = Drill::start(true);
     drill.add("b");
     let begun = drill.change("open", "b");
@@ -65,15 +61,12 @@ fn replicated_clicks_stand_after_a_kill_on_each_side_and_the_loss_of_a_disk() {
     drill.wait_for_copying(&begun);
     drill.kill(&["c-1", "b-2"]);
     drill.settle(&["0", "b", "c"]);
-    drill.wait_for_repairs("c-2");
     let begun = drill.change("close", "b");
     drill.wait_for_copying(&begun);
-    let unreplicated = drill.lose_disk("c-2");
+    drill.lose_disk("c-2");
     drill.settle(&["0", "c"]);
     let (clicks, export) = drill.finish();
-    let (at_risk, lost) = clicks.assert_standing_except(drill.stock, &export, Some(&unreplicated));
-    let time = unreplicated.end - unreplicated.start;
-    drill.tell(&format!("{at_risk} last clicks fell into the {time:.2?} at risk, {lost} are lost"));
+    clicks.assert_standing(drill.stock, &export);
     drill.wait_for_mirror(&export);
 }
 
@@ -83,7 +76,7 @@ impl Drill {
         let (folder, stock, start) = (open_folder(), Stock { likes }, Instant::now());
         let mut cluster = Growing::new(folder.path());
         cluster.timeout = TIMEOUT + Duration::from_micros(120 * likes);
-        cluster.add("0", 2, &[]);
+        cluster.add("0", 3, &[]);
         stock.write(&cluster.nodes[0].url);
         assert_eq!(cluster.entries(), likes);
         let postgres = Postgres::start(folder.path(), &POSTGRES);
@@ -94,7 +87,7 @@ impl Drill {
         let users = Some(Load::toggle(stock, cluster.running()));
         let drill =
             Self { mirror, has_rows, users, cluster, postgres, stock, start, _folder: folder };
-        drill.tell(&format!("two nodes have {likes} likes"));
+        drill.tell(&format!("three voters have {likes} likes"));
         // The moves must change tables that have all likes.
         drill.wait_until_caught_up(|| drill.wait_for_clicks());
         drill
@@ -102,7 +95,7 @@ impl Drill {
 
     /// Starts the nodes of a shard, and clients at them.
     fn add(&mut self, shard: &str) {
-        self.cluster.add(shard, 2, &[]);
+        self.cluster.add(shard, 3, &[]);
         self.users.as_mut().unwrap().add(self.cluster.of(shard));
         self.wait_for_clicks();
     }
@@ -140,33 +133,19 @@ impl Drill {
         names.iter().for_each(|name| self.cluster.restart(name));
     }
 
-    /// Waits until the outboxes of a node tell what its peers lack.
-    fn wait_for_repairs(&self, name: &str) {
-        self.cluster.node(name).wait_for_view(
-            "no repair is pending",
-            self.cluster.timeout,
-            |view| view.peers().all(|peer| peer.linked && !peer.owed),
-        );
-    }
-
-    /// Destroys a node, and starts it empty after some clicks. Returns the time in which it may have had the only copy of a click.
-    fn lose_disk(&mut self, name: &str) -> Range<Instant> {
-        let (node, asked) = (self.cluster.node_mut(name), Instant::now());
-        let lag_ms = node.view().unwrap().peers().map(|peer| peer.lag_ms).fold(0.0, f64::max);
-        node.kill();
-        let killed = Instant::now();
-        node.wipe();
+    /// Destroys a node, and starts it empty after some clicks.
+    fn lose_disk(&mut self, name: &str) {
+        self.cluster.node_mut(name).wipe();
         self.tell(&format!("destroyed {name}"));
         self.wait_for_clicks();
         self.cluster.restart(name);
-        asked - Duration::from_secs_f64(lag_ms / 1e3) - LAG_MARGIN..killed
     }
 
     /// Stops the clients, and exports the likes when the nodes of each shard agree.
     fn finish(&mut self) -> (Outcomes, Rows) {
         let clicks = self.users.take().unwrap().finish();
         let (failures, stale) = (clicks.failures.len(), clicks.stale.len());
-        let (requests, acknowledged) = (clicks.requests, clicks.clicks.len());
+        let (requests, acknowledged) = (clicks.requests, clicks.clicks);
         self.tell(&format!(
             "{requests} requests, {acknowledged} acknowledged clicks, {failures} failed, {stale} stale"
         ));

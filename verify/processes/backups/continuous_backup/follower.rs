@@ -121,13 +121,12 @@ fn two_followers_share_a_target() {
 
 #[test]
 fn the_loss_of_the_followed_node_costs_no_like() {
-    let (mut cluster, mut site) = (Cluster::start(2), Site::new());
+    let (mut cluster, mut site) = (Cluster::start(3), Site::new());
     let more = ["--interval", "20ms", "--patience", "100ms"];
     let follower =
         Follower::start(binary::command(), &site.target, &cluster.urls().join(","), &more);
     output(&cluster.nodes[0].url, &["like", "p", "ann"]);
     follower.wait_until_saved(&cluster.nodes[0].url);
-    cluster.nodes[0].wait_until_replicated();
     cluster.nodes[0].wipe();
     site.node = cluster.nodes.remove(1);
     site.save(&follower, &["like p bob", "unlike p ann"]);
@@ -138,7 +137,8 @@ fn the_loss_of_the_followed_node_costs_no_like() {
 fn lose_cluster(next_key: &str) {
     let (mut site, folder) = (Site::new(), tempfile::tempdir().unwrap());
     let [key, _] = ["same", "another"].map(|name| keygen(folder.path(), name));
-    site.node = Setup::new("a", folder.path()).with(&["--cluster-key-file", &key]).start();
+    site.node =
+        Setup::new("a", folder.path()).sole_voter().with(&["--cluster-key-file", &key]).start();
     let settings = ["--full-every", "100ms", "--keep", "100ms"];
     let follower = site.follow(&settings);
     // Deleting most likes is no loss.

@@ -1,10 +1,10 @@
 //! Continuous backups of a cluster with shards.
 
 use likewise_harness::binary;
-use likewise_harness::cluster::{form_with_shards, wait_until_formed};
+use likewise_harness::cluster::{form, form_with_shards, in_shards, wait_until_formed};
 use likewise_harness::command::{run, run_with_input};
 use likewise_harness::follower::Follower;
-use likewise_harness::node::Node;
+use likewise_harness::node::{Node, Setup};
 use likewise_harness::record::wait_until_equal;
 
 use super::{Site, export, users};
@@ -30,7 +30,9 @@ fn follow(site: &Site, patience: &str) -> Follower {
 fn a_series_spans_a_lost_node_and_restores_into_other_shards() {
     let (mut site, folder) = (Site::new(), tempfile::tempdir().unwrap());
     // Shard b has three nodes, to keep a majority without b1. The follower reports no success from an unsure node.
-    let mut nodes = form_with_shards(folder.path(), "a,b", &["a1", "b1", "b2", "b3"]);
+    let setups = in_shards(folder.path(), "a,b", &["a1", "b1", "b2", "b3"]);
+    // At first, b1 takes the writes of its shard alone.
+    let mut nodes = form(setups.map(Setup::one_copy));
     site.node = nodes.remove(0);
     // The backup must read shard b from b1, because the other two nodes are stopped when the backup starts.
     for node in &mut nodes[1..] {

@@ -1,4 +1,4 @@
-//! Three nodes, each with a target of its own.
+//! Three voters, each with a target of its own.
 
 use likewise_harness::client::get;
 use likewise_harness::command::run;
@@ -18,33 +18,19 @@ fn kill_with_unsaved_writes(site: &mut Site, numbers: &[usize]) {
     unmounted.into_iter().for_each(Unmounted::mount);
 }
 
-fn lose_all_disks(site: &mut Site) {
+#[test]
+fn all_three_voters_lose_their_disks() {
+    let mut site = Site::start(3);
     site.save([monday(), tuesday()].concat());
     site.kill();
     for number in 0..3 {
         site.replace_disk(number, None);
     }
-    assert_recovers(site);
-}
-
-#[test]
-fn all_three_nodes_lose_their_disks() {
-    let mut site = Site::start(3);
-    lose_all_disks(&mut site);
+    assert_recovers(&mut site);
     wait_until("the check knows all three backups", TIMEOUT, || {
         let text = run(&site.node().url, &["check"]).stdout;
         check(text.contains("3 nodes stored a restore point"), || text)
     });
-}
-
-#[test]
-fn all_three_voters_lose_their_disks() {
-    let mut site = Site::new(3);
-    for node in &mut site.nodes {
-        set_flag(node, "--voters", Some("likes-1,likes-2,likes-3"));
-    }
-    site.boot();
-    lose_all_disks(&mut site);
     let url = format!("{}/v1/posts/news/likes/u1?consistency=quorum", site.node().url);
     assert_eq!(wait_until("the voters answer", TIMEOUT, || get(&url))["liked"], true);
 }

@@ -109,7 +109,8 @@ fn no_shard_opens_while_a_member_keeps_its_own_backup() {
     site.boot();
     let mut newcomer = site.container(0);
     newcomer.setup.name = "b1".to_owned();
-    newcomer.setup.more = ["--shard", "b", "--test-join-timeout=1s"].map(String::from).into();
+    newcomer.setup.more =
+        ["--shard", "b", "--voters=b1", "--test-join-timeout=1s"].map(String::from).into();
     newcomer.launch();
     newcomer.wait_for_log("ready in ");
     wait_until("the command names the member", TIMEOUT, || {

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use likewise_harness::node::ANY_PORT;
-use likewise_harness::site::{Site, pieces, serves_within, target, wait_for_reason};
+use likewise_harness::site::{Site, pieces, serves_within, set_flag, target, wait_for_reason};
 use likewise_harness::writes::{tuesday, wednesday};
 use serde_json::Value;
 
@@ -120,6 +120,7 @@ fn an_empty_node_only_logs_that_the_copy_of_a_running_target_lacks_its_newest_pi
 fn an_empty_node_with_a_cluster_port_only_logs_that_the_newest_pieces_are_gone() {
     let Gap { mut site, .. } = lose_tuesday();
     site.node_mut().setup.cluster = Some(ANY_PORT.to_owned());
+    set_flag(site.node_mut(), "--voters", Some("likes-1"));
     assert_only_logs(&mut site, LACKS_END);
 }
 

@@ -45,7 +45,7 @@ fn heal_under_load(cluster: &mut Growing) {
 fn one_node_grows_to_three_and_ten_and_shrinks_to_three() {
     let (voters, mut random) = (voters_of("0"), Random::new(1));
     let mut cluster = Growing::temporary();
-    cluster.add("0", 1, &["--voters=0-1", FAULTS]);
+    cluster.add("0", 1, &[FAULTS]);
     let clickers = Clickers::start(&cluster);
     clickers.go_on(&cluster);
 

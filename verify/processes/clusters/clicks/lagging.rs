@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use likewise_harness::client::{agent, get, send};
 use likewise_harness::growing::Growing;
-use likewise_harness::node::Node;
+use likewise_harness::node::{FAULTS, Node};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::{Value, json};
 
-use super::{RECIPE, USER, cut, like_path, liked_kinds, redis, redis_address, start_cluster};
+use super::{USER, cut, like_path, liked_kinds, redis, redis_address, start_cluster};
 use crate::events::Events;
 
 /// The node that takes the earlier clicks of each story.
@@ -182,7 +182,7 @@ fn redis_commands_stand() {
 #[test]
 fn a_click_through_another_shard_stands() {
     let mut cluster = Growing::temporary();
-    cluster.add_in_zones("a", 3, &[&RECIPE[..], &["--shards", "a,b"]].concat());
+    cluster.add_in_zones("a", 3, &[FAULTS, "--shards", "a,b"]);
     cluster.add("b", 1, &["--shards", "a,b", "--zone", "zone-3"]);
     let mut lag = Lag::of(cluster, 3);
     lag.story(&[LIKE], UNLIKE, None);

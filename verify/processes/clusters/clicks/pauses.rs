@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use likewise_harness::client::{get, metric};
 use likewise_harness::cluster::wait_until_formed;
-use likewise_harness::node::{ANY_PORT, Node, Setup};
+use likewise_harness::node::{ANY_PORT, Node, ONE_COPY, Setup};
 use likewise_harness::wait::{SetOnDrop, TIMEOUT, check, wait_until, wait_until_elapsed};
 use serde_json::{Value, json};
 
@@ -50,9 +50,11 @@ fn start_with(flags: &[&str]) -> Node {
 
 /// Starts a node and its peer. A node that knows of no other node never drops a click.
 fn start_with_peer() -> (Node, Node) {
-    let node = start_with(&["--cluster", ANY_PORT]);
-    let peer =
-        Setup::new("peer", "unused".as_ref()).with(&["--in-memory"]).join(&node.address).start();
+    let node = start_with(&["--cluster", ANY_PORT, ONE_COPY]);
+    let peer = Setup::new("peer", "unused".as_ref())
+        .with(&["--in-memory", ONE_COPY])
+        .join(&node.address)
+        .start();
     wait_until_formed(&[&node, &peer]);
     (node, peer)
 }
@@ -104,7 +106,7 @@ fn after_a_pause_a_request_runs_only_if_its_client_waits_or_has_sent_seen() {
 
 #[test]
 fn after_a_pause_a_node_without_a_peer_runs_every_click() {
-    for flags in [&[][..], &["--cluster", ANY_PORT]] {
+    for flags in [&[][..], &["--cluster", ANY_PORT, ONE_COPY]] {
         let node = start_with(flags);
         begin_pause(&node);
         drop(put(&node, "post", "http-gone"));

@@ -39,7 +39,7 @@ fn nth_request(start: &str, number: usize) -> impl FnMut(&str) -> bool {
 #[test]
 fn a_merge_finishes_if_its_first_node_dies() {
     for (start, number) in [(BACKUP, 1), (BULK_WRITE, 2), (CHANGES, 4)] {
-        let mut cluster = Cluster::start_with(3, &["--min-copies", "2"]);
+        let mut cluster = Cluster::start(3);
         let urls = cluster.urls();
         fill(&urls[0], VOTES, "vote:up");
         cluster.nodes[0].wait_until_replicated();
@@ -59,10 +59,10 @@ fn a_merge_finishes_if_its_first_node_dies() {
 
 #[test]
 fn a_merge_finishes_if_a_node_of_another_shard_dies() {
-    // The change feed follows either of the two.
-    for victim in [1, 2] {
+    // The change feed follows any of the three.
+    for victim in [1, 2, 3] {
         let folder = tempfile::tempdir().unwrap();
-        let mut nodes = form_with_shards(folder.path(), "a,b", &["a1", "b1", "b2"]);
+        let mut nodes = form_with_shards(folder.path(), "a,b", &["a1", "b1", "b2", "b3"]);
         let url = nodes[0].url.clone();
         let line = |post| json!({ "post": format!("p{post}"), "user": "old", "kind": "vote:up" });
         write(&url, &(0..SIZES[1]).map(line).collect::<Vec<Value>>());

@@ -149,7 +149,7 @@ fn merged(likes: Likes, pairs: Pairs) -> Likes {
 
 fn compare_with_model(seed: u64, side: &'static str, partners: usize) {
     let folder = tempfile::tempdir().unwrap();
-    let mut nodes = form_with_shards(folder.path(), "a,b", &["a1", "b1"]);
+    let mut nodes = form_with_shards(folder.path(), "a,b", &["a1", "b1", "a2", "b2"]);
     let url = nodes[0].url.clone();
     let wait_for_shards =
         || wait_until("both shards answer", TIMEOUT, || get(&format!("{url}/v1/users/a")));
@@ -204,7 +204,7 @@ fn compare_with_model(seed: u64, side: &'static str, partners: usize) {
         if pairs == BACK {
             nodes[1].kill();
             nodes[1].restart();
-            wait_until_formed(&[&nodes[0], &nodes[1]]);
+            wait_until_formed(&Vec::from_iter(&nodes));
             wait_for_shards();
         }
         assert_eq!(intercept::run(&url, &arguments, |_| Fate::Delivered), Some(0));

@@ -17,7 +17,7 @@ fn like() -> Like {
 
 /// Runs `write` with a node that is cut off, and with the node whose clock is ahead. No like may be left afterwards.
 fn apart(write: impl FnOnce(&Client, &Client)) -> Nodes {
-    let mut nodes = Nodes::start(Shape::Plain, &binary::path());
+    let mut nodes = Nodes::start(Shape::OneCopy, &binary::path());
     nodes.clients[0].put(&like_path(&like())).ok();
     nodes.wait_until_in_sync();
     nodes.cut(&[[0, 1], [0, 2]]);
@@ -101,7 +101,7 @@ fn voters_answer_a_like_from_before_a_clear_or_a_deletion() {
 
 #[test]
 fn a_post_and_a_user_can_be_deleted_and_reopened_200_times() {
-    let mut nodes = Nodes::start(Shape::Plain, &binary::path());
+    let mut nodes = Nodes::start(Shape::Voters, &binary::path());
     let like = like();
     let mut version = 0;
     for cycle in 0..200 {

@@ -63,7 +63,7 @@ pub(super) fn while_writing(
 ) {
     let World { nodes, model, step, .. } = world;
     // With shards, a reopening may be forwarded to a node that has not received the deletion.
-    let reopens = nodes.shape != Shape::Shards;
+    let reopens = !nodes.shape.has_shards();
     let model = Mutex::new(model);
     std::thread::scope(|scope| {
         let operator = scope.spawn(|| change(nodes));
@@ -129,10 +129,13 @@ pub(super) fn partition_and_crash(world: &mut World) {
 fn write_apart(world: &mut World, before_healing: fn(&mut World)) {
     let pairs = match world.nodes.shape {
         // Links between shards stay, so that each write has a known outcome.
-        Shape::Shards => vec![[0, 1], [2, 3]],
-        // A voter without any link refuses writes, so only one link is cut.
+        Shape::ShardsWithOneCopy => vec![[0, 1], [2, 3]],
+        // A voter without any link refuses writes, so only one link of a shard is cut.
+        Shape::Shards => {
+            vec![world.pick(&[[0, 1], [1, 2], [2, 0]]), world.pick(&[[3, 4], [4, 5], [5, 3]])]
+        }
         Shape::Voters => vec![world.pick(&[[0, 1], [1, 2], [2, 0]])],
-        _ => {
+        Shape::Single | Shape::OneCopy => {
             let mut pairs = vec![[0, 1], [1, 2], [2, 0]];
             pairs.rotate_left(world.random.below(3));
             pairs.split_off(world.random.below(3))

@@ -21,11 +21,14 @@ const MEMORY_LIMIT: [&str; 2] = ["prlimit", "--data=1073741824"];
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shape {
     Single,
-    /// Three nodes without voters.
-    Plain,
+    /// Three voters.
     Voters,
-    /// Two shards of two nodes.
+    /// Two shards of three voters.
     Shards,
+    /// Three nodes with one copy, which take writes on both sides of a split.
+    OneCopy,
+    /// Two shards of two such nodes.
+    ShardsWithOneCopy,
 }
 
 impl Shape {
@@ -33,9 +36,18 @@ impl Shape {
     fn names(self) -> &'static [&'static str] {
         match self {
             Self::Single => &["a1"],
-            Self::Plain | Self::Voters => &["a1", "a2", "a3"],
-            Self::Shards => &["a1", "a2", "b1", "b2"],
+            Self::OneCopy | Self::Voters => &["a1", "a2", "a3"],
+            Self::Shards => &["a1", "a2", "a3", "b1", "b2", "b3"],
+            Self::ShardsWithOneCopy => &["a1", "a2", "b1", "b2"],
         }
+    }
+
+    pub(super) fn has_shards(self) -> bool {
+        matches!(self, Self::Shards | Self::ShardsWithOneCopy)
+    }
+
+    fn has_voters(self) -> bool {
+        matches!(self, Self::Voters | Self::Shards)
     }
 
     /// How far a node's clock can be ahead of the test's.
@@ -89,11 +101,16 @@ impl Nodes {
             let words = ["env", library, &clock, "DONT_FAKE_MONOTONIC=1"];
             setup.under.extend(words.map(str::to_owned));
         }
+        let shard = &name[..1];
+        if self.shape.has_shards() {
+            setup = setup.with(&["--shards", "a,b", "--shard", shard]);
+        }
         match self.shape {
             Shape::Single => Setup { cluster: None, ..setup },
-            Shape::Plain => setup.with(&[FAULTS]),
-            Shape::Voters => setup.with(&[FAULTS, "--voters", "a1,a2,a3"]),
-            Shape::Shards => setup.with(&[FAULTS, "--shards", "a,b", "--shard", &name[..1]]),
+            Shape::Voters | Shape::Shards => {
+                setup.with(&[FAULTS]).voters(&format!("{shard}1,{shard}2,{shard}3"))
+            }
+            Shape::OneCopy | Shape::ShardsWithOneCopy => setup.with(&[FAULTS]).one_copy(),
         }
     }
 
@@ -135,7 +152,7 @@ impl Nodes {
             wait_until("the cluster is complete", TIMEOUT, || {
                 let view = client.get("/v1/cluster");
                 let is_linked = linked_peers(&view).count() + 1 == self.clients.len();
-                let is_voting = self.shape != Shape::Voters || view["standing"] == "active";
+                let is_voting = !self.shape.has_voters() || view["standing"] == "active";
                 check(is_linked && is_voting, || view.to_string())
             });
         }

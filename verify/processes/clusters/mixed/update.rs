@@ -67,7 +67,7 @@ fn roll(shape: Shape) {
 }
 
 fn replace_each_node(world: &mut World, step: &str, start: fn(&mut Node)) {
-    let (count, has_shards) = (world.nodes.all.len(), world.nodes.shape == Shape::Shards);
+    let (count, has_shards) = (world.nodes.all.len(), world.nodes.shape.has_shards());
     for number in 0..count {
         world.run("stop a node", |world| under_load(world, number, stop));
         world.part_of_round(STEPS);
@@ -75,7 +75,7 @@ fn replace_each_node(world: &mut World, step: &str, start: fn(&mut Node)) {
         world.part_of_round(STEPS);
         let replaced = number + 1;
         // With shards, shard `a` is replaced at that point and shard `b` is not, so each forwarded request crosses releases.
-        if replaced == 2 {
+        if replaced == count.div_ceil(2) {
             use_both_releases(world);
         }
         if has_shards && replaced < count {
@@ -182,8 +182,8 @@ fn read_paths(like: &Like) -> Vec<String> {
 }
 
 #[test]
-fn three_nodes_are_updated_and_taken_back_under_load() {
-    roll(Shape::Plain);
+fn three_nodes_with_one_copy_are_updated_and_taken_back_under_load() {
+    roll(Shape::OneCopy);
 }
 
 #[test]
@@ -194,6 +194,11 @@ fn three_voters_are_updated_and_taken_back_under_load() {
 #[test]
 fn two_shards_are_updated_and_taken_back_under_load_and_move_slots_meanwhile() {
     roll(Shape::Shards);
+}
+
+#[test]
+fn two_shards_with_one_copy_are_updated_and_taken_back_under_load_and_move_slots_meanwhile() {
+    roll(Shape::ShardsWithOneCopy);
 }
 
 #[test]
@@ -262,7 +267,7 @@ fn the_folders_of_crashed_nodes_open_whole() {
 #[test]
 fn a_member_of_the_previous_release_that_is_down_during_deletions_can_return() {
     for leave in [stop, Node::kill] {
-        let mut nodes = Nodes::start(Shape::Plain, &previous());
+        let mut nodes = Nodes::start(Shape::Voters, &previous());
         for number in [0, 1] {
             stop(&mut nodes.all[number]);
             start_updated(&mut nodes.all[number]);
@@ -292,11 +297,11 @@ fn a_node_of_either_release_joins_and_is_repaired_by_one_of_the_other_release() 
     };
     for [of_first, of_second] in [[previous(), binary::path()], [binary::path(), previous()]] {
         let folder = tempfile::tempdir().unwrap();
-        let mut first = Setup { binary: of_first, ..Setup::new("first", folder.path()) }.start();
+        // Each node takes likes alone.
+        let setup = |name, binary| Setup { binary, ..Setup::new(name, folder.path()).one_copy() };
+        let mut first = setup("first", of_first).start();
         write(&first, 110_000, "early");
-        let mut second = Setup { binary: of_second, ..Setup::new("second", folder.path()) }
-            .join(&first.address)
-            .start();
+        let mut second = setup("second", of_second).join(&first.address).start();
         second.wait_for_log(crate::images::COPIED);
         second.wait_until_ready();
         assert_eq!(metric(&second.url, "likewise_likes"), Ok(110_000.0));
@@ -325,7 +330,8 @@ fn each_release_restores_the_backup_of_the_other_release() {
     for [of_backup, of_restore] in [[previous(), binary::path()], [binary::path(), previous()]] {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("likes.backup");
-        let start = |name, binary| Setup { binary, ..Setup::new(name, folder.path()) }.start();
+        let start =
+            |name, binary| Setup { binary, ..Setup::new(name, folder.path()).sole_voter() }.start();
         let run = |node: &Node, verb| {
             let mut command = Command::new(&node.setup.binary);
             let ended = command.arg(verb).arg(&file).args(["--url", &node.url]).output().unwrap();
@@ -409,7 +415,7 @@ fn a_shard_of_the_previous_release_answers_a_pipeline_of_counts() {
     let folder = tempfile::tempdir().unwrap();
     let setup = |shard| {
         let flags = ["--shards", "a,b", "--shard", shard, "--redis", ANY_PORT];
-        Setup::new(shard, folder.path()).with(&flags)
+        Setup::new(shard, folder.path()).sole_voter().with(&flags)
     };
     let new = setup("a").start();
     let old = Setup { binary: previous(), ..setup("b") }.join(&new.address).start();

@@ -1,4 +1,4 @@
-//! A rolling update of three nodes with two copies and its way back, while clients like and unlike without `seen`.
+//! A rolling update of three voters and its way back, while clients like and unlike without `seen`.
 //!
 //! All clicks on a post go to one node, and whichever release runs there must get its copies from peers of either release.
 
@@ -8,13 +8,13 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 
 use likewise_harness::client::{agent, send};
-use likewise_harness::cluster::Cluster;
+use likewise_harness::cluster::{Cluster, wait_until_founded};
 use likewise_harness::node::Node;
 use likewise_harness::record::wait_until_equal;
 use likewise_harness::wait::{SetOnDrop, TIMEOUT, check, wait_until};
 
 use super::update::{previous, start_previous, start_updated, stop};
-use crate::clicks::{RECIPE, like_path, liked_kinds};
+use crate::clicks::{like_path, liked_kinds};
 
 /// The clicks on a post. An unlike that comes first changes nothing, and still waits for a peer.
 const STORIES: [&[&str]; 5] = [
@@ -90,7 +90,7 @@ fn plain_clicks_stand_while_nodes_of_the_other_release_join() {
 }
 
 fn update_and_go_back(while_stopped: impl Fn(&Node)) {
-    let mut cluster = Cluster::start_binary(&previous(), 3, &RECIPE);
+    let mut cluster = Cluster::start_binary(&previous(), 3, &[]);
     let clickers: [Clicker; 3] = Default::default();
     let is_stopped = &AtomicBool::new(false);
     thread::scope(|scope| {
@@ -109,7 +109,7 @@ fn update_and_go_back(while_stopped: impl Fn(&Node)) {
                 while_stopped(&cluster.nodes[number]);
                 wait_for_stories(&cluster, &clickers);
                 start(&mut cluster.nodes[number]);
-                cluster.wait_until_formed();
+                wait_until_founded(&Vec::from_iter(cluster.running()));
                 wait_for_stories(&cluster, &clickers);
             }
         }

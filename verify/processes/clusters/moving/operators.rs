@@ -3,7 +3,8 @@
 use likewise_harness::client::{fetch, metric};
 use likewise_harness::growing::Growing;
 use likewise_harness::load::{Load, Outcomes};
-use likewise_harness::node::Node;
+use likewise_harness::node::{Node, ONE_COPY};
+use likewise_harness::site::set_flag;
 use serde_json::json;
 
 use super::{
@@ -111,23 +112,25 @@ fn a_stuck_move_shows_its_reason_and_goes_on_when_that_is_gone() {
 #[test]
 fn a_cluster_with_voters_grows_once_the_new_shard_has_voters_too() {
     let mut cluster = Growing::temporary();
-    cluster.add("0", 3, &["--voters", "0-1,0-2,0-3"]);
-    cluster.running().for_each(Node::wait_until_voting);
+    cluster.add("0", 3, &[]);
     // These clients use the consistency `local`.
     let users = fill_and_toggle(&cluster);
     let path = "/v1/posts/agreed/likes/ann";
     assert_eq!(request("PUT", &cluster.nodes[0], &format!("{path}?{LINEARIZABLE}")).0, 200);
-    cluster.add("b", 3, &["--min-copies", "2"]);
+    cluster.add("b", 3, &[ONE_COPY]);
     let refusal = cluster.refusal(&["open", "b"]);
     assert!(refusal.contains("has no voters") && refusal.contains("own --voters"), "{refusal}");
-    for name in ["b-1", "b-2", "b-3"] {
-        let node = cluster.node_mut(name);
-        assert!(node.stop().success());
-        node.setup = node.setup.clone().with(&["--voters", "b-1,b-2,b-3"]);
-        cluster.restart(name);
+    // The nodes first get the list, and only then wait for its voters.
+    for (flag, value) in [("--voters", Some("b-1,b-2,b-3")), ("--min-copies", None)] {
+        for name in ["b-1", "b-2", "b-3"] {
+            let node = cluster.node_mut(name);
+            assert!(node.stop().success());
+            set_flag(node, flag, value);
+            cluster.restart(name);
+            cluster.wait_until_formed();
+        }
+        cluster.of("b").for_each(Node::wait_until_voting);
     }
-    cluster.wait_until_formed();
-    cluster.of("b").for_each(Node::wait_until_voting);
     cluster.shard(&["open", "b"]);
     cluster.wait_until_settled(&["0", "b"]);
     users.wait_for_writes(CLICKS);

@@ -75,7 +75,7 @@ impl Site {
     }
 
     /// The voters of the shard that `last` is in.
-    pub(super) fn last_voters(&self) -> &'static str {
+    fn last_voters(&self) -> &'static str {
         if self.shards.is_empty() { "n0,n1,last" } else { "n3,n4,last" }
     }
 

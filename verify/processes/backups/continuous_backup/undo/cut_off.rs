@@ -1,7 +1,7 @@
 //! An undo after the node of the follower was cut off from its cluster.
 
 use likewise_harness::cluster::Cluster;
-use likewise_harness::node::FAULTS;
+use likewise_harness::node::{FAULTS, ONE_COPY};
 use likewise_harness::record::wait_until_equal;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 
@@ -16,7 +16,8 @@ fn now() -> String {
 
 #[test]
 fn marked_restore_points_bound_the_period_and_cause_a_warning() {
-    let mut cluster = Cluster::start_with(3, &[FAULTS]);
+    // The node takes writes while it is cut off.
+    let mut cluster = Cluster::start_with(3, &[FAULTS, ONE_COPY]);
     let mut site = Site { node: cluster.nodes.remove(2), ..Site::new() };
     let follower = site.follow(&[]);
     site.save(&follower, &["like p ann", "like p bob", "like p cid"]);
