@@ -16,17 +16,13 @@ use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use crate::clicks::like_path;
 
 /// The list of the first three nodes of a shard.
-pub(crate) fn voters_of(shard: &str) -> String {
+fn voters_of(shard: &str) -> String {
     format!("{shard}-1,{shard}-2,{shard}-3")
 }
 
 /// Starts a shard whose first three nodes are its voters.
 fn add_shard(cluster: &mut Growing, shard: &str, nodes: usize, more: &[&str]) {
-    cluster.add(
-        shard,
-        nodes,
-        &[&[&format!("--voters={}", voters_of(shard)), FAULTS], more].concat(),
-    );
+    cluster.add(shard, nodes, &[&[FAULTS], more].concat());
 }
 
 fn start(nodes: usize) -> Growing {
@@ -39,7 +35,7 @@ fn start(nodes: usize) -> Growing {
 fn add_node(cluster: &mut Growing, voters: &str, joins: &[usize]) {
     let name = format!("0-{}", cluster.nodes.len() + 1);
     let folder = cluster.nodes[0].setup.data.parent().unwrap();
-    let mut setup = Setup::new(&name, folder).with(&[&format!("--voters={voters}"), FAULTS]);
+    let mut setup = Setup::new(&name, folder).voters(voters).with(&[FAULTS]);
     setup.joins = joins.iter().map(|&number| cluster.nodes[number].address.clone()).collect();
     cluster.nodes.push(setup.start());
 }

@@ -47,11 +47,16 @@ pub(crate) struct Model {
 
 impl Clickers {
     pub(crate) fn start(cluster: &Growing) -> Self {
+        Self::start_with(cluster, "")
+    }
+
+    /// Starts clients that append these parameters to each click, such as `&consistency=quorum`.
+    pub(crate) fn start_with(cluster: &Growing, parameters: &'static str) -> Self {
         let model = Model { targets: urls(&cluster.nodes), ..Model::default() };
         let (model, is_stopped) = (Arc::new(Mutex::new(model)), Arc::new(AtomicBool::new(false)));
         let start = |client| {
             let (model, is_stopped) = (model.clone(), is_stopped.clone());
-            thread::spawn(move || tell_stories(client, &model, &is_stopped))
+            thread::spawn(move || tell_stories(client, parameters, &model, &is_stopped))
         };
         let threads = (0..CLIENTS).map(start).collect();
         Self { model, is_stopped, threads }
@@ -98,17 +103,18 @@ impl Drop for Clickers {
     }
 }
 
-fn tell_stories(client: u64, model: &Mutex<Model>, is_stopped: &AtomicBool) {
+fn tell_stories(client: u64, parameters: &str, model: &Mutex<Model>, is_stopped: &AtomicBool) {
     let (agent, mut random) = (agent(TIMEOUT), Random::new(client));
     let model = || model.lock().unwrap();
     for number in (0..).take_while(|_| !is_stopped.load(Ordering::Relaxed)) {
         let post = format!("{client}-{number}");
+        let path = like_path(&post, "like") + parameters;
         let story = STORIES[random.below(STORIES.len())];
         for method in story {
             let began = Instant::now();
             wait_until(&format!("{method} {post} is acknowledged"), TIMEOUT, || {
                 let targets = model().targets.clone();
-                let url = targets[random.below(targets.len())].clone() + &like_path(&post, "like");
+                let url = targets[random.below(targets.len())].clone() + &path;
                 let answer = send(&agent, method, &url, "");
                 let checked = answer.and_then(|(status, body)| check(status == 200, || body));
                 checked.inspect_err(|failure| model().failures.push(failure.clone()))
