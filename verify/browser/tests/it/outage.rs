@@ -1,7 +1,7 @@
 //! The first line of the pages "Likes" and "Server" is red while new likes fail, and only then.
 
 use likewise_harness::client::agent;
-use likewise_harness::node::Node;
+use likewise_harness::node::{Node, ONE_COPY};
 use likewise_harness::site::{CLAIM_FLAG, today};
 use likewise_harness::wait::{DETECTION_TIMEOUT, TIMEOUT, check, wait_until};
 
@@ -88,12 +88,10 @@ fn a_finding_has_a_short_headline_above_its_raw_error() {
 #[test]
 fn a_node_that_is_down_is_an_outage_only_if_too_few_are_left() {
     // With two copies, the lack of a copy would be the cause.
-    let voters =
-        ["--voters", "node-1,node-2,node-3", "--min-copies", "1", "--consistency", "quorum"];
-    for (flags, cause) in [
-        (&["--min-copies", "2"][..], "too few nodes can store a copy"),
-        (&voters[..], "too few voters are online"),
-    ] {
+    let voters = ["--voters", "node-1,node-2,node-3", ONE_COPY, "--consistency", "quorum"];
+    for (flags, cause) in
+        [(&[][..], "too few nodes can store a copy"), (&voters[..], "too few voters are online")]
+    {
         let start = || Site::start(3, flags);
         browse(
             "a_node_that_is_down_is_an_outage_only_if_too_few_are_left",

@@ -87,16 +87,16 @@ fn the_server_page_shows_the_cluster() {
 fn the_server_page_shows_members_that_leave_and_fail() {
     browse(
         "the_server_page_shows_members_that_leave_and_fail",
-        || Site::start(3, &[]),
+        || Site::start(4, &[]),
         |browser, site| {
             browser.open(&site.page(PAGE));
             wait_until_equal(browser);
             // The page opens the event stream before it shows the members.
-            browser.wait_for_attribute(&member("node-3"), "data-state", "alive");
-            site.nodes[2].terminate();
-            site.nodes[2].wait();
-            browser.wait_for_attribute(&member("node-3"), "data-state", "left");
-            browser.wait_for_text(&at("events"), "node-3 left the cluster");
+            browser.wait_for_attribute(&member("node-4"), "data-state", "alive");
+            site.nodes[3].terminate();
+            site.nodes[3].wait();
+            browser.wait_for_attribute(&member("node-4"), "data-state", "left");
+            browser.wait_for_text(&at("events"), "node-4 left the cluster");
             wait_until_equal(browser);
 
             site.nodes[1].kill();

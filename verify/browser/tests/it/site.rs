@@ -8,8 +8,8 @@ use std::thread::JoinHandle;
 use std::time::{Duration, SystemTime};
 
 use likewise_harness::client::{agent, get};
-use likewise_harness::cluster::wait_until_formed;
-use likewise_harness::node::{FAULTS, Node, Setup};
+use likewise_harness::cluster::{wait_until_founded, with_voters};
+use likewise_harness::node::{FAULTS, Node, ONE_COPY, Setup};
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
 use serde_json::json;
 use tempfile::TempDir;
@@ -54,17 +54,18 @@ impl Site {
         Self::start_each(shards.len(), more).formed()
     }
 
-    /// Starts a node without shards, and two of the shard b, which is not open.
+    /// Starts a node without shards, and two of the shard b, which is not open. They have one copy, so that the
+    /// first node goes on serving while a move is stuck.
     pub(crate) fn start_before_growth() -> Self {
-        Self::start_each(3, |number| if number > 1 { vec!["--shard", "b"] } else { vec![FAULTS] })
-            .formed()
+        Self::start_each(3, |number| {
+            if number > 1 { vec![ONE_COPY, "--shard", "b"] } else { vec![ONE_COPY, FAULTS] }
+        })
+        .formed()
     }
 
     /// Waits until the cluster is complete.
     fn formed(self) -> Self {
-        self.nodes.iter().for_each(Node::wait_until_ready);
-        let nodes: Vec<&Node> = self.nodes.iter().collect();
-        wait_until_formed(&nodes);
+        wait_until_founded(&Vec::from_iter(&self.nodes));
         self
     }
 
@@ -73,17 +74,18 @@ impl Site {
         Self::start_each(size, |_| more.to_vec())
     }
 
-    /// Starts nodes with the arguments that `more` returns for each number, from 1 on.
+    /// Starts nodes with the arguments that `more` returns for each number, from 1 on. The first three nodes of a shard are
+    /// its voters.
     pub(crate) fn start_each<'a>(size: usize, more: impl Fn(usize) -> Vec<&'a str>) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let mut site = Self { nodes: Vec::new(), _folder: folder };
-        for number in 1..=size {
-            let mut setup =
-                Setup::new(&format!("node-{number}"), site._folder.path()).with(&more(number));
-            setup.joins.extend(site.nodes.first().map(|first| first.address.clone()));
-            site.nodes.push(setup.start());
+        let setup =
+            |number| Setup::new(&format!("node-{number}"), folder.path()).with(&more(number));
+        let mut nodes: Vec<Node> = Vec::new();
+        for mut setup in with_voters((1..=size).map(setup)) {
+            setup.joins.extend(nodes.first().map(|first| first.address.clone()));
+            nodes.push(setup.start());
         }
-        site
+        Self { nodes, _folder: folder }
     }
 
     /// The URL of a page of the first node.
