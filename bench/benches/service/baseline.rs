@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use likewise_harness::binary;
-use likewise_harness::node::Setup;
+use likewise_harness::node::{ONE_COPY, Setup};
 
 use crate::Scale;
 use crate::cores::Cores;
@@ -35,8 +35,6 @@ struct Row {
     name: &'static str,
     /// The nodes of the baseline's cluster, and of the tested one. All requests go to the first node.
     nodes: [usize; 2],
-    /// The flags of the nodes of each cluster.
-    flags: [&'static [&'static str]; 2],
     durability: Durability,
     clients: usize,
     request: fn(&mut Random) -> Request,
@@ -45,7 +43,6 @@ struct Row {
 const LIKES: Row = Row {
     name: "likes, not synced",
     nodes: [1, 1],
-    flags: [&[], &[]],
     durability: Durability::Never,
     clients: 64,
     request: |random| Request::Like(random_like(random)),
@@ -65,14 +62,9 @@ const ROWS: [Row; 6] = [
     Row { name: "top of the day", request: |_| Request::TopOfDay, ..LIKES },
 ];
 
-/// Voters next to three nodes with two copies and no voters.
-const VOTED_LIKES: Row = Row {
-    name: "likes, 3 nodes",
-    nodes: [3, 3],
-    flags: [&["--min-copies", "2"], &["--voters", "a,b,c"]],
-    durability: Durability::Always,
-    ..LIKES
-};
+/// Three voters, with and without further nodes.
+const VOTED_LIKES: Row =
+    Row { name: "likes, 3 nodes", nodes: [3, 3], durability: Durability::Always, ..LIKES };
 
 const VOTED_COUNTS: Row = Row {
     name: "counts, 3 nodes",
@@ -149,7 +141,10 @@ fn start(
     cores: &Cores,
     scale: Scale,
 ) -> Vec<Node> {
-    let setup = |_, setup| Setup { binary: binary.to_owned(), ..setup }.with(row.flags[which]);
+    // A node that does not sync can't be a voter.
+    let flags: &[&str] =
+        if matches!(row.durability, Durability::Always) { &[] } else { &[ONE_COPY] };
+    let setup = |_, setup| Setup { binary: binary.to_owned(), ..setup }.with(flags);
     let nodes =
         cores.start_server(|| cluster::start_each(folder, row.nodes[which], row.durability, setup));
     let likes = scale.likes / 10;

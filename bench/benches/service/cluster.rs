@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use likewise_harness::cluster::with_voters;
 use likewise_harness::node::Setup;
 use likewise_harness::view::View;
 use likewise_harness::wait::{TIMEOUT, check, wait_until};
@@ -28,13 +29,6 @@ pub(crate) fn start(folder: &Path, size: usize, flags: &[&str]) -> Vec<Node> {
     start_each(folder, size, Durability::Always, |_, setup| setup.with(flags))
 }
 
-/// Starts a cluster in which all nodes are voters, and waits until the voters are active. A `local` write waits for no other node.
-pub(crate) fn start_voting(folder: &Path, size: usize) -> Vec<Node> {
-    let nodes = start(folder, size, &["--voters", &NAMES[..size].join(","), "--min-copies", "1"]);
-    nodes.iter().for_each(|node| node.child.wait_until_voting());
-    nodes
-}
-
 /// Puts the node with this number into its shard. A single shard means that there is no list of them.
 pub(crate) fn in_shard(setup: Setup, number: usize, shards: usize) -> Setup {
     match shards {
@@ -46,7 +40,7 @@ pub(crate) fn in_shard(setup: Setup, number: usize, shards: usize) -> Setup {
 }
 
 /// Starts a cluster, and waits until every node is ready and connected with all others. `adapt` receives the number of each
-/// node, and changes its setup.
+/// node, and changes its setup. The first three nodes of a shard are its voters, unless they have one copy.
 pub(crate) fn start_each(
     folder: &Path,
     size: usize,
@@ -55,10 +49,10 @@ pub(crate) fn start_each(
 ) -> Vec<Node> {
     std::fs::create_dir_all(folder).expect("the folder can be created");
     let mut nodes: Vec<Node> = Vec::new();
-    for (number, name) in NAMES[..size].iter().enumerate() {
-        let mut setup = Setup::new(name, folder);
+    let setup = |number: usize| adapt(number, Setup::new(NAMES[number], folder));
+    for mut setup in with_voters((0..size).map(setup)) {
         setup.joins.extend(nodes.first().map(|first| first.child.address.clone()));
-        nodes.push(Node::start(adapt(number, setup), durability));
+        nodes.push(Node::start(setup, durability));
     }
     wait_until_connected(&nodes);
     nodes

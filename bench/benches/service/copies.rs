@@ -1,4 +1,4 @@
-//! The cost of a second copy: likes with `--min-copies 2`, next to one copy and to `consistency=quorum`.
+//! The cost of a second copy: likes with three voters, next to one copy and to `consistency=quorum`.
 //!
 //! The clusters take turns, so that a slow moment of the machine does not favour one of them.
 
@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use likewise_cli::load::Measured;
+use likewise_harness::node::ONE_COPY;
 
 use crate::figures::{grouped, median_by, milliseconds, print_head, print_row};
 use crate::http::call;
@@ -34,9 +35,9 @@ struct Turn {
 pub(crate) fn run(folder: &Path, scale: Scale) {
     let start = |name: &str, flags: &[&str]| cluster::start(&folder.join(name), NODES, flags);
     let clusters = [
-        ("one copy", "local", start("one", &[])),
-        ("`--min-copies 2`", "local", start("two", &["--min-copies", "2"])),
-        ("`consistency=quorum`", "quorum", cluster::start_voting(&folder.join("voters"), NODES)),
+        ("one copy", "local", start("one", &[ONE_COPY])),
+        ("three voters", "local", start("voters", &[])),
+        ("`consistency=quorum`", "quorum", start("quorum", &[])),
     ];
     let take_turns =
         || clusters.each_ref().map(|&(_, level, ref nodes)| take_turn(nodes, level, scale.time));
@@ -78,11 +79,15 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     }
 }
 
+/// The path of a like that no node has yet.
+pub(crate) fn new_like() -> String {
+    let number = NEXT.fetch_add(1, Ordering::Relaxed);
+    format!("/v1/posts/post-{:06}/likes/guest-{number}", hash(number) % POSTS)
+}
+
 fn take_turn(nodes: &[Node], level: &'static str, time: Duration) -> Turn {
     let ask = move |_: u64, to: &mut Vec<u8>| {
-        let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        let like = format!("/v1/posts/post-{:06}/likes/guest-{number}", hash(number) % POSTS);
-        call(to, "PUT", &format!("{like}?consistency={level}&seen=0"))
+        call(to, "PUT", &format!("{}?consistency={level}&seen=0", new_like()))
     };
     let measure = |clients: usize, time: Duration| {
         let run = Pool::open(nodes[0].http(), clients).measure(time, ask);

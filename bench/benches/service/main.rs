@@ -15,14 +15,15 @@
 //! - `merge`: the time and the memory of `likewise merge`, next to an import of the same likes.
 //! - `remove`: the CPU time of `likewise remove` for 1,000 likes.
 //! - `moving`: latency and bytes while shards are opened and closed.
-//! - `copies`: likes with `--min-copies 2`, next to one copy and to `consistency=quorum`.
+//! - `copies`: likes with three voters, next to one copy and to `consistency=quorum`.
+//! - `quorum`: the CPU time of a click with `consistency=quorum`, divided by that of a plain click.
 //! - `overload`: what servers answer in time during a peak, next to nginx and Valkey; see [`overload`].
 //! - `crowd`: likes and live counts while thousands of readers watch one post.
 //! - `mix`: clicks in a mix of requests beside each long job, with a huge post; see [`mix`].
 //! - `regions`: clicks and joins with nodes in three regions.
 //! - `baseline`: likes and counts next to the binary in `LIKEWISE_BENCH_BASELINE`.
 //! - `clicks_beside_feeds`: the p99 of clicks while another core asks for feeds, next to that binary.
-//! - `voters`: 3, 6 and 10 nodes with voters, next to three nodes of that binary with `--min-copies 2`.
+//! - `voters`: 3, 6 and 10 nodes with voters, next to three voters of that binary.
 //!
 //! `LIKEWISE_BINARY` names another binary to measure. `LIKEWISE_BENCH_LIKES` is the size of the data, a million by
 //! default. `-- --quick` only checks that everything works. The files need about 15 GB in the target folder, or in the
@@ -65,6 +66,7 @@ mod merge;
 mod remove;
 mod moving;
 mod copies;
+mod quorum;
 mod overload;
 mod crowd;
 mod mix;
@@ -129,7 +131,7 @@ impl Scale {
 /// Measures in a folder, and prints tables.
 type Benchmark = fn(folder: &Path, scale: Scale);
 
-const PARTS: [(&str, Benchmark); 21] = [
+const PARTS: [(&str, Benchmark); 22] = [
     ("comparison", comparison::run),
     ("more_nodes", more_nodes::run),
     ("scaling", scaling::run),
@@ -144,6 +146,7 @@ const PARTS: [(&str, Benchmark); 21] = [
     ("remove", remove::run),
     ("moving", moving::run),
     ("copies", copies::run),
+    ("quorum", quorum::run),
     ("overload", overload::run),
     ("crowd", crowd::run),
     ("mix", mix::run),

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::Instant;
 
 use likewise_harness::growing::Growing;
-use likewise_harness::node::{Node, Setup};
+use likewise_harness::node::{Node, ONE_COPY, Setup};
 use likewise_harness::wait::{check, wait_until};
 
 use crate::Scale;
@@ -23,7 +23,7 @@ use crate::steady::{self, RATE};
 const LIKES_PER_POST: u32 = 10;
 const LIKES_PER_USER: u32 = 20;
 
-/// The nodes of each shard.
+/// The voters of each shard.
 const COPIES: usize = 2;
 
 /// How long latency is measured before a move, as a multiple of the time of all runs of a measurement.
@@ -90,7 +90,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
 /// The fewest bytes on the link with which an empty node copies a node that has exactly one of `share` posts, without any load.
 fn bytes_to_fill(folder: &Path, data: Data, share: u32) -> f64 {
     // In memory, because nothing here is timed.
-    let setup = |name: &str| Setup::new(name, folder).with(&QUIET).with(&["--in-memory"]);
+    let setup = |name: &str| Setup::new(name, folder).with(&QUIET).with(&["--in-memory", ONE_COPY]);
     let full = setup("full").start();
     full.wait_until_ready();
     data.write(&full, share);

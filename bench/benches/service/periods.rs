@@ -121,11 +121,13 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     for posts in [fewer_posts, 10 * fewer_posts] {
         for (spread_name, spread) in SPREADS {
             let name = format!("{}, {spread_name}", grouped(posts));
-            let mut tested = Measured::start(&cores, Setup::new("tested", folder), spread, posts);
+            let mut tested =
+                Measured::start(&cores, Setup::new("tested", folder).one_copy(), spread, posts);
             for (period, since, until) in PERIODS {
                 print_row(&format!("{name}, {period}"), &past_cells(&mut tested, since, until));
             }
-            let setup = Setup { binary: baseline.clone(), ..Setup::new("baseline", folder) };
+            let setup =
+                Setup { binary: baseline.clone(), ..Setup::new("baseline", folder).one_copy() };
             let mut other = Measured::start(&cores, setup, spread, posts);
             current_rows.push((name, current_cells(&mut other, &mut tested, scale)));
         }

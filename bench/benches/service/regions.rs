@@ -1,4 +1,4 @@
-//! Three nodes with two copies, each in a region of its own: the time of a click, and of a join.
+//! Three voters, each in a region of its own: the time of a click, and of a join.
 //!
 //! [Relays](Relay) delay the links. They lose nothing and have no limit of bandwidth, so a real join can take longer.
 
@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use likewise_harness::node::Setup;
 use likewise_harness::process::free_address;
 use likewise_harness::relay::Relay;
+use likewise_harness::site::set_flag;
 
 use crate::figures::{grouped, median, milliseconds, print_head, print_row, quantile};
 use crate::ids::Ids;
@@ -30,8 +31,6 @@ const ROUND_TRIPS: [[u64; 3]; 3] = [[0, 80, 160], [80, 0, 280], [160, 280, 0]];
 const CALM_RATE: u32 = 4;
 const BUSY_RATE: u32 = 250;
 
-const TWO_COPIES: [&str; 2] = ["--min-copies", "2"];
-
 /// The process id of the node of each region, or 0 until the node has started. The nodes start in the order of the regions.
 type Processes = [AtomicU32; 3];
 
@@ -41,30 +40,32 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         Like { post: random.zipf(scale.likes), user: random.below(scale.likes / 4), at: *END }
     };
     let processes = Arc::new(Processes::default());
-    let (first, seed) = start(0, Setup::new(REGIONS[0], folder), &processes);
+    let (first, seed) = start(0, Setup::new(REGIONS[0], folder).sole_voter(), &processes);
     restore::write_all(first.http(), 0..scale.likes, like);
     first.wait_until_idle();
     let mut nodes = vec![first];
     let mut joins = vec![String::new()];
     for (region, name) in REGIONS.iter().enumerate().skip(1) {
-        let setup = Setup::new(name, folder).with(&TWO_COPIES).join(&seed.to_string());
+        let setup = Setup::new(name, folder).voters(REGIONS[0]).join(&seed.to_string());
         let began = Instant::now();
         nodes.push(start(region, setup, &processes).0);
         joins.push(format!("{:.1} s", began.elapsed().as_secs_f64()));
     }
-    // The first node was filled alone, so it could not require two copies until now.
-    nodes[0].stop();
-    processes[0].store(0, Ordering::Relaxed);
-    nodes[0].child.setup.more.extend(TWO_COPIES.map(str::to_owned));
-    nodes[0].child.restart();
-    processes[0].store(nodes[0].process().id(), Ordering::Relaxed);
+    // The first node was filled alone, so it was the only voter until now.
+    for (node, process) in nodes.iter_mut().zip(processes.iter()) {
+        node.stop();
+        process.store(0, Ordering::Relaxed);
+        set_flag(&mut node.child, "--voters", Some(&REGIONS.join(",")));
+        node.child.restart();
+        process.store(node.process().id(), Ordering::Relaxed);
+    }
     cluster::wait_until_connected(&nodes);
     nodes.iter().for_each(Node::wait_until_idle);
 
     let busy_column = format!("p50 at {BUSY_RATE} a second");
     print_head(
         &format!(
-            "Clicks in three regions with two copies, and joins with {} likes",
+            "Clicks in three regions with a voter each, and joins with {} likes",
             grouped(scale.likes)
         ),
         &[

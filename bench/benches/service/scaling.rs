@@ -29,7 +29,9 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     let cores = Cores::divide();
     let nodes = [("small", 1), ("large", 10)].map(|(name, factor)| {
         let data = Data::new(scale.likes, factor, costs::requests_per_row(scale));
-        let node = cores.start_server(|| Node::start(Setup::new(name, folder), Durability::Never));
+        // A node that does not sync can't be a voter.
+        let setup = Setup::new(name, folder).one_copy();
+        let node = cores.start_server(|| Node::start(setup, Durability::Never));
         data.write(node.http());
         node.wait_until_idle();
         Filled { node, data }

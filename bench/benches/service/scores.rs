@@ -63,7 +63,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
     );
     for (name, vote) in [("Zipf's law", popular as Vote), ("100 for each post", even)] {
         for votes in sizes {
-            let node = filled(&cores, Setup::new("scores", folder), vote, votes);
+            let node = filled(&cores, Setup::new("scores", folder).one_copy(), vote, votes);
             for (period, since) in [("", ""), (", last 30 days", "&since=30d")] {
                 let cells = compare(&node, scale, since, |number| vote(number, votes), votes);
                 print_row(&format!("{}, {name}{period}", grouped(votes)), &cells);
@@ -75,7 +75,7 @@ pub(crate) fn run(folder: &Path, scale: Scale) {
         &["votes", "a search takes", "p99 of clicks", "p99 alone"],
     );
     for votes in sizes {
-        let node = filled(&cores, Setup::new("scores", folder), balanced, votes);
+        let node = filled(&cores, Setup::new("scores", folder).one_copy(), balanced, votes);
         let searches = [("second page", second_page(&node)), ("past period", PAST.to_owned())];
         for (series, (name, search)) in (0..).zip(searches) {
             let cells = clicks_beside_searches(&node, scale, votes, &search, series);

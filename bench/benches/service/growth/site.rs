@@ -65,9 +65,9 @@ impl Site {
         }
     }
 
-    /// Fills the node. It has no target yet, and does not wait for the disk.
+    /// Fills the node. It has no target yet, and does not wait for the disk. So it can't be a voter, and has one copy.
     pub(super) fn fill(&mut self) -> Vec<Figure> {
-        let mut node = Node::start(Setup::new(NAME, &self.folder), Durability::Never);
+        let mut node = Node::start(Setup::new(NAME, &self.folder).one_copy(), Durability::Never);
         nodes::wait_until_ready(&node);
         self.empty_bytes = node.memory_bytes();
         let (data, began) = (self.data, Instant::now());
@@ -201,7 +201,7 @@ impl Site {
     }
 
     fn setup(&self, name: &str) -> Setup {
-        Setup::new(name, &self.folder).with_first_backup(text(&self.target))
+        Setup::new(name, &self.folder).one_copy().with_first_backup(text(&self.target))
     }
 
     fn start_with_new_target(&self) -> Node {

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use likewise_harness::node::Setup;
 
 use super::data::{Data, IDS};
-use super::nodes::{self, Binary, TWO_COPIES};
+use super::nodes::{self, Binary};
 use crate::figures::{grouped, median, milliseconds, print_head, print_row};
 use crate::service::Durability;
 use crate::{cluster, http};
@@ -51,7 +51,7 @@ pub(super) fn run(folder: &Path, binaries: &[Binary], data: Data, rounds: usize)
 
 /// The time of each row.
 fn measure(folder: &Path, binary: &Binary, file: &Path) -> [Duration; ROWS.len()] {
-    let mut pair = vec![nodes::start(binary.setup("first", folder))];
+    let mut pair = vec![nodes::start(binary.setup("first", folder).sole_voter())];
     let import = time(|| binary.run(&pair[0], &["import"], file));
     // A stop takes the snapshot that would otherwise fall into the backup or the join.
     pair[0].stop();
@@ -59,13 +59,15 @@ fn measure(folder: &Path, binary: &Binary, file: &Path) -> [Duration; ROWS.len()
     pair[0].child.wait_until_ready();
     let backup = time(|| binary.back_up(&pair[0], folder));
     let join = time(|| {
-        pair.push(nodes::start(binary.setup("second", folder).join(&pair[0].child.address)));
+        let second = binary.setup("second", folder).voters("first");
+        pair.push(nodes::start(second.join(&pair[0].child.address)));
         cluster::wait_until_equal(&pair);
     });
     pair.iter_mut().for_each(|node| node.child.wipe());
 
-    let mut three = cluster::start_each(folder, 3, Durability::Always, |_, setup| {
-        Setup { binary: binary.path.clone(), ..setup }.with(&TWO_COPIES)
+    let mut three = cluster::start_each(folder, 3, Durability::Always, |_, setup| Setup {
+        binary: binary.path.clone(),
+        ..setup
     });
     let import_into_three = time(|| {
         binary.run(&three[0], &["import"], file);

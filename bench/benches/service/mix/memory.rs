@@ -33,7 +33,7 @@ pub(super) fn run(folder: &Path, binaries: &[Binary], data: Data) {
 }
 
 fn measure(folder: &Path, binary: &Binary, data: Data) -> Vec<String> {
-    let setup = |name| binary.setup(name, folder).with(&["--memory-max", LIMIT]);
+    let setup = |name| binary.setup(name, folder).voters("first").with(&["--memory-max", LIMIT]);
     let mut nodes = vec![nodes::start(setup("first"))];
     let is_full = fill(&nodes[0], OFFERED_FACTOR * data.huge_post_likes());
     let likes = grouped(nodes[0].metric("likewise_likes", ""));

@@ -14,8 +14,6 @@ use crate::node::Node;
 use crate::protocol::Protocol;
 use crate::service::{Durability, Service};
 
-pub(super) const TWO_COPIES: [&str; 2] = ["--min-copies", "2"];
-
 /// The likes of the huge post that are unliked while a node is away. They are few enough for a sketch.
 pub(super) const MISSED_UNLIKES: u32 = 100;
 

@@ -1,19 +1,22 @@
-//! Three nodes with two copies, which begin each round with the same data folders.
+//! Three voters, which begin each round with the same data folders.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use likewise_harness::node::Setup;
+use likewise_harness::site::set_flag;
 
 use super::data::Data;
 use super::holds::Holds;
-use super::nodes::{self, Binary, TWO_COPIES, in_parallel, settle};
+use super::nodes::{self, Binary, in_parallel, settle};
 use super::table::{Phase, Table};
 use crate::node::Node;
+use crate::service::Durability;
 use crate::{cluster, restore};
 
 /// The nodes, without one that joins during a job.
 const NODES: usize = 3;
+const VOTERS: &str = "a,b,c";
 
 /// Work that runs beside the mix.
 pub(super) struct Job {
@@ -44,18 +47,22 @@ impl Site {
         std::fs::create_dir_all(&folder).expect("the folder can be created");
         let holds = Holds::compile(&folder);
         // Filling one node and letting the others join is much faster than filling three nodes.
-        let mut first = nodes::start(holds.watch(binary.setup("a", &folder)));
+        let mut first = nodes::start(holds.watch(binary.setup("a", &folder).sole_voter()));
         restore::write_all(first.http(), 0..data.likes(), move |number| data.like(number));
         assert!(
             !holds.take_lines().is_empty(),
             "no hold was logged; use a binary that is linked dynamically"
         );
-        first.child.setup.more.extend(TWO_COPIES.map(str::to_owned));
+        first.stop();
+        set_flag(&mut first.child, "--voters", Some(VOTERS));
+        first.child.restart();
         let binary = binary.clone();
         let mut site =
             Self { binary, folder, data, phase, nodes: vec![first], saved: Vec::new(), holds };
-        site.join("b");
-        site.join("c");
+        // No voter is ready before all three have met.
+        site.add("b");
+        site.add("c");
+        cluster::wait_until_connected(&site.nodes);
         cluster::wait_until_equal(&site.nodes);
         in_parallel(&mut site.nodes, Node::stop);
         for Node { child, .. } in &site.nodes {
@@ -68,8 +75,13 @@ impl Site {
 
     /// Adds an empty node, and waits until it is ready.
     pub(super) fn join(&mut self, name: &str) {
+        self.add(name);
+        self.nodes[self.nodes.len() - 1].child.wait_until_ready();
+    }
+
+    fn add(&mut self, name: &str) {
         let setup = self.binary.setup(name, &self.folder).join(&self.nodes[0].child.address);
-        self.nodes.push(nodes::start(self.holds.watch(setup.with(&TWO_COPIES))));
+        self.nodes.push(Node::start(self.holds.watch(setup.voters(VOTERS)), Durability::Always));
     }
 
     /// Starts all nodes on new copies of the saved folders. The first node also gets `flags`.

@@ -21,7 +21,7 @@ const ALARMS: [&str; 3] = ["member down", "marked this node as down", "writes ar
 #[derive(Clone, Copy)]
 pub(super) enum Servers {
     OneNode,
-    /// With `--min-copies 2`.
+    /// Three voters.
     ThreeNodes,
     /// nginx with a fixed response.
     Nginx,
@@ -111,7 +111,7 @@ impl Scene {
             setup.joins.extend(scene.nodes.first().map(|first| first.address.clone()));
             let node = match row.servers {
                 Servers::OneNode => Setup { cluster: None, ..setup }.start(),
-                _ => setup.with(&["--min-copies", "2", "--expect-nodes", "3"]).start(),
+                _ => setup.voters("n0,n1,n2").start(),
             };
             let front = node.redis.as_ref().filter(|_| row.clients == Kind::Redis);
             scene.front.push(Target::new(address(front.unwrap_or(&node.url)), certificate));

@@ -11,8 +11,8 @@ use likewise_harness::wait::{check, wait_until};
 use super::cost::Costs;
 use super::data::Data;
 use crate::node::Node;
-use crate::restore;
 use crate::service::{Durability, START_TIMEOUT};
+use crate::{cluster, restore};
 
 pub(super) const START: &str = "start";
 pub(super) const RETURN: &str = "return after 20,000 missed changes, without a backlog";
@@ -29,7 +29,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A node with the whole history.
 pub(super) fn filled(folder: &Path, data: Data) -> Node {
-    let node = start(Setup::new("first", folder));
+    let node = start(Setup::new("first", folder).sole_voter());
     data.fill(node.http());
     node
 }
@@ -45,7 +45,8 @@ pub(crate) fn start(setup: Setup) -> Node {
 
 /// Starts a new node that joins another one, and waits until it is ready.
 pub(crate) fn join(name: &str, folder: &Path, seed: &Node) -> Node {
-    let node = Node::start(Setup::new(name, folder).join(&seed.child.address), Durability::Always);
+    let setup = Setup::new(name, folder).agreeing_with(&seed.child.setup);
+    let node = Node::start(setup.join(&seed.child.address), Durability::Always);
     wait_until_ready(&node);
     node
 }
@@ -112,15 +113,12 @@ fn measure_files(node: &Node, folder: &Path, costs: &mut Costs) {
     // `--force` would compare the file of the previous run with the node.
     let _ = std::fs::remove_file(file);
     costs.measure(BACKUP, || run(node, &["backup", file]));
-    for (step, peers) in [(RESTORE, 0), (RESTORE_INTO_CLUSTER, 2)] {
-        let first = start(Setup::new("restored", folder));
-        let peers = Vec::from_iter(
-            (0..peers).map(|number| join(&format!("restored-{number}"), folder, &first)),
-        );
+    for (step, voters) in [(RESTORE, 1), (RESTORE_INTO_CLUSTER, 3)] {
+        let mut restored = cluster::start(&folder.join("restored"), voters, &[]);
         costs.measure(step, || {
-            run(&first, &["restore", file]);
-            wait_until_equal(&Vec::from_iter(peers.iter().chain([node, &first])));
+            run(&restored[0], &["restore", file]);
+            wait_until_equal(&Vec::from_iter(restored.iter().chain([node])));
         });
-        peers.into_iter().chain([first]).for_each(|mut restored| restored.child.wipe());
+        restored.iter_mut().for_each(|node| node.child.wipe());
     }
 }

@@ -36,7 +36,7 @@ pub(super) fn name(scale: Scale) -> String {
 pub(super) fn cost(filled: &Filled, folder: &Path, scale: Scale, cores: &Cores) -> Duration {
     let node = &filled.node;
     let name = format!("{}-peer", node.child.setup.name);
-    let setup = Setup::new(&name, folder).join(&node.child.address);
+    let setup = Setup::new(&name, folder).one_copy().join(&node.child.address);
     let mut peer = cores.start_server(|| Node::start(setup, Durability::Never));
     wait_until_in_sync(node, &peer);
     let mut random = Random::new(1);
