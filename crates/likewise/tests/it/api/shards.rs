@@ -181,7 +181,8 @@ fn a_write_names_the_choice_that_it_has_replaced() {
 fn a_bulk_write_unlikes_what_it_has_liked_before() {
     let (nodes, _folder) = sharded::start(sharded::PAIRS, &[]);
     wait_until_formed(&nodes.iter().collect::<Vec<_>>());
-    let mut clients = [0, 1].map(|node| Client::connect(sharded::address(&nodes[node])));
+    // A node closes a connection that has sent nothing for ten seconds, and a round can take that long on a busy machine.
+    let connect = |node: usize| Client::connect(sharded::address(&nodes[node]));
     for round in 0..10 {
         let posts = [0, 1, 2, 3].map(|post| format!("post-{round}-{post}"));
         let likes = (0..2_000).map(|user| (&posts[user % 4], user));
@@ -193,10 +194,10 @@ fn a_bulk_write_unlikes_what_it_has_liked_before() {
             let line = json!({"post": post, "user": user.to_string(), "liked": false});
             writeln!(body, "{line}").unwrap();
         }
-        let written = clients[round % 2].post("/v1/likes", &body).json();
+        let written = connect(round % 2).post("/v1/likes", &body).json();
         assert_eq!((&written["accepted"], &written["changed"]), (&json!(4_000), &json!(4_000)));
         for post in &posts {
-            assert_eq!(clients[0].get(&format!("/v1/posts/{post}")).json()["likes"], 0, "{round}");
+            assert_eq!(connect(0).get(&format!("/v1/posts/{post}")).json()["likes"], 0, "{round}");
         }
     }
 }
