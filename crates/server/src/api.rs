@@ -22,8 +22,8 @@ use crate::limits::{BACKUPS_MAX, CONSUMERS_MAX, EXPORTS_MAX, ServeLimits, WAITIN
 use crate::metrics::Metrics;
 use crate::metrics::backup::BackupMetrics;
 use crate::overload::Overload;
-use crate::presence::Writer;
 use crate::tls::Identity;
+use crate::write_path::WritePath;
 
 /// How a node serves its clients. The default has no access control and no TLS.
 #[derive(Clone, Default)]
@@ -51,7 +51,7 @@ pub struct Api(pub(crate) Arc<Shared>);
 /// The fields of [`Api`].
 pub struct Shared {
     pub(crate) node: Node,
-    pub(crate) writer: Writer,
+    pub(crate) write_path: WritePath,
     pub(crate) cluster: Cluster,
     pub(crate) consistency: Consistency,
     pub(crate) tls: Option<Reloaded<Identity>>,
@@ -115,7 +115,7 @@ impl Api {
             overload: Overload::default(),
             stream_bytes: Gauge::default(),
             readers_peak: AtomicI64::new(0),
-            writer: Writer::new(cluster.clone(), metrics.clicks_dropped.clone()),
+            write_path: WritePath::new(cluster.clone(), metrics.clicks_dropped.clone()),
             metrics,
             node,
             cluster,

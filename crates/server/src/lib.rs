@@ -14,6 +14,7 @@ pub mod tls;
 pub mod limits;
 pub mod budgets;
 mod bulk_limits;
+mod write_path;
 mod overload;
 mod readers;
 mod client_key;

@@ -13,12 +13,10 @@ use likewise_replica::request::client::Client;
 use parking_lot::Mutex;
 use tokio::net::TcpStream;
 
-mod pauses;
+pub(crate) mod pauses;
 mod socket;
-mod writer;
 
 pub(crate) use socket::SharedSocket;
-pub(crate) use writer::Writer;
 
 /// Tells whether the client of a request is still there.
 #[derive(Clone)]

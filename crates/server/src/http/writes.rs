@@ -48,7 +48,7 @@ impl Api {
         let voters_time = voters.map_or(Duration::ZERO, |options| options.timeout);
         // A deletion asks the voters twice.
         let time = self.limits.write_time + 2 * voters_time;
-        match timeout(time, self.writer.write(writes, consistency, client)).await {
+        match timeout(time, self.write_path.write(writes, consistency, client)).await {
             Ok(result) => result.map_err(|error| retry.advise(error, voters_time)),
             Err(_) => Err(ApiError::Unanswered { seconds: time.as_secs() }),
         }

@@ -23,14 +23,14 @@ const PAUSE_MILLIS: u64 = 1_000;
 const WAKING_LOOKS: u32 = 8;
 
 /// Tells whether the process has just woken from a pause. Dropping it ends the thread.
-pub(super) struct Pauses {
+pub(crate) struct Pauses {
     /// The time until which no pause can have happened, in milliseconds since 1970.
     calm_until: Arc<AtomicU64>,
 }
 
 impl Pauses {
     /// Starts the thread, which calls `when_calm` after each look unless the node is waking.
-    pub(super) fn watch(mut when_calm: impl FnMut() + Send + 'static) -> Self {
+    pub(crate) fn watch(mut when_calm: impl FnMut() + Send + 'static) -> Self {
         let mut watch = Watch { last_look: now_millis(), waking_looks: 0 };
         let calm_until = Arc::new(AtomicU64::new(watch.look(now_millis())));
         let shared = Arc::downgrade(&calm_until);
@@ -51,7 +51,7 @@ impl Pauses {
 
     /// Whether requests that arrive now may have waited for the end of a pause. That is also so before the thread has
     /// noticed the pause, because its last look is too old then.
-    pub(super) fn is_waking(&self) -> bool {
+    pub(crate) fn is_waking(&self) -> bool {
         now_millis() > self.calm_until.load(Ordering::Relaxed)
     }
 }

@@ -147,7 +147,7 @@ impl Session {
         let writes = std::mem::take(&mut self.pending.writes);
         let time = self.api.limits.write_time;
         self.copies.observe(&self.api.node);
-        let write = self.api.writer.write(writes, Consistency::Local, &self.presence);
+        let write = self.api.write_path.write(writes, Consistency::Local, &self.presence);
         let result = match timeout(time, write).await {
             Ok(Ok(outcomes)) => Ok(outcomes),
             Ok(Err(error)) => Err(self.write_error(&error)),

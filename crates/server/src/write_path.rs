@@ -9,11 +9,11 @@ use likewise_replica::request::majority::Consistency;
 use likewise_replica::request::write::{Outcome, Writes};
 use prometheus_client::metrics::counter::Counter;
 
-use super::Presence;
-use super::pauses::Pauses;
+use crate::presence::Presence;
+use crate::presence::pauses::Pauses;
 
 /// Gives the writes of clients to a node.
-pub(crate) struct Writer {
+pub(crate) struct WritePath {
     cluster: Cluster,
     /// `None` for a node without a cluster port, which never drops a click.
     pauses: Option<Pauses>,
@@ -22,7 +22,7 @@ pub(crate) struct Writer {
     waits_for_copies: bool,
 }
 
-impl Writer {
+impl WritePath {
     pub(crate) fn new(cluster: Cluster, dropped: Counter) -> Self {
         let waits_for_copies = cluster.node().copy_status().wanted > 1;
         let has_cluster_port = cluster.address().is_some();
