@@ -27,11 +27,10 @@ pub(crate) mod transport;
 pub mod monitoring_port;
 mod chunks;
 mod limits;
-mod openapi;
 pub mod assets;
 pub(crate) mod fuzz;
 
-pub use openapi::openapi_json;
+pub use handlers::openapi::openapi_json;
 pub use route::Endpoint;
 
 /// Each method of each route, in the order of the table. Tests of all routes begin here.

@@ -7,7 +7,6 @@
 
 use likewise_access::permission::RequiredPermission;
 
-use crate::http::openapi;
 use crate::http::route::{Property, Route, RouteMethod, Shedding, routes};
 
 pub(crate) mod likes;
@@ -34,6 +33,7 @@ mod cluster_events;
 pub(crate) mod shards;
 mod settings;
 mod monitoring;
+pub(crate) mod openapi;
 
 // A row has the path, its `Shedding`, and any `Property` of the route. After the colon, each method has its
 // `RequiredPermission` and its handler. The handler's `#[utoipa::path]` must name the same path and method.

@@ -12,7 +12,7 @@ use super::exchange::Exchange;
 use super::stage::serve;
 use crate::api::access::{line, token};
 
-const REMEDY: &str = "update crates/server/src/http/openapi/problems.rs";
+const REMEDY: &str = "update crates/server/src/http/handlers/openapi/problems.rs";
 
 /// The problem types that need a budget, a cluster or a failure. The faults here don't cause them on every route that
 /// has them.

@@ -60,7 +60,11 @@ pub(super) fn page<'a>(description: &'a Description, routes: &[Route<'a>]) -> St
         })
         .collect();
     let listed: usize = tags.iter().map(|(_, routes)| routes.len()).sum();
-    assert_eq!(listed, routes.len(), "each route needs one of the tags in http/openapi.rs");
+    assert_eq!(
+        listed,
+        routes.len(),
+        "each route needs one of the tags in http/handlers/openapi.rs"
+    );
 
     let mut page = format!("# API reference\n\n{opening} Read the next sections once, and then ");
     page +=
