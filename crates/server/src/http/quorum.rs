@@ -1,4 +1,4 @@
-//! Requests with consistency `quorum` or `linearizable`, and the errors if the voters don't agree.
+//! Requests with consistency `quorum` or `linearizable`.
 //!
 //! ```text
 //! PUT /v1/posts/p/likes/u?consistency=linearizable&timeout=500ms
@@ -7,11 +7,9 @@
 //! The replica enforces the timeout, from when it receives the request. Nothing in this file times
 //! out earlier, because only the replica knows what each voter did.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use likewise_node::node::RequestError;
-use likewise_replica::request::majority::{Agreed, Level, NoMajority, Operation, ReplyStatus};
+use likewise_replica::request::majority::{Agreed, Level, Operation};
 use likewise_state::digest::Digest;
 use likewise_state::id::{Kinds, PostId, UserId};
 use likewise_state::kinds::PostKinds;
@@ -21,8 +19,8 @@ use crate::consistency::Consistency;
 use crate::http::limits::{QUORUM_TIMEOUT_DEFAULT, QUORUM_TIMEOUT_MAX, QUORUM_TIMEOUT_MIN};
 use crate::http::request::parameter::{CONSISTENCY, TIMEOUT};
 use crate::http::request::parameters::Parameters;
+use crate::http::response::consistency::{ConsistencyError, Retry};
 use crate::http::response::error::ApiError;
-use crate::http::response::problem::{self, Problem};
 
 /// The consistency and the timeout of a request to the voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,99 +110,6 @@ impl Api {
     }
 }
 
-impl Retry {
-    /// Adds the timeout and this advice to an error of the voters.
-    pub(crate) fn advise(self, error: RequestError, timeout: Duration) -> ApiError {
-        let RequestError::NoMajority(failure) = error else { return error.into() };
-        ConsistencyError::NoMajority { failure, timeout, retry: self }.into()
-    }
-}
-
-/// Why a request to the voters failed.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum ConsistencyError {
-    /// Consistency `quorum` covers single likes, and the request reads several.
-    #[error("consistency quorum{} covers single likes, and this request reads several; add consistency=linearizable, or consistency=local to ask only this node", if *is_default { ", the default of this node," } else { "" })]
-    NotOffered {
-        /// Whether the level comes from the node's settings rather than from the client.
-        is_default: bool,
-    },
-    /// Too few voters replied, or they never agreed.
-    #[error("{}", detail(failure, *timeout, *retry))]
-    NoMajority {
-        /// What each voter did.
-        failure: NoMajority,
-        /// The timeout of the request.
-        timeout: Duration,
-        /// The advice if a write may still take effect.
-        retry: Retry,
-    },
-}
-
-impl ConsistencyError {
-    /// The problem type.
-    pub(crate) fn problem(&self) -> &'static Problem {
-        match self {
-            Self::NotOffered { .. } => &problem::CONSISTENCY_NOT_OFFERED,
-            Self::NoMajority { failure, .. } if failure.is_contended => &problem::CONTENDED,
-            Self::NoMajority { .. } => &problem::NO_MAJORITY,
-        }
-    }
-}
-
-/// How to retry a write whose outcome is unknown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Retry {
-    /// The write had `seen`, so retrying it unchanged is safe.
-    Unchanged,
-    /// The write had no `seen`: a retry could undo another client's change that came in between.
-    ReadFirst,
-    /// The write is a deletion, which has been done on this node.
-    Deletion,
-}
-
-/// Describes what each voter did.
-fn detail(failure: &NoMajority, timeout: Duration, retry: Retry) -> String {
-    let describe = |(name, status): &(String, ReplyStatus)| format!("{name} {}", status.as_str());
-    let voters: Vec<String> = failure.voters.iter().map(describe).collect();
-    let (count, majority) = (failure.voters.len(), failure.majority);
-    if failure.is_contended {
-        return format!(
-            "concurrent writes to the post kept a majority of the {count} voters from agreeing; retry ({})",
-            voters.join(", ")
-        );
-    }
-    let after = match (failure.may_take_effect, retry) {
-        (false, _) => "retry, or use consistency local",
-        (true, Retry::Unchanged) => {
-            "the write may still take effect; retry it with the same `seen`, which is safe"
-        }
-        (true, Retry::Deletion) => {
-            "the node has deleted the likes and tells the others as usual; to wait for a majority, retry"
-        }
-        (true, Retry::ReadFirst) => {
-            "the write may still take effect; read the version, then write with it as `seen`, which is safe to \
-             retry"
-        }
-    };
-    format!(
-        "{} of {count} voters answered within {timeout:?}, and {majority} are needed ({}); {after}",
-        answered(failure),
-        voters.join(", ")
-    )
-}
-
-/// The number of voters that replied.
-pub(crate) fn answered(failure: &NoMajority) -> usize {
-    failure.voters.iter().filter(|(_, status)| *status == ReplyStatus::Replied).count()
-}
-
-/// What each voter did, by name.
-pub(crate) fn voter_statuses(failure: &NoMajority) -> BTreeMap<String, String> {
-    let voters = failure.voters.iter();
-    voters.map(|(name, status)| (name.clone(), status.as_str().to_owned())).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use axum::http::Uri;
@@ -246,33 +151,5 @@ mod tests {
         assert!(problem.contains("omit it"), "{problem}");
         let problem = options("consistency=strong", Consistency::Local).unwrap_err();
         assert!(problem.contains("\"strong\"; use local, quorum or linearizable"), "{problem}");
-    }
-
-    #[test]
-    fn errors_say_what_each_voter_did_and_how_to_retry() {
-        let voters = [
-            ("a", ReplyStatus::Replied),
-            ("b", ReplyStatus::Unreachable),
-            ("c", ReplyStatus::Syncing),
-        ];
-        let voters = voters.map(|(name, status)| (name.to_owned(), status)).to_vec();
-        let timeout = Duration::from_millis(500);
-        let mut failure =
-            NoMajority { majority: 2, voters, may_take_effect: true, is_contended: false };
-        let expected = "1 of 3 voters answered within 500ms, and 2 are needed (a answered, b not reached, \
-                        c catching up, without a vote); the write may still take effect; ";
-        for (retry, advice) in [
-            (Retry::Unchanged, "retry it with the same `seen`"),
-            (Retry::ReadFirst, "read the version, then write with it as `seen`"),
-        ] {
-            let detail = detail(&failure, timeout, retry);
-            assert!(detail.starts_with(&format!("{expected}{advice}")), "{detail}");
-        }
-        failure.may_take_effect = false;
-        let detail = detail(&failure, timeout, Retry::ReadFirst);
-        assert!(!detail.contains("effect") && detail.ends_with("consistency local"), "{detail}");
-        failure.is_contended = true;
-        let detail = super::detail(&failure, timeout, Retry::ReadFirst);
-        assert!(detail.contains("concurrent writes to the post"), "{detail}");
     }
 }

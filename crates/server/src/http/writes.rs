@@ -14,7 +14,8 @@ use tokio::time::timeout;
 
 use crate::api::Api;
 use crate::http::limits::BULK_BYTES_MAX;
-use crate::http::quorum::{QuorumOptions, Retry};
+use crate::http::quorum::QuorumOptions;
+use crate::http::response::consistency::Retry;
 use crate::http::response::error::ApiError;
 use crate::metrics::Shed;
 use crate::presence::Presence;

@@ -21,13 +21,14 @@ use utoipa::ToSchema;
 use crate::api::Api;
 use crate::budgets::kinds::CheckedKinds;
 use crate::budgets::visitor::Visitor;
-use crate::http::quorum::{QuorumOptions, Retry};
+use crate::http::quorum::QuorumOptions;
 use crate::http::request::call::Call;
 use crate::http::request::cursor;
 use crate::http::request::parameter::{
     CONSISTENCY, IF_NONE_MATCH, KIND, LIKER, POST, Parameter, SEEN, TIMEOUT, parameters,
 };
 use crate::http::request::requester::Requester;
+use crate::http::response::consistency::Retry;
 use crate::http::response::error::ApiError;
 use crate::http::response::{json, non_default, tagged_json};
 use crate::presence::Presence;

@@ -14,7 +14,8 @@ use likewise_access::denial::Denial;
 use likewise_access::permission::RequiredPermission;
 
 use crate::api::Api;
-use crate::http::middleware::{access, bearer};
+use crate::http::middleware::bearer;
+use crate::http::request::requester::require;
 
 /// The token that a request was admitted with, and the permission that the token must keep.
 #[derive(Clone)]
@@ -42,7 +43,7 @@ impl Grant {
 
     /// Checks the token again.
     pub(crate) fn check(&self) -> Result<(), Denial> {
-        access::require(&self.api.access.caller(&self.token)?, self.required)
+        require(&self.api.access.caller(&self.token)?, self.required)
     }
 
     /// Lets the pieces of a body pass only while the token is valid.

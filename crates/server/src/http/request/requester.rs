@@ -6,7 +6,7 @@
 use std::sync::OnceLock;
 
 use likewise_access::denial::Denial;
-use likewise_access::permission::{Caller, RequiredPermission};
+use likewise_access::permission::{Caller, Permission, RequiredPermission};
 use likewise_access::visitors::Disclosure;
 use likewise_state::id::{Kind, Kinds, Like, PostId, UserId};
 use likewise_state::length::{Action, CausalLength};
@@ -14,7 +14,6 @@ use likewise_state::scope::Scope;
 
 use crate::api::Api;
 use crate::budgets::visitor::{Visitor, in_turn};
-use crate::http::middleware::access::require;
 use crate::http::response::error::ApiError;
 use crate::permit::Refused;
 use crate::presence::Presence;
@@ -167,5 +166,24 @@ impl Requester {
             return Err(self.api.denied(Denial::User { user: user.to_owned() }));
         }
         Ok(())
+    }
+}
+
+/// Returns an error unless the caller has a permission. Without a token, the remedy is to send one.
+pub(crate) fn require(caller: &Caller, required: RequiredPermission) -> Result<(), Denial> {
+    match required.permission().filter(|_| !caller.has(required)) {
+        None => Ok(()),
+        Some(_) if *caller == Caller::Public => Err(Denial::Missing),
+        // Every token of the file can read, so only an export can be what it lacks.
+        Some(Permission::Read) if matches!(caller, Caller::Token { .. }) => Err(Denial::Export),
+        Some(permission) => Err(Denial::Permission(permission)),
+    }
+}
+
+impl Api {
+    /// The error for a denied request, which is counted.
+    pub(crate) fn denied(&self, denial: Denial) -> ApiError {
+        self.metrics.count_denied(denial.reason());
+        ApiError::Denied(denial)
     }
 }

@@ -5,6 +5,7 @@ use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use likewise_access::denial::Denial;
 use likewise_access::kinds::UnlistedKind;
+use likewise_access::permission::Permission;
 use likewise_api::problem::ProblemDocument;
 use likewise_api::writes::BulkAnswer;
 use likewise_backup::error::BackupError;
@@ -20,9 +21,8 @@ use crate::http::limits::{
     BULK_BYTES_MAX, JSON_BYTES_MAX, PACE_BYTES_MIN, QUERY_POSTS_MAX, REFUSED_STREAM_SECONDS,
     URI_BYTES_MAX,
 };
-use crate::http::middleware::access;
 use crate::http::middleware::strangers::Sign;
-use crate::http::quorum::{self, ConsistencyError};
+use crate::http::response::consistency::{self, ConsistencyError};
 use crate::http::response::problem::{self, Problem};
 use crate::http::response::uncached;
 
@@ -261,8 +261,8 @@ impl ApiError {
             status: problem.status.as_u16(),
             detail: self.to_string(),
             voters_needed: failure.map(|failure| failure.majority),
-            voters_answered: failure.map(quorum::answered),
-            voters: failure.map(quorum::voter_statuses),
+            voters_answered: failure.map(consistency::answered),
+            voters: failure.map(consistency::voter_statuses),
             accepted: bulk.map(|answer| answer.accepted),
             changed: bulk.map(|answer| answer.changed),
             rejected: bulk.map(|answer| answer.rejected),
@@ -309,10 +309,26 @@ impl IntoResponse for ApiError {
         if let Self::Denied(denial) = &self
             && self.status().is_client_error()
         {
-            headers.insert(WWW_AUTHENTICATE, access::challenge(denial));
+            headers.insert(WWW_AUTHENTICATE, challenge(denial));
         }
         response
     }
+}
+
+/// The `WWW-Authenticate` header of RFC 6750.
+fn challenge(denial: &Denial) -> HeaderValue {
+    const REALM: &str = "Bearer realm=\"likewise\"";
+    let text = match denial {
+        // A request without a token gets no error code (RFC 6750, section 3.1).
+        Denial::Missing | Denial::NotPublic => REALM.to_owned(),
+        Denial::Permission(permission) => {
+            format!("{REALM}, error=\"insufficient_scope\", scope=\"{}\"", permission.as_str())
+        }
+        Denial::Export => return challenge(&Denial::Permission(Permission::Read)),
+        _ if denial.is_for_valid_token() => format!("{REALM}, error=\"insufficient_scope\""),
+        _ => format!("{REALM}, error=\"invalid_token\""),
+    };
+    HeaderValue::try_from(text).expect("the text is printable ASCII")
 }
 
 /// The beginning of a client's text. Errors for clients without a token must be too small to count as buffers.
