@@ -163,7 +163,7 @@ impl Router {
             && !route.has(Property::Probe)
             && let Some(sign) = strangers::sign(*peer, head)
         {
-            return Err(ApiError::Stranger(sign));
+            return Err(ApiError::Stranger(sign.to_string()));
         }
         admission::admit(&self.api, route.shedding, head)
     }
@@ -245,7 +245,7 @@ impl Router {
         }
         let answer = (method.handler)(Call {
             api,
-            cors: self.middleware.cors.as_ref(),
+            cors_origins: self.middleware.cors.as_ref().map_or(&[], |cors| cors.as_configured()),
             requester: &requester,
             visitor: exchange.visitor.as_ref(),
             client: exchange.client,

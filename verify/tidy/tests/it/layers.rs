@@ -12,13 +12,14 @@ const ORDERED: [&str; 8] =
     ["state", "replica", "archive", "archive/follow", "keeper", "import", "cli", "cli/bulk"];
 
 /// The modules whose inside is checked too: each of these modules, and each module below it, is treated like a crate.
-const NESTED_MODULES: [&str; 6] = [
+const NESTED_MODULES: [&str; 7] = [
     "crates/archive/src/follow",
     "crates/cli/src/backup",
     "crates/cli/src/bulk",
     "crates/cli/src/commands",
     "crates/cli/src/consumers.rs",
     "crates/cli/src/restore",
+    "crates/server/src/http.rs",
 ];
 
 /// The parts that are commands, for each parent that has such parts. What commands share belongs into another part.

@@ -5,7 +5,6 @@ use likewise_access::visitors::PublicReads;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::http::middleware::cors::CorsOrigins;
 use crate::http::request::call::Call;
 use crate::http::request::parameters::Parameters;
 use crate::http::response::error::ApiError;
@@ -20,7 +19,7 @@ use crate::http::response::json;
     responses((status = 200, description = "The settings", body = SettingsAnswer)),
 )]
 pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
-    let Call { api, cors, uri, .. } = call;
+    let Call { api, cors_origins, uri, .. } = call;
     Parameters::parse(uri, &[])?;
     let visitors = api.access.visitors();
     Ok(json(&SettingsAnswer {
@@ -28,7 +27,10 @@ pub(crate) async fn read(call: Call<'_>) -> Result<Response, ApiError> {
         public: visitors.public.map(PublicReads::as_str),
         anonymous: api.access.anonymous_secrets().is_some(),
         jwts: api.access.has_jwts(),
-        cors_origins: cors.map(CorsOrigins::as_configured).unwrap_or_default(),
+        cors_origins: cors_origins
+            .iter()
+            .map(|origin| String::from_utf8_lossy(origin.as_bytes()).into())
+            .collect(),
         visitor_prefixes: visitors.prefixes.clone(),
         kinds: api.kinds.as_configured().to_vec(),
     }))

@@ -36,12 +36,9 @@ pub enum CorsOrigins {
 
 impl CorsOrigins {
     /// The entries of the setting, in their order.
-    pub(crate) fn as_configured(&self) -> Vec<String> {
-        let text = |origin: &HeaderValue| String::from_utf8_lossy(origin.as_bytes()).into_owned();
-        match self {
-            Self::Any => vec!["*".to_owned()],
-            Self::Listed(list) => list.iter().map(text).collect(),
-        }
+    pub(crate) fn as_configured(&self) -> &[HeaderValue] {
+        static ANY: [HeaderValue; 1] = [HeaderValue::from_static("*")];
+        if let Self::Listed(list) = self { list } else { &ANY }
     }
 
     /// The value of `Access-Control-Allow-Origin` for `origin`, if it is allowed.

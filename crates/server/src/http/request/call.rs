@@ -1,19 +1,18 @@
 //! What a handler gets.
 
 use axum::body::Body;
-use axum::http::{HeaderMap, Method, Uri};
+use axum::http::{HeaderMap, HeaderValue, Method, Uri};
 
 use crate::api::Api;
 use crate::budgets::visitor::Visitor;
 use crate::client_key::ClientKey;
-use crate::http::middleware::cors::CorsOrigins;
 use crate::http::request::requester::Requester;
 
 /// A request that has passed the checks of the [router](crate::http::router).
 pub(crate) struct Call<'a> {
     pub(crate) api: &'a Api,
     /// The origins that CORS allows.
-    pub(crate) cors: Option<&'a CorsOrigins>,
+    pub(crate) cors_origins: &'a [HeaderValue],
     pub(crate) requester: &'a Requester,
     /// The budgets of the sender, if the sender is a visitor.
     pub(crate) visitor: Option<&'a Visitor>,

@@ -21,7 +21,6 @@ use crate::http::limits::{
     BULK_BYTES_MAX, JSON_BYTES_MAX, PACE_BYTES_MIN, QUERY_POSTS_MAX, REFUSED_STREAM_SECONDS,
     URI_BYTES_MAX,
 };
-use crate::http::middleware::strangers::Sign;
 use crate::http::response::consistency::{self, ConsistencyError};
 use crate::http::response::problem::{self, Problem};
 use crate::http::response::uncached;
@@ -127,7 +126,7 @@ pub(crate) enum ApiError {
          token with `likewise token admin --add-to FILE` and set --tokens-file FILE, or set --open to let every client \
          change and delete all likes"
     )]
-    Stranger(Sign),
+    Stranger(String),
     #[error("{}; retry later; {NO_REASON}", .0.problem().title.to_lowercase())]
     WithoutReason(Box<Self>),
     #[error("invalid backup: {0}; send the header of a backup, then its blocks, unchanged")]
