@@ -10,7 +10,6 @@
 //!
 //! The chunks are the parts of an [image](likewise_state::image). [`older`] reads the versions without one.
 
-use std::convert::Infallible;
 use std::num::NonZeroUsize;
 
 use likewise_state::codec::{DecodeError, Format};
@@ -362,7 +361,7 @@ fn load_image<F: DiskFile>(
     })?;
     let Ok(_) = parallel::sum(threads, 0..threads.get(), |share| {
         loader.index(share, threads.get());
-        Ok::<_, Infallible>(0)
+        Ok::<_, !>(0)
     });
     let loaded = loader.loaded().map_err(|error| input.corrupt(invalid(0, error)))?;
     let linked = parallel::sum(threads, 0..threads.get(), |share| {

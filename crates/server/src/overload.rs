@@ -11,7 +11,6 @@
 //! | gossip | It has a thread of its own. |
 //! | probes | Those on the monitoring port don't wait for the workers. |
 
-use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -77,7 +76,7 @@ impl Overload {
     }
 
     /// Keeps the gauge up to date, and logs one line when an overload begins and one when it ends.
-    pub(crate) async fn report(&self, overloaded: &Gauge) -> Infallible {
+    pub(crate) async fn report(&self, overloaded: &Gauge) -> ! {
         let mut verdict = Verdict::default();
         loop {
             sleep(CHECK_INTERVAL).await;

@@ -10,7 +10,6 @@
 //! Streams of counts and idle connections may each keep an eighth of the capacity, by an estimate of their size. So a node
 //! that is full of likes still has readers. What a proxy on the same machine takes for a stream counts as memory of that stream.
 
-use std::convert::Infallible;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -130,10 +129,7 @@ pub(crate) fn must_end_stream(api: &Api) -> bool {
 
 /// Closes idle connections while likes need their memory. `close_idle` closes one that has been idle for the given time,
 /// and returns whether there was one.
-pub(crate) async fn close_idle_for_likes(
-    api: &Api,
-    close_idle: impl Fn(Duration) -> bool,
-) -> Infallible {
+pub(crate) async fn close_idle_for_likes(api: &Api, close_idle: impl Fn(Duration) -> bool) -> ! {
     loop {
         sleep(CLEAN_UP_INTERVAL).await;
         let mut connections = api.metrics.connections.get() - open_streams(api);
@@ -157,7 +153,7 @@ fn open_readers(api: &Api) -> i64 {
 /// Returns the memory of readers who have left to the system. Until then, that memory counts as used.
 ///
 /// `forget_closed` frees what is left of closed connections. Each such remnant would keep a whole page in use.
-pub(crate) async fn return_memory(api: &Api, forget_closed: impl Fn()) -> Infallible {
+pub(crate) async fn return_memory(api: &Api, forget_closed: impl Fn()) -> ! {
     loop {
         sleep(CLEAN_UP_INTERVAL).await;
         let open = open_readers(api);

@@ -1,6 +1,5 @@
 //! The port that serves the metrics of a follower.
 
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -61,7 +60,7 @@ async fn respond(follower: &Follower, stream: TcpStream) {
         };
         let response = Response::builder().status(status).header(CONTENT_TYPE, MEDIA_TYPE);
         let response = response.body(text).expect("the header is valid");
-        std::future::ready(Ok::<_, Infallible>(response))
+        std::future::ready(Ok::<_, !>(response))
     });
     let connection =
         http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service);

@@ -3,8 +3,6 @@
 //! The connections of this port are not paced, and run in the caller's task, so no probe queues for a worker. The workers
 //! still poll the sockets, so probes fail if all workers hang.
 
-use std::convert::Infallible;
-
 use axum::body::Body;
 use axum::http::Request;
 use axum::response::IntoResponse;
@@ -29,11 +27,11 @@ const PATHS: [&str; 5] = ["/livez", "/readyz", "/readyz/reads", "/readyz/likes",
 /// Answers the requests on `listener` until the future is dropped. Uses TLS if the HTTP port does.
 ///
 /// The future is boxed so that the code of the port is compiled once, and not in each crate that awaits it.
-pub fn serve(listener: TcpListener, api: Api) -> BoxFuture<'static, Infallible> {
+pub fn serve(listener: TcpListener, api: Api) -> BoxFuture<'static, !> {
     Box::pin(answer_requests(listener, api))
 }
 
-async fn answer_requests(listener: TcpListener, api: Api) -> Infallible {
+async fn answer_requests(listener: TcpListener, api: Api) -> ! {
     // The operator has opened this port for the monitors of other machines, which have no tokens.
     let middleware = Middleware { strangers: Strangers::Trusted, ..Middleware::default() };
     let router = &Router::new(api, middleware);

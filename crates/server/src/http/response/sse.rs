@@ -2,7 +2,6 @@
 //!
 //! The format: <https://html.spec.whatwg.org/multipage/server-sent-events.html>.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use axum::body::Body;
@@ -120,7 +119,7 @@ pub(crate) async fn stream(
     }
     let (sender, mut queue) = mpsc::channel::<Box<Bytes>>(1);
     let texts = poll_fn(move |context| queue.poll_recv(context));
-    let response = streaming(Body::from_stream(texts.map(|text| Ok::<_, Infallible>(*text))));
+    let response = streaming(Body::from_stream(texts.map(|text| Ok::<_, !>(*text))));
     Ok((EventSender { api: api.clone(), visitor, texts: sender, _slot: slot }, response))
 }
 

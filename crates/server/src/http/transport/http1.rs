@@ -1,6 +1,5 @@
 //! HTTP/1. hyper serves the requests of a connection, until the response to one of them is an [event stream](EventStream).
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use axum::body::{Body, HttpBody};
@@ -70,7 +69,7 @@ async fn answer_requests(
         let request =
             request.map(|body| if body.is_end_stream() { Body::empty() } else { Body::new(body) });
         let answer = router.answer(request, arrival.address, presence);
-        answer.map(move |response| Ok::<_, Infallible>(progress.of_response(response, version)))
+        answer.map(move |response| Ok::<_, !>(progress.of_response(response, version)))
     });
     // With `half_close`, a client may close its side after the request, as `nc -N` does, and still gets the response.
     // hyper then does not read while it responds, which also saves a new read buffer for each request.

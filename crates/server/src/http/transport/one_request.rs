@@ -1,6 +1,5 @@
 //! Connections that carry a single request of HTTP/1, for probes.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -48,9 +47,8 @@ async fn serve_stream<F: Future<Output = Response>>(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     answer: impl Fn(Request<Body>) -> F,
 ) {
-    let service = service_fn(|request: Request<Incoming>| {
-        answer(request.map(Body::new)).map(Ok::<_, Infallible>)
-    });
+    let service =
+        service_fn(|request: Request<Incoming>| answer(request.map(Body::new)).map(Ok::<_, !>));
     let mut builder = http1::Builder::new();
     builder
         .header_read_timeout(None)

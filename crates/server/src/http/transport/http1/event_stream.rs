@@ -3,7 +3,6 @@
 //! hyper keeps two buffers of 8 KiB for each connection, which would be most of a reader's memory. A stream needs neither,
 //! because it is the last response of its connection.
 
-use std::convert::Infallible;
 use std::io;
 
 use axum::body::Body;
@@ -26,7 +25,7 @@ impl EventStream {
     /// Takes the body out of a response, so that hyper sends only the head.
     pub(super) fn take(response: &mut Response, version: Version) -> Self {
         response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
-        let nothing = Body::from_stream(pending::<Result<Bytes, Infallible>>());
+        let nothing = Body::from_stream(pending::<Result<Bytes, !>>());
         let body = std::mem::replace(response.body_mut(), nothing);
         Self { body, is_chunked: version != Version::HTTP_10 }
     }
@@ -85,7 +84,7 @@ mod tests {
         for (version, expected) in
             [(Version::HTTP_11, chunked), (Version::HTTP_10, "data: 12\n\n:\n\n")]
         {
-            let texts = ["data: 12\n\n", "", ":\n\n"].map(Ok::<_, Infallible>);
+            let texts = ["data: 12\n\n", "", ":\n\n"].map(Ok::<_, !>);
             let mut response = Response::new(Body::from_stream(iter(texts)));
             let (mut client, mut node) = duplex(64);
             EventStream::take(&mut response, version).send(&mut node).await.unwrap();
@@ -97,7 +96,7 @@ mod tests {
 
     #[tokio::test]
     async fn the_end_of_the_clients_side_ends_the_stream() {
-        let mut response = Response::new(Body::from_stream(pending::<Result<Bytes, Infallible>>()));
+        let mut response = Response::new(Body::from_stream(pending::<Result<Bytes, !>>()));
         let (mut client, mut node) = duplex(64);
         client.shutdown().await.unwrap();
         let sent = EventStream::take(&mut response, Version::HTTP_11).send(&mut node).await;
